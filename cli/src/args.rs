@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use locklab_core::i18n::Language;
-use locklab_core::say;
 use locklab_core::time::Span;
+use locklab_core::tr;
 
 use crate::advise::AdviseArguments;
 use crate::compare::CompareArguments;
@@ -354,5 +354,5 @@ pub enum Topic {
 
 /// A language by its tag.
 fn language(tag: &str) -> Result<Language, Rule> {
-    Language::from_tag(tag).ok_or_else(|| Rule(say!("there are en and zh", "可用的有 en 和 zh")))
+    Language::from_tag(tag).ok_or_else(|| Rule(tr!("there are en and zh", "可用的有 en 和 zh")))
 }

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 
 use crate::failure::{Ending, Failure};
 use crate::live::{self, Checkup, LiveError};
@@ -16,9 +16,9 @@ use crate::terminal::{ALARM, FAINT, FINE, STRONG};
 pub fn doctor(language: Language) -> Result<Ending, Failure> {
     let Checkup { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer } = live::checkup();
     let mut page = Page { language, text: String::new() };
-    page.heading(&say!("Without any server", "不需要任何服务器"));
-    page.good("locklab run", &say!("simulated runs, judged and drawn", "模拟运行、判定与绘图"));
-    page.heading(&say!("Live runs (--live)", "真实运行（--live）"));
+    page.heading(&tr!("Without any server", "不需要任何服务器"));
+    page.good("locklab run", &tr!("simulated runs, judged and drawn", "模拟运行、判定与绘图"));
+    page.heading(&tr!("Live runs (--live)", "真实运行（--live）"));
     match &redis {
         Ok((path, version)) => page.good("redis-server", &Text::same(format!("{version}, {}", path.display()))),
         Err(error) => page.bad("redis-server", &error.message(), "apt-get install redis-server"),
@@ -26,22 +26,22 @@ pub fn doctor(language: Language) -> Result<Ending, Failure> {
     match &virtual_clock {
         Ok(()) => page.good(
             "--clock virtual",
-            &say!(
+            &tr!(
                 "a real redis-server follows the virtual clock to the millisecond",
                 "真实的 redis-server 跟随虚拟时钟，精确到毫秒"
             ),
         ),
         Err(error) => page.missing("--clock virtual", &error.message()),
     }
-    page.heading(&say!("For some locks", "部分锁需要"));
+    page.heading(&tr!("For some locks", "部分锁需要"));
     for (title, installed) in [("etcd", &etcd), ("ZooKeeper", &zookeeper)] {
         match installed {
             Ok(version) => {
-                let words = say!("{version}, on the wall clock", "{version}，使用真实时钟", version = version);
+                let words = tr!("{version}, on the wall clock", "{version}，使用真实时钟", version);
                 page.good(title, &words);
             }
             Err(LiveError::NotInstalled { packages, .. }) => {
-                let words = say!("missing, for locks on {title}", "未安装，基于 {title} 的锁需要它", title = title);
+                let words = tr!("missing, for locks on {title}", "未安装，基于 {title} 的锁需要它", title);
                 page.bad(title, &words, &format!("apt-get install {packages}"));
             }
             Err(error) => page.missing(title, &error.message()),
@@ -49,7 +49,7 @@ pub fn doctor(language: Language) -> Result<Ending, Failure> {
     }
     page.good(
         "SQLite",
-        &say!(
+        &tr!(
             "{version}, a part of this program: a version column, a conditional UPDATE, a unique key",
             "{version}，已内置：版本列、条件 UPDATE、唯一键",
             version = sqlite
@@ -60,12 +60,10 @@ pub fn doctor(language: Language) -> Result<Ending, Failure> {
         Err(error) => page.bad("PostgreSQL", &error.message(), "apt-get install postgresql"),
     }
     match &pgbouncer {
-        Ok(version) => page.good(
-            "PgBouncer",
-            &say!("{version}, in front of a PostgreSQL", "{version}，放在 PostgreSQL 前面", version = version),
-        ),
+        Ok(version) => page
+            .good("PgBouncer", &tr!("{version}, in front of a PostgreSQL", "{version}，放在 PostgreSQL 前面", version)),
         Err(LiveError::NotInstalled { packages, .. }) => {
-            let words = say!("a connection pooler in front of PostgreSQL", "PostgreSQL 前面的连接池");
+            let words = tr!("a connection pooler in front of PostgreSQL", "PostgreSQL 前面的连接池");
             page.bad("PgBouncer", &words, &format!("apt-get install {packages}"));
         }
         Err(error) => page.missing("PgBouncer", &error.message()),
@@ -75,7 +73,7 @@ pub fn doctor(language: Language) -> Result<Ending, Failure> {
         Some(path) => page.good("redis-sentinel", &Text::same(path.display().to_string())),
         None => {
             let purpose =
-                say!("missing, for failovers that Sentinel decides", "未安装，由 Sentinel 决定的故障转移需要它");
+                tr!("missing, for failovers that Sentinel decides", "未安装，由 Sentinel 决定的故障转移需要它");
             page.bad("redis-sentinel", &purpose, "apt-get install redis-sentinel");
         }
     }
@@ -108,7 +106,7 @@ impl Page {
     }
 
     fn simulated_only(&mut self, names: &str) {
-        let words = say!("simulated only", "只能模拟");
+        let words = tr!("simulated only", "只能模拟");
         let words = words.in_language(self.language);
         let _ = writeln!(self.text, "  {FAINT}-{FAINT:#} {names:<16} {words}");
     }

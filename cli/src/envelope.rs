@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use locklab_core::i18n::Language;
 use locklab_core::view::chart::{Piece, Strip, Strips, Tone, Unit};
 use locklab_core::view::svg::StyleSheet;
-use locklab_core::{explore::envelope::Outcome, say};
+use locklab_core::{explore::envelope::Outcome, tr};
 
 use crate::args::EnvelopeArguments;
 use crate::failure::{Ending, Failure};
@@ -71,7 +71,7 @@ fn chart(survey: &Survey<'_>, language: Language) -> Strips {
             strips.push(Strip::new(property.to_owned(), row, pieces.collect()));
         }
     }
-    let title = say!(
+    let title = tr!(
         "{title} ({lock}): {axis}",
         "{title}（{lock}）：{axis}",
         title = survey.title,

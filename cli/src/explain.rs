@@ -3,13 +3,13 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use locklab_core::address::Change;
 use locklab_core::check::{self, Property};
 use locklab_core::compare::Threat;
 use locklab_core::i18n::{Language, Text, did_you_mean, nearest};
 use locklab_core::locks::{self, Difference, Kind, Preset};
-use locklab_core::say;
+use locklab_core::replay::Change;
 use locklab_core::scenario::{Scenario, library};
+use locklab_core::tr;
 use locklab_core::view::{self, Highlight};
 
 use crate::args::Topic;
@@ -79,19 +79,19 @@ impl Page {
             self.preset(preset);
         }
         self.markdown(&kind.explanation);
-        self.heading(&say!("Code", "代码"));
+        self.heading(&tr!("Code", "代码"));
         self.block(&kind.code);
         if !kind.parameters.is_empty() {
-            self.heading(&say!("Parameters of its own", "它自己的参数"));
+            self.heading(&tr!("Parameters of its own", "它自己的参数"));
         }
         for parameter in &kind.parameters {
             let range = parameter.range.describe();
-            self.point(&say!(
+            self.point(&tr!(
                 "{name}: {summary} ({range})",
                 "{name}：{summary}（{range}）",
                 name = parameter.name,
                 summary = parameter.summary,
-                range = range
+                range
             ));
         }
         self.played_in(|scenario| scenario.expectations.iter().any(|expected| expected.lock == kind.name));
@@ -103,16 +103,16 @@ impl Page {
         let commands = preset.has_code_of_its_own();
         let differences = preset.differences();
         self.heading(&match (commands, differences.is_empty()) {
-            (true, true) => say!("{base} with commands of its own", "{base}，但命令是自己的", base = base),
-            (true, false) => say!("{base} with commands of its own, and", "{base}，但命令是自己的，并且", base = base),
-            (false, true) => say!("{base}, with nothing changed", "就是 {base}，什么也没改", base = base),
-            (false, false) => say!("{base}, but", "{base}，但", base = base),
+            (true, true) => tr!("{base} with commands of its own", "{base}，但命令是自己的", base),
+            (true, false) => tr!("{base} with commands of its own, and", "{base}，但命令是自己的，并且", base),
+            (false, true) => tr!("{base}, with nothing changed", "就是 {base}，什么也没改", base),
+            (false, false) => tr!("{base}, but", "{base}，但", base),
         });
         for Difference { name, value, summary } in differences {
             let setting = format!("{name} = {value}");
             self.point(&match summary.en.is_empty() {
                 true => Text::same(setting),
-                false => say!("{setting}: {summary}", "{setting}：{summary}", setting = setting, summary = summary),
+                false => tr!("{setting}: {summary}", "{setting}：{summary}", setting, summary),
             });
         }
     }
@@ -130,14 +130,14 @@ impl Page {
     fn property(&mut self, property: Property) {
         let title = property.title();
         let full = Text::new(property.name(), format!("{} ({})", property.name(), title.zh));
-        let name = self.say(&full);
+        let name = self.localize(&full);
         self.title(&name, &property.sentence());
         self.played_in(|scenario| scenario.expectations.iter().any(|expected| expected.broken.contains(&property)));
     }
 
     fn fault(&mut self, fault: &FaultInfo) {
         self.title(fault.key, &fault.summary());
-        self.heading(&say!("In a scenario", "在场景中"));
+        self.heading(&tr!("In a scenario", "在场景中"));
         self.block(&format!("[[fault]]\n{}", fault.example));
     }
 
@@ -147,7 +147,7 @@ impl Page {
             self.title(threat.name(), &threat.sentence());
         }
         let title = threat.title();
-        self.heading(&say!("In the comparison: {title}", "在对比中：{title}", title = title));
+        self.heading(&tr!("In the comparison: {title}", "在对比中：{title}", title));
         if has_page {
             self.paragraph(&threat.sentence());
         }
@@ -158,9 +158,9 @@ impl Page {
         let Ok(scenario) = Scenario::parse(built_in.name, built_in.text) else { return };
         self.title(built_in.name, &scenario.title);
         self.paragraph(&scenario.question);
-        self.heading(&say!("File", "文件"));
+        self.heading(&tr!("File", "文件"));
         self.block(built_in.text);
-        self.heading(&say!("Run it", "运行"));
+        self.heading(&tr!("Run it", "运行"));
         self.block(&format!("locklab run {}", built_in.name));
     }
 
@@ -171,10 +171,10 @@ impl Page {
         self.title(&scenario.name, &scenario.title);
         self.paragraph(&scenario.question);
         if let Some(listing) = &scenario.lock.listing {
-            self.heading(&say!("Its lock: {kind}", "它的锁：{kind}", kind = &*scenario.lock.kind));
+            self.heading(&tr!("Its lock: {kind}", "它的锁：{kind}", kind = &*scenario.lock.kind));
             self.block(listing);
         }
-        self.heading(&say!("Play it", "运行"));
+        self.heading(&tr!("Play it", "运行"));
         self.block(&format!("locklab run {file}"));
         self.is_it_right(&format!("locklab explore {file}"));
         Ok(())
@@ -184,7 +184,7 @@ impl Page {
     fn own_lock(&mut self, file: &str) -> Result<(), Failure> {
         let kind = own::read(file)?;
         self.title(&kind.name, &kind.summary);
-        self.heading(&say!("Code", "代码"));
+        self.heading(&tr!("Code", "代码"));
         self.block(&kind.code);
         let Some(plain) = library::find(own::PLAIN) else { return Ok(()) };
         let source = own::told_of(Source::built_in(plain.name, plain.text), &kind)?;
@@ -193,15 +193,15 @@ impl Page {
         let stage = Stage::new(&source, vec![work], &[&kind.name])?;
         let played = stage.play(&kind, stage.choices(None), &Ground::Models)?;
         if let Some(judged) = played.judged() {
-            self.heading(&say!("What it sends, with one client and no fault", "一个客户端、没有故障时它发送什么"));
+            self.heading(&tr!("What it sends, with one client and no fault", "一个客户端、没有故障时它发送什么"));
             let scene = view::scene(&judged.history, Highlight::of(&judged.report, &judged.history.header));
             self.text.push_str(&view::timeline(&scene, self.language, self.width).to_string());
             if let Some(slip) = check::mixed_units(&judged.history) {
-                self.heading(&say!("Is this what you mean?", "这是你的本意吗？"));
+                self.heading(&tr!("Is this what you mean?", "这是你的本意吗？"));
                 self.paragraph(&slip);
             }
         }
-        self.heading(&say!("Play it in a scenario", "放进场景运行"));
+        self.heading(&tr!("Play it in a scenario", "放进场景运行"));
         self.block(&format!("locklab run expiry/gc-pause --lock {file}"));
         self.is_it_right(&format!("locklab explore expiry/gc-pause --lock {file}"));
         Ok(())
@@ -209,7 +209,7 @@ impl Page {
 
     /// The search, which answers what no single run can.
     fn is_it_right(&mut self, command: &str) {
-        self.heading(&say!(
+        self.heading(&tr!(
             "Is it right? Search every order of events and every moment of the faults",
             "它对吗？搜索所有事件顺序和故障的每一个时刻"
         ));
@@ -217,7 +217,7 @@ impl Page {
     }
 
     fn entry(&mut self, topic: Topic, entry: &Entry) {
-        let heading = self.say(&catalog::heading(topic));
+        let heading = self.localize(&catalog::heading(topic));
         self.title(&entry.name, &entry.summary);
         let _ = writeln!(self.text, "{FAINT}{heading}{FAINT:#}");
     }
@@ -227,10 +227,10 @@ impl Page {
         let scenarios = library::all().iter().filter_map(|built_in| Scenario::parse(built_in.name, built_in.text).ok());
         let found: Vec<Scenario> = scenarios.filter(|scenario| shows(scenario)).collect();
         if !found.is_empty() {
-            self.heading(&say!("See it in (locklab run NAME)", "可在这些场景中看到（locklab run 名字）"));
+            self.heading(&tr!("See it in (locklab run NAME)", "可在这些场景中看到（locklab run 名字）"));
         }
         for scenario in found {
-            self.point(&say!("{name}: {title}", "{name}：{title}", name = scenario.name, title = scenario.title));
+            self.point(&tr!("{name}: {title}", "{name}：{title}", name = scenario.name, title = scenario.title));
         }
     }
 
@@ -249,23 +249,23 @@ impl Page {
     }
 
     fn title(&mut self, name: &str, summary: &Text) {
-        let summary = self.say(summary);
+        let summary = self.localize(summary);
         let _ = writeln!(self.text, "{STRONG}{name}{STRONG:#}");
         self.fill(&summary, "", "");
     }
 
     fn heading(&mut self, words: &Text) {
-        let words = self.say(words);
+        let words = self.localize(words);
         let _ = writeln!(self.text, "\n{STRONG}{words}{STRONG:#}");
     }
 
     fn paragraph(&mut self, words: &Text) {
-        let words = self.say(words);
+        let words = self.localize(words);
         self.fill(&words, "", "");
     }
 
     fn point(&mut self, words: &Text) {
-        let words = self.say(words);
+        let words = self.localize(words);
         self.item(&words);
     }
 
@@ -283,7 +283,7 @@ impl Page {
         let _ = writeln!(self.text, "{}", terminal::wrapped(first, rest, words));
     }
 
-    fn say(&self, text: &Text) -> String {
+    fn localize(&self, text: &Text) -> String {
         text.in_language(self.language).to_owned()
     }
 }
@@ -313,8 +313,8 @@ fn unknown(name: &str) -> Failure {
     let near = same
         .or_else(|| library::nearest(name).map(str::to_owned))
         .or_else(|| nearest(&wanted, names.iter().map(String::as_str)).map(str::to_owned));
-    Failure::input(say!("nothing is called \"{name}\"", "没有叫 \"{name}\" 的东西", name = name)).hint(match near {
+    Failure::input(tr!("nothing is called \"{name}\"", "没有叫 \"{name}\" 的东西", name)).hint(match near {
         Some(near) => did_you_mean(&near),
-        None => say!("all names: locklab list", "查看所有名字：locklab list"),
+        None => tr!("all names: locklab list", "查看所有名字：locklab list"),
     })
 }

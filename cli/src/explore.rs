@@ -13,8 +13,8 @@ use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
 use locklab_core::i18n::Language;
-use locklab_core::say;
 use locklab_core::time::Span;
+use locklab_core::tr;
 
 use crate::args::ExploreArguments;
 use crate::failure::{Ending, Failure};
@@ -150,7 +150,7 @@ fn timed(limits: &Limits, search: impl FnOnce() -> Searched) -> Searched {
     let searched = search();
     let millis = start.elapsed().as_millis() as u64;
     if std::io::stderr().is_terminal() {
-        let words = say!(
+        let words = tr!(
             "{states} states in {took}, {rate} a second",
             "{took} 内 {states} 个状态，每秒 {rate}",
             states = searched.states,

@@ -5,7 +5,7 @@ use std::path::Path;
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 
 use crate::failure::Failure;
 use crate::shard::Shard;
@@ -53,12 +53,12 @@ pub fn of_whole<Form: ValueEnum + Default>(
         return wanted(asked, file);
     }
     match asked.map(name_of) {
-        Some(name) if name != "json" => Err(Failure::input(say!(
+        Some(name) if name != "json" => Err(Failure::input(tr!(
             "a shard is not told as {name}: it is a part for locklab merge to put together",
             "分片没有 {name} 格式：它要交给 locklab merge 合并",
-            name = name
+            name
         ))
-        .hint(say!("say --format to locklab merge", "请在 locklab merge 时指定 --format"))),
+        .hint(tr!("say --format to locklab merge", "请在 locklab merge 时指定 --format"))),
         _ => Ok(Form::default()),
     }
 }
@@ -72,10 +72,10 @@ pub fn named<Form: ValueEnum>(name: &str) -> Result<Form, Failure> {
     Form::from_str(name, false).map_err(|_| {
         let known = Form::value_variants().iter().filter_map(Form::to_possible_value);
         let known = Text::list(known.map(|value| value_name(&value)));
-        Failure::input(say!("this is not told as {name}", "这类结果没有 {name} 格式", name = name)).hint(say!(
+        Failure::input(tr!("this is not told as {name}", "这类结果没有 {name} 格式", name)).hint(tr!(
             "there are {known}: name another file, or say which with --format",
             "可用的有 {known}：请换一个文件名，或用 --format 指定",
-            known = known
+            known
         ))
     })
 }

@@ -5,10 +5,10 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
-use locklab_core::address::ScenarioAddress;
 use locklab_core::i18n::{Text, did_you_mean};
-use locklab_core::say;
+use locklab_core::replay::ScenarioAddress;
 use locklab_core::scenario::library;
+use locklab_core::tr;
 
 use crate::failure::{Failure, reason};
 
@@ -60,7 +60,7 @@ pub fn sources(files: &[PathBuf]) -> Result<Vec<Source>, Failure> {
 /// The scenario that was named, where it can only be one.
 pub fn one(file: &PathBuf) -> Result<Source, Failure> {
     let [source] = <[Source; 1]>::try_from(sources(std::slice::from_ref(file))?)
-        .map_err(|_| Failure::input(say!("one scenario is searched at a time", "一次只能搜索一个场景")))?;
+        .map_err(|_| Failure::input(tr!("one scenario is searched at a time", "一次只能搜索一个场景")))?;
     Ok(source)
 }
 
@@ -94,16 +94,16 @@ pub fn read_bytes(file: &Path, most: u64) -> Result<Vec<u8>, Failure> {
     if file == Path::new("-") {
         io::stdin().lock().take(enough).read_to_end(&mut bytes).map_err(failed)?;
     } else if file.is_dir() {
-        return Err(Failure::input(say!("{shown} is a folder", "{shown} 是一个文件夹", shown = shown)));
+        return Err(Failure::input(tr!("{shown} is a folder", "{shown} 是一个文件夹", shown)));
     } else {
         File::open(file).and_then(|file| file.take(enough).read_to_end(&mut bytes)).map_err(failed)?;
     }
     if bytes.len() as u64 > most {
-        return Err(Failure::input(say!(
+        return Err(Failure::input(tr!(
             "{shown} is too large: at most {most} bytes are read",
             "{shown} 太大：最多读取 {most} 字节",
-            shown = shown,
-            most = most
+            shown,
+            most
         )));
     }
     Ok(bytes)
@@ -150,17 +150,17 @@ fn name(file: &Path) -> String {
 /// The files that match a pattern which the shell left as it was.
 fn matching(pattern: &str) -> Result<Vec<Source>, Failure> {
     let wrong = |reason: String| {
-        Failure::input(say!(
+        Failure::input(tr!(
             "{pattern} is no pattern of file names: {reason}",
             "{pattern} 不是有效的文件名模式：{reason}",
-            pattern = pattern,
-            reason = reason
+            pattern,
+            reason
         ))
     };
     let mut files: Vec<PathBuf> = glob::glob(pattern).map_err(|error| wrong(error.to_string()))?.flatten().collect();
     files.retain(|file| file.is_file());
     if files.is_empty() {
-        let failure = Failure::input(say!("no file matches {pattern}", "没有文件匹配 {pattern}", pattern = pattern));
+        let failure = Failure::input(tr!("no file matches {pattern}", "没有文件匹配 {pattern}", pattern));
         return Err(failure.hint(if pattern.starts_with("scenarios/") { in_the_sources() } else { built_in() }));
     }
     files.sort();
@@ -169,12 +169,12 @@ fn matching(pattern: &str) -> Result<Vec<Source>, Failure> {
 
 /// Where to find a name that exists.
 fn built_in() -> Text {
-    say!("built-in scenarios: locklab list scenarios", "查看内置场景：locklab list scenarios")
+    tr!("built-in scenarios: locklab list scenarios", "查看内置场景：locklab list scenarios")
 }
 
 /// Why the pattern that the documentation shows matches nothing elsewhere.
 fn in_the_sources() -> Text {
-    say!(
+    tr!(
         "scenarios/ is a folder of Locklab's sources, and this is another place. Everywhere, built-in scenarios go by name, such as expiry/gc-pause: locklab list scenarios",
         "scenarios/ 是 Locklab 源码里的文件夹，当前目录下没有。内置场景在任何目录下都可以直接写名字，如 expiry/gc-pause：locklab list scenarios"
     )
@@ -183,17 +183,19 @@ fn in_the_sources() -> Text {
 fn directory(file: &Path) -> Failure {
     let shown = file.display().to_string();
     let all = Path::new(&shown).join("**").join("*.toml").display().to_string();
-    Failure::input(say!("{shown} is a folder, not a scenario", "{shown} 是文件夹，不是场景文件", shown = shown)).hint(
-        say!("to run every scenario in it: locklab run {all}", "运行其中的所有场景：locklab run {all}", all = all),
-    )
+    Failure::input(tr!("{shown} is a folder, not a scenario", "{shown} 是文件夹，不是场景文件", shown)).hint(tr!(
+        "to run every scenario in it: locklab run {all}",
+        "运行其中的所有场景：locklab run {all}",
+        all
+    ))
 }
 
 fn missing(text: &str) -> Failure {
     let near = library::nearest(text);
-    let failure = Failure::input(say!(
+    let failure = Failure::input(tr!(
         "there is no file {text}, and no built-in scenario of that name",
         "没有文件 {text}，也没有这个名字的内置场景",
-        text = text
+        text
     ));
     failure.hint(match near {
         Some(near) => did_you_mean(near),
@@ -203,12 +205,7 @@ fn missing(text: &str) -> Failure {
 
 fn unreadable(shown: &str, error: &io::Error) -> Failure {
     let reason = reason(error);
-    Failure::input(say!(
-        "{shown} cannot be read: {reason}",
-        "无法读取 {shown}：{reason}",
-        shown = shown,
-        reason = reason
-    ))
+    Failure::input(tr!("{shown} cannot be read: {reason}", "无法读取 {shown}：{reason}", shown, reason))
 }
 
 #[cfg(test)]

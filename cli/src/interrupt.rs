@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
@@ -58,9 +58,9 @@ impl Stop {
     /// As the first words of a report say it.
     pub fn said(self) -> Text {
         match self {
-            Stop::Interrupted => say!("interrupted", "已中断"),
-            Stop::Time => say!("the budget ran out", "时间预算用尽"),
-            Stop::Memory => say!("the memory ran out", "内存用尽"),
+            Stop::Interrupted => tr!("interrupted", "已中断"),
+            Stop::Time => tr!("the budget ran out", "时间预算用尽"),
+            Stop::Memory => tr!("the memory ran out", "内存用尽"),
         }
     }
 }

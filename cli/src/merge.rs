@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::ValueEnum;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::error::Category;
@@ -62,17 +62,17 @@ impl File {
         let bytes = input::read_bytes(file, LARGEST)?;
         let Version { format } = parsed(&bytes, &shown)?;
         if format != FORMAT {
-            let why = say!(
+            let why = tr!(
                 "its format is version {format}, and this program reads version {known}",
                 "它的格式是版本 {format}，本程序读取版本 {known}",
-                format = format,
+                format,
                 known = FORMAT
             );
             return Err(no_shard(&shown, why));
         }
         let head: Head = parsed(&bytes, &shown)?;
         if !(1..=head.of).contains(&head.shard) {
-            return Err(no_shard(&shown, say!("its number is beyond its count", "它的序号超过了总份数")));
+            return Err(no_shard(&shown, tr!("its number is beyond its count", "它的序号超过了总份数")));
         }
         Ok(File { shown, bytes, head })
     }
@@ -82,19 +82,19 @@ fn parsed<T: DeserializeOwned>(bytes: &[u8], shown: &str) -> Result<T, Failure> 
     serde_json::from_slice(bytes).map_err(|error| {
         let (line, column) = (error.line() as u64, error.column() as u64);
         let why = match error.classify() {
-            Category::Data => say!(
+            Category::Data => tr!(
                 "a shard does not say this, or says more (line {line}, column {column})",
                 "内容与分份结果的格式不符（第 {line} 行第 {column} 列）",
-                line = line,
-                column = column
+                line,
+                column
             ),
-            Category::Eof => say!("it ends too early", "文件不完整，提前结束"),
+            Category::Eof => tr!("it ends too early", "文件不完整，提前结束"),
             Category::Syntax | Category::Io => {
-                say!(
+                tr!(
                     "it is not JSON (line {line}, column {column})",
                     "它不是 JSON（第 {line} 行第 {column} 列）",
-                    line = line,
-                    column = column
+                    line,
+                    column
                 )
             }
         };
@@ -140,24 +140,23 @@ fn wanted<Form: ValueEnum + Default>(arguments: &MergeArguments) -> Result<Form,
 }
 
 fn no_shard(shown: &str, why: Text) -> Failure {
-    Failure::input(say!("{shown} is no shard: {why}", "{shown} 不是分份运行的结果：{why}", shown = shown, why = why))
-        .hint(say!(
-            "explore, risk and compare write one with --shard I/N -o FILE",
-            "explore、risk、compare 加 --shard I/N -o 文件 会写出这种文件"
-        ))
+    Failure::input(tr!("{shown} is no shard: {why}", "{shown} 不是分份运行的结果：{why}", shown, why)).hint(tr!(
+        "explore, risk and compare write one with --shard I/N -o FILE",
+        "explore、risk、compare 加 --shard I/N -o 文件 会写出这种文件"
+    ))
 }
 
 fn no_longer_whole(shown: &str) -> Failure {
-    Failure::input(say!(
+    Failure::input(tr!(
         "{shown} is damaged: it is not as the shard has written it",
         "{shown} 已损坏：内容与写出时不一致",
-        shown = shown
+        shown
     ))
-    .hint(say!("run this shard again", "请重新运行这一份"))
+    .hint(tr!("run this shard again", "请重新运行这一份"))
 }
 
 fn of_another_kind(one: &File, other: &File) -> Failure {
-    Failure::input(say!(
+    Failure::input(tr!(
         "{this} is a shard of {command}, and {that} one of {else_of}",
         "{this} 是 {command} 的一份，{that} 却是 {else_of} 的一份",
         this = one.shown.as_str(),
@@ -165,37 +164,33 @@ fn of_another_kind(one: &File, other: &File) -> Failure {
         that = other.shown.as_str(),
         else_of = other.head.kind.command()
     ))
-    .hint(say!("merge the shards of one command", "只能合并同一条命令的各份"))
+    .hint(tr!("merge the shards of one command", "只能合并同一条命令的各份"))
 }
 
 fn another(file: &File, first: &File) -> Failure {
     let (shown, other) = (file.shown.as_str(), first.shown.as_str());
-    let failure = Failure::input(say!("{shown} belongs to another run", "{shown} 属于另一次运行", shown = shown));
+    let failure = Failure::input(tr!("{shown} belongs to another run", "{shown} 属于另一次运行", shown));
     failure.hint(if file.head.locklab != first.head.locklab {
-        say!(
+        tr!(
             "it was written by locklab {this}, and {other} by {that}",
             "它由 locklab {this} 写出，{other} 由 {that} 写出",
             this = file.head.locklab.as_str(),
             that = first.head.locklab.as_str(),
-            other = other
+            other
         )
     } else if file.head.of != first.head.of {
-        say!(
+        tr!(
             "it is one of {this} shards, and {other} one of {that}",
             "它是 {this} 份之一，{other} 是 {that} 份之一",
             this = file.head.of,
             that = first.head.of,
-            other = other
+            other
         )
     } else {
-        say!("scenario and options must be the same for all shards", "各份的场景和选项必须相同")
+        tr!("scenario and options must be the same for all shards", "各份的场景和选项必须相同")
     })
 }
 
 fn twice(shard: u32) -> Failure {
-    Failure::input(say!(
-        "two files of shard {shard} say different things",
-        "第 {shard} 份的两个文件说法不一",
-        shard = shard
-    ))
+    Failure::input(tr!("two files of shard {shard} say different things", "第 {shard} 份的两个文件说法不一", shard))
 }

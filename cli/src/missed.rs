@@ -1,7 +1,7 @@
 //! The runs of a pass that no server could be had for: the others go on, and these are told at the end.
 
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 
 use crate::failure::Failure;
 
@@ -52,19 +52,14 @@ impl Reason {
     fn failure(self) -> Failure {
         let Reason { message, hint, first, others } = self;
         let message = match others {
-            0 => say!("{first}: {message}", "{first}：{message}", first = first, message = message),
-            1 => say!(
-                "{first} and another run: {message}",
-                "{first} 和另一次运行：{message}",
-                first = first,
-                message = message
-            ),
-            _ => say!(
+            0 => tr!("{first}: {message}", "{first}：{message}", first, message),
+            1 => tr!("{first} and another run: {message}", "{first} 和另一次运行：{message}", first, message),
+            _ => tr!(
                 "{first} and {others} other runs: {message}",
                 "{first} 和另外 {others} 次运行：{message}",
-                first = first,
+                first,
                 others = others.to_string(),
-                message = message
+                message
             ),
         };
         Failure::Server { message, hint }

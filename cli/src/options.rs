@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use locklab_core::explore::PARTS;
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 
 use crate::shard::Shard;
 
@@ -121,10 +121,10 @@ pub fn shard(text: &str) -> Result<Shard, Rule> {
 
 fn shard_of(text: &str, most: u32) -> Result<Shard, Rule> {
     let wrong = || {
-        Rule(say!(
+        Rule(tr!(
             "a shard is I/N, the I-th of N shares, such as 3/8, with N at most {most}",
             "分份写作 I/N，即 N 份中的第 I 份，如 3/8；N 最多为 {most}",
-            most = most
+            most
         ))
     };
     let (index, of) = text.split_once('/').ok_or_else(wrong)?;
@@ -139,7 +139,7 @@ const LARGEST_SIZE: usize = 1 << 40;
 /// A number of bytes, above 0: `500MB`, `2GB`.
 pub fn size(text: &str) -> Result<usize, Rule> {
     let wrong = || {
-        Rule(say!(
+        Rule(tr!(
             "a size is a whole number with its unit, KB, MB or GB, such as 500MB or 2GB",
             "大小是整数加单位 KB、MB 或 GB，如 500MB 或 2GB"
         ))
@@ -156,6 +156,6 @@ pub fn size(text: &str) -> Result<usize, Rule> {
     match bytes {
         _ if number.is_empty() => Err(wrong()),
         1..=LARGEST_SIZE => Ok(bytes),
-        _ => Err(Rule(say!("a size is 1KB to 1024GB", "大小为 1KB 到 1024GB"))),
+        _ => Err(Rule(tr!("a size is 1KB to 1024GB", "大小为 1KB 到 1024GB"))),
     }
 }

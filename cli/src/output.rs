@@ -7,7 +7,7 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 use tempfile::NamedTempFile;
 
 use crate::failure::{Failure, reason};
@@ -52,12 +52,12 @@ impl Output {
     pub fn to(path: Option<&Path>) -> Result<Output, Failure> {
         let Some(path) = path.filter(|path| *path != Path::new("-")) else { return Ok(Output::standard()) };
         if is_read(path, env::args_os().skip(1)) {
-            return Err(Failure::input(say!(
+            return Err(Failure::input(tr!(
                 "{shown} is what the report is made from, and is not overwritten",
                 "{shown} 是报告的来源，不会被覆盖",
                 shown = path.display().to_string()
             ))
-            .hint(say!("name another file after -o", "请在 -o 后面写另一个文件名")));
+            .hint(tr!("name another file after -o", "请在 -o 后面写另一个文件名")));
         }
         Output::open(path).map_err(|error| unwritable(path, &error))
     }
@@ -152,33 +152,33 @@ fn unwritable(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display().to_string();
     let failure = refused(Text::same(shown.as_str()), error);
     match error.kind() {
-        ErrorKind::NotFound => failure.hint(say!("make its folder first", "请先创建它所在的文件夹")),
-        ErrorKind::IsADirectory => failure.hint(say!(
+        ErrorKind::NotFound => failure.hint(tr!("make its folder first", "请先创建它所在的文件夹")),
+        ErrorKind::IsADirectory => failure.hint(tr!(
             "name a file in it, such as {shown}/report.txt",
             "请写文件夹里的一个文件，例如 {shown}/report.txt",
-            shown = shown
+            shown
         )),
         ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => {
-            failure.hint(say!("write to a folder of your own", "请写到自己有权限的文件夹"))
+            failure.hint(tr!("write to a folder of your own", "请写到自己有权限的文件夹"))
         }
         _ => failure,
     }
 }
 
 fn unwritable_standard(error: &io::Error) -> Failure {
-    refused(say!("the standard output", "标准输出"), error)
+    refused(tr!("the standard output", "标准输出"), error)
 }
 
 fn refused(shown: Text, error: &io::Error) -> Failure {
-    let failure = Failure::input(say!(
+    let failure = Failure::input(tr!(
         "{shown} cannot be written: {reason}",
         "无法写入 {shown}：{reason}",
-        shown = shown,
+        shown,
         reason = reason(error)
     ));
     match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
-            failure.hint(say!("make room, or write to another disk", "请腾出空间，或写到别的磁盘"))
+            failure.hint(tr!("make room, or write to another disk", "请腾出空间，或写到别的磁盘"))
         }
         _ => failure,
     }

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use locklab_core::i18n::Text;
 use locklab_core::locks::{self, Kind};
-use locklab_core::say;
 use locklab_core::scenario::{self, Scenario, library};
+use locklab_core::tr;
 
 use crate::failure::Failure;
 use crate::input::{self, Source};
@@ -29,8 +29,8 @@ pub fn read(name: &str) -> Result<Kind, Failure> {
     let path = Path::new(name);
     let bytes = input::read_bytes(path, MOST)?;
     let text = String::from_utf8(bytes).map_err(|_| {
-        Failure::input(say!("{name} is not text in UTF-8", "{name} 不是 UTF-8 文本", name = name))
-            .hint(say!("a listing is a text file", "listing 是文本文件"))
+        Failure::input(tr!("{name} is not text in UTF-8", "{name} 不是 UTF-8 文本", name))
+            .hint(tr!("a listing is a text file", "listing 是文本文件"))
     })?;
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     // Editors on Windows put a mark before the first line.
@@ -89,9 +89,9 @@ pub fn settled_one(source: Source, lock: Option<&String>) -> Result<(Source, Opt
 }
 
 fn several() -> Failure {
-    Failure::input(say!(
+    Failure::input(tr!(
         "a search takes only one file with a lock of one's own at a time",
         "一次只能搜索一个自己的 listing 文件"
     ))
-    .hint(say!("run it once for each; shipped locks can stand beside it", "请分几次运行；内置的锁可以同时写上"))
+    .hint(tr!("run it once for each; shipped locks can stand beside it", "请分几次运行；内置的锁可以同时写上"))
 }

@@ -2,9 +2,9 @@
 
 use std::process::{Command, Stdio};
 
-use locklab_core::address::Address;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::replay::Address;
+use locklab_core::tr;
 
 use crate::failure::{Ending, Failure};
 use crate::note::note;
@@ -32,7 +32,7 @@ pub fn open(run: Option<&Address>, language: Language) -> Result<Ending, Failure
     let server = PageServer::bind(0)?;
     let fragment = run.map(|address| format!("#{address}")).unwrap_or_default();
     let url = format!("{}{fragment}", server.url());
-    note(&say!("the page is at {url}; stop with Ctrl-C", "页面地址：{url}；按 Ctrl-C 停止", url = url), language);
+    note(&tr!("the page is at {url}; stop with Ctrl-C", "页面地址：{url}；按 Ctrl-C 停止", url), language);
     // Where there is no browser the address has been told all the same.
     let _ = OPENERS.iter().any(|opener| launch(opener, &url));
     server.serve()
@@ -50,9 +50,9 @@ impl From<ServeError> for Failure {
     fn from(error: ServeError) -> Failure {
         let message = match &error {
             ServeError::NoPage => {
-                say!("this program was built without the page", "编译这个程序时还没有构建页面")
+                tr!("this program was built without the page", "编译这个程序时还没有构建页面")
             }
-            ServeError::Port { port, source } => say!(
+            ServeError::Port { port, source } => tr!(
                 "cannot listen on port {port}: {reason}",
                 "无法监听端口 {port}：{reason}",
                 port = port.to_string(),
@@ -61,7 +61,7 @@ impl From<ServeError> for Failure {
         };
         let hint = match &error {
             ServeError::NoPage => Text::same("cargo xtask web && cargo run --release -- serve"),
-            ServeError::Port { .. } => say!(
+            ServeError::Port { .. } => tr!(
                 "choose another port with --port; 0 takes any that is free",
                 "请用 --port 换一个端口；0 表示任选一个空闲端口"
             ),

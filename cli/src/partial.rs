@@ -1,7 +1,7 @@
 //! What one shard has come to, as a file: `locklab merge` puts the shards together. The format, version 2, is described in docs/search.md.
 
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -135,13 +135,13 @@ impl SourceText {
 
 /// A file that says what no shard can have found.
 pub fn damaged(why: Text) -> Failure {
-    Failure::input(say!("the files are damaged: {why}", "文件已损坏：{why}", why = why))
+    Failure::input(tr!("the files are damaged: {why}", "文件已损坏：{why}", why))
 }
 
 /// Shards that have to be done, or done again.
 pub fn missing(lacking: &[u32], of: u32) -> Failure {
     let names: Vec<String> = lacking.iter().map(|index| format!("{index}/{of}")).collect();
-    Failure::input(say!("shards are missing: {names}", "缺少这些份：{names}", names = Text::list(&names))).hint(say!(
+    Failure::input(tr!("shards are missing: {names}", "缺少这些份：{names}", names = Text::list(&names))).hint(tr!(
         "make them with the same options and --shard {first}",
         "请用同样的选项加 --shard {first} 把它们补上",
         first = names[0]

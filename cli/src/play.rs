@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use locklab_core::address::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
 use locklab_core::check::{self, Report};
 use locklab_core::history::History;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::{self, Kind};
-use locklab_core::say;
+use locklab_core::replay::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
 use locklab_core::scenario::{self, Comparison, Expectation, Scenario};
 use locklab_core::sim::{self, NotApplicable, Plan, Unplayable};
+use locklab_core::tr;
 
 use crate::failure::Failure;
 use crate::input::Source;
@@ -53,7 +53,7 @@ impl Ground {
         }
         let wall = named.is_any() || time_scale.is_some() || *clock == Some(ClockName::Wall);
         if wall && *clock == Some(ClockName::Virtual) {
-            return Err(Failure::input(say!(
+            return Err(Failure::input(tr!(
                 "--redis, --postgres and --time-scale are for the wall clock: the virtual clock takes no time, and moves only servers of the run's own",
                 "--redis、--postgres 和 --time-scale 用于真实时钟：虚拟时钟不花时间，而且只能拨动本次运行自己的服务器"
             )));
@@ -67,8 +67,8 @@ impl Ground {
     pub fn check_played(&self, played: usize) -> Result<(), Failure> {
         match self {
             Ground::Live(_) if played == 0 => {
-                let what = say!("nothing could be played live", "没有任何一次运行能在真实服务器上进行");
-                Err(Failure::input(what).hint(say!("without --live it is simulated", "去掉 --live 就是模拟运行")))
+                let what = tr!("nothing could be played live", "没有任何一次运行能在真实服务器上进行");
+                Err(Failure::input(what).hint(tr!("without --live it is simulated", "去掉 --live 就是模拟运行")))
             }
             _ => Ok(()),
         }
@@ -373,12 +373,8 @@ pub fn changes(settings: &[String]) -> Result<Vec<Change>, Failure> {
 fn change(setting: &str) -> Result<Change, Failure> {
     match setting.split_once('=') {
         Some((key, value)) => Ok(Change { key: key.trim().to_owned(), value: value.trim().to_owned() }),
-        None => Err(Failure::input(say!(
-            "\"{setting}\" is not KEY=VALUE",
-            "\"{setting}\" 不是 KEY=VALUE",
-            setting = setting
-        ))
-        .hint(say!("for example --set ttl=5s", "例如 --set ttl=5s"))),
+        None => Err(Failure::input(tr!("\"{setting}\" is not KEY=VALUE", "\"{setting}\" 不是 KEY=VALUE", setting))
+            .hint(tr!("for example --set ttl=5s", "例如 --set ttl=5s"))),
     }
 }
 

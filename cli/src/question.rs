@@ -2,8 +2,8 @@
 
 use locklab_core::check::Property;
 use locklab_core::explore;
-use locklab_core::say;
 use locklab_core::sim::Allowance;
+use locklab_core::tr;
 
 use crate::failure::Failure;
 use crate::play::Stage;
@@ -24,7 +24,7 @@ pub fn properties(names: &[String], usual: &[Property]) -> Result<Vec<Property>,
     }
     let read = |name: &String| {
         name.parse::<Property>().map_err(|error| {
-            let message = say!("there is no property \"{name}\"", "没有性质 \"{name}\"", name = name);
+            let message = tr!("there is no property \"{name}\"", "没有性质 \"{name}\"", name);
             Failure::input(message).hint(error.hint())
         })
     };

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use locklab_core::address::{Address, Check, ScenarioAddress};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::replay::{Address, Check, ScenarioAddress};
 use locklab_core::scenario::library;
+use locklab_core::tr;
 
 use crate::args::ReplayArguments;
 use crate::failure::{Ending, Failure};
@@ -35,8 +35,7 @@ pub fn replay(arguments: &ReplayArguments, language: Language) -> Result<Ending,
 
 /// Reads an address.
 pub fn parse(text: &str) -> Result<Address, Failure> {
-    text.parse()
-        .map_err(|error: locklab_core::address::AddressError| Failure::input(error.message()).hint(error.hint()))
+    text.parse().map_err(|error: locklab_core::replay::AddressError| Failure::input(error.message()).hint(error.hint()))
 }
 
 /// The scenario of an address, and what to say if it is no longer the one that was meant.
@@ -61,23 +60,19 @@ pub fn source(scenario: &ScenarioAddress) -> Result<(Source, Option<Text>), Fail
 
 fn changed(name: &str, bytes: &[u8], check: Check) -> Option<Text> {
     (Check::of(bytes) != check).then(|| {
-        say!(
-            "the scenario {name} has changed since this address was made",
-            "场景 {name} 在生成这个地址之后改过",
-            name = name
-        )
+        tr!("the scenario {name} has changed since this address was made", "场景 {name} 在生成这个地址之后改过", name)
     })
 }
 
 fn other_run() -> Text {
-    say!(
+    tr!(
         "this is not the run that the address was made from: another version of Locklab, or a changed scenario",
         "这次运行与生成地址时的不同：Locklab 的版本不同，或场景改过"
     )
 }
 
 fn no_longer(name: &str) -> Failure {
-    Failure::input(say!("there is no built-in scenario {name}", "没有内置场景 {name}", name = name)).hint(say!(
+    Failure::input(tr!("there is no built-in scenario {name}", "没有内置场景 {name}", name)).hint(tr!(
         "the address may be from another version of Locklab; this one has: locklab list scenarios",
         "这个地址可能来自其他版本的 Locklab；本版本有哪些场景：locklab list scenarios"
     ))

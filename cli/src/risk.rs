@@ -5,13 +5,13 @@ mod json;
 mod sampling;
 mod text;
 
-use locklab_core::address::{Change, ChoicesAddress};
 use locklab_core::check::Property;
 use locklab_core::explore::risk::{Drawn, Estimate, Tally, decades};
 use locklab_core::i18n::Language;
-use locklab_core::say;
+use locklab_core::replay::{Change, ChoicesAddress};
 use locklab_core::scenario;
 use locklab_core::time::Span;
+use locklab_core::tr;
 use locklab_core::view::chart::{Curve, CurvePoint, Unit};
 use locklab_core::view::svg::StyleSheet;
 
@@ -138,7 +138,7 @@ impl Assessment {
                 words: estimate.in_one_number(),
             }
         };
-        let title = say!(
+        let title = tr!(
             "{title} ({lock}): the chance for each acquisition that {property} breaks",
             "{title}（{lock}）：每次加锁破坏“{property}”的概率",
             title = self.inquiry.stage.scenario.title,
@@ -147,7 +147,7 @@ impl Assessment {
         );
         Curve {
             title: title.in_language(language).to_owned(),
-            axis: say!("the time to live", "租约时长 ttl"),
+            axis: tr!("the time to live", "租约时长 ttl"),
             unit: Unit::Micros,
             points: self.curve.iter().map(point).collect(),
         }

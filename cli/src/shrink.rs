@@ -2,14 +2,14 @@
 
 use std::fmt::Write as _;
 
-use locklab_core::address::{Address, ChoicesAddress};
 use locklab_core::check::Property;
 use locklab_core::explore::shrink::{Case, CaseChoices, NotBroken, Shrink, with_expected};
 use locklab_core::history::History;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::Kind;
-use locklab_core::say;
+use locklab_core::replay::{Address, ChoicesAddress};
 use locklab_core::scenario::library;
+use locklab_core::tr;
 
 use crate::args::ShrinkArguments;
 use crate::failure::{Ending, Failure};
@@ -74,7 +74,7 @@ pub fn shrink(arguments: &ShrinkArguments, language: Language) -> Result<Ending,
     drop(line);
     if arguments.output.is_some() {
         if !shrunk.plays_by_default() {
-            let words = say!(
+            let words = tr!(
                 "this run breaks by its choices of order, which no scenario holds: play it with locklab replay {address}",
                 "这次运行的破坏取决于事件顺序的选择，场景文件里写不下：请用 locklab replay {address} 重放",
                 address = shrunk.played.address().map(|address| address.to_string()).unwrap_or_default()
@@ -105,7 +105,7 @@ pub fn shrunk(
     let mut is_smallest = false;
     while !is_smallest && goes_on() {
         is_smallest = !shrink.advance(1);
-        line.show(|| say!("{tries} smaller runs tried", "已尝试 {tries} 次更小的运行", tries = shrink.tries()));
+        line.show(|| tr!("{tries} smaller runs tried", "已尝试 {tries} 次更小的运行", tries = shrink.tries()));
     }
     let Case { text, choices } = shrink.best().clone();
     let choices = match choices {
@@ -138,19 +138,19 @@ impl Shrunk {
 pub fn page(shrunk: &Shrunk, language: Language) -> String {
     let say = |text: Text| text.in_language(language).to_owned();
     let mut page = String::new();
-    let heading = say!(
+    let heading = tr!(
         "The smallest run that still breaks {property}",
         "仍然破坏“{property}”的最小运行",
         property = shrunk.property.called()
     );
     let _ = writeln!(page, "{STRONG}{}{STRONG:#}", say(heading));
     page.push_str(&report::story(&shrunk.played, language));
-    let _ = writeln!(page, "\n{STRONG}{}{STRONG:#}", say(say!("Its scenario", "它的场景")));
+    let _ = writeln!(page, "\n{STRONG}{}{STRONG:#}", say(tr!("Its scenario", "它的场景")));
     for line in shrunk.text.trim().lines() {
         let _ = writeln!(page, "{}", format!("    {line}").trim_end());
     }
     if !shrunk.plays_by_default() {
-        let words = say!(
+        let words = tr!(
             "The run breaks by its choices of order, which no scenario holds: only its address plays it.",
             "这次运行的破坏取决于事件顺序的选择，场景里写不下：只有它的地址能重放。"
         );
@@ -160,12 +160,12 @@ pub fn page(shrunk: &Shrunk, language: Language) -> String {
         let _ = writeln!(page, "\n    locklab replay {address}");
     }
     let effort = match shrunk.is_smallest {
-        true => say!(
+        true => tr!(
             "{tries} smaller runs tried; nothing more can be left out or shortened alone",
             "尝试了 {tries} 次更小的运行；再单独去掉或缩短任何一处都不会被破坏",
             tries = shrunk.tries
         ),
-        false => say!(
+        false => tr!(
             "ended after {tries} smaller runs: it may become smaller still",
             "尝试了 {tries} 次更小的运行后停止：也许还能更小",
             tries = shrunk.tries
@@ -200,12 +200,12 @@ fn broken(arguments: &ShrinkArguments) -> Result<Broken, Failure> {
 fn recorded(history: &History, arguments: &ShrinkArguments) -> Result<Broken, Failure> {
     let name = &history.header.scenario;
     let found = library::find(name).ok_or_else(|| {
-        Failure::input(say!(
+        Failure::input(tr!(
             "the history is of the scenario {name}, which is not built in",
             "这份历史记录的场景 {name} 不是内置场景",
-            name = name
+            name
         ))
-        .hint(say!(
+        .hint(tr!(
             "a history does not hold its scenario: name the file, locklab shrink FILE --lock {lock}, with the --set and --seed of the run",
             "历史记录不包含场景本身：请写场景文件，locklab shrink 文件 --lock {lock}，并带上当时的 --set 和 --seed",
             lock = &*history.header.lock
@@ -223,12 +223,12 @@ fn recorded(history: &History, arguments: &ShrinkArguments) -> Result<Broken, Fa
 }
 
 fn nothing_broken(lock: &Kind) -> Failure {
-    Failure::input(say!(
+    Failure::input(tr!(
         "the run with the lock {lock} breaks nothing",
         "使用锁 {lock} 的这次运行没有破坏任何性质",
         lock = &*lock.name
     ))
-    .hint(say!(
+    .hint(tr!(
         "name another lock with --lock, or let locklab explore find a run that breaks",
         "用 --lock 换一把锁，或用 locklab explore 找出会破坏的运行"
     ))
@@ -236,13 +236,13 @@ fn nothing_broken(lock: &Kind) -> Failure {
 
 fn not_broken(lock: &Kind, property: Property) -> Failure {
     let (name, lock) = (property.called(), &*lock.name);
-    Failure::input(say!(
+    Failure::input(tr!(
         "played in the simulator, the run with the lock {lock} does not break {name}",
         "在模拟器里，使用锁 {lock} 的这次运行没有破坏“{name}”",
-        lock = lock,
-        name = name
+        lock,
+        name
     ))
-    .hint(say!(
+    .hint(tr!(
         "a run with a seed or changed values needs the same --seed and --set",
         "如果当时用了种子或改过场景，请带上同样的 --seed 和 --set"
     ))

@@ -3,17 +3,17 @@
 //! A run is a pure function from a scenario and a list of choices to a history; everything else reads histories.
 //! The rooms, in the order in which they may know each other, are in `ARCHITECTURE.md`.
 
-pub mod address;
 pub mod check;
 pub mod choices;
 pub mod compare;
+mod config;
 pub mod explore;
 pub mod game;
 pub mod history;
 pub mod i18n;
 pub mod lesson;
 pub mod locks;
-mod reading;
+pub mod replay;
 pub mod resource;
 pub mod scenario;
 pub mod servers;

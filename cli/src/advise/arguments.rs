@@ -2,8 +2,8 @@
 
 use clap::Args;
 use locklab_core::compare::advice::{Check, Server, Stakes, Task};
-use locklab_core::say;
 use locklab_core::time::Span;
+use locklab_core::tr;
 
 use crate::options::{ListFormat, Rule};
 
@@ -62,6 +62,6 @@ pub fn work(text: &str) -> Result<Work, Rule> {
         return Ok(Work::Unknown);
     }
     text.parse().map(Work::AtMost).map_err(|_| {
-        Rule(say!("write a time such as 200ms or 3s, or unknown", "请写一个时间，如 200ms 或 3s；不知道就写 unknown"))
+        Rule(tr!("write a time such as 200ms or 3s, or unknown", "请写一个时间，如 200ms 或 3s；不知道就写 unknown"))
     })
 }

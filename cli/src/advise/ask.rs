@@ -4,7 +4,7 @@ use std::io::{self, BufRead, IsTerminal, Read, Write};
 
 use locklab_core::compare::advice::{Check, Server, Situation, Stakes, Task};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 
 use super::arguments::{AdviseArguments, Work, work};
 use crate::failure::Failure;
@@ -64,7 +64,7 @@ impl Asker {
 
     fn servers(&self) -> Result<Vec<Server>, Failure> {
         self.list(&Server::asks(), Server::ALL, Server::name, Server::title);
-        self.tell(&say!("several, with commas between", "可多选，用逗号分隔"));
+        self.tell(&tr!("several, with commas between", "可多选，用逗号分隔"));
         self.ask("--servers", &names(Server::ALL, Server::name), &from_the_list(), |line| {
             let parts = line.split([',', ' ', '，', '、']).filter(|part| !part.is_empty());
             let picked: Option<Vec<Server>> = parts.map(|part| pick(part, Server::ALL, Server::name)).collect();
@@ -73,10 +73,10 @@ impl Asker {
     }
 
     fn work(&self) -> Result<Work, Failure> {
-        self.heading(&say!("How long does the work take at most?", "工作最长需要多久？"));
-        let allowed = say!("a time such as 200ms or 3s, or unknown", "一个时间，如 200ms 或 3s；不知道就写 unknown");
+        self.heading(&tr!("How long does the work take at most?", "工作最长需要多久？"));
+        let allowed = tr!("a time such as 200ms or 3s, or unknown", "一个时间，如 200ms 或 3s；不知道就写 unknown");
         self.tell(&allowed);
-        let again = say!("please answer with {allowed}", "请回答{allowed}", allowed = allowed);
+        let again = tr!("please answer with {allowed}", "请回答{allowed}", allowed);
         self.ask("--work", &["200ms", "3s", "unknown"], &again, |line| work(line).ok())
     }
 
@@ -144,30 +144,30 @@ fn names<A: Copy>(answers: &[A], name: fn(A) -> &'static str) -> Vec<&'static st
 }
 
 fn from_the_list() -> Text {
-    say!("please answer with a number or a name from the list", "请用列表中的编号或名字回答")
+    tr!("please answer with a number or a name from the list", "请用列表中的编号或名字回答")
 }
 
 fn unsaid(option: &str, answers: &[&str]) -> Failure {
-    let message = say!(
+    let message = tr!(
         "the answers ended before the questions, and {option} was not given",
         "问题还没问完，回答就结束了，而命令行没有写 {option}",
-        option = option
+        option
     );
     Failure::input(message).hint(takes(option, answers))
 }
 
 fn not_understood(option: &str, answers: &[&str]) -> Failure {
-    let message = say!(
+    let message = tr!(
         "none of {count} answers was one, and {option} was not given",
         "连续 {count} 个回答都不合要求，而命令行没有写 {option}",
         count = TRIES,
-        option = option
+        option
     );
     Failure::input(message).hint(takes(option, answers))
 }
 
 fn takes(option: &str, answers: &[&str]) -> Text {
-    say!("{option} takes {names}", "{option} 可以是 {names}", option = option, names = Text::list(answers))
+    tr!("{option} takes {names}", "{option} 可以是 {names}", option, names = Text::list(answers))
 }
 
 #[cfg(test)]

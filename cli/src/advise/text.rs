@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use locklab_core::compare::advice::{Advice, Check, Reason, Situation, Stakes};
 use locklab_core::compare::{Answer, Mechanism};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 
 use crate::terminal::{self, ALARM, FINE, HINT, STRONG};
 
@@ -14,22 +14,17 @@ pub fn page(situation: &Situation, advice: &Advice, language: Language) -> Strin
     let mut page = Page { language, text: String::new() };
     page.headline(advice);
     page.paragraph("", "", &first_question(situation));
-    page.heading(&say!("Because", "理由"));
+    page.heading(&tr!("Because", "理由"));
     for reason in advice.reasons.iter().filter(|reason| reason.is_good() && reason.found.runs > 0) {
         page.point(&cell(reason));
     }
     for (why, threats) in without_concern(&advice.reasons) {
-        page.point(&say!(
-            "{why}, so no concern: {threats}",
-            "{why}，所以无需担心：{threats}",
-            why = why,
-            threats = threats
-        ));
+        page.point(&tr!("{why}, so no concern: {threats}", "{why}，所以无需担心：{threats}", why, threats));
     }
     if !advice.rejected.is_empty() {
-        page.heading(&say!("Why not", "为什么不用"));
+        page.heading(&tr!("Why not", "为什么不用"));
         for reason in &advice.rejected {
-            let said = say!(
+            let said = tr!(
                 "{mechanism}: {cell}",
                 "{mechanism}：{cell}",
                 mechanism = reason.cell.mechanism.title(),
@@ -38,21 +33,21 @@ pub fn page(situation: &Situation, advice: &Advice, language: Language) -> Strin
             let chosen = advice.reasons.iter().find(|chosen| chosen.cell.threat == reason.cell.threat);
             page.point(&match chosen.filter(|chosen| !chosen.is_good()) {
                 None => said,
-                Some(chosen) => say!(
+                Some(chosen) => tr!(
                     "{said}; the choice is {sentence}",
                     "{said}；所选做法：{sentence}",
-                    said = said,
+                    said,
                     sentence = chosen.found.sentence()
                 ),
             });
         }
     }
     if !advice.alternatives.is_empty() {
-        page.heading(&say!("As good", "同样可用"));
+        page.heading(&tr!("As good", "同样可用"));
         advice.alternatives.iter().for_each(|mechanism| page.point(&mechanism.title()));
     }
     if !advice.left.is_empty() {
-        page.heading(&say!("What is left to fix at the resource and around it", "还要在资源处和周边补上的"));
+        page.heading(&tr!("What is left to fix at the resource and around it", "还要在资源处和周边补上的"));
         for (remedy, reasons) in by_remedy(&advice.left, situation.check) {
             page.point(&remedy);
             for reason in reasons {
@@ -84,7 +79,7 @@ fn without_concern(reasons: &[Reason]) -> Vec<(Text, Text)> {
         let Answer::NotApplicable { why } = &reason.found.answer else { continue };
         let title = reason.cell.threat.title();
         match all.iter_mut().find(|(known, _)| known == why) {
-            Some((_, threats)) => *threats = say!("{one}; {other}", "{one}；{other}", one = &*threats, other = title),
+            Some((_, threats)) => *threats = tr!("{one}; {other}", "{one}；{other}", one = &*threats, other = title),
             None => all.push((why.clone(), title)),
         }
     }
@@ -93,17 +88,17 @@ fn without_concern(reasons: &[Reason]) -> Vec<(Text, Text)> {
 
 /// A cell as a reason: what was tried, and what came of it.
 fn cell(reason: &Reason) -> Text {
-    let said = say!(
+    let said = tr!(
         "{threat}: {sentence}",
         "{threat}：{sentence}",
         threat = reason.cell.threat.title(),
         sentence = reason.found.sentence()
     );
     match reason.is_strict && reason.found.overlapped > 0 {
-        true => say!(
+        true => tr!(
             "{said}, and the service let two in at once in {overlapped}",
             "{said}，其中 {overlapped} 次锁服务同时放进了两个客户端",
-            said = said,
+            said,
             overlapped = reason.found.overlapped
         ),
         false => said,
@@ -113,19 +108,19 @@ fn cell(reason: &Reason) -> Text {
 /// The first question: efficiency or correctness?
 fn first_question(situation: &Situation) -> Text {
     match situation.stakes {
-        Stakes::Waste => say!(
+        Stakes::Waste => tr!(
             "The lock is for efficiency: a rare double execution only wastes work, so it need not survive everything.",
             "加锁是为了效率：偶尔执行两次只是浪费，不必扛住一切故障。"
         ),
-        Stakes::Harm | Stakes::Money if situation.check == Check::Nothing => say!(
+        Stakes::Harm | Stakes::Money if situation.check == Check::Nothing => tr!(
             "One wrong run does damage, and where it is done nothing can be checked: no lock closes that gap by itself.",
             "错一次就有损害，而执行的地方什么都检查不了：单靠锁堵不上这个缺口。"
         ),
-        Stakes::Harm => say!(
+        Stakes::Harm => tr!(
             "One wrong run does damage: a lock is a turnstile at the entrance, and the resource keeps its own rules.",
             "错一次就有损害：锁只是入口的闸机，资源还要守住自己的规则。"
         ),
-        Stakes::Money => say!(
+        Stakes::Money => tr!(
             "Not once, whatever fails: the resource keeps its own rules, and a service that forgets its locks is out of the question.",
             "无论什么故障，一次都不行：资源守住自己的规则，会丢锁的服务不予考虑。"
         ),
@@ -144,10 +139,10 @@ impl Page {
             false => advice.choice.title(),
         };
         let (words, style) = match (advice.is_enough(), advice.needs_no_lock()) {
-            (true, true) => (say!("You need no lock", "你不需要锁"), FINE),
-            (true, false) => (say!("Take this lock", "建议用这把锁"), FINE),
+            (true, true) => (tr!("You need no lock", "你不需要锁"), FINE),
+            (true, false) => (tr!("Take this lock", "建议用这把锁"), FINE),
             (false, _) => (
-                say!(
+                tr!(
                     "Nothing here is enough by itself; this keeps the most",
                     "现有条件下没有哪种做法足够；守住最多的是这一种"
                 ),
@@ -168,11 +163,11 @@ impl Page {
     fn again(&mut self, choice: &Mechanism, advice: &Advice) {
         let against = advice.left.first().or(advice.reasons.first()).map(|reason| reason.cell.threat.name());
         let Some(against) = against else { return };
-        let words = say!(
+        let words = tr!(
             "see any of these with its runs: locklab compare --locks {lock} --against {against}",
             "查看任一条背后的运行：locklab compare --locks {lock} --against {against}",
             lock = choice.name(),
-            against = against
+            against
         );
         let words = words.in_language(self.language).to_owned();
         let _ = writeln!(self.text, "\n{HINT}{words}{HINT:#}");

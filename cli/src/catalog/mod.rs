@@ -12,8 +12,8 @@ use locklab_core::check::{Property, TOTALS, happenings};
 use locklab_core::compare::Threat;
 use locklab_core::i18n::Text;
 use locklab_core::locks;
-use locklab_core::say;
 use locklab_core::scenario::{Scenario, library};
+use locklab_core::tr;
 
 use crate::args::Topic;
 
@@ -42,26 +42,26 @@ pub fn topics() -> impl Iterator<Item = Topic> {
 /// What a topic is about.
 pub fn heading(topic: Topic) -> Text {
     match topic {
-        Topic::Locks => say!("Locks", "锁"),
-        Topic::Guards => say!("Guards at the resource, without a lock", "资源自己的防护（不用锁）"),
-        Topic::Scenarios => say!("Scenarios", "场景"),
-        Topic::Faults => say!("Faults (a scenario writes them: [[fault]])", "故障（场景里写成 [[fault]]）"),
-        Topic::Threats => say!(
+        Topic::Locks => tr!("Locks", "锁"),
+        Topic::Guards => tr!("Guards at the resource, without a lock", "资源自己的防护（不用锁）"),
+        Topic::Scenarios => tr!("Scenarios", "场景"),
+        Topic::Faults => tr!("Faults (a scenario writes them: [[fault]])", "故障（场景里写成 [[fault]]）"),
+        Topic::Threats => tr!(
             "Threats (the columns of a comparison: locklab compare --against pause)",
             "考验（对比的各列：locklab compare --against pause）"
         ),
-        Topic::Properties => say!("Properties", "性质"),
-        Topic::Milestones => say!(
+        Topic::Properties => tr!("Properties", "性质"),
+        Topic::Milestones => tr!(
             "Milestones (a fault waits for them: at = \"A.acquired\")",
             "里程碑（故障等待它们：at = \"A.acquired\"）"
         ),
         Topic::Happenings => {
-            say!(
+            tr!(
                 "Happenings (an expectation names them: happens = [\"A.write-refused\"])",
                 "事件（预期中写它们：happens = [\"A.write-refused\"]）"
             )
         }
-        Topic::Totals => say!(
+        Topic::Totals => tr!(
             "Figures (an expectation names them: totals = {{ overlap = \"2s\" }})",
             "指标（预期中写它们：totals = {{ overlap = \"2s\" }}）"
         ),

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 
 use super::matrix::{Bounds, Entry, Matrix, Row, cost_headings, cost_legend, costs, legend, name, sentence, unplayed};
 use super::sheet::escaped;
@@ -32,7 +32,7 @@ section:target { outline: 3px solid #2a78d6; outline-offset: .5rem; }
 /// The document.
 pub fn document(matrix: &Matrix, language: Language) -> String {
     let say = |text: &Text| escaped(text.in_language(language));
-    let mut page = opening(say!("Locks compared", "锁的对比").in_language(language), language);
+    let mut page = opening(tr!("Locks compared", "锁的对比").in_language(language), language);
     if let Some(words) = unplayed(matrix) {
         let _ = writeln!(page, "<p>{}</p>", say(&words));
     }

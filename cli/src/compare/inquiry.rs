@@ -1,7 +1,7 @@
 //! What is asked of a comparison, and the same made ready.
 
 use locklab_core::compare::{self, Cell, Mechanism, Threat, mechanisms, mechanisms_named};
-use locklab_core::say;
+use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use super::CompareArguments;
@@ -65,7 +65,7 @@ fn chosen(names: &[String]) -> Result<Vec<Mechanism>, Failure> {
             continue;
         }
         let named = mechanisms_named(name).map_err(|unknown| {
-            let all = || say!("all locks: locklab list locks", "查看所有锁：locklab list locks");
+            let all = || tr!("all locks: locklab list locks", "查看所有锁：locklab list locks");
             Failure::input(unknown.message).hint(unknown.hint.unwrap_or_else(all))
         })?;
         rows.extend(named.into_iter().filter(|row| !rows.contains(row)).collect::<Vec<_>>());
@@ -80,8 +80,7 @@ fn threats(names: &[String]) -> Result<Vec<Threat>, Failure> {
     }
     let read = |name: &String| {
         name.trim().parse::<Threat>().map_err(|unknown| {
-            let message =
-                say!("there is no \"{name}\" to compare against", "对比里没有 \"{name}\" 这一项", name = name);
+            let message = tr!("there is no \"{name}\" to compare against", "对比里没有 \"{name}\" 这一项", name);
             Failure::input(message).hint(unknown.hint())
         })
     };

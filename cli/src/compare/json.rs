@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use locklab_core::compare::{Answer, ROUND_TRIP};
-use locklab_core::i18n::{Language, Say};
+use locklab_core::i18n::{Language, Localize};
 use serde::Serialize;
 
 use super::figures::{Figures, Words};
@@ -80,7 +80,7 @@ fn row(row: &Row) -> JsonRow<'_> {
         resource: row.mechanism.means.name(),
         title: Words::of(&row.mechanism.title()),
         cost: row.cost.as_ref().map(|cost| JsonCost {
-            messages_per_acquisition: cost.messages.say(Language::English),
+            messages_per_acquisition: cost.messages.localize(Language::English),
             acquire_micros: cost.acquire.0,
             round_trip_micros: ROUND_TRIP.0,
             hand_over_micros: cost.hand_over.map(|span| span.0),

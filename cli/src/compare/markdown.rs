@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 
 use super::matrix::{Bounds, Matrix, cost_headings, cost_legend, costs, legend, letter};
 use super::sheet::Sheet;
@@ -13,7 +13,7 @@ pub fn document(matrix: &Matrix, language: Language) -> String {
     let say = |text: &Text| text.in_language(language).to_owned();
     let bounds = Bounds::of(matrix);
     let letters = (0..matrix.threats.len()).map(|column| letter(column).to_string());
-    let headings = [say(&say!("mechanism", "做法"))].into_iter().chain(letters);
+    let headings = [say(&tr!("mechanism", "做法"))].into_iter().chain(letters);
     let headings = headings.chain(cost_headings().map(|heading| say(&heading)));
     let lines = matrix.rows.iter().map(|row| {
         let cells = row.entries.iter().map(|entry| bounds.sign(entry.found.as_ref()).replace('*', "\\*"));

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use locklab_core::compare::{
     Answer, Cost, EDGE_UNIT, Edge, Found, LONGER_LEASE, Means, Mechanism, Scene, Threat, WORK,
 };
-use locklab_core::i18n::{Language, Say, Text};
-use locklab_core::say;
+use locklab_core::i18n::{Language, Localize, Text};
+use locklab_core::tr;
 
 use crate::interrupt::Stop;
 
@@ -89,12 +89,12 @@ impl Bounds {
     fn legend(&self) -> Option<Text> {
         let in_language = |language| {
             let bounds =
-                (1..).zip(&self.0).map(|(number, edge)| format!("{} {}", raised(number), edge.held.say(language)));
+                (1..).zip(&self.0).map(|(number, edge)| format!("{} {}", raised(number), edge.held.localize(language)));
             bounds.collect::<Vec<_>>()
         };
         let (en, zh) = (in_language(Language::English), in_language(Language::Chinese));
         (!self.0.is_empty()).then(|| {
-            say!(
+            tr!(
                 "a raised number: safe only up to this bound (of the fault's length, the clock's step, the work); tried at the same moments, nothing broke up to there, and {unit} more broke it: {bounds}",
                 "右上角的数字：只有不超过这个界限（故障的时长、时钟的跳变、工作的时长）才守得住；在同样的时刻逐一尝试，到此为止都没有破坏，再多 {unit}就破坏了：{bounds}",
                 unit = EDGE_UNIT,
@@ -114,22 +114,22 @@ fn raised(number: usize) -> String {
 /// What the names of the rows and the signs mean.
 pub fn legend(matrix: &Matrix, bounds: &Bounds) -> Vec<Text> {
     let signs = [
-        say!(
+        tr!(
             "a number, great or small: it held; so many runs were tried, and in all of them the resource kept its rules and the others could work",
             "数字（大小不代表好坏）：守住了；尝试了这么多次运行，每一次资源都守住了规则，其他客户端也能工作"
         ),
-        say!(
+        tr!(
             "✗: in some run the resource accepted what it should not have (a stale write, a lost update, an oversale, a second effect)",
             "✗：某次运行中，资源接受了不该接受的请求（迟到写入、丢失更新、超卖、重复生效）"
         ),
-        say!(
+        tr!(
             "○: the resource kept its rules, but in some run the others could not work",
             "○：资源守住了规则，但某次运行中其他客户端无法工作"
         ),
-        say!("·: does not concern this mechanism", "·：与这种做法无关"),
-        say!("*: in some run two clients were inside at the same time", "*：某次运行中，两个客户端同时处于临界区"),
+        tr!("·: does not concern this mechanism", "·：与这种做法无关"),
+        tr!("*: in some run two clients were inside at the same time", "*：某次运行中，两个客户端同时处于临界区"),
     ];
-    let times = say!(
+    let times = tr!(
         "times: the lease lasts {lease} ({longer} where a service grants none so short) and its holder works for {work}; a lock of your own with fixed times, such as a renewal every so many seconds, is judged with this lease too",
         "时间：租约 {lease}（服务不接受这么短的租约时为 {longer}），持有者工作 {work}；自己的锁如果写死了时间，如每隔几秒续期，同样按这个租约来判断",
         lease = Scene::Update.lease(),
@@ -144,13 +144,13 @@ fn names(matrix: &Matrix) -> Vec<Text> {
     let mechanisms = || matrix.rows.iter().map(|row| &row.mechanism);
     let has = |means| mechanisms().any(|mechanism| mechanism.means == means && mechanism.name().contains('+'));
     let none = mechanisms().any(|mechanism| !mechanism.lock.promises.exclusion);
-    let none = none.then(|| say!("none: no lock at all", "none：完全不用锁"));
+    let none = none.then(|| tr!("none: no lock at all", "none：完全不用锁"));
     let each: Vec<(&str, Text)> =
         Means::ALL.into_iter().filter(|(_, means)| has(*means)).map(|(name, means)| (name, means.title())).collect();
     let added = (!each.is_empty()).then(|| {
         let en: Vec<String> = each.iter().map(|(name, title)| format!("{name} ({})", title.en)).collect();
         let zh: Vec<String> = each.iter().map(|(name, title)| format!("{name}（{}）", title.zh)).collect();
-        say!(
+        tr!(
             "after + stands what the resource adds of its own: {all}",
             "名字里 + 之后是资源自己的防护：{all}",
             all = Text::new(en.join(", "), zh.join("、"))
@@ -161,7 +161,7 @@ fn names(matrix: &Matrix) -> Vec<Text> {
 
 /// A cell in a sentence.
 pub fn sentence(found: Option<&Found>) -> Text {
-    found.map_or_else(|| say!("not played", "没有运行"), Found::sentence)
+    found.map_or_else(|| tr!("not played", "没有运行"), Found::sentence)
 }
 
 /// The canonical word of a cell's answer.
@@ -174,7 +174,7 @@ pub fn unplayed(matrix: &Matrix) -> Option<Text> {
     let stop = matrix.stopped?;
     let cells = || matrix.rows.iter().flat_map(|row| &row.entries);
     let open = cells().filter(|entry| entry.found.is_none()).count();
-    Some(say!(
+    Some(tr!(
         "{why}: {open} of {all} cells were not played; they are marked {sign}",
         "{why}：{all} 格中有 {open} 格没有运行，标记为 {sign}",
         why = stop.said(),
@@ -191,12 +191,12 @@ pub fn letter(column: usize) -> char {
 
 /// The headings of the costs.
 pub fn cost_headings() -> [Text; 3] {
-    [say!("messages", "消息数"), say!("round trips", "往返次数"), say!("hand-over", "交接")]
+    [tr!("messages", "消息数"), tr!("round trips", "往返次数"), tr!("hand-over", "交接")]
 }
 
 /// What the costs mean.
 pub fn cost_legend() -> Text {
-    say!(
+    tr!(
         "Cost without a fault, latency 1 ms: messages for each acquisition (its renewals and its release too), round trips to get a free lock, and the longest that a waiting client waits once the holder releases (try every 200 ms; -: nobody has to wait).",
         "没有故障时的代价，延迟 1 毫秒：每次加锁的消息数（包括续期与释放）、拿到空闲锁所需的往返次数，以及持有者释放后等待者最长还要等多久（每 200 毫秒尝试一次；-：没有人需要等待）。"
     )
@@ -205,10 +205,10 @@ pub fn cost_legend() -> Text {
 /// The costs of a row, as they are shown.
 pub fn costs(row: &Row) -> [Text; 3] {
     let Some(cost) = &row.cost else { return [Text::same("-"), Text::same("-"), Text::same("-")] };
-    let messages = Text::same(cost.messages.say(Language::English));
+    let messages = Text::same(cost.messages.localize(Language::English));
     let trips = cost.round_trips();
     let trips = format!("{}.{:02}", trips / 100, trips % 100);
     let trips = trips.trim_end_matches('0').trim_end_matches('.').to_owned();
-    let hand_over = cost.hand_over.map_or(Text::same("-"), |span| say!("{span}", "{span}", span = span));
+    let hand_over = cost.hand_over.map_or(Text::same("-"), |span| tr!("{span}", "{span}", span));
     [messages, Text::same(trips), hand_over]
 }

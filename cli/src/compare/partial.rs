@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use locklab_core::check::Property;
 use locklab_core::compare::{Answer, Found, Witness};
-use locklab_core::say;
 use locklab_core::scenario::library;
 use locklab_core::time::Span;
+use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use super::figures::{Figures, Words, WrittenEdge};
@@ -128,9 +128,9 @@ fn read(cell: &WrittenCell) -> Result<Found, Failure> {
 fn read_witness(witness: &WrittenWitness) -> Result<Witness, Failure> {
     let name = &witness.scenario;
     let scene = library::find(name)
-        .ok_or_else(|| damaged(say!("there is no scenario \"{name}\"", "没有场景 \"{name}\"", name = name)))?;
+        .ok_or_else(|| damaged(tr!("there is no scenario \"{name}\"", "没有场景 \"{name}\"", name)))?;
     let breaks = witness.breaks.iter().map(|name| {
-        let unknown = |_| damaged(say!("there is no property \"{name}\"", "没有性质 \"{name}\"", name = name));
+        let unknown = |_| damaged(tr!("there is no property \"{name}\"", "没有性质 \"{name}\"", name));
         name.parse::<Property>().map_err(unknown)
     });
     Ok(Witness {
@@ -142,5 +142,5 @@ fn read_witness(witness: &WrittenWitness) -> Result<Witness, Failure> {
 }
 
 fn no_such_cell() -> Failure {
-    damaged(say!("cells are missing, or there are too many", "格子缺失或多余"))
+    damaged(tr!("cells are missing, or there are too many", "格子缺失或多余"))
 }

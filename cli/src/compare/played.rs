@@ -4,12 +4,12 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
-use locklab_core::address::{Change, ChoicesAddress};
 use locklab_core::compare::{Cell, Cost, Found, Witness};
 use locklab_core::i18n::Language;
 use locklab_core::locks::Kind;
-use locklab_core::say;
+use locklab_core::replay::{Change, ChoicesAddress};
 use locklab_core::scenario::library;
+use locklab_core::tr;
 
 use super::inquiry::Inquiry;
 use super::matrix::{Entry, Matrix, Opened, Row};
@@ -25,7 +25,7 @@ use crate::shard::Shard;
 /// Plays a share of the cells; each comes with its place, and with nothing where the end was asked for before. What is found does not depend on the number of processors.
 pub fn play(cells: &[Cell], shard: Shard, interrupt: &Interrupt, language: Language) -> Vec<(usize, Option<Found>)> {
     let places: Vec<usize> = shard.pieces(cells.len()).collect();
-    let line = ProgressLine::counting(places.len() as u64, &say!("cells", "格"), language);
+    let line = ProgressLine::counting(places.len() as u64, &tr!("cells", "格"), language);
     let found = at_once(&places, |place| {
         let found = (!interrupt.is_asked()).then(|| cells[*place].play());
         line.advance(1);

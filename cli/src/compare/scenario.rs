@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use locklab_core::address::Change;
 use locklab_core::check::{Amount, Property, TOTALS, Verdict};
-use locklab_core::i18n::{Language, Say, Text};
-use locklab_core::say;
+use locklab_core::i18n::{Language, Localize, Text};
+use locklab_core::replay::Change;
+use locklab_core::tr;
 use serde_json::{Value, json};
 
 use super::figures::Words;
@@ -30,12 +30,12 @@ pub fn compare(
     language: Language,
 ) -> Result<String, Failure> {
     if !arguments.against.is_empty() {
-        return Err(Failure::input(say!("a scenario has faults of its own", "场景有自己的故障"))
-            .hint(say!("leave out --against, or leave out the scenario", "请去掉 --against，或去掉场景")));
+        return Err(Failure::input(tr!("a scenario has faults of its own", "场景有自己的故障"))
+            .hint(tr!("leave out --against, or leave out the scenario", "请去掉 --against，或去掉场景")));
     }
     let sources = input::sources(&[PathBuf::from(file)])?;
     let [source] = <[Source; 1]>::try_from(sources)
-        .map_err(|_| Failure::input(say!("one scenario at a time", "一次只能对比一个场景")))?;
+        .map_err(|_| Failure::input(tr!("one scenario at a time", "一次只能对比一个场景")))?;
     let changes = play::changes(&arguments.settings)?;
     let mut stages = Vec::new();
     let mut played: Vec<Played> = Vec::new();
@@ -52,20 +52,20 @@ pub fn compare(
     let title = stage.scenario.title.in_language(language).to_owned();
     let changes = stage.changes.iter().map(|Change { key, value }| format!("{key}={value}"));
     let name = Text::list([stage.scenario.name.to_string()].into_iter().chain(changes));
-    let head = say!("{title} ({name})", "{title}（{name}）", title = title, name = &name);
+    let head = tr!("{title} ({name})", "{title}（{name}）", title, name = &name);
     if matches!(format, CompareFormat::Md | CompareFormat::Csv) {
         // Such a table goes elsewhere by itself.
         sheet.headings[0] = name.in_language(language).to_owned();
     }
     Ok(match format {
         CompareFormat::Text => {
-            let foot = say!(
+            let foot = tr!(
                 "One run of each, with the scenario's own faults. What else could happen: locklab explore.",
                 "每把锁各运行一次，只有场景自己的故障。还可能发生什么：locklab explore。"
             );
             let say = |text: &Text| text.in_language(language).to_owned();
             let note = |played: &Played| {
-                let note = say!("{lock}: {why}\n", "{lock}：{why}\n", lock = &*played.lock, why = why_not(played)?);
+                let note = tr!("{lock}: {why}\n", "{lock}：{why}\n", lock = &*played.lock, why = why_not(played)?);
                 Some(say(&note))
             };
             let notes: String = played.iter().filter_map(note).collect();
@@ -89,10 +89,10 @@ fn sheet(played: &[Played], language: Language) -> Sheet {
     let say = |text: &Text| text.in_language(language).to_owned();
     let names = played.iter().map(|played| played.lock.clone());
     let headings = [String::new()].into_iter().chain(names).collect();
-    let mut lines = vec![line(&say(&say!("verdict", "判定")), played, |played| say(&verdict(played)))];
+    let mut lines = vec![line(&say(&tr!("verdict", "判定")), played, |played| say(&verdict(played)))];
     if played.iter().any(|played| data(played).is_some()) {
         let word = |played: &Played| data(played).map_or(String::from("-"), |word| say(&word));
-        lines.push(line(&say(&say!("data", "数据")), played, word));
+        lines.push(line(&say(&tr!("data", "数据")), played, word));
     }
     for property in Property::ALL {
         let is_broken =
@@ -111,7 +111,7 @@ fn sheet(played: &[Played], language: Language) -> Sheet {
     let safety = TOTALS.iter().filter(|total| played.iter().any(|played| tells(played, total.name)));
     let names = safety.map(|total| total.name).filter(|name| !COSTS.contains(name)).chain(COSTS);
     for name in names {
-        let word = |played: &Played| amount(played, name).map_or(String::from("-"), |amount| amount.say(language));
+        let word = |played: &Played| amount(played, name).map_or(String::from("-"), |amount| amount.localize(language));
         lines.push(line(name, played, word));
     }
     Sheet { headings, lines }
@@ -123,7 +123,7 @@ fn line(name: &str, played: &[Played], word: impl Fn(&Played) -> String) -> Vec<
 
 fn verdict(played: &Played) -> Text {
     match &played.outcome {
-        Outcome::NotApplicable { .. } => say!("not applicable", "不适用"),
+        Outcome::NotApplicable { .. } => tr!("not applicable", "不适用"),
         Outcome::Judged(judged) => {
             let Text { en, zh } = judged.report.upshot.title();
             Text::new(en.to_lowercase(), zh)
@@ -144,8 +144,8 @@ fn data(played: &Played) -> Option<Text> {
     let judged = played.judged()?;
     let is_judged = |rule: &Property| matches!(judged.report.verdict(*rule), Verdict::Holds | Verdict::Broken { .. });
     match judged.report.harm(&judged.history).is_empty() {
-        false => Some(say!("harmed", "受损")),
-        true => Property::OF_DATA.iter().any(is_judged).then(|| say!("unharmed", "无损")),
+        false => Some(tr!("harmed", "受损")),
+        true => Property::OF_DATA.iter().any(is_judged).then(|| tr!("unharmed", "无损")),
     }
 }
 
@@ -174,7 +174,7 @@ fn lock(played: &Played) -> Value {
         .collect();
     let totals: BTreeMap<&str, String> = TOTALS
         .iter()
-        .filter_map(|total| Some((total.name, amount(played, total.name)?.say(Language::English))))
+        .filter_map(|total| Some((total.name, amount(played, total.name)?.localize(Language::English))))
         .collect();
     json!({
         "lock": played.lock,

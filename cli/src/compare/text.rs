@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use anstyle::Style;
 use locklab_core::compare::{Answer, Found};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 use unicode_width::UnicodeWidthStr;
 
 use super::matrix::{
@@ -46,7 +46,7 @@ pub fn page(matrix: &Matrix, language: Language) -> String {
             told(&mut page, row, entry, language);
         }
     } else {
-        let hint = say!(
+        let hint = tr!(
             "open a cell, with the run that is its evidence: locklab compare --locks token-lua --against pause",
             "打开一格，查看作为证据的那次运行：locklab compare --locks token-lua --against pause"
         );
@@ -126,7 +126,7 @@ fn told(page: &mut String, row: &Row, entry: &Entry, language: Language) {
     let say = |text: &Text| text.in_language(language).to_owned();
     let found = entry.found.as_ref();
     let style = style(found);
-    let head = say!(
+    let head = tr!(
         "{mechanism} against {threat}",
         "{mechanism}，面对：{threat}",
         mechanism = row.mechanism.title(),
@@ -147,16 +147,16 @@ pub fn details(entry: &Entry) -> Vec<Text> {
     let Some(found) = entry.found.as_ref().filter(|found| !matches!(found.answer, Answer::NotApplicable { .. })) else {
         return Vec::new();
     };
-    let mut lines = vec![say!("tried: {tried}", "尝试了：{tried}", tried = found.tried)];
+    let mut lines = vec![tr!("tried: {tried}", "尝试了：{tried}", tried = found.tried)];
     lines.extend(found.edge.map(|edge| edge.sentence(entry.threat)));
     if found.overlapped > 0 {
-        lines.push(say!(
+        lines.push(tr!(
             "two clients were inside at the same time in {overlapped} runs",
             "{overlapped} 次运行中，两个客户端同时处于临界区",
             overlapped = found.overlapped
         ));
     }
-    lines.push(say!(
+    lines.push(tr!(
         "the work was done in {served} of {runs} runs by whoever was not struck; the longest wait for the lock was {wait}",
         "{runs} 次运行中有 {served} 次，未受故障影响的一方完成了工作；等锁最长 {wait}",
         served = found.served,
@@ -172,7 +172,7 @@ pub fn details(entry: &Entry) -> Vec<Text> {
             lines.push(Text::same(format!("fault = {faults}")));
         }
         if !en.is_empty() {
-            lines.push(say!("what this run breaks: {breaks}", "这次运行破坏了：{breaks}", breaks = breaks));
+            lines.push(tr!("what this run breaks: {breaks}", "这次运行破坏了：{breaks}", breaks));
         }
     }
     lines

@@ -1,13 +1,13 @@
 //! What is asked of an envelope, and the search that decides one point of it.
 
-use locklab_core::address::Change;
 use locklab_core::check::Property;
 use locklab_core::explore::envelope::{Axis, AxisError, point};
 use locklab_core::explore::{self, Adversity, Search};
 use locklab_core::i18n::Text;
 use locklab_core::locks::Kind;
-use locklab_core::say;
+use locklab_core::replay::Change;
 use locklab_core::sim::{Allowance, FaultClass, Plan};
+use locklab_core::tr;
 
 use crate::args::EnvelopeArguments;
 use crate::failure::Failure;
@@ -84,14 +84,14 @@ impl<'a> Inquiry<'a> {
             against.split_once('=').map_or((against.as_str(), None), |(name, range)| (name, Some(range)));
         let axis = Axis::from_name(name).map_err(wrong)?;
         if axis == self.axis {
-            return Err(Failure::input(say!("the two figures are the same", "两个量相同")));
+            return Err(Failure::input(tr!("the two figures are the same", "两个量相同")));
         }
         let (from, to) = match range {
             None => axis.usual_range(self.search(&[])?.1.plan()),
             Some(range) => {
                 let (from, to) = range.split_once("..").ok_or_else(|| {
-                    Failure::input(say!("\"{range}\" is no range", "\"{range}\" 不是范围", range = range))
-                        .hint(say!("write FROM..TO, such as 1s..20s", "请写成 从..到，例如 1s..20s"))
+                    Failure::input(tr!("\"{range}\" is no range", "\"{range}\" 不是范围", range))
+                        .hint(tr!("write FROM..TO, such as 1s..20s", "请写成 从..到，例如 1s..20s"))
                 })?;
                 (axis.read(from).map_err(wrong)?, axis.read(to).map_err(wrong)?)
             }
@@ -120,12 +120,12 @@ impl<'a> Inquiry<'a> {
         let step = read(&self.arguments.step)?.unwrap_or(((to - from) / 16).max(1));
         let points = (to - from).checked_div(step).filter(|points| *points <= MOST_POINTS);
         points.map(|_| (from, to, step)).ok_or_else(|| {
-            Failure::input(say!(
+            Failure::input(tr!(
                 "with this --step there are more than {most} points",
                 "按这个 --step，点数超过 {most} 个",
                 most = MOST_POINTS
             ))
-            .hint(say!(
+            .hint(tr!(
                 "take a larger --step or a shorter range; between the points every edge is looked for anyway",
                 "请增大 --step 或缩小范围；点与点之间的边界总会查找"
             ))
@@ -145,12 +145,7 @@ impl<'a> Inquiry<'a> {
             bounds.retain(|bound| !bound.en.starts_with(&own));
         }
         let (name, axis) = (self.axis.name(), self.axis.title());
-        bounds.push(say!(
-            "{name}: just what the point says ({axis})",
-            "{name}：恰好是该点的取值（{axis}）",
-            name = name,
-            axis = axis
-        ));
+        bounds.push(tr!("{name}: just what the point says ({axis})", "{name}：恰好是该点的取值（{axis}）", name, axis));
         Ok(bounds)
     }
 
@@ -176,20 +171,20 @@ impl<'a> Inquiry<'a> {
 /// Faults were named, and what is to be varied is not among them.
 fn none_to_vary(class: FaultClass) -> Failure {
     let name = class.name();
-    Failure::input(say!(
+    Failure::input(tr!(
         "--vary {name} needs a fault of that kind, and --faults allows none",
         "--vary {name} 需要这类故障，而 --faults 不允许它",
-        name = name
+        name
     ))
-    .hint(say!(
+    .hint(tr!(
         "write {name}=1 behind --faults, or leave --faults out",
         "请在 --faults 里写 {name}=1，或去掉 --faults",
-        name = name
+        name
     ))
 }
 
 fn range_of(from: u64, to: u64) -> Result<(), Failure> {
-    if from < to { Ok(()) } else { Err(Failure::input(say!("the range is empty", "范围为空"))) }
+    if from < to { Ok(()) } else { Err(Failure::input(tr!("the range is empty", "范围为空"))) }
 }
 
 fn wrong(error: AxisError) -> Failure {

@@ -8,8 +8,8 @@ use locklab_core::explore::Progress;
 use locklab_core::explore::envelope::{Envelope, Outcome, critical};
 use locklab_core::explore::{Answer, lengths_of};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
 use locklab_core::time::Span;
+use locklab_core::tr;
 
 use super::inquiry::{Inquiry, Setting};
 use crate::explore::AT_ONCE;
@@ -196,7 +196,7 @@ impl Line {
                     (1..threads.min(count)).map(|_| scope.spawn(|| take(false, &mut |_| {}))).collect();
                 let mut decided = take(true, &mut |others| {
                     progress.show(|| {
-                        say!(
+                        tr!(
                             "{decided} points decided, {pending} more at least, at most {left} left",
                             "已判定 {decided} 个点，至少还有 {pending} 个，最多还需 {left}",
                             decided = self.envelope.decided() as u64,

@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 use locklab_core::check::Property;
 use locklab_core::explore::envelope::Outcome;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
 use locklab_core::sim::FaultClass;
+use locklab_core::tr;
 
 use super::survey::{Line, Survey};
 use crate::report;
@@ -30,7 +30,7 @@ pub fn page(survey: &Survey<'_>, language: Language) -> String {
     let second = survey
         .own_line()
         .and_then(|line| line.second)
-        .map_or(Text::default(), |(axis, value)| say!(", {at}", "，{at}", at = axis.at(value)));
+        .map_or(Text::default(), |(axis, value)| tr!(", {at}", "，{at}", at = axis.at(value)));
     if let Some(class) = inquiry.axis.class().filter(|_| !inquiry.arguments.own_moments) {
         let (by_itself, struck): (Vec<_>, Vec<_>) =
             survey.breaks.iter().partition(|(_, broken)| broken.attack.faults.is_empty());
@@ -45,7 +45,7 @@ pub fn page(survey: &Survey<'_>, language: Language) -> String {
         }
     }
     if !survey.breaks.is_empty() {
-        let heading = say!("The simplest run at the first edge of each", "每条性质第一个分界处最简单的一次运行");
+        let heading = tr!("The simplest run at the first edge of each", "每条性质第一个分界处最简单的一次运行");
         let _ = writeln!(page, "\n{STRONG}{}{STRONG:#}", say(&heading));
     }
     for (value, broken) in &survey.breaks {
@@ -53,12 +53,12 @@ pub fn page(survey: &Survey<'_>, language: Language) -> String {
         let _ = writeln!(
             page,
             "  {}",
-            say(&say!(
+            say(&tr!(
                 "{property}, {at}{second}",
                 "{property}，{at}{second}",
-                property = property,
+                property,
                 at = inquiry.axis.at(*value),
-                second = second
+                second
             ))
         );
         let _ = writeln!(page, "    fault = {}", broken.faults);
@@ -66,18 +66,18 @@ pub fn page(survey: &Survey<'_>, language: Language) -> String {
             let _ = writeln!(page, "    locklab replay {address}");
         }
     }
-    let _ = writeln!(page, "\n{STRONG}{}{STRONG:#}", say(&say!("What was searched at each point", "每个点的搜索范围")));
+    let _ = writeln!(page, "\n{STRONG}{}{STRONG:#}", say(&tr!("What was searched at each point", "每个点的搜索范围")));
     for bound in &survey.bounds {
         let _ = writeln!(page, "{}", terminal::wrapped("  - ", "    ", bound.in_language(language)));
     }
-    let effort = say!(
+    let effort = tr!(
         "{points} points decided, each by itself; where two neighbours agree, what lies between them is taken to agree",
         "已判定 {points} 个点，各自独立；相邻两点结论相同时，认为其间也相同",
         points = survey.points() as u64
     );
     let _ = writeln!(page, "{FAINT}{}{FAINT:#}", say(&effort));
     if let Some(stop) = survey.stopped {
-        let words = say!(
+        let words = tr!(
             "{why}: what is unknown above was not decided",
             "{why}：上面“无法判定”的部分没有判定完",
             why = stop.said()
@@ -89,18 +89,18 @@ pub fn page(survey: &Survey<'_>, language: Language) -> String {
 
 /// What has no edge, since nothing need strike.
 fn needs_none(class: FaultClass, properties: &Text, second: &Text) -> Text {
-    say!(
+    tr!(
         "No {class} is needed to break this: {properties}{second}. See the run below.",
         "不需要任何 {class} 就会被破坏：{properties}{second}。见下面的运行。",
         class = class.name(),
-        properties = properties,
-        second = second
+        properties,
+        second
     )
 }
 
 /// Why an edge can be well below the lease.
 fn already_gone() -> Text {
-    say!(
+    tr!(
         "A pause may be much shorter than the lease and still break it: it strikes where it does most harm, and the client's own work, before or after it, and the wait for a reply use up a part of the lease too. At the edge, these and the pause together reach the lease's end, or the next try of whoever waits.",
         "停顿比租约短得多，也可能造成破坏：它发生在危害最大的时刻，而停顿前后客户端自己的工作和等待回复也要占用一部分租约。在分界处，这些时间加上停顿，正好到达租约的终点，或等待者的下一次尝试。"
     )
@@ -112,10 +112,10 @@ fn edges(survey: &Survey<'_>, line: &Line, place: usize, property: Property, lan
     let stretches = line.envelope.stretches(place);
     let style = if stretches.iter().all(|stretch| stretch.outcome == Outcome::Held) { FINE } else { ALARM };
     let said = axis.tell(&stretches);
-    let second = line.second.map_or(Text::default(), |(axis, value)| say!(" ({at})", "（{at}）", at = axis.at(value)));
+    let second = line.second.map_or(Text::default(), |(axis, value)| tr!(" ({at})", "（{at}）", at = axis.at(value)));
     let second = second.in_language(language);
     let property = property.called();
     let property = property.in_language(language);
-    let colon = say!(": ", "：");
+    let colon = tr!(": ", "：");
     format!("{style}{property}{style:#}{second}{}{}", colon.in_language(language), said.in_language(language))
 }

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use locklab_core::explore::Search;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
 use locklab_core::time::Span;
+use locklab_core::tr;
 
 use crate::interrupt::{Interrupt, Stop};
 use crate::progress::ProgressLine;
@@ -90,11 +90,11 @@ impl<'a> Effort<'a> {
     fn words(&self, elapsed: Duration, search: &Search) -> Text {
         let states = self.states();
         let rate = states * 1_000 / (elapsed.as_millis() as u64).max(1);
-        say!(
+        tr!(
             "{states} states, {rate} a second, faults up to {faults}, {waiting} waiting, parts done {parts}, at most {left} left",
             "{states} 个状态，每秒 {rate}，故障数到 {faults}，待查 {waiting}，已完成 {parts} 份，最多还需 {left}",
-            states = states,
-            rate = rate,
+            states,
+            rate,
             faults = search.reached().faults(),
             waiting = search.waiting() as u64,
             parts = self.parts_done.load(Ordering::Relaxed) as u64,

@@ -1,10 +1,10 @@
 //! What a search has found about one lock, ready to be told.
 
-use locklab_core::address::{Change, ChoicesAddress};
 use locklab_core::check::Property;
 use locklab_core::explore::{Adversity, Answer, Attack, Cost, Search, Summary};
 use locklab_core::i18n::Text;
 use locklab_core::locks::Kind;
+use locklab_core::replay::{Change, ChoicesAddress};
 
 use super::inquiry::Inquiry;
 use crate::failure::Failure;

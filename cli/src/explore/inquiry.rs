@@ -4,8 +4,8 @@ use locklab_core::check::Property;
 use locklab_core::explore::Search;
 use locklab_core::i18n::Language;
 use locklab_core::locks::Kind;
-use locklab_core::say;
 use locklab_core::sim::Allowance;
+use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use crate::args::ExploreArguments;
@@ -97,12 +97,12 @@ impl Inquiry {
 
 /// Whoever sets a figure of one fault means a run with that fault, or wants to know how long one may last.
 fn of_no_account(key: &str) -> Failure {
-    Failure::input(say!(
+    Failure::input(tr!(
         "{key} means nothing here: a search places its own faults, each as long as it likes",
         "{key} 在这里没有意义：搜索自己安排故障，长短由它决定",
-        key = key
+        key
     ))
-    .hint(say!(
+    .hint(tr!(
         "how long a pause may last: locklab envelope --vary pause",
         "想知道最多能停顿多久：locklab envelope --vary pause"
     ))

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use locklab_core::address::Change;
 use locklab_core::check::Property;
 use locklab_core::choices::Taken;
 use locklab_core::explore::{Answer, Attack, Cost, PARTS, Search, Summary};
 use locklab_core::i18n::Text;
 use locklab_core::locks::Kind;
-use locklab_core::say;
+use locklab_core::replay::Change;
 use locklab_core::scenario;
 use locklab_core::sim::Plan;
 use locklab_core::time::Time;
+use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use super::divided::Searched;
@@ -107,7 +107,7 @@ impl LockPartial {
             parts.extend(shard.parts.iter().map(|(part, written)| (*part, written)));
         }
         if !parts.is_empty() && !parts.keys().copied().eq(0..PARTS) {
-            return Err(damaged(say!("parts of the search are missing", "缺少搜索的若干份")));
+            return Err(damaged(tr!("parts of the search are missing", "缺少搜索的若干份")));
         }
         let parts = parts.into_values().map(read).collect::<Result<Vec<_>, _>>()?;
         let stopped = shards.iter().find_map(|shard| shard.stopped);
@@ -153,7 +153,7 @@ fn read(written: &Written, inquiry: &Inquiry, lock: &Kind) -> Result<Summary, Te
     let answers = written.answers.iter().map(|WrittenAnswer { property, answer }| {
         let property: Property = property
             .parse()
-            .map_err(|_| say!("there is no property \"{property}\"", "没有性质 \"{property}\"", property = property))?;
+            .map_err(|_| tr!("there is no property \"{property}\"", "没有性质 \"{property}\"", property))?;
         Ok((property, read_answer(property, answer, inquiry, lock)?))
     });
     Ok(Summary {
@@ -173,7 +173,7 @@ fn read_answer(property: Property, answer: &AnswerName, inquiry: &Inquiry, lock:
             AnswerName::Unknown | AnswerName::Broken { .. } => Answer::Unknown,
         });
     };
-    let wrong = || say!("its faults cannot be read: {fault}", "无法读取其中的故障：{fault}", fault = fault);
+    let wrong = || tr!("its faults cannot be read: {fault}", "无法读取其中的故障：{fault}", fault);
     let mut changes = inquiry.stage.changes.clone();
     changes.push(Change { key: "fault".into(), value: fault.clone() });
     let stage = Stage::new(&inquiry.source, changes, &[&lock.name]).map_err(|_| wrong())?;
@@ -192,10 +192,10 @@ fn read_cost(cost: WrittenCost) -> Cost {
 }
 
 fn different(lock: &str) -> Failure {
-    Failure::input(say!(
+    Failure::input(tr!(
         "the shards disagree about what they all searched with the lock {lock}",
         "各份对锁 {lock} 的共同部分说法不一",
-        lock = lock
+        lock
     ))
-    .hint(say!("search all shards again with one version of locklab", "请用同一个版本的 locklab 重新搜索各份"))
+    .hint(tr!("search all shards again with one version of locklab", "请用同一个版本的 locklab 重新搜索各份"))
 }

@@ -9,7 +9,7 @@ use locklab_core::explore::{Attack, Swarm};
 use locklab_core::i18n::Language;
 use locklab_core::locks::Kind;
 use locklab_core::time::Span;
-use locklab_core::{say, scenario};
+use locklab_core::{scenario, tr};
 use serde_json::json;
 
 use super::inquiry::Inquiry;
@@ -88,7 +88,7 @@ fn hunt(
     let Inquiry { stage, properties, .. } = inquiry;
     let threads = arguments.threads.map_or_else(super::processors, usize::from) as u64;
     let budget = Duration::from_micros(arguments.budget.micros());
-    let mut line = ProgressLine::counting(runs, &say!("runs", "次运行"), language);
+    let mut line = ProgressLine::counting(runs, &tr!("runs", "次运行"), language);
     let mut stopped = None;
     let mut attacks: Vec<(u64, Attack)> = Vec::new();
     let mut open = properties.clone();
@@ -124,10 +124,10 @@ fn hunt(
         next = end;
         let left = Span::from_secs(budget.saturating_sub(line.elapsed()).as_secs());
         line.show(|| {
-            say!(
+            tr!(
                 "; at most {left}, {broken} properties broken",
                 "；最多 {left}，已破坏 {broken} 条性质",
-                left = left,
+                left,
                 broken = attacks.len() as u64
             )
         });
@@ -162,22 +162,21 @@ fn page(hunt: &Hunt, stage: &Stage, seed: u64, language: Language) -> String {
     let (style, mut answer) = match hunt.found.is_empty() {
         true => (
             STRONG,
-            say!(
+            tr!(
                 "UNKNOWN: {runs} random runs broke nothing",
                 "无法判定：{runs} 次随机运行都没有破坏什么",
                 runs = hunt.runs
             ),
         ),
-        false => (ALARM, say!("BROKEN within {runs} random runs", "随机运行 {runs} 次之内就被破坏", runs = hunt.runs)),
+        false => (ALARM, tr!("BROKEN within {runs} random runs", "随机运行 {runs} 次之内就被破坏", runs = hunt.runs)),
     };
     if let Some(stop) = hunt.stopped {
-        answer = say!("{answer}; {why}", "{answer}；{why}", answer = answer, why = stop.said());
+        answer = tr!("{answer}; {why}", "{answer}；{why}", answer, why = stop.said());
     }
     let subject = subject(&stage.scenario.title, &stage.scenario.name, &hunt.lock.name, language);
     let mut page = format!("{style}{}{style:#}\n{subject}\n", answer.in_language(language));
     for (run, shrunk) in &hunt.found {
-        let from =
-            say!("found by run {run} of seed {seed}", "由种子 {seed} 的第 {run} 次运行找到", run = *run, seed = seed);
+        let from = tr!("found by run {run} of seed {seed}", "由种子 {seed} 的第 {run} 次运行找到", run = *run, seed);
         page.push_str(&format!("\n{}{FAINT}{}{FAINT:#}\n", shrink::page(shrunk, language), from.in_language(language)));
     }
     page

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use locklab_core::check::Property;
 use locklab_core::explore::Answer;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 use unicode_width::UnicodeWidthStr;
 
 use super::found::{Break, Found, Overall};
@@ -24,7 +24,7 @@ pub fn page(found: &Found, language: Language) -> String {
     let _ = writeln!(page, "{style}{}{style:#}", say(&answer));
     let _ = writeln!(page, "{}", subject(&found.title, &found.scenario, &found.lock, language));
     if found.is_without_faults {
-        let warning = say!(
+        let warning = tr!(
             "No fault could strike: --faults pause=1,crash=1 tries these, at every moment.",
             "没有任何故障会发生：加上 --faults pause=1,crash=1，就会在每个时刻尝试这些故障。"
         );
@@ -32,10 +32,10 @@ pub fn page(found: &Found, language: Language) -> String {
     }
     page.push('\n');
     for (label, style, properties) in [
-        (say!("broken", "被破坏"), ALARM, found.broken_properties()),
-        (say!("unknown", "无法判定"), ALARM, found.with(|answer| *answer == Answer::Unknown)),
-        (say!("holds", "成立"), FINE, found.with(|answer| *answer == Answer::Holds)),
-        (say!("untested", "未涉及"), FAINT, found.with(|answer| *answer == Answer::NotApplicable)),
+        (tr!("broken", "被破坏"), ALARM, found.broken_properties()),
+        (tr!("unknown", "无法判定"), ALARM, found.with(|answer| *answer == Answer::Unknown)),
+        (tr!("holds", "成立"), FINE, found.with(|answer| *answer == Answer::Holds)),
+        (tr!("untested", "未涉及"), FAINT, found.with(|answer| *answer == Answer::NotApplicable)),
     ] {
         if !properties.is_empty() {
             let label = say(&label);
@@ -48,9 +48,9 @@ pub fn page(found: &Found, language: Language) -> String {
     }
     if let Some(simplest) = found.broken.first() {
         let heading = match simplest.harms_data() {
-            _ if found.stopped.is_some() => say!("The simplest run so far", "目前最简单的一次运行"),
-            true => say!("The simplest run that harms the data", "最简单的一次损害数据的运行"),
-            false => say!("The simplest run of all", "最简单的一次"),
+            _ if found.stopped.is_some() => tr!("The simplest run so far", "目前最简单的一次运行"),
+            true => tr!("The simplest run that harms the data", "最简单的一次损害数据的运行"),
+            false => tr!("The simplest run of all", "最简单的一次"),
         };
         let _ = writeln!(page, "\n{STRONG}{}{STRONG:#}", say(&heading));
         page.push_str(&report::story(&simplest.played, language));
@@ -59,11 +59,11 @@ pub fn page(found: &Found, language: Language) -> String {
         let _ = writeln!(
             page,
             "\n{STRONG}{}{STRONG:#}",
-            say(&say!("The simplest run for each", "每条性质最简单的破坏方式"))
+            say(&tr!("The simplest run for each", "每条性质最简单的破坏方式"))
         );
         alike(&found.broken).iter().for_each(|broken| page.push_str(&one(broken, language)));
     }
-    let _ = writeln!(page, "\n{STRONG}{}{STRONG:#}", say(&say!("What was searched", "搜索范围")));
+    let _ = writeln!(page, "\n{STRONG}{}{STRONG:#}", say(&tr!("What was searched", "搜索范围")));
     for bound in &found.bounds {
         let _ = writeln!(page, "{}", terminal::wrapped("  - ", "    ", &say(bound)));
     }
@@ -77,19 +77,19 @@ pub fn side_by_side(all: &[Found], language: Language) -> String {
     // What is unknown may break.
     let unknown: Vec<Vec<Property>> = all.iter().map(|found| found.with(|answer| *answer == Answer::Unknown)).collect();
     let with_all = broken[0].iter().copied().filter(|property| broken.iter().all(|of| of.contains(property)));
-    let mut lines = vec![(say!("with each of them", "每一把都会"), with_all.collect::<Vec<_>>())];
+    let mut lines = vec![(tr!("with each of them", "每一把都会"), with_all.collect::<Vec<_>>())];
     for (place, found) in all.iter().enumerate() {
         let may_break = |property: &Property, other: usize| {
             other != place && (broken[other].contains(property) || unknown[other].contains(property))
         };
         let only_here = broken[place].iter().copied();
         let only_here = only_here.filter(|property| !(0..all.len()).any(|other| may_break(property, other)));
-        lines.push((say!("only with {lock}", "只有 {lock} 会", lock = found.lock.as_str()), only_here.collect()));
+        lines.push((tr!("only with {lock}", "只有 {lock} 会", lock = found.lock.as_str()), only_here.collect()));
     }
-    let heading = say!("Broken, lock beside lock", "并排来看：哪些性质被破坏");
+    let heading = tr!("Broken, lock beside lock", "并排来看：哪些性质被破坏");
     let mut page = format!("\n{STRONG}{}{STRONG:#}\n", heading.in_language(language));
     for (whose, properties) in lines.into_iter().filter(|(_, properties)| !properties.is_empty()) {
-        let line = say!("{whose}: {what}", "{whose}：{what}", whose = whose, what = report::listed(properties));
+        let line = tr!("{whose}: {what}", "{whose}：{what}", whose, what = report::listed(properties));
         let _ = writeln!(page, "{}", terminal::wrapped("  ", "    ", line.in_language(language)));
     }
     page
@@ -98,9 +98,9 @@ pub fn side_by_side(all: &[Found], language: Language) -> String {
 fn answer(found: &Found) -> (Text, anstyle::Style) {
     match found.verdict {
         Overall::Broken => match found.stopped {
-            None => (say!("BROKEN", "会被破坏"), ALARM),
+            None => (tr!("BROKEN", "会被破坏"), ALARM),
             Some(stop) => (
-                say!(
+                tr!(
                     "BROKEN; {why}; looked at in full: {done}",
                     "会被破坏；{why}；已查完：{done}",
                     why = stop.said(),
@@ -110,7 +110,7 @@ fn answer(found: &Found) -> (Text, anstyle::Style) {
             ),
         },
         Overall::Holds => (
-            say!(
+            tr!(
                 "HOLDS in all {states} states within the bounds below",
                 "在下述范围内的全部 {states} 个状态中都成立",
                 states = found.states
@@ -118,7 +118,7 @@ fn answer(found: &Found) -> (Text, anstyle::Style) {
             FINE,
         ),
         Overall::Untested => (
-            say!(
+            tr!(
                 "NOT TESTED: in none of {states} states did anything happen that could break it",
                 "未涉及：{states} 个状态里都没有发生可能破坏它的事",
                 states = found.states
@@ -126,7 +126,7 @@ fn answer(found: &Found) -> (Text, anstyle::Style) {
             ALARM,
         ),
         Overall::NeverGot => (
-            say!(
+            tr!(
                 "NOT TESTED: in {states} states nobody ever got the lock; locklab run shows what its server answers",
                 "未涉及：{states} 个状态里从来没有人拿到过锁；服务器怎样答复，可用 locklab run 查看",
                 states = found.states
@@ -134,7 +134,7 @@ fn answer(found: &Found) -> (Text, anstyle::Style) {
             ALARM,
         ),
         Overall::Unknown => (
-            say!(
+            tr!(
                 "UNKNOWN: {why}; nothing broke so far; looked at in full: {done}",
                 "无法判定：{why}；目前没有被破坏；已查完：{done}",
                 why = unknown_because(found),
@@ -161,7 +161,7 @@ fn alike(broken: &[Break]) -> Vec<Vec<&Break>> {
 fn one(run: &[&Break], language: Language) -> String {
     let broken = run[0];
     let cost = broken.attack.cost;
-    let words = say!(
+    let words = tr!(
         "{name}: faults {faults}, choices {choices}, begins at {at}",
         "{name}：故障 {faults} 次，选择 {choices} 次，始于 {at}",
         name = report::listed(run.iter().map(|broken| broken.property)),
@@ -172,7 +172,7 @@ fn one(run: &[&Break], language: Language) -> String {
     let mut lines = format!("{}\n", terminal::wrapped("  ", "    ", words.in_language(language)));
     let _ = writeln!(lines, "    fault = {}", broken.faults);
     if !broken.attack.taken.is_empty() {
-        let words = say!(
+        let words = tr!(
             "and simultaneous events in another order than the file's: the replay has it",
             "同时发生的事件也要换个顺序：重放时会照此进行"
         );
@@ -188,12 +188,12 @@ fn one(run: &[&Break], language: Language) -> String {
 fn unknown_because(found: &Found) -> Text {
     match found.stopped {
         Some(stop) => stop.said(),
-        None => say!("a run broke something, but could not be played again", "有一次运行破坏了保证，但无法重放"),
+        None => tr!("a run broke something, but could not be played again", "有一次运行破坏了保证，但无法重放"),
     }
 }
 
 fn effort(found: &Found) -> Text {
-    say!(
+    tr!(
         "{states} states, {waiting} of them not looked at",
         "{states} 个状态，其中 {waiting} 个未展开",
         states = found.states,

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::net::SocketAddr;
 
-use locklab_core::say;
+use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 use serde::{Deserialize, Serialize};
 
@@ -43,11 +43,11 @@ impl Access {
     pub fn parse(text: &str) -> Result<Access, LiveError> {
         let ServerUrl { address, place, user, password, path, settings, .. } = ServerUrl::parse(text, FORM)?;
         if let Some((setting, _)) = settings.first() {
-            return Err(FORM.malformed(say!("it takes no {setting}", "不支持 {setting} 参数", setting = &**setting)));
+            return Err(FORM.malformed(tr!("it takes no {setting}", "不支持 {setting} 参数", setting = &**setting)));
         }
         let database = match path.as_str() {
             "" => 0,
-            number => number.parse().map_err(|_| FORM.malformed(say!("a database is a number", "数据库是一个数字")))?,
+            number => number.parse().map_err(|_| FORM.malformed(tr!("a database is a number", "数据库是一个数字")))?,
         };
         let shown = format!("redis://{place}{}", if database > 0 { format!("/{database}") } else { String::new() });
         Ok(Access { address, shown, user, password, database })

@@ -4,9 +4,9 @@ use std::io;
 use std::path::Path;
 
 use locklab_core::history::Machine;
-use locklab_core::say;
 use locklab_core::scenario::FaultKind;
 use locklab_core::sim::Plan;
+use locklab_core::tr;
 
 use super::error::LiveError;
 use super::shim::{ServerClock, Shim};
@@ -51,7 +51,7 @@ pub fn no_clock(folder: &Path) -> impl FnOnce(io::Error) -> LiveError {
 
 /// Where there is no such shim.
 pub fn immovable() -> LiveError {
-    LiveError::NotApplicable(say!(
+    LiveError::NotApplicable(tr!(
         "a server's clock can be moved only on Linux, on x86-64 or aarch64; other scenarios are played with --clock wall",
         "只有在 x86-64 或 aarch64 的 Linux 上才能拨动服务器的时钟；其他场景可以用 --clock wall 运行"
     ))

@@ -7,7 +7,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use locklab_core::say;
+use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 
 use super::deadline::{Deadline, PATIENCE};
@@ -86,7 +86,7 @@ impl Connection {
     pub fn call_by(&mut self, command: &Command, deadline: Deadline) -> io::Result<Reply> {
         self.send(command)?;
         self.frame(deadline, Decoder::reply)?.ok_or_else(|| {
-            let text = say!(
+            let text = tr!(
                 "no reply to {command} within the {seconds} s that it was given",
                 "在给定的 {seconds} 秒内没有回复 {command}",
                 command = command.name(),

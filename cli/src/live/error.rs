@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 
 use super::said::{cut, words};
 use crate::failure::Failure;
@@ -136,67 +136,56 @@ impl LiveError {
     /// What is wrong.
     pub fn message(&self) -> Text {
         match self {
-            LiveError::NoRedis => say!("there is no redis-server on this machine", "这台机器上没有 redis-server"),
+            LiveError::NoRedis => tr!("there is no redis-server on this machine", "这台机器上没有 redis-server"),
             LiveError::NotInstalled { what, .. } => {
-                say!("{what} is not installed on this machine", "这台机器上没有安装 {what}", what = *what)
+                tr!("{what} is not installed on this machine", "这台机器上没有安装 {what}", what = *what)
             }
-            LiveError::NotStarted { server, reason } => say!(
-                "{server} did not start: {reason}",
-                "{server} 没有启动成功：{reason}",
-                server = *server,
-                reason = reason
-            ),
+            LiveError::NotStarted { server, reason } => {
+                tr!("{server} did not start: {reason}", "{server} 没有启动成功：{reason}", server = *server, reason)
+            }
             LiveError::Unreachable { server, why } => {
-                say!(
-                    "cannot reach the server {server}: {why}",
-                    "连不上服务器 {server}：{why}",
-                    server = server,
-                    why = why
-                )
+                tr!("cannot reach the server {server}: {why}", "连不上服务器 {server}：{why}", server, why)
             }
-            LiveError::Strange { server, said } => say!(
+            LiveError::Strange { server, said } => tr!(
                 "the server {server} does not answer as one of its kind: {said}",
                 "服务器 {server} 的应答不像这类服务器：{said}",
-                server = server,
-                said = said
+                server,
+                said
             ),
-            LiveError::Refused { server, reply } => say!(
+            LiveError::Refused { server, reply } => tr!(
                 "the server {server} refuses: {reply}",
                 "服务器 {server} 拒绝了请求：{reply}",
-                server = server,
+                server,
                 reply = cut(reply)
             ),
-            LiveError::Unsuitable { server, why, .. } => say!(
-                "the server {server} cannot be used: {why}",
-                "服务器 {server} 无法使用：{why}",
-                server = server,
-                why = why
-            ),
-            LiveError::System { what, why } => {
-                say!("failed to {what}: {why}", "无法{what}：{why}", what = what, why = why)
+            LiveError::Unsuitable { server, why, .. } => {
+                tr!("the server {server} cannot be used: {why}", "服务器 {server} 无法使用：{why}", server, why)
             }
-            LiveError::Temporary { what, path, why } => say!(
+            LiveError::System { what, why } => {
+                tr!("failed to {what}: {why}", "无法{what}：{why}", what, why)
+            }
+            LiveError::Temporary { what, path, why } => tr!(
                 "failed to {what} {path}: {why}",
                 "无法{what} {path}：{why}",
-                what = what,
+                what,
                 path = path.display().to_string(),
-                why = why
+                why
             ),
-            LiveError::Encrypted { service, .. } => say!(
+            LiveError::Encrypted { service, .. } => tr!(
                 "this address asks for an encrypted connection to {service}, and Locklab has no TLS: it brings no certificates along and \
                  trusts none",
                 "这个地址要求加密连接 {service}，而 Locklab 没有 TLS：它不带证书，也不信任任何证书",
                 service = *service
             ),
             LiveError::NotApplicable(why) | LiveError::Malformed(why) => why.clone(),
-            LiveError::Disturbed { millis, bears, .. } => say!(
+            LiveError::Disturbed { millis, bears, .. } => tr!(
                 "this machine was busy and fell {millis} ms behind, where the verdict bears {bears} ms, three times in a row: the run says nothing",
                 "这台机器太忙，落后了 {millis} 毫秒，而结论只容得下 {bears} 毫秒，连续三次都这样：这次运行不能说明任何问题",
-                millis = millis,
-                bears = bears
+                millis,
+                bears
             ),
             LiveError::Broken(what) => {
-                say!("the live run broke off: {what}", "真实运行中断：{what}", what = what)
+                tr!("the live run broke off: {what}", "真实运行中断：{what}", what)
             }
         }
     }
@@ -204,30 +193,30 @@ impl LiveError {
     /// What a user can do about it.
     pub fn hint(&self) -> Option<Text> {
         match self {
-            LiveError::NoRedis => Some(say!(
+            LiveError::NoRedis => Some(tr!(
                 "on Debian and Ubuntu: apt-get install redis-server; elsewhere put redis-server on the PATH",
                 "在 Debian 和 Ubuntu 上：apt-get install redis-server；其他系统请把 redis-server 放进 PATH"
             )),
-            LiveError::NotInstalled { packages, .. } => Some(say!(
+            LiveError::NotInstalled { packages, .. } => Some(tr!(
                 "on Debian and Ubuntu: apt-get install {packages}",
                 "在 Debian 和 Ubuntu 上：apt-get install {packages}",
                 packages = *packages
             )),
             LiveError::Unreachable { .. } => {
-                Some(say!("check that it is running and listens there", "请检查它是否在运行、是否监听这个地址"))
+                Some(tr!("check that it is running and listens there", "请检查它是否在运行、是否监听这个地址"))
             }
             // A TLS alert, or the beginning of a handshake.
             LiveError::Strange { said, .. } if said.en.contains(r#""\x15\x03"#) || said.en.contains(r#""\x16\x03"#) => {
-                Some(say!(
+                Some(tr!(
                     "it wants TLS, which Locklab has not: name a port without TLS, or the near end of a tunnel (ssh -L, stunnel)",
                     "它要求 TLS，而 Locklab 没有：请写不用 TLS 的端口，或隧道（ssh -L、stunnel）在本机的一端"
                 ))
             }
-            LiveError::Strange { .. } => Some(say!(
+            LiveError::Strange { .. } => Some(tr!(
                 "is it the right port? something else seems to listen there",
                 "端口对吗？在那里监听的似乎是别的程序"
             )),
-            LiveError::Encrypted { plain, port, .. } => Some(say!(
+            LiveError::Encrypted { plain, port, .. } => Some(tr!(
                 "if the server also takes connections without it: {plain}; otherwise dig a tunnel, such as \
                  ssh -L {near}:127.0.0.1:{port} HOST, and name its near end, 127.0.0.1:{near}",
                 "如果服务器也接受不加密的连接：{plain}；否则请打一条隧道，例如 ssh -L {near}:127.0.0.1:{port} 主机，再写它在本机的一端 127.0.0.1:{near}",
@@ -235,41 +224,41 @@ impl LiveError {
                 near = (10_000 + u32::from(*port)).to_string(),
                 port = port.to_string()
             )),
-            LiveError::Temporary { .. } => Some(say!(
+            LiveError::Temporary { .. } => Some(tr!(
                 "the environment variable TMPDIR says where temporary files lie: name a folder that is there, is yours and has room",
                 "环境变量 TMPDIR 指定临时文件放在哪里：请写一个存在、有写权限、有空间的文件夹"
             )),
             LiveError::Unsuitable { hint, .. } => hint.clone(),
             // PostgreSQL's codes: a wrong user or password; no line of pg_hba.conf; no such database.
-            LiveError::Refused { reply, .. } if reply.starts_with("28P01") => Some(say!(
+            LiveError::Refused { reply, .. } if reply.starts_with("28P01") => Some(tr!(
                 "is the password right? postgres://USER:PASSWORD@HOST:PORT/DATABASE",
                 "密码对吗？postgres://用户:密码@主机:端口/数据库"
             )),
-            LiveError::Refused { reply, .. } if reply.starts_with("28000") => Some(say!(
+            LiveError::Refused { reply, .. } if reply.starts_with("28000") => Some(tr!(
                 "its pg_hba.conf must let this user in from here, without encryption: a line that begins with host",
                 "它的 pg_hba.conf 要允许这个用户从这里不加密地连接：以 host 开头的一行"
             )),
-            LiveError::Refused { reply, .. } if reply.starts_with("3D000") => Some(say!(
+            LiveError::Refused { reply, .. } if reply.starts_with("3D000") => Some(tr!(
                 "name a database that is there: postgres://USER:PASSWORD@HOST:PORT/DATABASE",
                 "请写一个存在的数据库：postgres://用户:密码@主机:端口/数据库"
             )),
             LiveError::Refused { reply, .. } if reply.starts_with("NOAUTH") || reply.starts_with("WRONGPASS") => {
-                Some(say!(
+                Some(tr!(
                     "it wants a password: redis://USER:PASSWORD@HOST:PORT, or redis://:PASSWORD@HOST:PORT",
                     "它需要密码：redis://用户:密码@主机:端口，或 redis://:密码@主机:端口"
                 ))
             }
             LiveError::Refused { .. } | LiveError::NotStarted { .. } | LiveError::System { .. } => None,
             LiveError::NotApplicable(_) | LiveError::Malformed(_) | LiveError::Broken(_) => None,
-            LiveError::Disturbed { can_be_exact: true, .. } => Some(say!(
+            LiveError::Disturbed { can_be_exact: true, .. } => Some(tr!(
                 "without --clock and --time-scale the virtual clock plays it, exactly, however busy this machine is",
                 "去掉 --clock 和 --time-scale，就由虚拟时钟运行：机器再忙也完全精确"
             )),
-            LiveError::Disturbed { is_hastened: true, .. } => Some(say!(
+            LiveError::Disturbed { is_hastened: true, .. } => Some(tr!(
                 "use a smaller --time-scale, or stop what else runs here and play it again",
                 "请减小 --time-scale，或停掉这台机器上的其他程序再运行一次"
             )),
-            LiveError::Disturbed { .. } => Some(say!(
+            LiveError::Disturbed { .. } => Some(tr!(
                 "stop what else runs here and play it again; without --live it is simulated, exactly",
                 "请停掉这台机器上的其他程序再运行一次；去掉 --live 就是模拟运行，完全精确"
             )),

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use locklab_core::say;
+use locklab_core::tr;
 use locklab_core::wire::{Bytes, Command, Reply, script_digest};
 
 use super::error::LiveError;
@@ -135,15 +135,15 @@ pub fn keys_under(prefix: &str, command: &Command) -> Result<Vec<String>, LiveEr
 
 /// The run would touch a key that is not its own.
 pub fn outside(key: &str) -> LiveError {
-    LiveError::NotApplicable(say!(
+    LiveError::NotApplicable(tr!(
         "the run would touch the key \"{key}\", which is not under its prefix; write {{key}} in the listing",
         "这次运行会碰到键 \"{key}\"，它不在本次运行的前缀之下；请在清单里写 {{key}}",
-        key = key
+        key
     ))
 }
 
 fn foreign(command: &str) -> LiveError {
-    LiveError::NotApplicable(say!(
+    LiveError::NotApplicable(tr!(
         "the run would send {command}, which can concern more than the run's own keys; that is never done to a server that you name",
         "这次运行会发送 {command}，它可能影响本次运行以外的数据；在你指定的服务器上绝不会这样做",
         command = command.to_uppercase()

@@ -12,10 +12,10 @@ use locklab_core::check::check;
 use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, History};
 use locklab_core::locks::Kind;
-use locklab_core::say;
 use locklab_core::scenario::{Expectation, Scenario};
 use locklab_core::sim::{Model, Plan, Recorder, Run, World};
 use locklab_core::time::Span;
+use locklab_core::tr;
 
 use super::change::Changes;
 use super::error::LiveError;
@@ -119,23 +119,23 @@ fn late(scenario: &Scenario, most: Span, faults: Span) -> Scenario {
 
 fn too_fast(scale: u32, changed: &str, slower: Option<u32>) -> LiveError {
     let changed = match changed {
-        EXPECT => say!("what it comes to", "它的结果"),
-        UNTIL => say!("whether it ends", "它能否结束"),
-        property => say!("the verdict on {property}", "{property} 的结论", property = property),
+        EXPECT => tr!("what it comes to", "它的结果"),
+        UNTIL => tr!("whether it ends", "它能否结束"),
+        property => tr!("the verdict on {property}", "{property} 的结论", property),
     };
     let instead = match slower {
-        Some(scale) => say!("use --time-scale {scale}", "请用 --time-scale {scale}", scale = scale),
+        Some(scale) => tr!("use --time-scale {scale}", "请用 --time-scale {scale}", scale),
         None => {
-            say!("no --time-scale leaves so much time: leave it out", "任何 --time-scale 都留不出这么多时间：请去掉它")
+            tr!("no --time-scale leaves so much time: leave it out", "任何 --time-scale 都留不出这么多时间：请去掉它")
         }
     };
-    LiveError::NotApplicable(say!(
+    LiveError::NotApplicable(tr!(
         "{scale} times faster, a message that is {millis} ms late would change {changed}; {instead}",
         "快 {scale} 倍时，一条消息只要迟到 {millis} 毫秒，就会改变{changed}；{instead}",
-        scale = scale,
+        scale,
         millis = LEAST_WHEN_HASTENED,
-        changed = changed,
-        instead = instead
+        changed,
+        instead
     ))
 }
 

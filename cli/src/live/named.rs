@@ -12,10 +12,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use locklab_core::history::{History, Machine, What};
 use locklab_core::i18n::Text;
-use locklab_core::say;
 use locklab_core::scenario::FaultKind;
 use locklab_core::servers::redis;
 use locklab_core::sim::Plan;
+use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 
 use super::access::Access;
@@ -70,7 +70,7 @@ pub fn clean_up_command(access: &Access, prefix: &str) -> String {
 pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
     let refuse = |why: Text| Err(LiveError::NotApplicable(why));
     if plan.nodes.len() != 1 {
-        return refuse(say!(
+        return refuse(tr!(
             "this run needs {count} Redis servers, and --redis names one",
             "这次运行需要 {count} 台 Redis，而 --redis 只指定了一台",
             count = plan.nodes.len().to_string()
@@ -89,7 +89,7 @@ pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
     };
     let wrong_clock = plan.wrong_clocks().iter().any(|(machine, _)| is_server(*machine));
     if wrong_clock || plan.faults.iter().any(|fault| harms(&fault.kind)) {
-        return refuse(say!(
+        return refuse(tr!(
             "this scenario does something to the server itself, which is never done to a server that you name",
             "这个场景会对服务器本身动手脚，在你指定的服务器上绝不会这样做"
         ));
@@ -106,7 +106,7 @@ pub fn keys(simulated: &History, prefix: &str) -> Result<BTreeSet<String>, LiveE
             What::Key { key, .. } => drop(keys.insert(key.to_string())),
             What::Sent { command, .. } => keys.extend(keys_under(prefix, command)?),
             What::Got { reply, .. } if redis::was_killed(reply) => {
-                return Err(LiveError::NotApplicable(say!(
+                return Err(LiveError::NotApplicable(tr!(
                     "a script of this run does not come to an end: your server would answer nobody meanwhile",
                     "这次运行里有一段脚本不会结束：在此期间你的服务器不会应答任何人"
                 )));
@@ -130,7 +130,7 @@ pub fn look_at(access: &Access) -> Result<String, LiveError> {
         Reply::Error(reply) => return refused(reply),
         other => {
             let said =
-                say!("it answers PING with {reply}", "它对 PING 的回复是 {reply}", reply = cut(&other.to_string()));
+                tr!("it answers PING with {reply}", "它对 PING 的回复是 {reply}", reply = cut(&other.to_string()));
             return Err(LiveError::Strange { server: access.to_string(), said });
         }
     }

@@ -9,10 +9,10 @@ use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, History, Place};
 use locklab_core::i18n::Language;
 use locklab_core::locks::{self, Client as LockClient, Kind};
-use locklab_core::say;
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::{Model, NotApplicable, Parts, Plan, Run, run_with};
 use locklab_core::time::{Span, Time};
+use locklab_core::tr;
 use locklab_core::wire::ClientId;
 use locklab_core::worker::Worker;
 
@@ -91,15 +91,15 @@ impl Named {
             _ => {}
         }
         Err(LiveError::NotApplicable(match self {
-            Named { redis: Some(_), postgres: None } => say!(
+            Named { redis: Some(_), postgres: None } => tr!(
                 "--redis names a Redis, and this lock lives on another service",
                 "--redis 指的是 Redis，而这把锁用的是别的服务"
             ),
-            Named { redis: None, .. } => say!(
+            Named { redis: None, .. } => tr!(
                 "--postgres names a PostgreSQL, and this lock lives on another service",
                 "--postgres 指的是 PostgreSQL，而这把锁用的是别的服务"
             ),
-            Named { .. } => say!(
+            Named { .. } => tr!(
                 "--redis and --postgres name a Redis and a PostgreSQL, and this lock lives on another service",
                 "--redis 和 --postgres 指的是 Redis 和 PostgreSQL，而这把锁用的是别的服务"
             ),
@@ -150,7 +150,7 @@ pub fn play(piece: Piece<'_>, setting: &Setting, choices: Choices) -> Result<Run
         can_be_translated(service, &plan, setting, clock)?;
     }
     if piece.order_is_chosen && clock != Clock::Virtual {
-        return Err(LiveError::NotApplicable(say!(
+        return Err(LiveError::NotApplicable(tr!(
             "the run's choices say which of several simultaneous events comes first, and only the virtual clock can follow them",
             "这次运行的选择规定了同时发生的事件谁先谁后，只有虚拟时钟能照做"
         )));
@@ -173,14 +173,14 @@ pub fn play(piece: Piece<'_>, setting: &Setting, choices: Choices) -> Result<Run
     };
     let can_be_exact = service.is_none() && !setting.named.is_any();
     if margin.bears.is_zero() && can_be_exact {
-        return Err(LiveError::NotApplicable(say!(
+        return Err(LiveError::NotApplicable(tr!(
             "on the wall clock chance would decide: a message that is 1 ms late changes the outcome; without --clock and --time-scale the \
              virtual clock plays it, exactly",
             "在真实时钟上，结果全凭运气：消息晚到 1 毫秒，结局就变了；不写 --clock 和 --time-scale，由虚拟时钟精确重放"
         )));
     }
     let _progress = matches!(clock, Clock::Wall { .. }).then(|| {
-        let words = say!("of {length}, in real time", "/ {length}，按真实时间运行", length = length);
+        let words = tr!("of {length}, in real time", "/ {length}，按真实时间运行", length);
         ProgressLine::waiting(&words, setting.language)
     });
     let mut late = 0;
@@ -330,11 +330,11 @@ fn somebodys_database(
 }
 
 fn tell_how_to_clean_up(server: impl Display, command: &str, language: Language) {
-    let words = say!(
+    let words = tr!(
         "should anything be left on {server}, this removes it: {command}",
         "万一 {server} 上有残留，用这条命令清除：{command}",
         server = server.to_string(),
-        command = command
+        command
     );
     eprintln!("{}", words.in_language(language));
 }
@@ -342,10 +342,10 @@ fn tell_how_to_clean_up(server: impl Display, command: &str, language: Language)
 /// Refuses a scenario whose lengths of time do not divide so far: what a command says is never rounded.
 fn can_be_hastened(hastened: &Scenario, lock: &Kind, scale: u32) -> Result<(), LiveError> {
     let refuse = |refused: NotApplicable| {
-        LiveError::NotApplicable(say!(
+        LiveError::NotApplicable(tr!(
             "this scenario cannot be played {scale} times faster: {why}; use another --time-scale",
             "这个场景不能快 {scale} 倍：{why}；请换一个 --time-scale",
-            scale = scale,
+            scale,
             why = refused.why
         ))
     };
@@ -363,7 +363,7 @@ fn meant(plan: Plan, choices: Choices) -> Run {
 fn length(plan: Plan, choices: Choices) -> Result<Span, LiveError> {
     let simulated = meant(plan, choices);
     if simulated.end == EndReason::Bound {
-        return Err(LiveError::NotApplicable(say!(
+        return Err(LiveError::NotApplicable(tr!(
             "this run would never end: somebody waits for ever; write `until` in the scenario",
             "这次运行不会结束：有人会一直等下去；请在场景里写 `until`"
         )));
@@ -387,13 +387,13 @@ pub fn worker(setup: &Setup) -> Result<Worker<LockClient>, String> {
 /// Refuses what only a Redis can be asked for.
 fn can_be_translated(service: service::Kind, plan: &Plan, setting: &Setting, clock: Clock) -> Result<(), LiveError> {
     if clock == Clock::Virtual {
-        return Err(LiveError::NotApplicable(say!(
+        return Err(LiveError::NotApplicable(tr!(
             "only a Redis follows the virtual clock: leave --clock out, or use --clock wall",
             "只有 Redis 能跟随虚拟时钟：请去掉 --clock，或使用 --clock wall"
         )));
     }
     if moves_clocks(plan) && (setting.named.is_any() || !service.has_movable_clock()) {
-        return Err(LiveError::NotApplicable(say!(
+        return Err(LiveError::NotApplicable(tr!(
             "the clock of this server cannot be moved, only that of a Redis or a PostgreSQL of the run's own",
             "这个服务器的时钟无法拨动，只有本次运行自己启动的 Redis 和 PostgreSQL 可以"
         )));

@@ -5,7 +5,7 @@
 use std::io::{self, ErrorKind};
 
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 
 use super::said::{Said, quoted};
@@ -102,14 +102,14 @@ impl Decoder {
                 Ok(Some(found)) if self.at <= LONGEST => found,
                 Ok(_) => {
                     let most = (LONGEST >> 20).to_string();
-                    let what = say!("it is longer than {most} MB", "超过了 {most} MB", most = most);
+                    let what = tr!("it is longer than {most} MB", "超过了 {most} MB", most);
                     return Err(malformed(&what, &self.bytes));
                 }
             };
             let whole = match element {
                 Element::Whole(reply) => self.close(reply),
                 Element::Array(_) if self.open.len() == DEEPEST => {
-                    let what = say!("its arrays are nested too deep", "数组嵌套太深");
+                    let what = tr!("its arrays are nested too deep", "数组嵌套太深");
                     return Err(malformed(&what, &self.bytes[self.at..]));
                 }
                 Element::Array(missing) => {
@@ -135,7 +135,7 @@ impl Decoder {
             _ => None,
         };
         let no_command =
-            || Said::error(ErrorKind::InvalidData, say!("a command is an array of strings", "命令是字符串的数组"));
+            || Said::error(ErrorKind::InvalidData, tr!("a command is an array of strings", "命令是字符串的数组"));
         words.map(|words| Some(Command::new(words))).ok_or_else(no_command)
     }
 
@@ -159,26 +159,26 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, Text> {
     let longest = match kind {
         b'+' | b'-' => LONGEST_LINE,
         b':' | b'$' | b'*' => LONGEST_NUMBER,
-        _ => return Err(say!("this is not the RESP2 protocol", "这不是 RESP2 协议")),
+        _ => return Err(tr!("this is not the RESP2 protocol", "这不是 RESP2 协议")),
     };
     let window = &bytes[..bytes.len().min(longest)];
     let Some(end) = window.windows(2).position(|pair| pair == b"\r\n") else {
         let is_endless = window.len() == longest;
-        return if is_endless { Err(say!("a line has no end", "有一行没有结尾")) } else { Ok(None) };
+        return if is_endless { Err(tr!("a line has no end", "有一行没有结尾")) } else { Ok(None) };
     };
     let (line, behind) = (String::from_utf8_lossy(&bytes[1..end]), end + 2);
-    let number = || line.parse::<i64>().map_err(|_| say!("a number was expected", "这里应当是数字"));
+    let number = || line.parse::<i64>().map_err(|_| tr!("a number was expected", "这里应当是数字"));
     let reply = match kind {
         b'+' => Reply::Status(line.into_owned()),
         b'-' => Reply::Error(line.into_owned()),
         b':' => Reply::Integer(number()?),
         b'$' => match usize::try_from(number()?) {
             Err(_) => Reply::Nil,
-            Ok(length) if length > LONGEST => return Err(say!("a string is too long", "字符串太长")),
+            Ok(length) if length > LONGEST => return Err(tr!("a string is too long", "字符串太长")),
             Ok(length) => {
                 let Some(content) = bytes.get(behind..behind + length + 2) else { return Ok(None) };
                 let Some(content) = content.strip_suffix(b"\r\n") else {
-                    return Err(say!("a string is longer than it says", "字符串比它声明的长"));
+                    return Err(tr!("a string is longer than it says", "字符串比它声明的长"));
                 };
                 return Ok(Some((Element::Whole(Reply::Bulk(content.to_vec())), behind + length + 2)));
             }
@@ -186,7 +186,7 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, Text> {
         _ => match usize::try_from(number()?) {
             Err(_) => Reply::NilArray,
             Ok(0) => Reply::Array(Vec::new()),
-            Ok(length) if length > LONGEST => return Err(say!("an array is too long", "数组太长")),
+            Ok(length) if length > LONGEST => return Err(tr!("an array is too long", "数组太长")),
             Ok(length) => return Ok(Some((Element::Array(length), behind))),
         },
     };
@@ -194,8 +194,7 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, Text> {
 }
 
 fn malformed(what: &Text, came: &[u8]) -> io::Error {
-    let text =
-        say!("malformed reply: {what}: {came}", "回复的格式不对：{what}：{came}", what = what, came = quoted(came));
+    let text = tr!("malformed reply: {what}: {came}", "回复的格式不对：{what}：{came}", what, came = quoted(came));
     Said::error(ErrorKind::InvalidData, text)
 }
 

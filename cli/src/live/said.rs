@@ -5,7 +5,7 @@ use std::fmt;
 use std::io::{self, ErrorKind};
 
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 
 use crate::failure::reason;
 
@@ -39,12 +39,12 @@ pub fn words(error: &io::Error) -> Text {
         return text.clone();
     }
     match error.kind() {
-        ErrorKind::ConnectionRefused => say!("the connection was refused", "连接被拒绝"),
-        ErrorKind::TimedOut | ErrorKind::WouldBlock => say!("nobody answered in time", "没有等到应答"),
+        ErrorKind::ConnectionRefused => tr!("the connection was refused", "连接被拒绝"),
+        ErrorKind::TimedOut | ErrorKind::WouldBlock => tr!("nobody answered in time", "没有等到应答"),
         ErrorKind::UnexpectedEof
         | ErrorKind::ConnectionReset
         | ErrorKind::ConnectionAborted
-        | ErrorKind::BrokenPipe => say!("it closed the connection", "对方关闭了连接"),
+        | ErrorKind::BrokenPipe => tr!("it closed the connection", "对方关闭了连接"),
         _ => reason(error),
     }
 }

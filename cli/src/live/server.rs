@@ -9,7 +9,7 @@ use std::process::{Child, Command as Program, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use locklab_core::say;
+use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 
 use super::connection::Connection;
@@ -230,8 +230,8 @@ fn not_started(reason: String) -> LiveError {
 fn unmoved() -> LiveError {
     LiveError::Unsuitable {
         server: "redis-server".into(),
-        why: say!("it did not load the virtual clock", "它没有加载虚拟时钟"),
-        hint: Some(say!(
+        why: tr!("it did not load the virtual clock", "它没有加载虚拟时钟"),
+        hint: Some(tr!(
             "the environment variable TMPDIR must name a folder from which programs may be loaded (not mounted noexec), with no space or colon in its \
              name; --clock wall does without",
             "环境变量 TMPDIR 指定的文件夹要允许加载程序（不能以 noexec 挂载），名字里不能有空格或冒号；也可以改用 --clock wall"

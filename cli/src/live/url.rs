@@ -3,7 +3,7 @@
 use std::net::{SocketAddr, ToSocketAddrs};
 
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 use percent_encoding::percent_decode_str;
 use url::Url;
 
@@ -35,12 +35,12 @@ impl Form {
     /// What is wrong with an address, with what to write instead.
     pub fn malformed(&self, why: Text) -> LiveError {
         let example = Text::new(self.example[0], self.example[1]);
-        LiveError::Malformed(say!(
+        LiveError::Malformed(tr!(
             "this is not the address of a {service}: {why}; write {example}",
             "这不是 {service} 的地址：{why}；请写 {example}",
             service = self.service,
-            why = why,
-            example = example
+            why,
+            example
         ))
     }
 }
@@ -72,15 +72,15 @@ impl ServerUrl {
             return Err(form.encrypted());
         }
         if !form.schemes.contains(&scheme) {
-            return Err(form.malformed(say!(
+            return Err(form.malformed(tr!(
                 "{scheme}:// is not {wanted}://",
                 "{scheme}:// 不是 {wanted}://",
-                scheme = scheme,
+                scheme,
                 wanted = form.schemes[0]
             )));
         }
         let host = url.host_str().filter(|host| !host.is_empty());
-        let host = host.ok_or_else(|| form.malformed(say!("it names no host", "没有写主机")))?;
+        let host = host.ok_or_else(|| form.malformed(tr!("it names no host", "没有写主机")))?;
         let port = url.port().unwrap_or(form.port);
         let place = format!("{host}:{port}");
         let bare = host.trim_start_matches('[').trim_end_matches(']');

@@ -1,7 +1,7 @@
 //! Many runs: a line each, and what they amount to.
 
-use locklab_core::i18n::{Language, Say, Text};
-use locklab_core::say;
+use locklab_core::i18n::{Language, Localize, Text};
+use locklab_core::tr;
 use unicode_width::UnicodeWidthStr;
 
 use super::{Agenda, Voice, words};
@@ -17,7 +17,7 @@ pub fn line(played: &Played, agenda: &Agenda, voice: Voice) -> String {
     };
     let what = match &played.outcome {
         Outcome::NotApplicable { why, .. } => {
-            let words = say!("not applicable: {why}", "不适用：{why}", why = why);
+            let words = tr!("not applicable: {why}", "不适用：{why}", why);
             words.in_language(voice.language).to_owned()
         }
         Outcome::Judged(judged) => {
@@ -25,7 +25,7 @@ pub fn line(played: &Played, agenda: &Agenda, voice: Voice) -> String {
             let broken = words::broken(judged);
             let verdict = verdict.in_language(voice.language);
             let data = match judged.report.consequence(&judged.history) {
-                Some(data) => say!(" (data {data})", "（数据{data}）", data = data),
+                Some(data) => tr!(" (data {data})", "（数据{data}）", data),
                 None => Text::default(),
             };
             let (broken, data) = (broken.in_language(voice.language), data.in_language(voice.language));
@@ -52,30 +52,30 @@ pub fn summary(agenda: &Agenda, taken: usize, failed: usize, not_applicable: usi
     let (runs, scenarios) = (counted(agenda.runs, "run", "次运行"), counted(agenda.scenarios, "scenario", "个场景"));
     let (words, style) = match failed {
         0 if taken < agenda.runs => {
-            let words = say!(
+            let words = tr!(
                 "{taken} of {runs} of {scenarios} played: nothing against expectation",
                 "{scenarios}、{runs}，进行了 {taken} 次：没有与预期不符的",
                 taken = taken as u64,
-                runs = runs,
-                scenarios = scenarios
+                runs,
+                scenarios
             );
             (words, ALARM)
         }
         0 => {
-            let words = say!(
+            let words = tr!(
                 "{runs} of {scenarios}: nothing against expectation",
                 "{scenarios}、{runs}：没有与预期不符的",
-                runs = runs,
-                scenarios = scenarios
+                runs,
+                scenarios
             );
             (words, STRONG)
         }
         failed => {
-            let words = say!(
+            let words = tr!(
                 "{failed} of {runs} not as expected",
                 "{runs}中有 {failed} 次不符合预期",
                 failed = failed as u64,
-                runs = runs
+                runs
             );
             (words, ALARM)
         }
@@ -83,17 +83,17 @@ pub fn summary(agenda: &Agenda, taken: usize, failed: usize, not_applicable: usi
     let words = match not_applicable {
         0 => words,
         count => {
-            say!("{words}; {count} not applicable", "{words}；{count} 次不适用", words = words, count = count as u64)
+            tr!("{words}; {count} not applicable", "{words}；{count} 次不适用", words, count = count as u64)
         }
     };
-    let more = say!(" (-v tells each in full)", "（-v 详细讲述每一次）");
+    let more = tr!(" (-v tells each in full)", "（-v 详细讲述每一次）");
     let (words, more) = (words.in_language(voice.language), more.in_language(voice.language));
     format!("\n{style}{words}{style:#}{FAINT}{more}{FAINT:#}\n")
 }
 
 /// A number of things.
 fn counted(count: usize, thing: &str, classifier: &str) -> Text {
-    let number = (count as u64).say(Language::English);
+    let number = (count as u64).localize(Language::English);
     let plural = if count == 1 { "" } else { "s" };
     Text::new(format!("{number} {thing}{plural}"), format!("{number} {classifier}"))
 }

@@ -3,11 +3,11 @@
 use std::fmt::Write as _;
 
 use anstyle::Style;
-use locklab_core::address::Change;
 use locklab_core::check::{Property, TOTALS, Verdict};
 use locklab_core::history::Place;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::replay::Change;
+use locklab_core::tr;
 use locklab_core::view::{Highlight, scene, timeline};
 use unicode_width::UnicodeWidthStr;
 
@@ -46,7 +46,7 @@ impl Page {
     /// The verdict, then what was played.
     fn opening(&mut self, played: &Played) {
         let (verdict, style) = words::verdict(played);
-        let (verdict, expected) = (self.say(&verdict), self.say(&words::expected(played)));
+        let (verdict, expected) = (self.localize(&verdict), self.localize(&words::expected(played)));
         let _ = writeln!(self.text, "{style}{verdict}{expected}{style:#}");
         let subject = subject(&played.title, &played.scenario, &played.lock, self.voice.language);
         let _ = writeln!(self.text, "{subject}");
@@ -56,7 +56,7 @@ impl Page {
             self.changes(judged);
             let place = &judged.history.header.played_on;
             if *place != Place::Simulator {
-                let on = say!(
+                let on = tr!(
                     "Played on {on}. Each client was a real process.",
                     "运行环境：{on}。每个客户端是一个真实的进程。",
                     on = place.words()
@@ -79,19 +79,19 @@ impl Page {
     fn verdicts(&mut self, judged: &Judged) {
         self.text.push('\n');
         if let Some(data) = judged.report.consequence(&judged.history) {
-            self.labelled(&say!("data", "后果"), STRONG, "", &say!("{data}", "数据{data}", data = data));
+            self.labelled(&tr!("data", "后果"), STRONG, "", &tr!("{data}", "数据{data}", data));
         }
         self.broken(judged);
-        self.with_verdict(judged, &say!("unknown", "无法判定"), ALARM, |verdict| *verdict == Verdict::Unknown);
-        self.with_verdict(judged, &say!("held", "成立"), FINE, |verdict| *verdict == Verdict::Holds);
+        self.with_verdict(judged, &tr!("unknown", "无法判定"), ALARM, |verdict| *verdict == Verdict::Unknown);
+        self.with_verdict(judged, &tr!("held", "成立"), FINE, |verdict| *verdict == Verdict::Holds);
     }
 
     fn broken(&mut self, judged: &Judged) {
         let names: Vec<(Property, String)> =
-            judged.report.broken().map(|property| (property, self.say(&property.called()))).collect();
+            judged.report.broken().map(|property| (property, self.localize(&property.called()))).collect();
         let width = names.iter().map(|(_, name)| name.width()).max().unwrap_or(0) + 2;
         for (index, (property, name)) in names.iter().enumerate() {
-            let label = if index == 0 { say!("broken", "被破坏") } else { Text::default() };
+            let label = if index == 0 { tr!("broken", "被破坏") } else { Text::default() };
             let lead = format!("{name}{}", " ".repeat(width - name.width()));
             self.labelled(&label, ALARM, &lead, &property.sentence());
         }
@@ -106,14 +106,14 @@ impl Page {
     /// The faults that did nothing: whoever reads only the verdict must not think that the lock withstood them.
     fn unstruck(&mut self, judged: &Judged) {
         for unstruck in &judged.report.unstruck {
-            self.labelled(&say!("unstruck", "未发生"), STRONG, "", &unstruck.why);
+            self.labelled(&tr!("unstruck", "未发生"), STRONG, "", &unstruck.why);
         }
     }
 
     /// What differs from what was expected.
     fn differences(&mut self, judged: &Judged) {
         for difference in judged.comparison.iter().flat_map(|comparison| &comparison.differences) {
-            self.labelled(&say!("differs", "差异"), ALARM, "", difference);
+            self.labelled(&tr!("differs", "差异"), ALARM, "", difference);
         }
     }
 
@@ -135,7 +135,7 @@ impl Page {
         if judged.report.cause.is_empty() {
             return;
         }
-        self.heading(&say!("Why", "原因"));
+        self.heading(&tr!("Why", "原因"));
         for (number, sentence) in (1..).zip(&judged.report.cause) {
             self.paragraph(&format!("{number:>3}. "), "     ", sentence);
         }
@@ -146,9 +146,9 @@ impl Page {
         if figures.is_empty() {
             return;
         }
-        self.heading(&say!("Figures", "指标"));
+        self.heading(&tr!("Figures", "指标"));
         let names = figures.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-        let values: Vec<String> = figures.iter().map(|(_, value)| self.say(value)).collect();
+        let values: Vec<String> = figures.iter().map(|(_, value)| self.localize(value)).collect();
         let widest = values.iter().map(|value| value.width()).max().unwrap_or(0).min(24);
         for ((name, _), value) in figures.iter().zip(&values) {
             let gap = " ".repeat(widest.saturating_sub(value.width()));
@@ -162,10 +162,10 @@ impl Page {
 
     /// What to take home, where the run has come out as the scenario tells it; of another run only: what the scenario is there to teach.
     fn lesson(&mut self, played: &Played) {
-        if !self.say(&played.lesson).is_empty() {
+        if !self.localize(&played.lesson).is_empty() {
             self.heading(&match played.as_expected() {
-                Some(true) => say!("Take home", "记住"),
-                Some(false) | None => say!("What this scenario is there to teach", "这个场景要说明的"),
+                Some(true) => tr!("Take home", "记住"),
+                Some(false) | None => tr!("What this scenario is there to teach", "这个场景要说明的"),
             });
             self.paragraph("  ", "  ", &played.lesson);
         }
@@ -173,25 +173,25 @@ impl Page {
 
     fn again(&mut self, judged: &Judged) {
         let Some(again) = &judged.again else { return };
-        let words = self.say(&say!("Play it again", "重放"));
+        let words = self.localize(&tr!("Play it again", "重放"));
         let digest = match judged.is_exact {
-            true => say!(" (digest {digest})", "（摘要 {digest}）", digest = judged.history.digest().short()),
+            true => tr!(" (digest {digest})", "（摘要 {digest}）", digest = judged.history.digest().short()),
             // No two runs in real time are alike.
             false => Text::default(),
         };
-        let digest = self.say(&digest);
+        let digest = self.localize(&digest);
         // One word of a shell, however long: it is never broken into lines.
         let _ = writeln!(self.text, "\n{STRONG}{words}{STRONG:#}{FAINT}{digest}{FAINT:#}\n  {again}");
     }
 
     fn heading(&mut self, words: &Text) {
-        let words = self.say(words);
+        let words = self.localize(words);
         let _ = writeln!(self.text, "\n{STRONG}{words}{STRONG:#}");
     }
 
     /// A label in a column of its own, and beside it what leads a paragraph, which keeps clear of both.
     fn labelled(&mut self, label: &Text, style: Style, lead: &str, words: &Text) {
-        let label = self.say(label);
+        let label = self.localize(label);
         let column = match self.voice.language {
             Language::English => 9,
             Language::Chinese => 10,
@@ -220,7 +220,7 @@ impl Page {
         terminal::wrapped(first, rest, words.in_language(self.voice.language))
     }
 
-    fn say(&self, text: &Text) -> String {
+    fn localize(&self, text: &Text) -> String {
         text.in_language(self.voice.language).to_owned()
     }
 }

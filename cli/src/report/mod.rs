@@ -10,7 +10,7 @@ mod words;
 pub use words::listed;
 
 use locklab_core::i18n::Language;
-use locklab_core::say;
+use locklab_core::tr;
 
 use crate::failure::{Ending, Failure};
 use crate::form;
@@ -148,10 +148,10 @@ pub fn story(played: &Played, language: Language) -> String {
 }
 
 fn one_run_only(runs: usize) -> Failure {
-    Failure::input(say!(
+    Failure::input(tr!(
         "this form tells one run, but {runs} were asked for",
         "这种格式只能描述一次运行，而这里有 {runs} 次",
         runs = runs as u64
     ))
-    .hint(say!("name one scenario, and one lock with --lock", "请只写一个场景，并用 --lock 指定一个锁"))
+    .hint(tr!("name one scenario, and one lock with --lock", "请只写一个场景，并用 --lock 指定一个锁"))
 }

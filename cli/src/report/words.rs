@@ -1,27 +1,27 @@
 //! What a run amounts to, in a few words.
 
 use locklab_core::check::{Amount, Property, TotalInfo, Upshot, Verdict};
-use locklab_core::i18n::{Language, Say, Text};
-use locklab_core::say;
+use locklab_core::i18n::{Language, Localize, Text};
+use locklab_core::tr;
 
 use crate::play::{Judged, Outcome, Played};
 use crate::terminal::{ALARM, FAINT, FINE};
 
 /// What a run amounts to: the word that opens its report, and its colour.
 pub fn verdict(played: &Played) -> (Text, anstyle::Style) {
-    let Outcome::Judged(judged) = &played.outcome else { return (say!("NOT APPLICABLE", "不适用"), FAINT) };
+    let Outcome::Judged(judged) = &played.outcome else { return (tr!("NOT APPLICABLE", "不适用"), FAINT) };
     let upshot = &judged.report.upshot;
     let (Text { en, zh }, proviso) = (upshot.title(), upshot.proviso());
     let title = Text::new(en.to_uppercase(), zh);
-    let said = say!("{title}{proviso}", "{title}{proviso}", title = title, proviso = proviso);
+    let said = tr!("{title}{proviso}", "{title}{proviso}", title, proviso);
     (said, if matches!(upshot, Upshot::Held { .. }) { FINE } else { ALARM })
 }
 
 /// Whether that was expected, as it follows the verdict; empty where nothing was.
 pub fn expected(played: &Played) -> Text {
     match played.as_expected() {
-        Some(true) => say!(", as expected", "，符合预期"),
-        Some(false) => say!(", not as expected", "，不符合预期"),
+        Some(true) => tr!(", as expected", "，符合预期"),
+        Some(false) => tr!(", not as expected", "，不符合预期"),
         None => Text::default(),
     }
 }
@@ -44,7 +44,7 @@ pub fn properties(judged: &Judged, of: impl Fn(&Verdict) -> bool) -> Option<Text
 /// What is broken, as it follows the verdict; empty where nothing is.
 pub fn broken(judged: &Judged) -> Text {
     let names = properties(judged, Verdict::is_broken);
-    names.map_or_else(Text::default, |names| say!(": {names}", "：{names}", names = names))
+    names.map_or_else(Text::default, |names| tr!(": {names}", "：{names}", names))
 }
 
 /// The figures that matter here with their values: those of safety, then an operator's.
@@ -58,6 +58,6 @@ pub fn safety(judged: &Judged) -> Vec<(&'static str, Text)> {
 }
 
 fn worded(figures: Vec<(&'static TotalInfo, Amount)>) -> Vec<(&'static str, Text)> {
-    let words = |amount: Amount| Text::new(amount.say(Language::English), amount.say(Language::Chinese));
+    let words = |amount: Amount| Text::new(amount.localize(Language::English), amount.localize(Language::Chinese));
     figures.into_iter().map(|(info, amount)| (info.name, words(amount))).collect()
 }

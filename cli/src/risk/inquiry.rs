@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use locklab_core::address::Change;
 use locklab_core::check::Property;
 use locklab_core::explore::risk::{Model, NoRisk, Risk};
 use locklab_core::i18n::Text;
 use locklab_core::locks::Kind;
+use locklab_core::replay::Change;
 use locklab_core::time::Span;
 use serde::{Deserialize, Serialize};
 

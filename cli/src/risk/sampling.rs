@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use locklab_core::explore::risk::{Risk, Tally};
 use locklab_core::i18n::Language;
-use locklab_core::say;
+use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use super::inquiry::Inquiry;
@@ -55,7 +55,7 @@ impl Sampler {
         let runs = inquiry.question.runs;
         let quarter = |risk: &Risk| 0..(runs / 4).max(risk.strata().len() as u64);
         let on_curve: u64 = inquiry.curve.iter().map(|(_, risk)| self.count(&quarter(risk))).sum();
-        let line = ProgressLine::counting(self.count(&(0..runs)) + on_curve, &say!("runs", "次运行"), language);
+        let line = ProgressLine::counting(self.count(&(0..runs)) + on_curve, &tr!("runs", "次运行"), language);
         let mut sample = Sample { looks: Vec::new(), curve: Vec::new(), stopped: None };
         let mut played = 0;
         for parts in LOOKS {
@@ -123,7 +123,7 @@ impl Sample {
                 && shard.curve.len() <= inquiry.curve.len()
                 && risks.zip(&shard.curve).all(|(risk, tally)| risk.has_tally(tally));
             if !fits {
-                return Err(damaged(say!("a sample of another risk", "样本与这项估计不符")));
+                return Err(damaged(tr!("a sample of another risk", "样本与这项估计不符")));
             }
             let Some(whole) = &mut whole else {
                 whole = Some(shard.clone());
@@ -139,6 +139,6 @@ impl Sample {
             whole.curve.iter_mut().zip(&shard.curve).for_each(|(sum, tally)| sum.add(tally));
             whole.stopped = whole.stopped.or(shard.stopped);
         }
-        whole.ok_or_else(|| damaged(say!("no sample", "没有样本")))
+        whole.ok_or_else(|| damaged(tr!("no sample", "没有样本")))
     }
 }

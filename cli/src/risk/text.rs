@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use locklab_core::check::Property;
 use locklab_core::explore::risk::{Estimate, shown};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 use unicode_width::UnicodeWidthStr;
 
 use super::Assessment;
@@ -23,8 +23,8 @@ pub fn page(assessment: &Assessment, language: Language) -> String {
     let _ = writeln!(page, "{}", subject(&scenario.title, &scenario.name, &inquiry.lock.name, language));
     let (title, source) = (inquiry.model.title.as_str(), inquiry.model.source.as_str());
     for (words, told) in [
-        (say!("model: {title}", "模型：{title}", title = title), title),
-        (say!("figures: {source}", "数据来源：{source}", source = source), source),
+        (tr!("model: {title}", "模型：{title}", title), title),
+        (tr!("figures: {source}", "数据来源：{source}", source), source),
     ] {
         if !told.is_empty() {
             let _ = writeln!(page, "{FAINT}{}{FAINT:#}", terminal::wrapped("", "  ", &say(words)));
@@ -35,14 +35,14 @@ pub fn page(assessment: &Assessment, language: Language) -> String {
         let of_one = risk.of_an_acquisition(tally, place);
         let style = if of_one.probability.is_some() { ALARM } else { STRONG };
         let _ = writeln!(page, "{style}{}{style:#}", say(property.called()));
-        let one = say!("for each acquisition {one}", "每次加锁 {one}", one = of_one.words());
-        let year = say!(
+        let one = tr!("for each acquisition {one}", "每次加锁 {one}", one = of_one.words());
+        let year = tr!(
             "in a year            {year}, in {count} acquisitions{contended}",
             "每年次数 {year}，共 {count} 次{contended}加锁",
             year = risk.of_a_year(tally, place).words(),
             count = risk.exposed(*property) as u64,
             contended = match property.takes_two() {
-                true => say!(" that others wait for", "有人竞争的"),
+                true => tr!(" that others wait for", "有人竞争的"),
                 false => Text::default(),
             }
         );
@@ -63,7 +63,7 @@ pub fn page(assessment: &Assessment, language: Language) -> String {
         let _ = writeln!(
             page,
             "\n{STRONG}{}{STRONG:#}",
-            say(say!("One run that broke each", "每条性质各举一次被破坏的运行"))
+            say(tr!("One run that broke each", "每条性质各举一次被破坏的运行"))
         );
     }
     for (address, properties) in examples(assessment) {
@@ -96,7 +96,7 @@ fn doubt(assessment: &Assessment, language: Language) -> String {
     let times = |(place, estimate): &(usize, Estimate)| Some((*place, estimate.unseen / estimate.probability?));
     let widest = open.iter().filter_map(times).max_by(|one, other| one.1.total_cmp(&other.1));
     let Some((place, times)) = widest else {
-        let words = say!(
+        let words = tr!(
             "No run broke {unseen}. That bounds the risk and proves nothing: ten times as many runs make the bound ten times lower. Whether it can break at all: locklab explore.",
             "没有一次运行破坏{unseen}。这只给出上限，不是证明：运行次数增加十倍，上限降到十分之一。到底会不会被破坏，请用 locklab explore。",
             unseen = report::listed(open.iter().map(|(place, _)| risk.properties()[*place]))
@@ -106,12 +106,12 @@ fn doubt(assessment: &Assessment, language: Language) -> String {
     };
     let Some(stratum) = risk.least_known(tally, place) else { return String::new() };
     let wanted = round_up(assessment.runs() as f64 * times);
-    let words = say!(
+    let words = tr!(
         "What is known least is \"{what}\": nothing broke in {runs} such runs, and that is no proof. About {wanted} runs would say much more: --runs {typed}.",
         "了解得最少的是“{what}”：这样的 {runs} 次运行里没有出现破坏，但这不是证明。约 {wanted} 次运行能说明得多：--runs {typed}。",
         what = risk.strata()[stratum].kind.title(),
         runs = tally.runs[stratum],
-        wanted = wanted,
+        wanted,
         typed = wanted.to_string()
     );
     format!("\n{}\n", terminal::wrapped("", "", words.in_language(language)))
@@ -125,12 +125,12 @@ fn round_up(runs: f64) -> u64 {
 
 fn strata(assessment: &Assessment, language: Language) -> String {
     let (risk, tally) = (&assessment.inquiry.risk, &assessment.tally);
-    let heading = say!(
+    let heading = tr!(
         "Where it comes from: what strikes in a run of {window}",
         "风险来自哪里：一次 {window}的运行里发生什么",
         window = risk.window()
     );
-    let columns = say!(
+    let columns = tr!(
         "how likely a run meets it, how many runs were played, and how much of each risk comes from it",
         "依次为：一次运行遇到它的概率、抽样次数、它占每项风险的比例"
     );
@@ -152,7 +152,7 @@ fn strata(assessment: &Assessment, language: Language) -> String {
             .map(|(property, part)| format!("{} {}", property.called().in_language(language), percent(part)))
             .collect();
         let is_excluded = (0..risk.properties().len()).all(|place| risk.is_excluded(index, place));
-        let excluded = say!("harmless, by exhaustive search", "穷举搜索证明无害");
+        let excluded = tr!("harmless, by exhaustive search", "穷举搜索证明无害");
         let broken = if is_excluded {
             excluded.in_language(language).to_owned()
         } else {
@@ -160,8 +160,8 @@ fn strata(assessment: &Assessment, language: Language) -> String {
         };
         let runs = tally.runs[index];
         let words = match runs {
-            1 => say!("1 run", "1 次运行"),
-            _ => say!("{runs} runs", "{runs} 次运行", runs = runs),
+            1 => tr!("1 run", "1 次运行"),
+            _ => tr!("{runs} runs", "{runs} 次运行", runs),
         };
         let chance = shown(stratum.weight);
         let row = format!("  {title}{gap}  {chance:>9}  {}  {broken}", words.in_language(language));
@@ -184,7 +184,7 @@ fn settling(assessment: &Assessment, language: Language) -> String {
         if assessment.tally.first[place].is_none() {
             continue;
         }
-        let heading = say!("How {property} settled", "“{property}”的收敛过程", property = property.called());
+        let heading = tr!("How {property} settled", "“{property}”的收敛过程", property = property.called());
         let _ = writeln!(page, "\n{STRONG}{}{STRONG:#}", heading.in_language(language));
         for (runs, estimates) in &assessment.steps {
             let _ = writeln!(page, "  {runs:>9}  {}", estimates[place].words().in_language(language));
@@ -196,7 +196,7 @@ fn settling(assessment: &Assessment, language: Language) -> String {
 
 fn footnote(assessment: &Assessment, language: Language) -> String {
     let (risk, tally) = (&assessment.inquiry.risk, &assessment.tally);
-    let mut notes = vec![say!(
+    let mut notes = vec![tr!(
         "{runs} runs, seed {seed}, {acquisitions} acquisitions in a run; every interval is one of 95 %, of chance only: it says nothing about whether the model is right",
         "{runs} 次运行，种子 {seed}，每次运行加锁 {acquisitions} 次；区间均为 95%，只反映抽样误差，不说明模型是否符合实际",
         runs = assessment.runs(),
@@ -204,11 +204,10 @@ fn footnote(assessment: &Assessment, language: Language) -> String {
         acquisitions = risk.acquisitions()
     )];
     if assessment.inquiry.model.failovers.is_some() && !risk.plan().is_replicated {
-        notes
-            .push(say!("no replicas here: the model's failovers are left out", "这里没有副本：模型中的主从切换不计入"));
+        notes.push(tr!("no replicas here: the model's failovers are left out", "这里没有副本：模型中的主从切换不计入"));
     }
     if let Some(stop) = assessment.stopped {
-        notes.push(say!(
+        notes.push(tr!(
             "{why}: {all} runs were asked for; leases that were not sampled to the end are left out of the curve",
             "{why}：原定 {all} 次运行；曲线上没有采样完的租约不列出",
             why = stop.said(),
@@ -216,7 +215,7 @@ fn footnote(assessment: &Assessment, language: Language) -> String {
         ));
     }
     if tally.endless > 0 {
-        notes.push(say!("{count} runs did not come to an end", "{count} 次运行没有结束", count = tally.endless));
+        notes.push(tr!("{count} runs did not come to an end", "{count} 次运行没有结束", count = tally.endless));
     }
     let notes = notes.iter().map(|note| terminal::wrapped("", "", note.in_language(language)));
     notes.fold("\n".to_owned(), |page, note| format!("{page}{FAINT}{note}{FAINT:#}\n"))

@@ -6,8 +6,8 @@ use clap::Error;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use locklab_core::check::UnknownName;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
 use locklab_core::time::SpanError;
+use locklab_core::tr;
 
 use crate::failure::Failure;
 use crate::options::Rule;
@@ -21,7 +21,7 @@ pub fn failure(error: &Error, language: Language) -> Option<Failure> {
     match language {
         Language::English => rule(error).map(|rule| {
             let (argument, value) = (of(error, ContextKind::InvalidArg), of(error, ContextKind::InvalidValue));
-            let message = say!("{argument} has no value \"{value}\"", "", argument = argument, value = value);
+            let message = tr!("{argument} has no value \"{value}\"", "", argument, value);
             Failure::input(message).hint(rule)
         }),
         Language::Chinese => Some(Failure::input(Text::same(message(error))).hint(hint(error))),
@@ -79,14 +79,11 @@ fn rule(error: &Error) -> Option<Text> {
     let said = source.to_string();
     let range = said.split_once(" is not in ").and_then(|(_, range)| range.split_once("..="));
     match range {
-        Some((least, most)) => Some(say!(
-            "a whole number from {least} to {most}",
-            "应是 {least} 到 {most} 之间的整数",
-            least = least,
-            most = most
-        )),
+        Some((least, most)) => {
+            Some(tr!("a whole number from {least} to {most}", "应是 {least} 到 {most} 之间的整数", least, most))
+        }
         None if source.is::<std::num::ParseIntError>() => {
-            Some(say!("a whole number, not too large and not below 0", "应是整数，不能太大，也不能是负数"))
+            Some(tr!("a whole number, not too large and not below 0", "应是整数，不能太大，也不能是负数"))
         }
         None => None,
     }

@@ -2,8 +2,8 @@
 
 use super::{Amount, Property, Report, Verdict};
 use crate::history::{Guard, History};
-use crate::i18n::{Language, Say, Text};
-use crate::say;
+use crate::i18n::{Language, Localize, Text};
+use crate::tr;
 
 impl Report {
     /// What the run means for the data, as it follows the word "data", where something was broken and the resource can tell.
@@ -15,12 +15,12 @@ impl Report {
         }
         let harm: Vec<Text> = self.harm(history).into_iter().map(|rule| self.harmed(rule)).collect();
         if !harm.is_empty() {
-            return Some(say!("harmed: {harm}", "受损：{harm}", harm = Text::joined(harm)));
+            return Some(tr!("harmed: {harm}", "受损：{harm}", harm = Text::joined(harm)));
         }
         let is_tested = |verdict: &&Verdict| matches!(verdict, Verdict::Holds | Verdict::Broken { .. });
         verdicts.iter().any(is_tested).then(|| match self.withstood(history) {
-            None => say!("unharmed", "无损"),
-            Some(told) => say!("unharmed: {told}", "无损：{told}", told = told),
+            None => tr!("unharmed", "无损"),
+            Some(told) => tr!("unharmed: {told}", "无损：{told}", told),
         })
     }
 
@@ -39,7 +39,7 @@ impl Report {
             Property::NoOversell => {
                 counted(self.count("oversold"), ["sold that was not there", "sold that were not there"], "超卖了", "件")
             }
-            _ => say!("the job was not done exactly once", "任务没有恰好执行一次"),
+            _ => tr!("the job was not done exactly once", "任务没有恰好执行一次"),
         }
     }
 
@@ -57,7 +57,7 @@ impl Report {
         ];
         let told = told.into_iter().filter(|(count, ..)| *count > 0);
         let told = told.map(|(count, things, [before, after])| counted(count, things, before, after));
-        told.reduce(|left, right| say!("{left}, {right}", "{left}，{right}", left = left, right = right))
+        told.reduce(|left, right| tr!("{left}, {right}", "{left}，{right}", left, right))
     }
 
     fn count(&self, total: &str) -> u64 {
@@ -71,7 +71,7 @@ impl Report {
 /// A number of things, in English as one or several of them, in Chinese between two words.
 fn counted(count: u64, [one, many]: [&str; 2], before: &str, after: &str) -> Text {
     let things = if count == 1 { one } else { many };
-    let number = |language| count.say(language);
+    let number = |language| count.localize(language);
     Text::new(
         format!("{} {things}", number(Language::English)),
         format!("{before} {} {after}", number(Language::Chinese)),

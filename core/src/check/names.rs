@@ -1,7 +1,7 @@
 //! Names that a user types, and what to say to a wrong one.
 
 use crate::i18n::{Text, did_you_mean, nearest};
-use crate::say;
+use crate::tr;
 
 /// A name that does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -29,7 +29,7 @@ impl UnknownName {
     pub fn hint(&self) -> Text {
         match &self.nearest {
             Some(nearest) => did_you_mean(nearest),
-            None => say!("allowed: {allowed}", "可用的有：{allowed}", allowed = self.allowed),
+            None => tr!("allowed: {allowed}", "可用的有：{allowed}", allowed = self.allowed),
         }
     }
 }

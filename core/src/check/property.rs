@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use super::UnknownName;
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 /// Something that a lock, or the resource behind it, should keep. What exactly breaks it is written in its own file, in `properties`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -115,20 +115,20 @@ impl Property {
     /// The name that a reader sees; in English the canonical one in plain words.
     pub fn title(self) -> Text {
         match self {
-            Property::MutualExclusion => say!("mutual exclusion", "互斥"),
-            Property::NoOverrun => say!("no overrun", "不超期"),
-            Property::NoStaleWrite => say!("no stale write", "无迟到写入"),
-            Property::NoLostUpdate => say!("no lost update", "无丢失更新"),
-            Property::NoForeignRelease => say!("no foreign release", "不动他人的锁"),
-            Property::NoFalseSuccess => say!("no false success", "无虚假成功"),
-            Property::Continuity => say!("continuity", "持有不中断"),
-            Property::NoDeadlock => say!("no deadlock", "无死锁"),
-            Property::Progress => say!("progress", "可推进"),
-            Property::Available => say!("available", "可用"),
-            Property::FencingMonotonic => say!("fencing monotonic", "令牌单调递增"),
-            Property::NoOversell => say!("no oversell", "不超卖"),
-            Property::ExactlyOnce => say!("exactly once", "恰好一次"),
-            Property::Fairness => say!("fairness", "公平"),
+            Property::MutualExclusion => tr!("mutual exclusion", "互斥"),
+            Property::NoOverrun => tr!("no overrun", "不超期"),
+            Property::NoStaleWrite => tr!("no stale write", "无迟到写入"),
+            Property::NoLostUpdate => tr!("no lost update", "无丢失更新"),
+            Property::NoForeignRelease => tr!("no foreign release", "不动他人的锁"),
+            Property::NoFalseSuccess => tr!("no false success", "无虚假成功"),
+            Property::Continuity => tr!("continuity", "持有不中断"),
+            Property::NoDeadlock => tr!("no deadlock", "无死锁"),
+            Property::Progress => tr!("progress", "可推进"),
+            Property::Available => tr!("available", "可用"),
+            Property::FencingMonotonic => tr!("fencing monotonic", "令牌单调递增"),
+            Property::NoOversell => tr!("no oversell", "不超卖"),
+            Property::ExactlyOnce => tr!("exactly once", "恰好一次"),
+            Property::Fairness => tr!("fairness", "公平"),
         }
     }
 
@@ -141,61 +141,58 @@ impl Property {
     pub fn sentence(self) -> Text {
         match self {
             Property::MutualExclusion => {
-                say!(
+                tr!(
                     "Two clients that exclude each other are never inside at the same time.",
                     "互斥的两个客户端不会同时处于临界区。"
                 )
             }
             Property::NoOverrun => {
-                say!(
+                tr!(
                     "A client is inside its section only while it has a lease of its own.",
                     "客户端只在自己的租约有效期间处于临界区。"
                 )
             }
-            Property::NoStaleWrite => say!(
+            Property::NoStaleWrite => tr!(
                 "Once the resource has heard from a newer grant, it accepts no write of an older one.",
                 "资源一旦处理过后来持锁者的请求，就不再接受先前持锁者的写入。"
             ),
             Property::NoLostUpdate => {
-                say!(
-                    "Every accepted update is still part of the final value.",
-                    "每一次被接受的更新都保留在最终的值里。"
-                )
+                tr!("Every accepted update is still part of the final value.", "每一次被接受的更新都保留在最终的值里。")
             }
             Property::NoForeignRelease => {
-                say!("Nobody releases or renews a lock that somebody else holds.", "没有人释放或续期他人持有的锁。")
+                tr!("Nobody releases or renews a lock that somebody else holds.", "没有人释放或续期他人持有的锁。")
             }
             Property::NoFalseSuccess => {
-                say!(
+                tr!(
                     "Whoever is told \"acquired\" or \"extended\" has a lease at that instant.",
                     "被告知加锁或续期成功的客户端，当时确实持有租约。"
                 )
             }
-            Property::Continuity => say!(
+            Property::Continuity => tr!(
                 "Within one hold a lease does not end and later begin again unnoticed.",
                 "在一次持有期间，租约不会中断之后又悄悄恢复。"
             ),
-            Property::NoDeadlock => say!(
+            Property::NoDeadlock => tr!(
                 "No lock stays taken for ever by an owner that is gone, and no client waits for itself or in a circle.",
                 "锁不会被已经离开的持有者永远占住，也没有客户端等待自己或循环等待。"
             ),
-            Property::Progress => say!(
+            Property::Progress => tr!(
                 "After the last fault, whoever waits for a lock that nobody uses gets it in time.",
                 "故障结束之后，等待空闲锁的客户端会按时得到它。"
             ),
-            Property::Available => say!(
+            Property::Available => tr!(
                 "While servers are unreachable, somebody still gets the lock in time.",
                 "在部分服务器不可达期间，仍有客户端能按时得到锁。"
             ),
             Property::FencingMonotonic => {
-                say!("Every later grant carries a greater token.", "越晚拿到的锁，令牌越大。")
+                tr!("Every later grant carries a greater token.", "越晚拿到的锁，令牌越大。")
             }
-            Property::NoOversell => say!("Not more is sold than there was.", "卖出的数量不超过库存。"),
+            Property::NoOversell => tr!("Not more is sold than there was.", "卖出的数量不超过库存。"),
             Property::ExactlyOnce => {
-                say!("The job takes effect exactly once: not twice, not never.", "任务恰好生效一次：不重复，也不遗漏。")
+                tr!("The job takes effect exactly once: not twice, not never.", "任务恰好生效一次：不重复，也不遗漏。")
             }
             Property::Fairness => {
-                say!(
+                tr!(
                     "A waiter is not overtaken more often than the lock promises.",
                     "等待者被插队的次数不超过锁的承诺。"
                 )

@@ -1,7 +1,7 @@
 //! The figures of a run, each with a name.
 
 use super::UnknownName;
-use crate::i18n::{Language, Say, Text};
+use crate::i18n::{Language, Localize, Text};
 use crate::time::{Span, Time};
 
 /// A figure of a run.
@@ -42,11 +42,11 @@ impl Amount {
 }
 
 /// Worded for a reader: `2 s`, `3`, `[5s, 8s)`, `2.5`.
-impl Say for Amount {
-    fn say(&self, language: Language) -> String {
+impl Localize for Amount {
+    fn localize(&self, language: Language) -> String {
         match self {
-            Amount::Span(span) => span.say(language),
-            Amount::Count(count) => count.say(language),
+            Amount::Span(span) => span.localize(language),
+            Amount::Count(count) => count.localize(language),
             Amount::Intervals(intervals) if intervals.is_empty() => match language {
                 Language::English => "none".into(),
                 Language::Chinese => "无".into(),
@@ -56,8 +56,9 @@ impl Say for Amount {
                     Language::English => "never",
                     Language::Chinese => "永不",
                 };
-                let end = |until: Time| if until == Time::NEVER { never.to_owned() } else { until.say(language) };
-                let each = intervals.iter().map(|(from, until)| format!("[{}, {})", from.say(language), end(*until)));
+                let end = |until: Time| if until == Time::NEVER { never.to_owned() } else { until.localize(language) };
+                let each =
+                    intervals.iter().map(|(from, until)| format!("[{}, {})", from.localize(language), end(*until)));
                 each.collect::<Vec<_>>().join(" ")
             }
             Amount::Ratio(Ratio { of: _, by: 0 }) => "-".into(),

@@ -2,8 +2,8 @@
 
 use crate::history::{GrantEvent, History, What};
 use crate::i18n::Text;
-use crate::say;
 use crate::time::Span;
+use crate::tr;
 
 /// What a server adds to a lease at most: it shows a key in the whole millisecond of its end.
 const ROUNDING: Span = Span::from_millis(2);
@@ -20,18 +20,18 @@ pub fn mixed_units(history: &History) -> Option<Text> {
         };
         let lasts = (*ends)?.since(event.at);
         if is(lasts, longer) {
-            return Some(say!(
+            return Some(tr!(
                 "The lease was to be {asked}, but the server was told {lasts}: milliseconds are given to a command that counts in seconds.",
                 "租约本该是 {asked}，服务器收到的却是 {lasts}：命令以秒计，代码给它的却是毫秒数。",
-                asked = asked,
+                asked,
                 lasts = longer
             ));
         }
         is(lasts, shorter).then(|| {
-            say!(
+            tr!(
                 "The lease was to be {asked}, but the server was told {lasts}: seconds are given to a command that counts in milliseconds.",
                 "租约本该是 {asked}，服务器收到的却是 {lasts}：命令以毫秒计，代码给它的却是秒数。",
-                asked = asked,
+                asked,
                 lasts = shorter
             )
         })

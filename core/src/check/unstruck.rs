@@ -2,7 +2,7 @@
 
 use crate::history::{History, What};
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 /// A fault that did nothing in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,18 +17,18 @@ impl Unstruck {
     /// The sentence about one event of a history.
     pub fn new(fault: u32, at: &str, came: bool) -> Unstruck {
         let why = if came {
-            say!(
+            tr!(
                 "fault {fault} did nothing: at \"{at}\" there was nothing for it to strike",
                 "故障 {fault} 没有起作用：到“{at}”时已没有可作用的对象",
-                fault = fault,
-                at = at
+                fault,
+                at
             )
         } else {
-            say!(
+            tr!(
                 "fault {fault} never struck: \"{at}\" never came",
                 "故障 {fault} 从未发生：始终没有等到“{at}”",
-                fault = fault,
-                at = at
+                fault,
+                at
             )
         };
         Unstruck { fault, why }
@@ -47,7 +47,7 @@ impl Unstruck {
 
     /// What it means for the run, as a sentence of its story.
     pub(super) fn sentence(&self) -> Text {
-        say!(
+        tr!(
             "But {why}. What the lock makes of it, this run does not say.",
             "但是{why}。锁能否经受它，这次运行说明不了。",
             why = self.why
@@ -59,8 +59,8 @@ impl Unstruck {
         let faults = Text::list(all.iter().map(|unstruck| unstruck.fault.to_string()));
         match all.len() {
             0 => Text::default(),
-            1 => say!(" without fault {faults}", "（没有故障 {faults}）", faults = faults),
-            _ => say!(" without faults {faults}", "（没有故障 {faults}）", faults = faults),
+            1 => tr!(" without fault {faults}", "（没有故障 {faults}）", faults),
+            _ => tr!(" without faults {faults}", "（没有故障 {faults}）", faults),
         }
     }
 }

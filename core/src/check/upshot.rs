@@ -3,7 +3,7 @@
 use super::{Property, Totals, Unstruck, Verdict};
 use crate::history::Header;
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 /// What a run amounts to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,23 +43,23 @@ impl Upshot {
     /// In a word.
     pub fn title(&self) -> Text {
         match self {
-            Upshot::Broken => say!("Broken", "被破坏"),
-            Upshot::Unknown => say!("Unknown", "无法判定"),
-            Upshot::NeverGot => say!("Not tested", "未经检验"),
-            Upshot::Held { .. } => say!("Held", "守住了"),
+            Upshot::Broken => tr!("Broken", "被破坏"),
+            Upshot::Unknown => tr!("Unknown", "无法判定"),
+            Upshot::NeverGot => tr!("Not tested", "未经检验"),
+            Upshot::Held { .. } => tr!("Held", "守住了"),
         }
     }
 
     /// The word and what belongs to it.
     pub fn said(&self) -> Text {
-        say!("{title}{proviso}", "{title}{proviso}", title = self.title(), proviso = self.proviso())
+        tr!("{title}{proviso}", "{title}{proviso}", title = self.title(), proviso = self.proviso())
     }
 
     /// What belongs to the word, as it follows it; empty where it says everything.
     pub fn proviso(&self) -> Text {
         match self {
             Upshot::Broken | Upshot::Unknown => Text::default(),
-            Upshot::NeverGot => say!(": nobody ever got the lock", "：始终没有人得到锁"),
+            Upshot::NeverGot => tr!(": nobody ever got the lock", "：始终没有人得到锁"),
             Upshot::Held { without } => without.clone(),
         }
     }

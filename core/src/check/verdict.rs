@@ -3,8 +3,8 @@
 use super::Property;
 use crate::history::{CellId, GrantId};
 use crate::i18n::Text;
-use crate::say;
 use crate::time::{Span, Time};
+use crate::tr;
 use crate::wire::{ClientId, LockId};
 
 /// What was found about one property.
@@ -37,10 +37,10 @@ impl Verdict {
     /// The word for a reader.
     pub fn title(&self) -> Text {
         match self {
-            Verdict::Holds => say!("holds", "成立"),
-            Verdict::Broken { .. } => say!("broken", "被破坏"),
-            Verdict::Unknown => say!("unknown", "无法判定"),
-            Verdict::NotApplicable => say!("not applicable", "不适用"),
+            Verdict::Holds => tr!("holds", "成立"),
+            Verdict::Broken { .. } => tr!("broken", "被破坏"),
+            Verdict::Unknown => tr!("unknown", "无法判定"),
+            Verdict::NotApplicable => tr!("not applicable", "不适用"),
         }
     }
 

@@ -3,8 +3,8 @@
 use super::Edge;
 use crate::check::Property;
 use crate::i18n::Text;
-use crate::say;
 use crate::time::Span;
+use crate::tr;
 
 /// What happened to the resource, over all runs of a cell. The worst run decides.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,10 +36,10 @@ impl Answer {
     /// The word for a reader.
     pub fn title(&self) -> Text {
         match self {
-            Answer::Held => say!("held", "守住了"),
-            Answer::Broken => say!("broken", "被破坏"),
-            Answer::Unavailable => say!("unavailable", "不可用"),
-            Answer::NotApplicable { .. } => say!("not applicable", "不适用"),
+            Answer::Held => tr!("held", "守住了"),
+            Answer::Broken => tr!("broken", "被破坏"),
+            Answer::Unavailable => tr!("unavailable", "不可用"),
+            Answer::NotApplicable { .. } => tr!("not applicable", "不适用"),
         }
     }
 }
@@ -102,22 +102,22 @@ impl Found {
     /// The answer with its number of runs: `held in 60 runs`, `broken in 3 of 60 runs`.
     pub fn sentence(&self) -> Text {
         match &self.answer {
-            Answer::Held if self.runs == 1 => say!("held in its one run", "唯一的一次运行守住了"),
-            Answer::Held => say!("held in {runs} runs", "{runs} 次运行都守住了", runs = self.runs),
-            Answer::Broken => say!(
+            Answer::Held if self.runs == 1 => tr!("held in its one run", "唯一的一次运行守住了"),
+            Answer::Held => tr!("held in {runs} runs", "{runs} 次运行都守住了", runs = self.runs),
+            Answer::Broken => tr!(
                 "broken in {broken} of {runs} runs",
                 "{runs} 次运行中有 {broken} 次被破坏",
                 broken = self.broken,
                 runs = self.runs
             ),
-            Answer::Unavailable => say!(
+            Answer::Unavailable => tr!(
                 "unavailable in {unavailable} of {runs} runs, the resource unharmed",
                 "{runs} 次运行中有 {unavailable} 次不可用，资源未受损",
                 unavailable = self.unavailable,
                 runs = self.runs
             ),
             Answer::NotApplicable { why } => {
-                say!("not applicable: {why}", "不适用：{why}", why = why)
+                tr!("not applicable: {why}", "不适用：{why}", why)
             }
         }
     }

@@ -11,10 +11,10 @@ use crate::choices::Choices;
 use crate::history::{ClientEvent, History, What};
 use crate::i18n::Text;
 use crate::locks::{Kind, Needs};
-use crate::say;
 use crate::scenario::{Fault, written_faults};
 use crate::sim::{self, Model, NotApplicable, Plan, Recorder, World};
 use crate::time::Span;
+use crate::tr;
 
 /// A run that has not ended by then would not end.
 const BOUND: u64 = 50_000;
@@ -89,7 +89,7 @@ impl Stage {
             }
         }
         Err(NotApplicable {
-            why: say!("nobody gets this lock in the scene", "在这个场景里没有人能拿到这把锁")
+            why: tr!("nobody gets this lock in the scene", "在这个场景里没有人能拿到这把锁")
         })
     }
 

@@ -8,9 +8,9 @@ use super::judgement::Severity;
 use super::placement::lasting;
 use super::{Cell, Threat, scene};
 use crate::i18n::Text;
-use crate::say;
 use crate::scenario::Fault;
 use crate::time::Span;
+use crate::tr;
 
 /// How fine an edge is told.
 pub const UNIT: Span = Span::from_millis(50);
@@ -31,19 +31,19 @@ impl Edge {
     pub fn sentence(&self, threat: Threat) -> Text {
         let held = self.held;
         let bound = match threat {
-            Threat::LongWork => say!("if the work takes {held} at most", "工作不超过 {held}", held = held),
+            Threat::LongWork => tr!("if the work takes {held} at most", "工作不超过 {held}", held),
             Threat::LateRequest | Threat::LateRelease => {
-                say!("if it comes {held} late at most", "迟到不超过 {held}", held = held)
+                tr!("if it comes {held} late at most", "迟到不超过 {held}", held)
             }
             Threat::ClockOne | Threat::ClockMajority | Threat::ClockClient => {
-                say!("if the step is {held} at most", "跳变不超过 {held}", held = held)
+                tr!("if the step is {held} at most", "跳变不超过 {held}", held)
             }
-            _ => say!("if it lasts {held} at most", "持续不超过 {held}", held = held),
+            _ => tr!("if it lasts {held} at most", "持续不超过 {held}", held),
         };
-        say!(
+        tr!(
             "safe only {bound}: tried at the same moments, nothing broke up to there, and {broken} broke it",
             "只有{bound}才守得住：在同样的时刻逐一尝试，到此为止都没有破坏，{broken}就破坏了",
-            bound = bound,
+            bound,
             broken = self.broken
         )
     }

@@ -5,7 +5,7 @@ use std::fmt;
 use super::Scene;
 use crate::i18n::{Language, Text};
 use crate::locks::{self, Kind, Standing};
-use crate::say;
+use crate::tr;
 
 /// A row of the comparison: a lock, and what the resource contributes.
 #[derive(Clone, Copy, Debug)]
@@ -55,13 +55,13 @@ impl Means {
     /// What a reader is told of it, after a lock's name: `the resource checks the token`.
     pub fn title(self) -> Text {
         match self {
-            Means::Nothing => say!("the resource checks nothing", "资源不做检查"),
-            Means::Token => say!("the resource checks the token", "资源检查令牌"),
-            Means::Version => say!("the resource checks the version", "资源检查版本号"),
-            Means::UniqueKey => say!("the resource has a unique key", "资源有唯一键"),
-            Means::Transaction => say!("written in the lock's own transaction", "写入就在这把锁的事务里"),
-            Means::Atomic => say!("checked and changed in one step at the resource", "在资源处一步完成检查与修改"),
-            Means::Script => say!("one script in Redis checks and changes", "用一段 Redis 脚本检查并修改"),
+            Means::Nothing => tr!("the resource checks nothing", "资源不做检查"),
+            Means::Token => tr!("the resource checks the token", "资源检查令牌"),
+            Means::Version => tr!("the resource checks the version", "资源检查版本号"),
+            Means::UniqueKey => tr!("the resource has a unique key", "资源有唯一键"),
+            Means::Transaction => tr!("written in the lock's own transaction", "写入就在这把锁的事务里"),
+            Means::Atomic => tr!("checked and changed in one step at the resource", "在资源处一步完成检查与修改"),
+            Means::Script => tr!("one script in Redis checks and changes", "用一段 Redis 脚本检查并修改"),
         }
     }
 
@@ -94,10 +94,10 @@ impl Mechanism {
     pub fn title(&self) -> Text {
         let (lock, means) = (&*self.lock.name, self.means.title());
         match (self.lock.promises.exclusion, self.means) {
-            (false, Means::Nothing) => say!("no lock", "不用锁"),
-            (false, _) => say!("no lock; {means}", "不用锁；{means}", means = means),
+            (false, Means::Nothing) => tr!("no lock", "不用锁"),
+            (false, _) => tr!("no lock; {means}", "不用锁；{means}", means),
             (true, Means::Nothing) if !self.has_choice() => Text::same(lock),
-            (true, _) => say!("{lock}; {means}", "{lock}；{means}", lock = lock, means = means),
+            (true, _) => tr!("{lock}; {means}", "{lock}；{means}", lock, means),
         }
     }
 }
@@ -137,23 +137,23 @@ pub fn mechanisms_named(name: &str) -> Result<Vec<Mechanism>, UnknownMechanism> 
     let Some(wanted) = means else { return Ok(rows(lock).collect()) };
     let Some((_, means)) = Means::ALL.into_iter().find(|(known, _)| *known == wanted) else {
         return Err(UnknownMechanism {
-            message: say!("a resource contributes no \"{wanted}\"", "资源没有 \"{wanted}\" 这种防护", wanted = wanted),
-            hint: Some(say!("there are {all}", "可用的有 {all}", all = Text::list(Means::ALL.map(|(name, _)| name)))),
+            message: tr!("a resource contributes no \"{wanted}\"", "资源没有 \"{wanted}\" 这种防护", wanted),
+            hint: Some(tr!("there are {all}", "可用的有 {all}", all = Text::list(Means::ALL.map(|(name, _)| name)))),
         });
     };
     if means == Means::Token && !lock.promises.fencing {
         return Err(UnknownMechanism {
-            message: say!(
+            message: tr!(
                 "{lock} hands out no growing token, so there is none to check",
                 "{lock} 不发放递增的令牌，资源没有令牌可查",
                 lock = &*lock.name
             ),
-            hint: Some(say!("write {lock}+version", "可以写 {lock}+version", lock = &*lock.name)),
+            hint: Some(tr!("write {lock}+version", "可以写 {lock}+version", lock = &*lock.name)),
         });
     }
     if means == Means::Transaction && !lock.is_transaction() {
         return Err(UnknownMechanism {
-            message: say!(
+            message: tr!(
                 "{lock} is no transaction, so nothing can be written in it",
                 "{lock} 不是事务，无法在其中写入",
                 lock = &*lock.name

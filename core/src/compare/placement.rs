@@ -11,9 +11,9 @@ use super::moments::{Just, Place, Stage as Standing};
 use crate::history::{Machine, Trouble, What};
 use crate::i18n::Text;
 use crate::locks::Needs;
-use crate::say;
 use crate::scenario::{Fault, FaultKind, Leg};
 use crate::time::Span;
+use crate::tr;
 use crate::wire::{Command, NodeId};
 
 /// The runs of a threat: in each all of some faults strike.
@@ -144,28 +144,28 @@ fn concerns(threat: Threat, stage: &Stage) -> Result<(), Text> {
             | Threat::ForeignDelete
     );
     if of_servers && !asks_servers {
-        return Err(say!("it asks no server", "它不访问任何服务器"));
+        return Err(tr!("it asks no server", "它不访问任何服务器"));
     }
     match threat {
         Threat::ReEntry | Threat::PauseAfterCheck | Threat::LateRelease if !has_lock => {
-            Err(say!("there is no lock", "没有锁"))
+            Err(tr!("there is no lock", "没有锁"))
         }
         Threat::Failover if matches!(plan.kind.needs, Needs::IndependentRedis { .. }) => {
-            Err(say!("its nodes know nothing of each other: there is no replica", "各节点互不相识，没有副本"))
+            Err(tr!("its nodes know nothing of each other: there is no replica", "各节点互不相识，没有副本"))
         }
-        Threat::Failover | Threat::RestartEmpty if !is_redis => Err(say!(
+        Threat::Failover | Threat::RestartEmpty if !is_redis => Err(tr!(
             "the service writes to disk before it answers, and is modelled as one that loses nothing",
             "该服务先落盘再应答，模型中不会丢数据"
         )),
         Threat::Eviction | Threat::ForeignDelete if !is_redis => {
-            Err(say!("it keeps no keys in Redis", "它不在 Redis 中保存键"))
+            Err(tr!("it keeps no keys in Redis", "它不在 Redis 中保存键"))
         }
-        Threat::OneDown if is_cluster => Err(say!(
+        Threat::OneDown if is_cluster => Err(tr!(
             "a cluster goes on without one of its servers, and is modelled as one service",
             "集群少一台服务器照常工作，模型中把它当作一个整体"
         )),
         Threat::MajorityDown if is_alone => {
-            Err(say!("it has one server only: see one-down", "它只有一台服务器：见 one-down"))
+            Err(tr!("it has one server only: see one-down", "它只有一台服务器：见 one-down"))
         }
         _ => Ok(()),
     }
@@ -175,10 +175,10 @@ fn concerns(threat: Threat, stage: &Stage) -> Result<(), Text> {
 fn never(threat: Threat) -> Text {
     match threat {
         Threat::PauseAfterCheck => {
-            say!("it cannot be asked whether the lock is still held", "无法询问锁是否仍被持有")
+            tr!("it cannot be asked whether the lock is still held", "无法询问锁是否仍被持有")
         }
-        Threat::Eviction | Threat::ForeignDelete => say!("it leaves no key to delete", "它没有留下可删的键"),
-        _ => say!("there is no such moment in its run", "运行中没有这样的时刻"),
+        Threat::Eviction | Threat::ForeignDelete => tr!("it leaves no key to delete", "它没有留下可删的键"),
+        _ => tr!("there is no such moment in its run", "运行中没有这样的时刻"),
     }
 }
 
@@ -249,9 +249,9 @@ fn signed(span: Span) -> i64 {
 fn without_faults(threat: Threat, ttl: Span) -> Text {
     match threat {
         Threat::LongWork => {
-            say!("work of 2 s to 12 s with a lease of {ttl}", "租约 {ttl}，工作 2 秒到 12 秒", ttl = ttl)
+            tr!("work of 2 s to 12 s with a lease of {ttl}", "租约 {ttl}，工作 2 秒到 12 秒", ttl)
         }
-        _ => say!("the holder asks for its lock once more", "持有者再次请求同一把锁"),
+        _ => tr!("the holder asks for its lock once more", "持有者再次请求同一把锁"),
     }
 }
 
@@ -260,42 +260,38 @@ fn tried(threat: Threat, moments: u64, stage: &Stage) -> Text {
     let step = leap(stage.ttl());
     let what = match threat {
         Threat::CrashHolding | Threat::CrashBetween => {
-            say!("for good, and with a restart after 1 s", "不再回来，或 1 秒后重启")
+            tr!("for good, and with a restart after 1 s", "不再回来，或 1 秒后重启")
         }
-        Threat::Pause | Threat::PauseAfterCheck | Threat::LateRequest | Threat::LateRelease => say!(
-            "for {short}, {longer} and {longest}",
-            "时长 {short}、{longer}和 {longest}",
-            short = short,
-            longer = longer,
-            longest = longest
-        ),
-        Threat::CutOff => say!(
+        Threat::Pause | Threat::PauseAfterCheck | Threat::LateRequest | Threat::LateRelease => {
+            tr!("for {short}, {longer} and {longest}", "时长 {short}、{longer}和 {longest}", short, longer, longest)
+        }
+        Threat::CutOff => tr!(
             "for {short}, {longer}, {longest} and for ever",
             "时长 {short}、{longer}、{longest} 和永久",
-            short = short,
-            longer = longer,
-            longest = longest
+            short,
+            longer,
+            longest
         ),
-        Threat::LostReply => say!("one reply", "一条回复"),
-        Threat::Duplicate => say!("one request", "一条请求"),
-        Threat::Failover => say!("to each replica, quick or slow", "分别切换到快的和慢的副本"),
-        Threat::RestartEmpty => say!("each server, and all of them at once", "每台服务器，以及全部同时"),
+        Threat::LostReply => tr!("one reply", "一条回复"),
+        Threat::Duplicate => tr!("one request", "一条请求"),
+        Threat::Failover => tr!("to each replica, quick or slow", "分别切换到快的和慢的副本"),
+        Threat::RestartEmpty => tr!("each server, and all of them at once", "每台服务器，以及全部同时"),
         Threat::ClockOne | Threat::ClockMajority | Threat::ClockClient => {
-            say!("by {step} forward and back", "前后各跳 {step}", step = step)
+            tr!("by {step} forward and back", "前后各跳 {step}", step)
         }
         Threat::OneDown => {
-            say!("each server, for {outage} and for ever", "每台服务器，时长 {outage} 和永久", outage = OUTAGE)
+            tr!("each server, for {outage} and for ever", "每台服务器，时长 {outage} 和永久", outage = OUTAGE)
         }
         Threat::MajorityDown => {
-            say!("for {outage} and for ever", "时长 {outage} 和永久", outage = OUTAGE)
+            tr!("for {outage} and for ever", "时长 {outage} 和永久", outage = OUTAGE)
         }
-        Threat::Eviction | Threat::ForeignDelete => say!("each key", "每一个键"),
+        Threat::Eviction | Threat::ForeignDelete => tr!("each key", "每一个键"),
         Threat::LongWork | Threat::ReEntry => Text::default(),
     };
-    say!(
+    tr!(
         "at each of {moments} moments of A's run: {what}",
         "在 A 运行的 {moments} 个时刻逐一尝试：{what}",
-        moments = moments,
-        what = what
+        moments,
+        what
     )
 }

@@ -2,10 +2,10 @@
 
 use crate::history::Trouble;
 use crate::i18n::{Language, Text, nearest_or_all};
-use crate::say;
 use crate::scenario::{Fault, FaultKind, Leg, Scenario};
 use crate::sim::{Allowance, FaultClass, Lengths};
 use crate::time::Span;
+use crate::tr;
 
 /// Why faults cannot be searched for.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -39,8 +39,8 @@ pub fn parse_allowance(text: &str) -> Result<Allowance, AllowanceError> {
         let (name, count) = part.split_once('=').map_or((part, "1"), |(name, count)| (name.trim(), count.trim()));
         let class = FaultClass::from_name(name).ok_or_else(|| unknown(name))?;
         let count = count.parse().ok().filter(|count| *count <= MOST).ok_or_else(|| AllowanceError {
-            message: say!("\"{count}\" is not a number of faults", "\"{count}\" 不是故障次数", count = count),
-            hint: say!("write 0 to 9, such as {name}=1", "请写 0 到 9，例如 {name}=1", name = name),
+            message: tr!("\"{count}\" is not a number of faults", "\"{count}\" 不是故障次数", count),
+            hint: tr!("write 0 to 9, such as {name}=1", "请写 0 到 9，例如 {name}=1", name),
         })?;
         if told.contains(&class) {
             return Err(twice(class));
@@ -60,11 +60,11 @@ pub fn allowance_of(scenario: &Scenario) -> Result<Allowance, AllowanceError> {
     let mut allowance = Allowance::default();
     for (_, class) in classed(scenario) {
         let class = class.ok_or_else(|| AllowanceError {
-            message: say!(
+            message: tr!(
                 "a search cannot place every kind of fault of this scenario by itself",
                 "场景里有一类故障，搜索无法自行安排"
             ),
-            hint: say!(
+            hint: tr!(
                 "say which faults it may place, such as --faults pause=1; there are {all}",
                 "请说明可以安排哪些故障，例如 --faults pause=1；可用的有 {all}",
                 all = all()
@@ -137,23 +137,23 @@ pub fn class_of(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
 
 fn unknown(name: &str) -> AllowanceError {
     AllowanceError {
-        message: say!("\"{name}\" is no fault that a search places", "搜索里没有 \"{name}\" 这种故障", name = name),
+        message: tr!("\"{name}\" is no fault that a search places", "搜索里没有 \"{name}\" 这种故障", name),
         hint: nearest_or_all(name, &FaultClass::ALL.map(|(known, _)| known)),
     }
 }
 
 fn none_among_others() -> AllowanceError {
     AllowanceError {
-        message: say!("\"none\" allows no fault, and others are there", "\"none\" 表示没有故障，却又写了别的故障"),
-        hint: say!("write it alone, or leave it out", "请单独写它，或去掉它"),
+        message: tr!("\"none\" allows no fault, and others are there", "\"none\" 表示没有故障，却又写了别的故障"),
+        hint: tr!("write it alone, or leave it out", "请单独写它，或去掉它"),
     }
 }
 
 fn twice(class: FaultClass) -> AllowanceError {
     let name = class.name();
     AllowanceError {
-        message: say!("\"{name}\" is there twice", "\"{name}\" 写了两次", name = name),
-        hint: say!("say once how many, such as {name}=2", "请只写一次总数，例如 {name}=2", name = name),
+        message: tr!("\"{name}\" is there twice", "\"{name}\" 写了两次", name),
+        hint: tr!("say once how many, such as {name}=2", "请只写一次总数，例如 {name}=2", name),
     }
 }
 

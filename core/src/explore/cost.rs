@@ -1,8 +1,8 @@
 //! How simple a run is.
 
 use crate::i18n::Text;
-use crate::say;
 use crate::time::Time;
+use crate::tr;
 
 /// How simple a run is: fewest faults first, then fewest choices, then shortest. Packed into one number, which compares in that order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -46,35 +46,31 @@ impl Cost {
     /// What a search has looked at in full that has come to runs with as many faults and choices.
     pub fn done_before(self) -> Text {
         let with = match self.faults() {
-            0 => say!("without a fault", "没有故障"),
-            1 => say!("with one fault", "有 1 个故障"),
-            faults => say!("with {faults} faults", "有 {faults} 个故障", faults = faults),
+            0 => tr!("without a fault", "没有故障"),
+            1 => tr!("with one fault", "有 1 个故障"),
+            faults => tr!("with {faults} faults", "有 {faults} 个故障", faults),
         };
         let whole = match self.faults() {
             0 => None,
-            1 => Some(say!("every run without a fault", "没有故障的全部运行")),
-            faults => Some(say!(
-                "every run with fewer than {faults} faults",
-                "少于 {faults} 个故障的全部运行",
-                faults = faults
-            )),
+            1 => Some(tr!("every run without a fault", "没有故障的全部运行")),
+            faults => Some(tr!("every run with fewer than {faults} faults", "少于 {faults} 个故障的全部运行", faults)),
         };
         let begun = match self.choices() {
             0 => None,
-            1 => Some(say!("the runs {with} and with no other choice", "{with}且没有其他选择的运行", with = with)),
-            choices => Some(say!(
+            1 => Some(tr!("the runs {with} and with no other choice", "{with}且没有其他选择的运行", with)),
+            choices => Some(tr!(
                 "the runs {with} and with fewer than {choices} other choices",
                 "{with}且其他选择少于 {choices} 个的运行",
-                with = with,
-                choices = choices
+                with,
+                choices
             )),
         };
         match (whole, begun) {
             (Some(whole), Some(begun)) => {
-                say!("{whole}, and {begun}", "{whole}，以及{begun}", whole = whole, begun = begun)
+                tr!("{whole}, and {begun}", "{whole}，以及{begun}", whole, begun)
             }
             (Some(done), None) | (None, Some(done)) => done,
-            (None, None) => say!("not even the run without a fault", "连没有故障的运行都还没查完"),
+            (None, None) => tr!("not even the run without a fault", "连没有故障的运行都还没查完"),
         }
     }
 }

@@ -4,9 +4,9 @@ use super::Level;
 use crate::explore::{Attack, class_of};
 use crate::history::Machine;
 use crate::i18n::Text;
-use crate::say;
 use crate::scenario::{Fault, FaultKind, written_faults};
 use crate::sim::Plan;
+use crate::tr;
 
 /// One hint.
 pub type Hint = Text;
@@ -18,22 +18,22 @@ impl Level {
         let kinds: Vec<&str> =
             attack.faults.iter().filter_map(|fault| class_of(fault, false)).map(|class| class.name()).collect();
         if kinds.is_empty() {
-            hints.push(say!("Nothing has to go wrong at all.", "什么故障都不需要。"));
+            hints.push(tr!("Nothing has to go wrong at all.", "什么故障都不需要。"));
         } else {
             let count = kinds.len() as u64;
-            hints.push(say!(
+            hints.push(tr!(
                 "The simplest attack takes {count} fault(s): {kinds}.",
                 "最简单的攻击需要 {count} 个故障：{kinds}。",
-                count = count,
+                count,
                 kinds = Text::list(&kinds)
             ));
         }
         let victims: Vec<&str> = attack.faults.iter().filter_map(|fault| victim(fault, plan)).collect();
         if !victims.is_empty() {
-            hints.push(say!("It strikes {victims}.", "它发生在 {victims} 上。", victims = Text::list(&victims)));
+            hints.push(tr!("It strikes {victims}.", "它发生在 {victims} 上。", victims = Text::list(&victims)));
         }
         let written = written_faults(&attack.faults, &plan.header);
-        hints.push(say!("For example: fault = {written}", "例如：fault = {written}", written = written));
+        hints.push(tr!("For example: fault = {written}", "例如：fault = {written}", written));
         hints
     }
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 /// Where a run took place. Its text is that of a history's `played_on`, and reads back as the same place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,18 +38,18 @@ impl Place {
     /// The place, for a reader.
     pub fn words(&self) -> Text {
         match self {
-            Place::Simulator => say!("the simulator", "模拟器"),
+            Place::Simulator => tr!("the simulator", "模拟器"),
             Place::Servers { servers, clock } => {
                 let clock = match clock {
-                    PlaceClock::Virtual => say!("virtual clock", "虚拟时钟"),
-                    PlaceClock::Wall { scale: 1 } => say!("wall clock", "真实时钟"),
-                    PlaceClock::Wall { scale } => say!(
+                    PlaceClock::Virtual => tr!("virtual clock", "虚拟时钟"),
+                    PlaceClock::Wall { scale: 1 } => tr!("wall clock", "真实时钟"),
+                    PlaceClock::Wall { scale } => tr!(
                         "wall clock, {scale} times as fast as the scenario says",
                         "真实时钟，速度是场景的 {scale} 倍",
                         scale = *scale
                     ),
                 };
-                say!("{servers}, {clock}", "{servers}，{clock}", servers = servers.as_str(), clock = clock)
+                tr!("{servers}, {clock}", "{servers}，{clock}", servers = servers.as_str(), clock)
             }
             Place::Elsewhere(words) => Text::same(words.as_str()),
         }

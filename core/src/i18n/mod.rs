@@ -1,13 +1,13 @@
 //! English and Chinese: everything that a reader sees exists in both.
 //!
-//! A message is an expression, [`say!`](crate::say), with both patterns side by side; it stands where its facts are known.
+//! A message is an expression, [`tr!`](crate::say), with both patterns side by side; it stands where its facts are known.
 
 mod language;
+mod localize;
 mod nearest;
-mod say;
 mod text;
 
 pub use language::Language;
+pub use localize::{Localize, Short};
 pub use nearest::{by_likeness, did_you_mean, nearest, nearest_or_all};
-pub use say::{Say, Short, told};
 pub use text::Text;

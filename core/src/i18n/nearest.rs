@@ -1,7 +1,7 @@
 //! "Did you mean ...?": what to say to a name that does not exist.
 
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 /// More of a name is not compared: a whole file may have been pasted where a name belongs.
 const MOST_LETTERS: usize = 64;
@@ -33,13 +33,13 @@ pub fn by_likeness<'n>(given: &str, mut names: Vec<&'n str>) -> Vec<&'n str> {
 pub fn nearest_or_all(given: &str, names: &[&str]) -> Text {
     match nearest(given, names.iter().copied()) {
         Some(near) => did_you_mean(near),
-        None => say!("there are {all}", "可用的有 {all}", all = Text::list(names)),
+        None => tr!("there are {all}", "可用的有 {all}", all = Text::list(names)),
     }
 }
 
 /// The question whether this name was meant.
 pub fn did_you_mean(name: &str) -> Text {
-    say!("did you mean \"{name}\"?", "是不是想写 \"{name}\"？", name = name)
+    tr!("did you mean \"{name}\"?", "是不是想写 \"{name}\"？", name)
 }
 
 fn folded(given: &str) -> String {

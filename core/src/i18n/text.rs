@@ -1,9 +1,11 @@
 //! A text that a user reads, in both languages.
 
-use super::Language;
+use serde::{Deserialize, Serialize};
+
+use super::{Language, Localize};
 
 /// The same sentence in English and in Chinese.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Text {
     /// English.
     pub en: String,
@@ -15,6 +17,17 @@ impl Text {
     /// A text of both languages.
     pub fn new(en: impl Into<String>, zh: impl Into<String>) -> Text {
         Text { en: en.into(), zh: zh.into() }
+    }
+
+    /// Builds a text by calling `render` once for each language.
+    pub fn from_fn(mut render: impl FnMut(Language) -> String) -> Text {
+        Text { en: render(Language::English), zh: render(Language::Chinese) }
+    }
+
+    /// Implements [`tr!`](crate::tr). `template` is a function pointer so that it cannot capture an unlocalized value.
+    #[doc(hidden)]
+    pub fn format<const N: usize>(args: [&dyn Localize; N], template: fn(Language, &[String; N]) -> String) -> Text {
+        Text::from_fn(|language| template(language, &args.map(|arg| arg.localize(language))))
     }
 
     /// A text that reads the same in both languages, such as a name.

@@ -7,8 +7,8 @@ use super::listing::{Listing, ListingError};
 use super::{Client, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, Reading, TokenForm, Value};
 use crate::history::Promises;
 use crate::i18n::{Language, Text, did_you_mean, nearest};
-use crate::say;
 use crate::time::Span;
+use crate::tr;
 
 /// A lock that a scenario can name.
 #[derive(Clone, Debug)]
@@ -330,7 +330,7 @@ impl Range {
             Range::Switch => Text::new("true or false", "true 或 false"),
             Range::Number { least: i64::MIN, most: i64::MAX } => Text::new("a whole number", "整数"),
             Range::Number { least, most } => {
-                say!(
+                tr!(
                     "a whole number from {least} to {most}",
                     "{least} 到 {most} 的整数",
                     least = least.to_string(),
@@ -338,7 +338,7 @@ impl Range {
                 )
             }
             Range::Span { least, most } => {
-                say!(
+                tr!(
                     "a span of time from {least} to {most}",
                     "{least} 到 {most} 的时长",
                     least = least.to_string(),
@@ -346,7 +346,7 @@ impl Range {
                 )
             }
             Range::Word(words) => {
-                say!("one of {words}", "{words} 之一", words = Text::list(*words))
+                tr!("one of {words}", "{words} 之一", words = Text::list(*words))
             }
         }
     }
@@ -384,32 +384,32 @@ impl ParamError {
     pub fn message(&self) -> Text {
         let name = &self.name;
         match &self.problem {
-            ParamProblem::Unknown { lock, allowed, .. } if allowed.is_empty() => say!(
+            ParamProblem::Unknown { lock, allowed, .. } if allowed.is_empty() => tr!(
                 "the lock {lock} has no parameter \"{name}\", and none of its own at all",
                 "锁 {lock} 没有参数 \"{name}\"，它没有自己的参数",
-                lock = lock,
-                name = name
+                lock,
+                name
             ),
-            ParamProblem::Unknown { lock, allowed, .. } => say!(
+            ParamProblem::Unknown { lock, allowed, .. } => tr!(
                 "the lock {lock} has no parameter \"{name}\": it has {allowed}",
                 "锁 {lock} 没有参数 \"{name}\"；它有 {allowed}",
-                lock = lock,
-                name = name,
+                lock,
+                name,
                 allowed = Text::list(allowed)
             ),
             ParamProblem::Range(range) => {
                 let range = range.describe();
-                say!("\"{name}\" must be {range}", "\"{name}\" 必须是 {range}", name = name, range = range)
+                tr!("\"{name}\" must be {range}", "\"{name}\" 必须是 {range}", name, range)
             }
-            ParamProblem::Whole("s") => say!(
+            ParamProblem::Whole("s") => tr!(
                 "\"{name}\" must be whole seconds: this lock asks for its lease in seconds",
                 "\"{name}\" 必须是整秒：这个锁以秒为单位设置租约",
-                name = name
+                name
             ),
-            ParamProblem::Whole(_) => say!(
+            ParamProblem::Whole(_) => tr!(
                 "\"{name}\" must be whole milliseconds: a server counts no less",
                 "\"{name}\" 必须是整毫秒：服务器不会计得更细",
-                name = name
+                name
             ),
         }
     }

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use super::Kind;
 use super::shipped::shipped;
 use crate::i18n::{Language, Text, did_you_mean, nearest};
-use crate::say;
+use crate::tr;
 
 /// A name that no lock answers to.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -45,10 +45,10 @@ impl UnknownLock {
     pub fn message(&self) -> Text {
         let name = &self.name;
         let count = kinds().len();
-        say!(
+        tr!(
             "unknown lock \"{name}\": none of the {count} locks has this name",
             "没有锁 \"{name}\"：{count} 种锁里没有叫这个名字的",
-            name = name,
+            name,
             count = count.to_string()
         )
     }

@@ -4,7 +4,7 @@ use super::Expectation;
 use crate::check::{Property, Report, Verdict, happened};
 use crate::history::History;
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 /// What differs between a run and what was expected of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,7 +27,7 @@ impl Expectation {
         let happens = self.happens.iter().filter_map(|name| match happened(history, name) {
             Ok(true) => None,
             Ok(false) => {
-                Some(say!("{name} was expected, and did not happen", "预期发生 {name}，但没有发生", name = &**name))
+                Some(tr!("{name} was expected, and did not happen", "预期发生 {name}，但没有发生", name = &**name))
             }
             // A scenario names only what exists; a history from elsewhere may have other clients.
             Err(error) => Some(Text::same(error.to_string())),
@@ -35,12 +35,12 @@ impl Expectation {
         let totals = self.totals.iter().filter_map(|(name, expected)| {
             let found = report.totals.by_name(name).ok()?;
             (found != *expected).then(|| {
-                say!(
+                tr!(
                     "{name} was expected to be {expected}, and is {found}",
                     "预期 {name} 为 {expected}，实际为 {found}",
                     name = &**name,
-                    expected = expected,
-                    found = found,
+                    expected,
+                    found,
                 )
             })
         });
@@ -51,14 +51,14 @@ impl Expectation {
     fn strikes<'a>(&'a self, report: &'a Report) -> impl Iterator<Item = Text> + 'a {
         let was_unstruck = |fault: u32| report.unstruck.iter().any(|unstruck| unstruck.fault == fault);
         let missing = report.unstruck.iter().filter(|unstruck| !self.unstruck.contains(&unstruck.fault)).map(|unstruck| {
-            say!(
+            tr!(
                 "fault {fault} was expected to strike; where it should do nothing, the scenario says unstruck = [{fault}]",
                 "预期故障 {fault} 会发生；如果它本来就不该起作用，场景里要写 unstruck = [{fault}]",
                 fault = unstruck.fault
             )
         });
         let surplus = self.unstruck.iter().filter(move |fault| !was_unstruck(**fault)).map(|fault| {
-            say!(
+            tr!(
                 "fault {fault} was expected to do nothing, and struck",
                 "预期故障 {fault} 不起作用，它却发生了",
                 fault = *fault
@@ -73,20 +73,18 @@ impl Expectation {
         match verdict {
             Verdict::Broken { .. } if expected => None,
             Verdict::Broken { .. } => {
-                Some(say!("{name} is broken, and was expected to hold", "{name} 被破坏，而预期是成立", name = name))
+                Some(tr!("{name} is broken, and was expected to hold", "{name} 被破坏，而预期是成立", name))
             }
             Verdict::Holds | Verdict::NotApplicable if !expected => None,
-            Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown if expected => Some(say!(
+            Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown if expected => Some(tr!(
                 "{name} was expected to break; the verdict is: {found}",
                 "预期 {name} 被破坏，判定却是：{found}",
-                name = name,
-                found = found,
+                name,
+                found,
             )),
-            Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown => Some(say!(
-                "{name} was expected to hold; the verdict is unknown",
-                "预期 {name} 成立，但无法判定",
-                name = name
-            )),
+            Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown => {
+                Some(tr!("{name} was expected to hold; the verdict is unknown", "预期 {name} 成立，但无法判定", name))
+            }
         }
     }
 }

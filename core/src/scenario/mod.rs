@@ -13,7 +13,7 @@ mod parts;
 mod set;
 mod write;
 
-pub use crate::reading::{FileErrors, Problem};
+pub use crate::config::{FileErrors, Problem};
 pub use comparison::Comparison;
 pub use complete::{Completion, complete};
 pub use edit::{with_fault, without_fault};

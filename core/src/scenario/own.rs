@@ -3,8 +3,8 @@
 use toml_edit::{DocumentMut, Item, Table, TomlError, Value};
 
 use super::parse::{is_name, listing_place};
+use crate::config::{FileErrors, Problems};
 use crate::locks::{self, Kind};
-use crate::reading::{FileErrors, Problems};
 
 /// The lock of a listing's file: it is called like the file, as far as a lock can be called so.
 ///

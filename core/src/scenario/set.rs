@@ -3,7 +3,7 @@
 use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, Value};
 
 use crate::i18n::{Language, Text, did_you_mean, nearest};
-use crate::say;
+use crate::tr;
 
 /// Why a value cannot be set.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -37,12 +37,12 @@ const PLAIN: [&str; 3] = ["seed", "until", "within"];
 pub fn set(text: &str, setting: &str) -> Result<String, SetError> {
     let Some((key, value)) = setting.split_once('=') else {
         return Err(SetError {
-            message: say!("\"{setting}\" is not KEY=VALUE", "\"{setting}\" 不是 KEY=VALUE", setting = setting),
+            message: tr!("\"{setting}\" is not KEY=VALUE", "\"{setting}\" 不是 KEY=VALUE", setting),
             hint: Some(Text::new("write, for example, ttl=5s", "例如写成 ttl=5s")),
         });
     };
     let mut document: DocumentMut = text.parse().map_err(|error: toml_edit::TomlError| SetError {
-        message: say!("the scenario is not TOML: {error}", "场景不符合 TOML 语法：{error}", error = error.message()),
+        message: tr!("the scenario is not TOML: {error}", "场景不符合 TOML 语法：{error}", error = error.message()),
         hint: None,
     })?;
     let (key, value) = (key.trim(), parse_value(value.trim()));
@@ -95,11 +95,11 @@ fn find<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d mut 
     }
     if first == "expect" {
         return Err(SetError {
-            message: say!(
+            message: tr!(
                 "what is expected cannot be set: a changed scenario is judged against nothing",
                 "预期不能这样改：改动过的场景不与任何预期比较"
             ),
-            hint: Some(say!("write `[expect]` in the scenario's file", "请在场景文件里写 `[expect]`")),
+            hint: Some(tr!("write `[expect]` in the scenario's file", "请在场景文件里写 `[expect]`")),
         });
     }
     if !TABLES.contains(&first) {
@@ -135,10 +135,10 @@ fn fault<'d>(document: &'d mut DocumentMut, key: &str, number: &str) -> Result<&
     match (faults, index) {
         (Some(faults), Some(number)) => Ok(faults.get_mut(number - 1).expect("it is within the count")),
         _ => Err(SetError {
-            message: say!("there is no fault \"{number}\"", "没有编号为 \"{number}\" 的故障", number = number),
+            message: tr!("there is no fault \"{number}\"", "没有编号为 \"{number}\" 的故障", number),
             hint: Some(match count {
                 0 => Text::new("this scenario has no faults", "这个场景没有故障"),
-                _ => say!(
+                _ => tr!(
                     "faults are numbered 1 to {count} in file order: {key}",
                     "故障按文件中的顺序编号，从 1 到 {count}：{key}",
                     count = count as u64,
@@ -161,10 +161,10 @@ fn unknown(key: &str, known: impl IntoIterator<Item = String>) -> SetError {
 
 fn no_such(key: &str, meant: Option<&str>) -> SetError {
     SetError {
-        message: say!("nothing is called \"{key}\" in this scenario", "这个场景里没有 \"{key}\"", key = key),
+        message: tr!("nothing is called \"{key}\" in this scenario", "这个场景里没有 \"{key}\"", key),
         hint: Some(match meant {
             Some(near) => did_you_mean(near),
-            None => say!(
+            None => tr!(
                 "a key is written ttl, lock.ttl, A.work for the client A, or fault.1.for",
                 "键可以写成 ttl、lock.ttl、A.work（客户端 A）或 fault.1.for"
             ),

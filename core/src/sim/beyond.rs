@@ -2,8 +2,8 @@
 
 use super::NotApplicable;
 use crate::history::{Event, What};
-use crate::say;
 use crate::servers;
+use crate::tr;
 use crate::wire::Reply;
 
 /// Whether the models could answer whatever was asked of them.
@@ -23,11 +23,11 @@ pub(crate) fn check_modelled(events: &[Event]) -> Result<(), NotApplicable> {
             let verb = command.words().first().map(|verb| String::from_utf8_lossy(verb)).unwrap_or_default();
             // A script's error goes on with where it happened.
             let gap = error.split(" script: ").next().unwrap_or_default();
-            let why = say!(
+            let why = tr!(
                 "the simulator cannot answer {verb}: {gap}. Real servers can: --live",
                 "模拟器无法回答 {verb}：{gap}。可以用 --live 在真实的服务器上运行",
                 verb = &*verb,
-                gap = gap
+                gap
             );
             return Err(NotApplicable { why });
         }

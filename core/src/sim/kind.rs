@@ -7,9 +7,9 @@ use crate::choices::Choices;
 use crate::history::{Code, Event, What};
 use crate::i18n::Text;
 use crate::locks::{self, Kind};
-use crate::say;
 use crate::scenario::Scenario;
 use crate::servers::redis;
+use crate::tr;
 
 /// Why a lock cannot be played with.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,14 +81,14 @@ fn endless(lock: &Kind, code: Code) -> Unplayable {
     let line_of_code = lock.code.lines().nth(line.saturating_sub(1)).unwrap_or_default();
     let call = line_of_code.split("->").next().unwrap_or_default().trim();
     Unplayable {
-        message: say!(
+        message: tr!(
             "a script of the lock \"{lock}\" does not come to an end: the one that line {line} calls, {call}",
             "锁 \"{lock}\" 有一段脚本不会结束：第 {line} 行调用的那段，{call}",
             lock = &*lock.name,
             line = line.to_string(),
-            call = call
+            call
         ),
-        hint: Some(say!(
+        hint: Some(tr!(
             "look at its loops: while a script runs, a real Redis answers nobody, until somebody sends SCRIPT KILL",
             "请检查其中的循环：脚本运行期间，真实的 Redis 不应答任何人，直到有人发出 SCRIPT KILL"
         )),

@@ -9,13 +9,13 @@ use crate::history::{
 use crate::i18n::Text;
 use crate::locks::{self, Client, Identity, Kind, Needs, Params, Reading, Value};
 use crate::resource::{DatabaseHome, Home, RedisHome, Statements};
-use crate::say;
 use crate::scenario::{
     ClientSetting, Fault, FaultKind, LinkSetting, Memory, NetworkSetting, ResourceHome, Scenario, Topology, Trigger,
 };
 use crate::servers::{database, redis};
 use crate::sorted::Sorted;
 use crate::time::{LocalClock, Span, Time};
+use crate::tr;
 use crate::wire::{ClientId, Command, NodeId};
 use crate::worker::{self, Worker};
 
@@ -179,7 +179,7 @@ impl Plan {
             return Ok(());
         }
         Err(NotApplicable {
-            why: say!(
+            why: tr!(
                 "there is nothing to fail over to: the lock {lock} has no replica here",
                 "没有可以切换过去的目标：锁 {lock} 在这里没有副本",
                 lock = self.kind.name
@@ -339,10 +339,10 @@ fn check_faults(scenario: &Scenario, kind: &Kind, topology: &Topology) -> Result
             && scenario.resource.home == ResourceHome::Own
         {
             return Err(NotApplicable {
-                why: say!(
+                why: tr!(
                     "a fault waits for {command}, which the lock {kind} never sends",
                     "故障要等 {command} 命令，而锁 {kind} 从不发送它",
-                    command = command,
+                    command,
                     kind = kind.name
                 ),
             });

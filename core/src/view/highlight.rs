@@ -5,8 +5,8 @@ use super::{BarKind, ExchangeTarget, Highlight, Point, Scene};
 use crate::check::{Property, Report, Violation};
 use crate::history::Header;
 use crate::i18n::{Language, Short, Text};
-use crate::say;
 use crate::time::Time;
+use crate::tr;
 
 impl Highlight {
     /// The violations of a report, in its order.
@@ -50,9 +50,9 @@ fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
     let lasting = matches!(violation.property, Property::MutualExclusion | Property::NoOverrun);
     let title = violation.property.title();
     let length = match violation.length() {
-        Some(span) if violation.until > violation.from => say!(" for {span}", " {span}", span = Short(span)),
+        Some(span) if violation.until > violation.from => tr!(" for {span}", " {span}", span = Short(span)),
         Some(_) => Text::default(),
-        None => say!(", without end", "，没有尽头"),
+        None => tr!(", without end", "，没有尽头"),
     };
     let what = sentence(violation, names);
     Highlight {
@@ -61,7 +61,7 @@ fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
         event: (!lasting).then_some(violation.event as u32),
         clients: violation.clients.clone(),
         resource: violation.cell.is_some(),
-        label: say!("{what}{length}", "{what}{length}", what = what, length = length),
+        label: tr!("{what}{length}", "{what}{length}", what, length),
         words: Text::new(
             format!("{}: {}{}", violation.property, what.en, length.en),
             format!("{}：{}{}", title.zh, what.zh, length.zh),
@@ -75,34 +75,34 @@ fn sentence(violation: &Violation, names: Names<'_>) -> Text {
     let one = clients.first().cloned().unwrap_or_default();
     let all = Text::new(listed(&clients, Language::English), listed(&clients, Language::Chinese));
     match violation.property {
-        Property::MutualExclusion => say!("{all} are both inside", "{all} 同时在临界区内", all = all),
-        Property::NoOverrun => say!("{one} is inside without a lease", "{one} 没有租约却还在临界区内", one = one),
-        Property::NoStaleWrite => say!("{one}'s late write is accepted", "{one} 迟到的写入被接受", one = one),
-        Property::NoLostUpdate => say!("an update is lost ({all})", "有更新丢失（{all}）", all = all),
+        Property::MutualExclusion => tr!("{all} are both inside", "{all} 同时在临界区内", all),
+        Property::NoOverrun => tr!("{one} is inside without a lease", "{one} 没有租约却还在临界区内", one),
+        Property::NoStaleWrite => tr!("{one}'s late write is accepted", "{one} 迟到的写入被接受", one),
+        Property::NoLostUpdate => tr!("an update is lost ({all})", "有更新丢失（{all}）", all),
         Property::NoForeignRelease => match clients.get(1) {
-            Some(other) => say!("{one} touches {other}'s lease", "{one} 动了 {other} 的租约", one = one, other = other),
-            None => say!("somebody else touches {one}'s lease", "别人动了 {one} 的租约", one = one),
+            Some(other) => tr!("{one} touches {other}'s lease", "{one} 动了 {other} 的租约", one, other),
+            None => tr!("somebody else touches {one}'s lease", "别人动了 {one} 的租约", one),
         },
         Property::NoFalseSuccess => {
-            say!("{one} is told of a lease that it does not have", "{one} 被告知拥有并不存在的租约", one = one)
+            tr!("{one} is told of a lease that it does not have", "{one} 被告知拥有并不存在的租约", one)
         }
-        Property::Continuity => say!("{one}'s lease was interrupted", "{one} 的租约中断过", one = one),
+        Property::Continuity => tr!("{one}'s lease was interrupted", "{one} 的租约中断过", one),
         Property::NoDeadlock if violation.grant.is_some() => {
-            say!("{one} is gone and its lock stays", "{one} 已经不在，它的锁却留着", one = one)
+            tr!("{one} is gone and its lock stays", "{one} 已经不在，它的锁却留着", one)
         }
-        Property::NoDeadlock if clients.len() == 1 => say!("{one} waits for itself", "{one} 在等自己", one = one),
-        Property::NoDeadlock => say!("{all} wait for each other", "{all} 互相等待", all = all),
-        Property::Progress => say!("nobody uses the lock, and nobody gets it in time", "没有人在用锁，却没人按时拿到"),
-        Property::Available => say!("nobody gets the lock in time", "没有人按时拿到锁"),
+        Property::NoDeadlock if clients.len() == 1 => tr!("{one} waits for itself", "{one} 在等自己", one),
+        Property::NoDeadlock => tr!("{all} wait for each other", "{all} 互相等待", all),
+        Property::Progress => tr!("nobody uses the lock, and nobody gets it in time", "没有人在用锁，却没人按时拿到"),
+        Property::Available => tr!("nobody gets the lock in time", "没有人按时拿到锁"),
         Property::FencingMonotonic => {
-            say!("{one}'s token is not greater than an earlier one", "{one} 的令牌没有比之前的更大", one = one)
+            tr!("{one}'s token is not greater than an earlier one", "{one} 的令牌没有比之前的更大", one)
         }
-        Property::NoOversell => say!("more is sold than there was ({one})", "卖出的比库存多（{one}）", one = one),
+        Property::NoOversell => tr!("more is sold than there was ({one})", "卖出的比库存多（{one}）", one),
         Property::ExactlyOnce if clients.is_empty() => {
-            say!("a run of the job never took effect", "任务的一次运行始终没有生效")
+            tr!("a run of the job never took effect", "任务的一次运行始终没有生效")
         }
-        Property::ExactlyOnce => say!("the job takes effect once too often", "任务多生效了一次"),
-        Property::Fairness => say!("{one} is overtaken too often", "{one} 被插队太多次", one = one),
+        Property::ExactlyOnce => tr!("the job takes effect once too often", "任务多生效了一次"),
+        Property::Fairness => tr!("{one} is overtaken too often", "{one} 被插队太多次", one),
     }
 }
 

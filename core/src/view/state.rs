@@ -5,8 +5,8 @@ use super::moment::{Belief, ClientMoment, Moment, NodeMoment};
 use super::scene::{Names, signed, value};
 use crate::history::{CellId, Header};
 use crate::i18n::{Short, Text};
-use crate::say;
 use crate::time::Span;
+use crate::tr;
 use crate::wire::{ClientId, NodeId, Record, RecordValue};
 
 /// What one machine knows at a moment.
@@ -48,15 +48,15 @@ impl Moment {
         }
         for (index, cell) in header.resource.cells.iter().enumerate() {
             let part = match self.cells.get(&CellId(index as u8)) {
-                None => say!("untouched", "尚未被访问"),
+                None => tr!("untouched", "尚未被访问"),
                 Some(held) => {
                     let (version, by) = (held.version.to_string(), names.client(held.by));
-                    say!(
+                    tr!(
                         "{value}, version {version}, last served {by}",
                         "{value}，版本 {version}，上一次服务 {by}",
                         value = value(&held.value),
-                        version = version,
-                        by = by
+                        version,
+                        by
                     )
                 }
             };
@@ -67,27 +67,27 @@ impl Moment {
 
     fn client_state(&self, client: &ClientMoment) -> Vec<Text> {
         let mut parts = vec![match client.belief {
-            Belief::Idle => say!("outside", "在临界区外"),
-            Belief::Waiting => say!("waits for the lock", "等待锁"),
-            Belief::Inside => say!("INSIDE", "在临界区内"),
-            Belief::Lost => say!("was told that the lock is lost", "得知锁已丢失"),
-            Belief::Dead => say!("dead", "已死"),
+            Belief::Idle => tr!("outside", "在临界区外"),
+            Belief::Waiting => tr!("waits for the lock", "等待锁"),
+            Belief::Inside => tr!("INSIDE", "在临界区内"),
+            Belief::Lost => tr!("was told that the lock is lost", "得知锁已丢失"),
+            Belief::Dead => tr!("dead", "已死"),
         }];
         if let (Belief::Inside, Some(until)) = (client.belief, client.sure_until) {
             parts.push(match until > self.at {
                 true => {
-                    say!("sure of it for {left} more", "自认为还能持有 {left}", left = Short(until.since(self.at)))
+                    tr!("sure of it for {left} more", "自认为还能持有 {left}", left = Short(until.since(self.at)))
                 }
-                false => say!("its lease was over at {until}", "它的租约在 {until}已结束", until = until),
+                false => tr!("its lease was over at {until}", "它的租约在 {until}已结束", until),
             });
         }
         if let Some(since) = client.stopped_since {
-            parts.push(say!("STOPPED since {since}", "从 {since}起停顿", since = since));
+            parts.push(tr!("STOPPED since {since}", "从 {since}起停顿", since));
         }
         if let Some(step) = &client.step {
             parts.push(match step.parse::<Span>() {
-                Ok(work) => say!("its work takes {work}", "工作需要 {work}", work = work),
-                Err(_) => say!("step: {step}", "步骤：{step}", step = step.to_string()),
+                Ok(work) => tr!("its work takes {work}", "工作需要 {work}", work),
+                Err(_) => tr!("step: {step}", "步骤：{step}", step = step.to_string()),
             });
         }
         parts.extend(clock(client.clock_error));
@@ -97,10 +97,10 @@ impl Moment {
     fn node_state(&self, node: &NodeMoment) -> Vec<Text> {
         let mut parts = Vec::new();
         if node.is_down {
-            parts.push(say!("DOWN", "宕机"));
+            parts.push(tr!("DOWN", "宕机"));
         }
         match node.records.is_empty() {
-            true => parts.push(say!("holds nothing", "没有记录")),
+            true => parts.push(tr!("holds nothing", "没有记录")),
             false => parts.extend(node.records.iter().map(|(key, record)| self.record(key, record))),
         }
         parts.extend(clock(node.clock_error));
@@ -116,14 +116,10 @@ impl Moment {
             RecordValue::List(items) => items.join(" "),
         };
         match self.remaining(record) {
-            Some(left) => say!(
-                "{key} = {value}, {left} left",
-                "{key} = {value}，还剩 {left}",
-                key = key,
-                value = value,
-                left = Short(left)
-            ),
-            None => say!("{key} = {value}, without end", "{key} = {value}，永不到期", key = key, value = value),
+            Some(left) => {
+                tr!("{key} = {value}, {left} left", "{key} = {value}，还剩 {left}", key, value, left = Short(left))
+            }
+            None => tr!("{key} = {value}, without end", "{key} = {value}，永不到期", key, value),
         }
     }
 }
@@ -132,9 +128,9 @@ fn code(client: &ClientMoment, header: &Header) -> Option<Text> {
     let code = client.code?;
     let line = header.listing.lines().nth(usize::from(code.line).checked_sub(1)?)?;
     let number = code.line.to_string();
-    Some(say!("code line {number}: {line}", "代码第 {number} 行：{line}", number = number, line = line.trim()))
+    Some(tr!("code line {number}: {line}", "代码第 {number} 行：{line}", number, line = line.trim()))
 }
 
 fn clock(error: i64) -> Option<Text> {
-    (error != 0).then(|| say!("clock {error}", "时钟 {error}", error = signed(error)))
+    (error != 0).then(|| tr!("clock {error}", "时钟 {error}", error = signed(error)))
 }

@@ -138,7 +138,7 @@ fn the_cost_of_a_lock_is_measured_where_nothing_goes_wrong() {
     let (one, many, checked) = (cost("token-lua"), cost("redlock"), cost("none+version"));
     // SET and its reply, EVAL and its reply; on five nodes five times as many, but sent together.
     assert_eq!((one.round_trips(), many.round_trips(), checked.round_trips()), (100, 100, 0));
-    let messages = |cost: &Cost| locklab_core::i18n::Say::say(&cost.messages, Language::English);
+    let messages = |cost: &Cost| locklab_core::i18n::Localize::localize(&cost.messages, Language::English);
     assert_eq!((messages(&one), messages(&many), messages(&checked)), ("4".into(), "20".into(), "0".into()));
     // Whoever polls every 200 ms waits nearly that long for a lock that is free.
     assert!(one.hand_over.is_some_and(|span| span.0 > 150_000 && span.0 <= 204_000));

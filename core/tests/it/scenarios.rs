@@ -90,7 +90,7 @@ fn drawing(lock: &str, run: &Run, report: &Report) -> String {
     let broken: Vec<&str> = report.broken().map(|property| property.name()).collect();
     let totals = TOTALS.iter().filter_map(|total| {
         let amount = report.totals.by_name(total.name).expect("the name is from the list");
-        (!amount.is_zero()).then(|| format!("{} {}", total.name, amount.say(Language::English)))
+        (!amount.is_zero()).then(|| format!("{} {}", total.name, amount.localize(Language::English)))
     });
     let mut page = format!("==== {lock} {}\n\n", "=".repeat(WIDTH - 6 - lock.len()));
     writeln!(page, "broken: {}", if broken.is_empty() { "nothing".to_owned() } else { broken.join(", ") })

@@ -1,7 +1,7 @@
 //! The address of a run: read, explained if it is wrong, written again if it is right.
 
-use locklab_core::address::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
 use locklab_core::i18n::Language;
+use locklab_core::replay::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
 use locklab_core::scenario::library;
 
 use super::Target;

@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use locklab_core::say;
+use locklab_core::tr;
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::{DedicatedWorkerGlobalScope, Event, MessageEvent, Worker, WorkerOptions};
@@ -113,7 +113,7 @@ fn hear(worker: &Worker, heard: impl Fn(Option<String>) + 'static) -> Heard {
 
 /// The browser would not start the worker, or has ended it.
 fn ended() -> Report {
-    Report::Failed(say!(
+    Report::Failed(tr!(
         "the browser ended the work: too little memory, perhaps",
         "浏览器终止了这项工作，可能是内存不足"
     ))

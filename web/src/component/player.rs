@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::i18n::{Language, Say};
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::time::Time;
 use wasm_bindgen::JsCast;
 use yew::{Callback, Event, Html, InputEvent, Properties, classes, component, html};
@@ -35,7 +35,7 @@ pub fn Player(properties: &PlayerProperties) -> Html {
     let words = words(*language);
     let step = run.steps.get(cursor.step);
     let told = step.map(|step| step.words.in_language(*language)).unwrap_or_default();
-    let at = cursor.at.say(*language);
+    let at = cursor.at.localize(*language);
     // The slider lies under the plot: it counts as the axis there does.
     let (most, value) = until.map_or((u64::from(TRACK), cursor.x as u64), |until| (until.0, cursor.at.0));
     let is_shared = until.is_some();

@@ -1,9 +1,9 @@
 //! What the longer questions start from: a run's scenario and lock.
 
-use locklab_core::address::Change;
 use locklab_core::check::Property;
 use locklab_core::i18n::Text;
 use locklab_core::locks::Kind;
+use locklab_core::replay::Change;
 use locklab_core::scenario::Scenario;
 
 use super::search::said;

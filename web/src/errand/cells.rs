@@ -1,7 +1,7 @@
 //! Cells of the matrix, as an errand.
 
-use locklab_core::address::{Change, ChoicesAddress};
 use locklab_core::compare::{Cell, Found, Witness, mechanisms};
+use locklab_core::replay::{Change, ChoicesAddress};
 use locklab_core::scenario::library;
 
 use super::{CellName, PACE, Report};

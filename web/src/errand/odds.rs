@@ -1,11 +1,11 @@
 //! The risk, as an errand: how likely a lock breaks under a model of what strikes.
 
-use locklab_core::address::{Change, ChoicesAddress};
 use locklab_core::check::Property;
 use locklab_core::explore::risk::{Model, Risk, shown};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::replay::{Change, ChoicesAddress};
 use locklab_core::scenario;
+use locklab_core::tr;
 
 use super::base::{Base, in_question};
 use super::search::said;
@@ -59,7 +59,7 @@ impl Wager {
     /// Samples.
     pub(super) fn sample(&self, now: impl Fn() -> f64, tell: &mut impl FnMut(Report)) -> Result<Odds, Text> {
         let base = Base::at(&self.run)?;
-        let no_log = |_: &str| Err(say!("a page reads no log", "网页不读取日志文件"));
+        let no_log = |_: &str| Err(tr!("a page reads no log", "网页不读取日志文件"));
         let model = Model::parse("model.toml", &self.model, no_log)
             .map_err(|errors| Text::new(errors.render(Language::English), errors.render(Language::Chinese)))?;
         let properties = in_question(self.property);
@@ -88,7 +88,7 @@ impl Wager {
         let strata = risk.strata().iter().enumerate().map(|(index, stratum)| {
             let is_excluded = (0..properties.len()).all(|place| risk.is_excluded(index, place));
             let broke = match is_excluded {
-                true => say!("harmless, by exhaustive search", "穷举搜索证明无害"),
+                true => tr!("harmless, by exhaustive search", "穷举搜索证明无害"),
                 false => broke(&properties, &tally.broken[index], tally.runs[index]),
             };
             (stratum.kind.title(), shown(stratum.weight), broke)
@@ -107,9 +107,9 @@ fn broke(properties: &[Property], broken: &[u64], runs: u64) -> Text {
         })
         .unzip();
     match en.is_empty() {
-        true => say!("nothing broke in {runs} runs", "{runs} 次运行中没有被破坏", runs = runs),
+        true => tr!("nothing broke in {runs} runs", "{runs} 次运行中没有被破坏", runs),
         false => {
-            say!("in {runs} runs: {en}", "{runs} 次运行中：{zh}", runs = runs, en = en.join(", "), zh = zh.join("、"))
+            tr!("in {runs} runs: {en}", "{runs} 次运行中：{zh}", runs, en = en.join(", "), zh = zh.join("、"))
         }
     }
 }

@@ -3,7 +3,7 @@
 use locklab_core::check;
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 use locklab_core::view::{Highlight, scene, steps};
 
 /// The most events of a history that the page draws without stutter.
@@ -18,7 +18,7 @@ pub(super) fn read(text: &str) -> Result<(), Text> {
     let header = &history.header;
     let (events, lanes) = (history.events.len(), header.clients.len() + header.nodes.len() + header.locks.len());
     if events > MOST_EVENTS || lanes > MOST_LANES {
-        return Err(say!(
+        return Err(tr!(
             "it has {events} events and {lanes} machines and locks; the page draws at most {most} and {wide}",
             "它有 {events} 个事件、{lanes} 台机器和锁；网页最多画 {most} 个和 {wide} 个",
             events = events as u64,
@@ -30,7 +30,7 @@ pub(super) fn read(text: &str) -> Result<(), Text> {
     let report = check::check(&history);
     let scene = scene(&history, Highlight::of(&report, header));
     match steps(&scene).is_empty() {
-        true => Err(say!("nothing happens in it", "里面什么也没有发生")),
+        true => Err(tr!("nothing happens in it", "里面什么也没有发生")),
         false => Ok(()),
     }
 }

@@ -1,9 +1,9 @@
 //! The search, as an errand.
 
-use locklab_core::address::{Change, ChoicesAddress};
 use locklab_core::check::Property;
 use locklab_core::explore::{Answer, Attack, Cost, Progress, Search};
 use locklab_core::i18n::Text;
+use locklab_core::replay::{Change, ChoicesAddress};
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::Allowance;
 use locklab_core::time::Time;

@@ -1,12 +1,12 @@
 //! What is otherwise in a run than in its scenario: title and question speak of the scenario as it was written.
 
-use locklab_core::address::{Change, ChoicesAddress};
 use locklab_core::explore::class_of;
 use locklab_core::i18n::Language::{Chinese, English};
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::replay::{Change, ChoicesAddress};
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::sim::FaultClass;
+use locklab_core::tr;
 
 use super::{Piece, Source};
 use crate::words::{fault_class, words};
@@ -20,7 +20,7 @@ impl Piece {
         let mut told = self.rewritten(scenario);
         told.extend(self.changes.iter().map(|change| Text::same(change.to_string())));
         if told.is_empty() && matches!(self.choices, Some(ChoicesAddress::Taken(_))) {
-            told.push(say!("the order of what happens at once", "同时发生之事的先后"));
+            told.push(tr!("the order of what happens at once", "同时发生之事的先后"));
         }
         Some(Change::told(&Text::joined(told)))
     }

@@ -1,11 +1,11 @@
 //! The faults of a scenario on its drawing: which element is whose, and what it means to drag, to pull, to add or to delete one.
 
-use locklab_core::address::Change;
 use locklab_core::history::{FaultEvent, Machine, What};
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::replay::Change;
 use locklab_core::scenario::{self, FaultKind, Moment, Trigger};
 use locklab_core::time::{Span, Time};
+use locklab_core::tr;
 use locklab_core::view::{BarKind, Element, Whose};
 
 use super::{Piece, Played, Run, Trouble};
@@ -74,9 +74,9 @@ impl Blow {
     /// Its words.
     pub fn name(self) -> Text {
         match self {
-            Blow::Pause => say!("Pause", "停顿"),
-            Blow::Crash => say!("Crash", "崩溃"),
-            Blow::Jump => say!("Clock jump", "时钟跳变"),
+            Blow::Pause => tr!("Pause", "停顿"),
+            Blow::Crash => tr!("Crash", "崩溃"),
+            Blow::Jump => tr!("Clock jump", "时钟跳变"),
         }
     }
 }

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use locklab_core::check::Property;
 use locklab_core::explore::allowance_of;
 use locklab_core::i18n::Text;
-use locklab_core::say;
 use locklab_core::sim::{Allowance, FaultClass};
+use locklab_core::tr;
 
 use super::{Piece, Played, State, View};
 use crate::errand::{Effort, Quarry, Report, Searched, Sought};
@@ -87,7 +87,7 @@ impl Hunt {
     /// Why nothing can be searched.
     pub fn bounds(&self) -> Result<Vec<Text>, Text> {
         if self.run.is_empty() {
-            return Err(say!(
+            return Err(tr!(
                 "there is no scenario to search: choose one, and a lock that it can be told with",
                 "没有可以搜索的场景：请先选择一个场景和适用的锁"
             ));

@@ -2,12 +2,12 @@
 
 use std::fmt;
 
-use locklab_core::address::Change;
 use locklab_core::history::Machine;
-use locklab_core::i18n::{Language, Say, Text};
-use locklab_core::say;
+use locklab_core::i18n::{Language, Localize, Text};
+use locklab_core::replay::Change;
 use locklab_core::scenario::{FaultKind, Scenario, Topology, set};
 use locklab_core::time::Span;
+use locklab_core::tr;
 use locklab_core::worker::Step;
 
 use super::{Piece, Played, Trouble};
@@ -58,12 +58,12 @@ impl Played {
     pub fn knobs(&self) -> Vec<Knob> {
         let Scenario { lock, clients, faults, network, servers, .. } = &self.scenario;
         // Some locks ask for their lease in whole seconds.
-        let mut knobs = vec![span("ttl", say!("Lease", "租约"), lock.ttl, 1_000)];
+        let mut knobs = vec![span("ttl", tr!("Lease", "租约"), lock.ttl, 1_000)];
         for client in clients {
             let mut works =
                 client.steps.iter().filter_map(|step| if let Step::Work(span) = step { Some(*span) } else { None });
             if let (Some(work), None) = (works.next(), works.next()) {
-                let name = say!("Work of {client}", "{client} 的工作", client = &*client.name);
+                let name = tr!("Work of {client}", "{client} 的工作", client = &*client.name);
                 knobs.push(span(&format!("{}.work", client.name), name, work, 0));
             }
         }
@@ -75,27 +75,27 @@ impl Played {
             let key = format!("clocks.{name}");
             // Both in one string are two figures: the text is the place for that.
             match (*ahead, *ppm) {
-                (ahead, 0) => knobs.push(step(&key, say!("Clock of {name}", "{name} 的时钟", name = name), ahead)),
-                (0, ppm) => knobs.push(drift(&key, say!("Drift of {name}", "{name} 的漂移", name = name), ppm)),
+                (ahead, 0) => knobs.push(step(&key, tr!("Clock of {name}", "{name} 的时钟", name), ahead)),
+                (0, ppm) => knobs.push(drift(&key, tr!("Drift of {name}", "{name} 的漂移", name), ppm)),
                 _ => {}
             }
         }
         match &servers.topology {
             // Replicas that lag differently are for the text.
             Some(Topology::Replicated { lags }) if lags.windows(2).all(|pair| pair[0] == pair[1]) => {
-                let name = say!("Replication lag", "复制延迟");
+                let name = tr!("Replication lag", "复制延迟");
                 knobs.extend(lags.first().map(|lag| span("servers.lag", name, *lag, 0)));
             }
             Some(Topology::Independent { nodes }) => {
                 let stops = USUAL_NODES.into_iter().map(Amount::Count);
-                let mut knob = knob("servers.nodes", say!("Nodes", "节点数"), Amount::Count(*nodes), stops);
+                let mut knob = knob("servers.nodes", tr!("Nodes", "节点数"), Amount::Count(*nodes), stops);
                 // Whoever names the fifth node needs five.
                 knob.stops.retain(|stop| self.takes(&knob.key, *stop));
                 knobs.push(knob);
             }
             _ => {}
         }
-        knobs.push(span("network.latency", say!("Latency", "网络延迟"), network.default.latency, 0));
+        knobs.push(span("network.latency", tr!("Latency", "网络延迟"), network.default.latency, 0));
         knobs.retain(|knob| self.takes(&knob.key, knob.value));
         knobs
     }
@@ -105,15 +105,15 @@ impl Played {
         match fault {
             FaultKind::Pause { client, length: Some(length), .. } => {
                 let client = &*self.scenario.clients[usize::from(client.0)].name;
-                let name = say!("Pause of {client}", "{client} 的停顿", client = client);
+                let name = tr!("Pause of {client}", "{client} 的停顿", client);
                 Some(span(&format!("fault.{number}.for"), name, *length, 1))
             }
             FaultKind::Step { machine, by } => {
-                let name = say!("Jump of {name}'s clock", "{name} 时钟的跳变", name = self.machine(*machine)?);
+                let name = tr!("Jump of {name}'s clock", "{name} 时钟的跳变", name = self.machine(*machine)?);
                 Some(step(&format!("fault.{number}.step"), name, *by))
             }
             FaultKind::Drift { machine, ppm, .. } => {
-                let name = say!("Drift of {name}", "{name} 的漂移", name = self.machine(*machine)?);
+                let name = tr!("Drift of {name}", "{name} 的漂移", name = self.machine(*machine)?);
                 Some(drift(&format!("fault.{number}.drift"), name, *ppm))
             }
             _ => None,
@@ -181,14 +181,14 @@ impl fmt::Display for Amount {
     }
 }
 
-impl Say for Amount {
-    fn say(&self, language: Language) -> String {
+impl Localize for Amount {
+    fn localize(&self, language: Language) -> String {
         match self {
-            Amount::Span(span) => span.say(language),
+            Amount::Span(span) => span.localize(language),
             Amount::Count(_) | Amount::Drift(_) => self.to_string(),
             Amount::Ahead(micros) => {
                 let sign = if *micros < 0 { "−" } else { "+" };
-                format!("{sign}{}", Span(micros.unsigned_abs()).say(language))
+                format!("{sign}{}", Span(micros.unsigned_abs()).localize(language))
             }
         }
     }

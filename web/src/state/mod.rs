@@ -38,8 +38,8 @@ pub use window::{Look, Window};
 
 use std::rc::Rc;
 
-use locklab_core::address::Change;
 use locklab_core::i18n::Language;
+use locklab_core::replay::Change;
 use locklab_core::scenario::library;
 use locklab_core::time::Time;
 use locklab_core::view::svg::Theme;

@@ -2,13 +2,13 @@
 
 use std::rc::Rc;
 
-use locklab_core::address::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
 use locklab_core::history::History;
 use locklab_core::locks::Kind;
-use locklab_core::say;
+use locklab_core::replay::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
 use locklab_core::scenario::library::{self, BuiltIn};
 use locklab_core::scenario::{self, Scenario};
 use locklab_core::sim::{self, Unplayable};
+use locklab_core::tr;
 
 use super::Trouble;
 
@@ -168,60 +168,56 @@ impl Piece {
 impl Trouble {
     pub(super) fn no_scenario(name: &str) -> Trouble {
         Trouble::Said {
-            message: say!("there is no built-in scenario {name}", "没有内置场景 {name}", name = name),
-            hint: Some(say!("the link may be from another version of Locklab", "这个链接可能来自其他版本的 Locklab")),
+            message: tr!("there is no built-in scenario {name}", "没有内置场景 {name}", name),
+            hint: Some(tr!("the link may be from another version of Locklab", "这个链接可能来自其他版本的 Locklab")),
         }
     }
 
     pub(super) fn unreadable(why: &str) -> Trouble {
         Trouble::Said {
-            message: say!("this lesson cannot be read: {why}", "这一课无法读取：{why}", why = why),
-            hint: None,
+            message: tr!("this lesson cannot be read: {why}", "这一课无法读取：{why}", why), hint: None
         }
     }
 
     /// What was typed into a field is a length of time but for its unit.
     pub(super) fn no_unit(value: &str) -> Trouble {
         Trouble::Said {
-            message: say!("{value} has no unit", "{value} 没有单位", value = value),
-            hint: Some(say!("add a unit: {value}s", "请加上单位：{value}s", value = value)),
+            message: tr!("{value} has no unit", "{value} 没有单位", value),
+            hint: Some(tr!("add a unit: {value}s", "请加上单位：{value}s", value)),
         }
     }
 
     /// The text must be mended first.
     pub(super) fn unmended() -> Trouble {
         Trouble::Said {
-            message: say!(
+            message: tr!(
                 "the scenario's text has a mistake in it, so nothing else is changed",
                 "场景文本中有错误，因此其他改动没有生效"
             ),
-            hint: Some(say!("mend the text below, or restore it", "请先改正下方的文本，或将其还原")),
+            hint: Some(tr!("mend the text below, or restore it", "请先改正下方的文本，或将其还原")),
         }
     }
 
     fn scenario_changed(name: &str) -> Trouble {
-        let message = say!(
-            "the scenario {name} has changed since this link was made",
-            "场景 {name} 在生成这个链接之后改过",
-            name = name
-        );
+        let message =
+            tr!("the scenario {name} has changed since this link was made", "场景 {name} 在生成这个链接之后改过", name);
         Trouble::Said { message, hint: None }
     }
 
     fn in_a_file(path: &str) -> Trouble {
         Trouble::Said {
-            message: say!(
+            message: tr!(
                 "the scenario of this link was too large for it, and is in the file {path}",
                 "这个链接的场景太大，放在文件 {path} 里",
-                path = path
+                path
             ),
-            hint: Some(say!("open it with: locklab replay", "请用 locklab replay 打开")),
+            hint: Some(tr!("open it with: locklab replay", "请用 locklab replay 打开")),
         }
     }
 
     /// A link opens another run than it did.
     pub(super) fn another_run() -> Trouble {
-        let message = say!(
+        let message = tr!(
             "this is not the run that the link was made from: Locklab's models have changed since",
             "这次运行与生成链接时的不同：Locklab 的模型在那之后改过"
         );

@@ -3,13 +3,13 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use locklab_core::address::{Address, AddressError, Check, ChoicesAddress};
 use locklab_core::check::{self, Report, Upshot};
 use locklab_core::history::{EndReason, History, What};
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::replay::{Address, AddressError, Check, ChoicesAddress};
 use locklab_core::scenario::{FileErrors, Scenario, SetError, library};
 use locklab_core::sim::{self, NotApplicable, Plan};
+use locklab_core::tr;
 use locklab_core::view::{Axis, AxisMode, Element, Highlight, Lane, Moments, Scene, Step, scene, steps};
 
 use super::{Piece, Source, TRACK};
@@ -191,7 +191,7 @@ impl Run {
     /// What a broken promise meant for the data, where the resource can tell.
     pub fn consequence(&self) -> Option<Text> {
         let told = self.report.consequence(&self.history)?;
-        Some(say!("data {told}", "数据{told}", told = told))
+        Some(tr!("data {told}", "数据{told}", told))
     }
 
     /// Whether a promise was broken.

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 
 use super::{Piece, Source, State, Trouble, View};
 use crate::errand::Report;
@@ -81,8 +81,8 @@ impl State {
     }
 
     fn unreadable(self, name: &str, why: &Text) -> State {
-        let message = say!("{name} cannot be shown: {why}", "无法显示 {name}：{why}", name = name, why = why);
-        let hint = say!(
+        let message = tr!("{name} cannot be shown: {why}", "无法显示 {name}：{why}", name, why);
+        let hint = tr!(
             "a history is what \"Save as JSON\" or locklab run --format history writes",
             "历史记录由“另存为 JSON”或 locklab run --format history 写出"
         );
@@ -91,7 +91,7 @@ impl State {
 }
 
 fn too_large() -> Text {
-    say!(
+    tr!(
         "it is larger than the {most} MB that the page reads",
         "超过网页能读取的 {most} MB",
         most = (LARGEST_FILE >> 20) as u64
@@ -99,7 +99,7 @@ fn too_large() -> Text {
 }
 
 fn too_long() -> Text {
-    say!(
+    tr!(
         "it takes too long to read and to judge here; the command line does: locklab check-history",
         "在网页里读取和判定用时过长；请用命令行：locklab check-history"
     )

@@ -1,5 +1,5 @@
-use locklab_core::address::Change;
 use locklab_core::i18n::Language;
+use locklab_core::replay::Change;
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::time::Span;
 use locklab_web::{Action, Amount, Piece, Played, Source, State, Trouble, View};

@@ -1,4 +1,4 @@
-use locklab_core::address::Change;
+use locklab_core::replay::Change;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::{BarKind, Element, Whose};
 use locklab_core::wire::{ClientId, NodeId};

@@ -39,11 +39,11 @@ mod zookeeper;
 use std::fmt;
 use std::path::Path;
 
-use locklab_core::say;
 use locklab_core::scenario::Topology;
 use locklab_core::servers::{Delivery, Outcome};
 use locklab_core::sim::Plan;
 use locklab_core::time::Time;
+use locklab_core::tr;
 use locklab_core::wire::{ClientId, Command, Records, Reply};
 
 use super::clocks::{movable_clock, moves_clocks};
@@ -129,7 +129,7 @@ impl Kind {
     pub fn of(plan: &Plan) -> Result<Option<Kind>, LiveError> {
         match plan.topology {
             Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. } => Ok(None),
-            Topology::Kubernetes | Topology::Consul => Err(LiveError::NotApplicable(say!(
+            Topology::Kubernetes | Topology::Consul => Err(LiveError::NotApplicable(tr!(
                 "Kubernetes and Consul are simulated only",
                 "Kubernetes 和 Consul 只能模拟"
             ))),

@@ -28,7 +28,7 @@ fn a_scenario_of_ones_own_travels_in_its_address() {
 
 #[test]
 fn a_run_that_comes_out_differently_is_shown_all_the_same_and_says_so() {
-    use locklab_core::address::{Address, Check};
+    use locklab_core::replay::{Address, Check};
     let run = locklab(&["run", GC_PAUSE, "--lock", "fenced"]);
     let mut other: Address = address(&run).parse().unwrap();
     other.check = Check::of("another history");

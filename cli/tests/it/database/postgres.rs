@@ -95,7 +95,7 @@ impl<'a> Stage<'a> {
                 self.hang_up(client)?;
             } else if !self.waiting.contains_key(&client) {
                 // A session that waits says nothing.
-                self.say(client, line)?;
+                self.localize(client, line)?;
             }
             if self.is_open {
                 return Ok(());
@@ -104,7 +104,7 @@ impl<'a> Stage<'a> {
         Ok(())
     }
 
-    fn say(&mut self, client: ClientId, line: &str) -> Result<(), String> {
+    fn localize(&mut self, client: ClientId, line: &str) -> Result<(), String> {
         self.said.push(line.to_owned());
         // Of two that wait, the one that came first looks for a deadlock first.
         self.now += 1;

@@ -8,8 +8,8 @@ use crate::history::{
     ClientEvent, FaultEvent, GrantEnd, GrantId, LeaveReason, LockEvent, Machine, Mode, NodeRole, Phase, Refusal,
 };
 use crate::i18n::Text;
-use crate::say;
 use crate::time::{Span, Time};
+use crate::tr;
 use crate::wire::{ClientId, LockId};
 
 /// Who hears of a lease as long after it began does not simply acquire the lock.
@@ -27,21 +27,21 @@ pub fn told(teller: &mut Teller, position: usize, at: Time, client: ClientId, di
                 // Whoever tries again and again is told of once.
                 let was_told = std::mem::replace(&mut teller.notes[usize::from(client.0)].wait_told, true);
                 return (!was_told).then(|| {
-                    say!(
+                    tr!(
                         "At {at} {who} wanted the lock{which} too, but it was taken.",
                         "{at}时，{who} 也来加锁{which}，但锁已被占用。",
                         at = teller.heard_at(position, client),
-                        who = who,
+                        who,
                         which = which(teller, *lock)
                     )
                 });
             }
             own.then(|| {
-                say!(
+                tr!(
                     "At {at} {who} tried to get the lock once more, although it was inside already.",
                     "{at}时，{who} 已经持有锁，却再次去加锁。",
-                    at = at,
-                    who = who
+                    at,
+                    who
                 )
             })
         }
@@ -49,70 +49,65 @@ pub fn told(teller: &mut Teller, position: usize, at: Time, client: ClientId, di
             teller.scope.violation(position, Property::NoFalseSuccess)?;
             let ended = teller.facts.own_lease(client, *lock).is_none();
             ended.then(|| {
-                say!(
+                tr!(
                     "At {at} {who} was told that its lease was extended, although it had none.",
                     "{at}时，{who} 被告知续期成功，其实它已经没有租约。",
-                    at = at,
-                    who = who
+                    at,
+                    who
                 )
             })
         }
         ClientEvent::Lock { event: LockEvent::Looked { mine }, lock } => Some(match mine {
             true if teller.facts.own_lease(client, *lock).is_some() => {
-                say!(
+                tr!(
                     "At {at} {who} asked whether the lock was still its own: it was.",
                     "{at}时，{who} 查询锁是否仍属于自己：是的。",
-                    at = at,
-                    who = who
+                    at,
+                    who
                 )
             }
-            true => say!(
+            true => tr!(
                 "At {at} {who} heard that the lock was still its own; by then that was no longer true.",
                 "{at}时，{who} 得到“锁仍属于自己”的答复，但此时已经不是了。",
-                at = at,
-                who = who
+                at,
+                who
             ),
-            false => say!(
+            false => tr!(
                 "At {at} {who} looked, and the lock was no longer its own.",
                 "{at}时，{who} 查询后发现锁已不属于自己。",
-                at = at,
-                who = who
+                at,
+                who
             ),
         }),
-        ClientEvent::Lock { event: LockEvent::Lost, .. } => Some(say!(
-            "At {at} {who} learned that it had lost the lock.",
-            "{at}时，{who} 得知自己已经失去锁。",
-            at = at,
-            who = who
-        )),
+        ClientEvent::Lock { event: LockEvent::Lost, .. } => {
+            Some(tr!("At {at} {who} learned that it had lost the lock.", "{at}时，{who} 得知自己已经失去锁。", at, who))
+        }
         ClientEvent::Lock { event: LockEvent::Refused { why }, .. } => {
             let told = teller.notes[usize::from(client.0)].refusal_told.replace(why.clone());
             if told.as_ref() == Some(why) { None } else { refused(at, &who, why) }
         }
-        ClientEvent::Entered { .. } if teller.noted(client).refused => Some(say!(
-            "{who} went on all the same, as if it had the lock.",
-            "{who} 仍然继续，就像拿到了锁一样。",
-            who = who
-        )),
+        ClientEvent::Entered { .. } if teller.noted(client).refused => {
+            Some(tr!("{who} went on all the same, as if it had the lock.", "{who} 仍然继续，就像拿到了锁一样。", who))
+        }
         ClientEvent::Left { why: LeaveReason::Stopped, .. } => Some(match teller.noted(client).belief {
-            Belief::Holds if teller.header.promises.exclusion => say!(
+            Belief::Holds if teller.header.promises.exclusion => tr!(
                 "At {at} {who} had done its work, and did not give the lock back.",
                 "{at}时，{who} 做完了工作，却没有释放锁。",
-                at = at,
-                who = who
+                at,
+                who
             ),
-            _ => say!("So {who} stopped its work at {at}.", "于是 {who} 在 {at}时停止了工作。", at = at, who = who),
+            _ => tr!("So {who} stopped its work at {at}.", "于是 {who} 在 {at}时停止了工作。", at, who),
         }),
         ClientEvent::Left { why: LeaveReason::Releasing, lock, .. } => {
             let late = teller.facts.own_lease(client, *lock).is_none() && teller.header.promises.exclusion;
             let woke = teller.notes[usize::from(client.0)].woke.take_if(|_| late);
             woke.map(|woke| {
-                say!(
+                tr!(
                     "{who} woke at {woke} and left its section at {at}, long after its lease.",
                     "{who} 在 {woke}醒来，{at}时离开临界区，此时租约早已结束。",
-                    woke = woke,
-                    at = at,
-                    who = who
+                    woke,
+                    at,
+                    who
                 )
             })
         }
@@ -122,10 +117,10 @@ pub fn told(teller: &mut Teller, position: usize, at: Time, client: ClientId, di
 
 /// A lease for a client that stands still.
 pub fn unheard(teller: &Teller, at: Time, holder: ClientId) -> Text {
-    say!(
+    tr!(
         "At {at} {service} gave the lock to {who}, which stood still and did not hear of it.",
         "{at}时，{service}把锁给了 {who}，而停顿中的 {who} 并不知道。",
-        at = at,
+        at,
         service = service(teller, teller.noted(holder).asked),
         who = names::client(teller.header, holder)
     )
@@ -151,61 +146,58 @@ pub fn ended(
             let renews = teller.facts.client(by).is_some_and(|by| by.phase == Some(Phase::Renew));
             let by = names::client(teller.header, by);
             match teller.scope.violation(position, Property::NoForeignRelease) {
-                Some(_) if renews => Some(say!(
+                Some(_) if renews => Some(tr!(
                     "However, at {at} {by} renewed a lock without looking whose it was: it wrote over {whose}'s record, and the lock was {by}'s from then on.",
                     "然而 {at}时，{by} 没有核对归属就去续期：它覆盖了 {whose} 的记录，锁从此归了 {by}。",
-                    at = at,
-                    by = by,
-                    whose = whose
+                    at,
+                    by,
+                    whose
                 )),
-                Some(_) => Some(say!(
+                Some(_) => Some(tr!(
                     "However, at {at} {by} gave back a lock that was not its own: it removed {whose}'s.",
                     "然而 {at}时，{by} 释放了一把不属于自己的锁：它删除的是 {whose} 的锁。",
-                    at = at,
-                    by = by,
-                    whose = whose
+                    at,
+                    by,
+                    whose
                 )),
-                None if takes && teller.follows(holder) => Some(say!(
+                None if takes && teller.follows(holder) => Some(tr!(
                     "At {at} {by} took the lock although {whose} had it: its command wrote over {whose}'s record.",
                     "{at}时，{by} 抢走了 {whose} 持有的锁：它的命令覆盖了 {whose} 的记录。",
-                    at = at,
-                    by = by,
-                    whose = whose
+                    at,
+                    by,
+                    whose
                 )),
-                None if teller.follows(holder) => Some(say!(
+                None if teller.follows(holder) => Some(tr!(
                     "At {at} {by} removed {whose}'s lock.",
                     "{at}时，{by} 删除了 {whose} 的锁。",
-                    at = at,
-                    by = by,
-                    whose = whose
+                    at,
+                    by,
+                    whose
                 )),
                 None => None,
             }
         }
-        (GrantEnd::Removed, None) => Some(say!(
-            "At {at} an operator removed {whose}'s lock.",
-            "{at}时，运维人员删除了 {whose} 的锁。",
-            at = at,
-            whose = whose
-        )),
+        (GrantEnd::Removed, None) => {
+            Some(tr!("At {at} an operator removed {whose}'s lock.", "{at}时，运维人员删除了 {whose} 的锁。", at, whose))
+        }
         (GrantEnd::Removed, Some(_)) => None,
         (GrantEnd::Expired, _) if inside && teller.follows(holder) => Some(expired(teller, position, lock, &lease)),
         (GrantEnd::Expired, _) if teller.follows(holder) && jumped_ahead(teller).is_some() => {
             jumped_ahead(teller).map(|node| {
-                say!(
+                tr!(
                     "Because the clock of {node} had jumped ahead, it took {whose}'s lease for over at {at}.",
                     "由于 {node} 的时钟向前跳变，它在 {at}时就认为 {whose} 的租约已到期。",
-                    node = node,
-                    whose = whose,
-                    at = at
+                    node,
+                    whose,
+                    at
                 )
             })
         }
-        (GrantEnd::Expired, _) if lease.holder_died.is_some() && teller.follows(holder) => Some(say!(
+        (GrantEnd::Expired, _) if lease.holder_died.is_some() && teller.follows(holder) => Some(tr!(
             "At {at} {whose}'s lease ended by itself, although its holder was gone.",
             "{at}时，{whose} 虽已崩溃，它的租约自行到期。",
-            at = at,
-            whose = whose
+            at,
+            whose
         )),
         (GrantEnd::Vanished, _) => Some(vanished(teller, position, at, &lease)),
         (GrantEnd::Expired, _) => None,
@@ -229,21 +221,21 @@ pub fn moved(
         let told =
             asks && meddler != holder && !std::mem::replace(&mut teller.notes[usize::from(meddler.0)].meddled, true);
         return told.then(|| {
-            say!(
+            tr!(
                 "At {at} {by} asked for the lock by a command that changes its record even while it is taken: it was {whose}'s.",
                 "{at}时，{by} 用来加锁的命令不管锁有没有被占，都会改动它的记录：而当时锁是 {whose} 的。",
-                at = at,
-                by = by,
-                whose = whose
+                at,
+                by,
+                whose
             )
         });
     }
-    Some(say!(
+    Some(tr!(
         "However, at {at} {by} renewed a lock without looking whose it was: it moved the end of {whose}'s lease.",
         "然而 {at}时，{by} 没有核对归属就去续期：它改动的是 {whose} 的租约。",
-        at = at,
-        by = by,
-        whose = whose
+        at,
+        by,
+        whose
     ))
 }
 
@@ -270,65 +262,65 @@ fn acquired(teller: &mut Teller, at: Time, client: ClientId, lock: LockId) -> Te
     if others.is_empty() {
         let which = which(teller, lock);
         return match freed {
-            Some(Freed::Told) => say!(
+            Some(Freed::Told) => tr!(
                 "So {who} acquired the lock{which} at {at}, with {term}.",
                 "于是 {who} 在 {at}时获得锁{which}，{term}。",
-                who = who,
-                which = which,
-                at = at,
-                term = term
+                who,
+                which,
+                at,
+                term
             ),
-            Some(Freed::GivenBack(before)) if before != client => say!(
+            Some(Freed::GivenBack(before)) if before != client => tr!(
                 "When {before} had given it back, {who} acquired the lock{which} at {at}, with {term}.",
                 "{before} 释放之后，{who} 在 {at}时获得锁{which}，{term}。",
                 before = names::client(teller.header, before),
-                who = who,
-                which = which,
-                at = at,
-                term = term
+                who,
+                which,
+                at,
+                term
             ),
-            Some(Freed::Expired(before)) if before != client => say!(
+            Some(Freed::Expired(before)) if before != client => tr!(
                 "When {before}'s lease had ended by itself, {who} acquired the lock{which} at {at}, with {term}.",
                 "{before} 的租约自行到期之后，{who} 在 {at}时获得锁{which}，{term}。",
                 before = names::client(teller.header, before),
-                who = who,
-                which = which,
-                at = at,
-                term = term
+                who,
+                which,
+                at,
+                term
             ),
-            _ if at.since(lease.since) > LATE => say!(
+            _ if at.since(lease.since) > LATE => tr!(
                 "At {at} {who} heard that it had got the lock{which}, with {term}.",
                 "{at}时，{who} 得知自己已获得锁{which}，{term}。",
-                who = who,
-                which = which,
-                at = at,
-                term = term
+                who,
+                which,
+                at,
+                term
             ),
-            _ => say!(
+            _ => tr!(
                 "At {at} {who} acquired the lock{which}, with {term}.",
                 "{at}时，{who} 获得锁{which}，{term}。",
-                who = who,
-                which = which,
-                at = at,
-                term = term
+                who,
+                which,
+                at,
+                term
             ),
         };
     }
     let service = service(teller, free);
     let inside = names::clients(teller.header, &others);
     let unaware = match others.iter().all(|other| teller.noted(*other).belief == Belief::Holds) {
-        true => say!(" and knew nothing of it", "，对此一无所知"),
+        true => tr!(" and knew nothing of it", "，对此一无所知"),
         false => Text::same(""),
     };
-    say!(
+    tr!(
         "So at {at} {service} gave the lock to {who}, with {term}, while {inside} was still inside{unaware}.",
         "于是 {at}时，{service}把锁给了 {who}，{term}；而 {inside} 仍在临界区内{unaware}。",
-        at = at,
-        service = service,
-        who = who,
-        term = term,
-        inside = inside,
-        unaware = unaware
+        at,
+        service,
+        who,
+        term,
+        inside,
+        unaware
     )
 }
 
@@ -342,25 +334,20 @@ fn which(teller: &Teller, lock: LockId) -> String {
 
 fn without_lease(teller: &Teller, at: Time, who: &str, woke: Option<Time>) -> Text {
     if !teller.header.promises.exclusion {
-        return say!(
-            "At {at} {who} went in: there is no lock to ask.",
-            "{at}时，{who} 直接进入：没有锁可问。",
-            at = at,
-            who = who
-        );
+        return tr!("At {at} {who} went in: there is no lock to ask.", "{at}时，{who} 直接进入：没有锁可问。", at, who);
     }
     match woke {
-        Some(_) => say!(
+        Some(_) => tr!(
             "However, {who} woke at {at} and found the old answer \"acquired\": it went in, although its lease was over by then.",
             "然而 {who} 在 {at}时醒来，看到的是早先“加锁成功”的答复，于是进入临界区，而它的租约此时已经结束。",
-            at = at,
-            who = who
+            at,
+            who
         ),
-        None => say!(
+        None => tr!(
             "At {at} {who} was told \"acquired\", although the service's records show no lease of it.",
             "{at}时，{who} 被告知加锁成功，可服务端的记录里并没有它的租约。",
-            at = at,
-            who = who
+            at,
+            who
         ),
     }
 }
@@ -381,66 +368,66 @@ fn expired(teller: &Teller, position: usize, lock: LockId, lease: &Lease) -> Tex
     let who = names::client(teller.header, lease.holder);
     let notes = teller.noted(lease.holder);
     if let Some(node) = jumped_ahead(teller) {
-        return say!(
+        return tr!(
             "Because the clock of {node} had jumped ahead, it took {who}'s lease for over at {at}, while {who} was still inside.",
             "由于 {node} 的时钟向前跳变，它在 {at}时就认为 {who} 的租约已到期，而 {who} 仍在临界区内。",
-            node = node,
-            who = who,
-            at = at
+            node,
+            who,
+            at
         );
     }
     if notes.paused_since.is_some() {
-        return say!(
+        return tr!(
             "At {at} {who}'s lease ended, while {who} still stood inside its section.",
             "{at}时，{who} 的租约到期，而停顿中的 {who} 仍处于临界区内。",
-            at = at,
-            who = who
+            at,
+            who
         );
     }
     if let Some(node) = notes.cut_from.first().filter(|_| notes.renews) {
-        return say!(
+        return tr!(
             "Because {who} could not reach {node} to renew it, its lease ended at {at}, while {who} was still inside.",
             "由于 {who} 联系不上 {node}、无法续期，它的租约在 {at}时到期，而 {who} 仍在临界区内。",
-            who = who,
+            who,
             node = names::node(teller.header, *node),
-            at = at
+            at
         );
     }
     if notes.failed_renewals > 0 {
-        return say!(
+        return tr!(
             "Because its renewals had failed, {who}'s lease ended at {at}, while {who} was still inside.",
             "由于续期失败，{who} 的租约在 {at}时到期，而 {who} 仍在临界区内。",
-            who = who,
-            at = at
+            who,
+            at
         );
     }
     match teller.facts.client(lease.holder).and_then(|client| client.waiting) {
         Some(waiting) if waiting.lock == lock => {
-            return say!(
+            return tr!(
                 "{who}'s lease ended at {at}, while {who} was inside and waited for the very lock that it held.",
                 "{who} 的租约在 {at}时到期，而 {who} 还在临界区内等待自己持有的这把锁。",
-                who = who,
-                at = at
+                who,
+                at
             );
         }
         Some(waiting) => {
-            return say!(
+            return tr!(
                 "{who}'s lease of the lock{held} ended at {at}, while {who} was inside and still waited for the lock{wanted}.",
                 "{who} 的锁{held}在 {at}时到期，而 {who} 还在临界区内等待锁{wanted}。",
-                who = who,
+                who,
                 held = which(teller, lock),
-                at = at,
+                at,
                 wanted = which(teller, waiting.lock)
             );
         }
         None => {}
     }
     used_up(teller, position, lock, lease).unwrap_or_else(|| {
-        say!(
+        tr!(
             "{who}'s work took longer than its lease, which ended at {at}, while {who} was still inside.",
             "{who} 的工作比租约更长：租约在 {at}时到期，而 {who} 仍在临界区内。",
-            who = who,
-            at = at
+            who,
+            at
         )
     })
 }
@@ -456,41 +443,41 @@ fn used_up(teller: &Teller, position: usize, lock: LockId, lease: &Lease) -> Opt
     let lasted = at.since(lease.since);
     let missed = teller.header.ttl.map_or(Span::ZERO, |ttl| Span(ttl.0.saturating_sub(lasted.0)));
     if missed >= overdue && missed > unheard + notes.stood + notes.kept_waiting {
-        return Some(say!(
+        return Some(tr!(
             "Of {who}'s lease, {lasted} were left when it got the lock: it ended at {at}, while {who} was still inside.",
             "{who} 拿到锁时，租约只剩 {lasted}：它在 {at}时到期，而 {who} 仍在临界区内。",
-            who = who,
-            lasted = lasted,
-            at = at
+            who,
+            lasted,
+            at
         ));
     }
     if overdue > unheard + notes.stood + notes.kept_waiting {
         return None;
     }
     Some(if unheard >= notes.stood.max(notes.kept_waiting) {
-        say!(
+        tr!(
             "{who} had heard of its lease only at {told}, {unheard} after it began: it ended at {at}, while {who} was still inside.",
             "{who} 在 {told}才得知自己的租约，这时租约已经开始了 {unheard}：它在 {at}时到期，而 {who} 仍在临界区内。",
-            who = who,
-            told = told,
-            unheard = unheard,
-            at = at
+            who,
+            told,
+            unheard,
+            at
         )
     } else if notes.stood >= notes.kept_waiting {
-        say!(
+        tr!(
             "{who} had stood still for {stood} of its lease, which ended at {at}, while {who} was still inside.",
             "{who} 的租约有 {stood}耗在停顿上，在 {at}时到期，而 {who} 仍在临界区内。",
-            who = who,
+            who,
             stood = notes.stood,
-            at = at
+            at
         )
     } else {
-        say!(
+        tr!(
             "A late message had kept {who} waiting for {waited} of its lease, which ended at {at}, while {who} was still inside.",
             "{who} 的租约有 {waited}耗在等待迟到的消息上，在 {at}时到期，而 {who} 仍在临界区内。",
-            who = who,
+            who,
             waited = notes.kept_waiting,
-            at = at
+            at
         )
     })
 }
@@ -503,45 +490,42 @@ fn vanished(teller: &Teller, position: usize, at: Time, lease: &Lease) -> Text {
         fault => fault.as_ref(),
     };
     match fault {
-        Some(FaultEvent::Promoted { node }) => say!(
+        Some(FaultEvent::Promoted { node }) => tr!(
             "But the record of the lock had never reached {node}: {who}'s lock was gone, and nobody told {who}.",
             "可是这把锁的记录从未到达 {node}：{who} 的锁就此消失，而没有人告诉 {who}。",
             node = names::node(teller.header, *node),
-            who = who
+            who
         ),
-        Some(FaultEvent::Up { node, data_kept: false }) => say!(
+        Some(FaultEvent::Up { node, data_kept: false }) => tr!(
             "Because {node} kept no data over its restart, {who}'s lock was gone at {at}, and nobody told {who}.",
             "由于 {node} 重启后没有数据，{who} 的锁在 {at}消失，而没有人告诉 {who}。",
             node = names::node(teller.header, *node),
-            at = at,
-            who = who
+            at,
+            who
         ),
-        Some(FaultEvent::Evicted { node, .. }) => say!(
+        Some(FaultEvent::Evicted { node, .. }) => tr!(
             "Because {node} evicted the record to make room, {who}'s lock was gone at {at}, and nobody told {who}.",
             "由于 {node} 为腾出内存淘汰了这条记录，{who} 的锁在 {at}消失，而没有人告诉 {who}。",
             node = names::node(teller.header, *node),
-            at = at,
-            who = who
+            at,
+            who
         ),
         _ => match teller.noted(lease.holder).cut_from.first() {
-            Some(node) => say!(
+            Some(node) => tr!(
                 "Because {who}'s connection to {node} was gone, so was its lock at {at}, and nobody told {who}.",
                 "由于 {who} 与 {node} 的连接已断，它的锁在 {at}随之消失，而没有人告诉 {who}。",
-                who = who,
+                who,
                 node = names::node(teller.header, *node),
-                at = at
+                at
             ),
-            None if teller.hears_of_it(position, lease.holder) => say!(
-                "At {at} the service took {who}'s lock away.",
-                "{at}时，服务端收回了 {who} 的锁。",
-                at = at,
-                who = who
-            ),
-            None => say!(
+            None if teller.hears_of_it(position, lease.holder) => {
+                tr!("At {at} the service took {who}'s lock away.", "{at}时，服务端收回了 {who} 的锁。", at, who)
+            }
+            None => tr!(
                 "At {at} the record of {who}'s lock was gone, and nobody told {who}.",
                 "{at}时，{who} 的锁的记录消失了，而没有人告诉 {who}。",
-                at = at,
-                who = who
+                at,
+                who
             ),
         },
     }
@@ -550,23 +534,17 @@ fn vanished(teller: &Teller, position: usize, at: Time, lease: &Lease) -> Text {
 fn refused(at: Time, who: &str, why: &Refusal) -> Option<Text> {
     let reason = match why {
         Refusal::Held => return None,
-        Refusal::Expired => say!("what it got was no longer valid by its own clock", "按自己的时钟，得到的锁已经失效"),
-        Refusal::NoQuorum => say!("it reached no majority", "没有得到多数节点的同意"),
-        Refusal::NotHolder => say!("it is not the holder", "它不是持有者"),
-        Refusal::TimedOut => say!("no answer came in time", "没有及时收到答复"),
-        Refusal::Disconnected => say!("its connection broke", "连接已断开"),
+        Refusal::Expired => tr!("what it got was no longer valid by its own clock", "按自己的时钟，得到的锁已经失效"),
+        Refusal::NoQuorum => tr!("it reached no majority", "没有得到多数节点的同意"),
+        Refusal::NotHolder => tr!("it is not the holder", "它不是持有者"),
+        Refusal::TimedOut => tr!("no answer came in time", "没有及时收到答复"),
+        Refusal::Disconnected => tr!("its connection broke", "连接已断开"),
         Refusal::Error(code) if **code == *Refusal::UNEXPECTED => {
-            say!("the server's answer is none that the lock's code lists", "服务器的答复不在锁的代码所列之中")
+            tr!("the server's answer is none that the lock's code lists", "服务器的答复不在锁的代码所列之中")
         }
-        Refusal::Error(code) => say!("the server answered {code}", "服务器返回了 {code}", code = &**code),
+        Refusal::Error(code) => tr!("the server answered {code}", "服务器返回了 {code}", code = &**code),
     };
-    Some(say!(
-        "At {at} {who} gave up acquiring: {reason}.",
-        "{at}时，{who} 放弃加锁：{reason}。",
-        at = at,
-        who = who,
-        reason = reason
-    ))
+    Some(tr!("At {at} {who} gave up acquiring: {reason}.", "{at}时，{who} 放弃加锁：{reason}。", at, who, reason))
 }
 
 /// The lease of a client that was told of it: how long it lasts, or only until when, where it is another length or much of it has passed.
@@ -576,9 +554,9 @@ fn term(teller: &Teller, told: Time, lease: &Lease) -> Text {
         length >= ttl && length <= ttl + Span::from_millis(2) && told.since(lease.since) <= Span(ttl.0 / 10)
     };
     match (lease.ends, teller.header.ttl) {
-        (None, _) => say!("a lease that never ends by itself", "它不会自行到期"),
-        (Some(ends), Some(ttl)) if is_usual(ends, ttl) => say!("a lease of {ttl}", "租约 {ttl}", ttl = ttl),
-        (Some(ends), _) => say!("a lease until {ends}", "租约到 {ends}为止", ends = ends),
+        (None, _) => tr!("a lease that never ends by itself", "它不会自行到期"),
+        (Some(ends), Some(ttl)) if is_usual(ends, ttl) => tr!("a lease of {ttl}", "租约 {ttl}", ttl),
+        (Some(ends), _) => tr!("a lease until {ends}", "租约到 {ends}为止", ends),
     }
 }
 
@@ -586,11 +564,11 @@ fn term(teller: &Teller, told: Time, lease: &Lease) -> Text {
 fn service(teller: &Teller, asked: Option<crate::wire::NodeId>) -> Text {
     let independent = teller.header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count();
     match asked {
-        _ if independent > 1 => say!("a majority of the nodes", "多数节点"),
+        _ if independent > 1 => tr!("a majority of the nodes", "多数节点"),
         Some(node) => {
             let name = names::node(teller.header, node);
             Text::new(name.clone(), format!("{name} "))
         }
-        None => say!("the service", "锁服务"),
+        None => tr!("the service", "锁服务"),
     }
 }

@@ -16,7 +16,7 @@ use self::teller::Teller;
 use super::{Property, Totals, Unstruck, Verdict, Violation, mixed_units};
 use crate::history::History;
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 /// A longer story is shortened in its middle.
 const TOLD: usize = 24;
@@ -71,7 +71,7 @@ fn shortened(mut sentences: Vec<Text>, unbroken: bool) -> Vec<Text> {
         return Vec::new();
     }
     let surplus = sentences.len() - TOLD;
-    let gap = say!("({count} more steps.)", "（其间还有 {count} 步。）", count = surplus as u64);
+    let gap = tr!("({count} more steps.)", "（其间还有 {count} 步。）", count = surplus as u64);
     sentences.splice(TOLD / 2..TOLD / 2 + surplus, [gap]);
     sentences
 }

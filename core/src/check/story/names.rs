@@ -2,7 +2,7 @@
 
 use crate::history::{Header, Machine};
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 use crate::wire::{ClientId, NodeId};
 
 /// A client's name.
@@ -25,7 +25,7 @@ pub fn machine(header: &Header, machine: Machine) -> Text {
     match machine {
         Machine::Client(id) => Text::same(client(header, id)),
         Machine::Node(id) => Text::same(node(header, id)),
-        Machine::Resource => say!("the resource", "资源"),
+        Machine::Resource => tr!("the resource", "资源"),
     }
 }
 

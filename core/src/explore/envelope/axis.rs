@@ -3,11 +3,11 @@
 use toml_edit::{DocumentMut, Item};
 
 use super::{Outcome, Stretch};
-use crate::i18n::{Language, Say, Text, nearest_or_all};
-use crate::say;
+use crate::i18n::{Language, Localize, Text, nearest_or_all};
 use crate::scenario::{Scenario, Topology};
 use crate::sim::{FaultClass, Plan};
 use crate::time::Span;
+use crate::tr;
 
 /// A figure of a scenario that can be varied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -58,12 +58,12 @@ impl Axis {
     /// What it is, for a reader.
     pub fn title(self) -> Text {
         match self {
-            Axis::Pause => say!("a client's pause", "客户端停顿时长"),
-            Axis::Ttl => say!("the time to live", "租约时长 ttl"),
-            Axis::Latency => say!("the latency, one way", "单程网络延迟"),
-            Axis::Drift => say!("the drift of every server's clock", "所有服务器时钟的漂移"),
-            Axis::ClockStep => say!("the step of a clock, forward or back", "时钟跳变幅度（向前或向后）"),
-            Axis::Lag => say!("the lag of every replica", "所有副本的复制延迟"),
+            Axis::Pause => tr!("a client's pause", "客户端停顿时长"),
+            Axis::Ttl => tr!("the time to live", "租约时长 ttl"),
+            Axis::Latency => tr!("the latency, one way", "单程网络延迟"),
+            Axis::Drift => tr!("the drift of every server's clock", "所有服务器时钟的漂移"),
+            Axis::ClockStep => tr!("the step of a clock, forward or back", "时钟跳变幅度（向前或向后）"),
+            Axis::Lag => tr!("the lag of every replica", "所有副本的复制延迟"),
         }
     }
 
@@ -75,7 +75,7 @@ impl Axis {
     pub fn from_name(name: &str) -> Result<Axis, AxisError> {
         let found = Axis::ALL.iter().find(|(known, _)| *known == name).map(|(_, axis)| *axis);
         found.ok_or_else(|| AxisError {
-            message: say!("\"{name}\" cannot be varied", "\"{name}\" 不能作为变化的量", name = name),
+            message: tr!("\"{name}\" cannot be varied", "\"{name}\" 不能作为变化的量", name),
             hint: nearest_or_all(name, &Axis::ALL.map(|(known, _)| known)),
         })
     }
@@ -111,14 +111,14 @@ impl Axis {
     pub fn tell(self, stretches: &[Stretch]) -> Text {
         let parts = stretches.iter().map(|Stretch { from, to, outcome }| {
             let word = match outcome {
-                Outcome::Held => say!("holds", "成立"),
-                Outcome::Broken => say!("broken", "被破坏"),
-                Outcome::Unknown => say!("unknown", "无法判定"),
+                Outcome::Held => tr!("holds", "成立"),
+                Outcome::Broken => tr!("broken", "被破坏"),
+                Outcome::Unknown => tr!("unknown", "无法判定"),
             };
-            say!(
+            tr!(
                 "{word} from {from} to {to}",
                 "{from}到 {to}{word}",
-                word = word,
+                word,
                 from = self.words(*from),
                 to = self.words(*to)
             )
@@ -155,7 +155,7 @@ impl Axis {
     /// A value in a sentence.
     fn words(self, value: u64) -> Text {
         let shown = self.show(value);
-        let zh = if self.is_time() { Span(value).say(Language::Chinese) } else { format!("{shown} ") };
+        let zh = if self.is_time() { Span(value).localize(Language::Chinese) } else { format!("{shown} ") };
         Text::new(shown, zh)
     }
 
@@ -180,23 +180,18 @@ impl Axis {
     /// It is no span of time; for a drift, no whole number of parts per million up to 200,000.
     pub fn read(self, text: &str) -> Result<u64, AxisError> {
         let wrong = |hint| AxisError {
-            message: say!(
-                "\"{text}\" is no value of {name}",
-                "\"{text}\" 不是 {name} 的取值",
-                text = text,
-                name = self.name()
-            ),
+            message: tr!("\"{text}\" is no value of {name}", "\"{text}\" 不是 {name} 的取值", text, name = self.name()),
             hint,
         };
         if self.is_time() {
             return text
                 .parse::<Span>()
                 .map(Span::micros)
-                .map_err(|_| wrong(say!("write a span of time, such as 250ms or 12s", "请写时长，例如 250ms 或 12s")));
+                .map_err(|_| wrong(tr!("write a span of time, such as 250ms or 12s", "请写时长，例如 250ms 或 12s")));
         }
         let ppm = text.strip_suffix("ppm").and_then(|number| number.trim().parse().ok());
         ppm.filter(|ppm| *ppm <= MOST_DRIFT)
-            .ok_or_else(|| wrong(say!("write 0ppm to 200000ppm", "请写 0ppm 到 200000ppm")))
+            .ok_or_else(|| wrong(tr!("write 0ppm to 200000ppm", "请写 0ppm 到 200000ppm")))
     }
 
     /// What has to be set in a scenario for it to have this value, as `--set` takes it. The length of a fault that a search places is set nowhere.
@@ -219,8 +214,8 @@ impl Axis {
                 }
                 _ => {
                     return Err(AxisError {
-                        message: say!("this scenario has no replicas", "这个场景没有副本"),
-                        hint: say!(
+                        message: tr!("this scenario has no replicas", "这个场景没有副本"),
+                        hint: tr!(
                             "take one with redis = \"replicated\", such as failover/before-replication",
                             "请选用 redis = \"replicated\" 的场景，例如 failover/before-replication"
                         ),
@@ -259,8 +254,8 @@ impl Axis {
         if settings.is_empty() && self.class().is_some() {
             let name = self.name();
             return Err(AxisError {
-                message: say!("this scenario has no {name} of its own", "这个场景自己没有 {name} 故障", name = name),
-                hint: say!("leave --own-moments out: the search places one", "去掉 --own-moments，由搜索来安排"),
+                message: tr!("this scenario has no {name} of its own", "这个场景自己没有 {name} 故障", name),
+                hint: tr!("leave --own-moments out: the search places one", "去掉 --own-moments，由搜索来安排"),
             });
         }
         Ok(settings)

@@ -39,10 +39,10 @@ use crate::choices::{Choices, Taken};
 use crate::history::{EndReason, Event, GrantEvent, What};
 use crate::i18n::Text;
 use crate::locks;
-use crate::say;
 use crate::scenario::{Fault, LinkSetting, Scenario};
 use crate::sim::{self, Allowance, FaultClass, Lengths, Plan, Recorder, World};
 use crate::time::{Span, Time};
+use crate::tr;
 use strata::Strikes;
 
 /// A run that has not ended by then is not judged.
@@ -131,16 +131,16 @@ impl Risk {
         let (acquisitions, window) = plain_run(&plan);
         if acquisitions == 0 || window == Span::ZERO {
             return Err(NoRisk {
-                why: say!("nobody gets the lock in this scenario without faults", "这个场景没有故障时也没有人拿到锁"),
+                why: tr!("nobody gets the lock in this scenario without faults", "这个场景没有故障时也没有人拿到锁"),
             });
         }
         let strikes = Strikes::new(&model, &plan, window);
         if strikes.mean() > MOST_STRIKES {
             return Err(NoRisk {
-                why: say!(
+                why: tr!(
                     "the model lets more than 500 faults strike in a run of {window}",
                     "按这个模型，一次 {window}的运行里会有 500 次以上的故障",
-                    window = window
+                    window
                 ),
             });
         }

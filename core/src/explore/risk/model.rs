@@ -3,11 +3,11 @@
 use toml::de::{DeTable, DeValue};
 
 use super::quantiles::{Quantiles, WHOLE, pauses_of_log};
+use crate::config::{Fields, FileErrors, Problems, Value, YEAR, not_toml, short, span_value, table, wrong_type};
 use crate::i18n::Text;
-use crate::reading::{Fields, FileErrors, Problems, Value, YEAR, not_toml, short, span_value, table, wrong_type};
-use crate::say;
 use crate::scenario::SLOWEST;
 use crate::time::Span;
+use crate::tr;
 
 /// The figures of a place where locks are used.
 #[derive(Clone, Debug, PartialEq)]
@@ -132,22 +132,22 @@ fn percentiles(fields: &Fields, most: Span, problems: &mut Problems) -> Option<Q
     }
     knots.sort_unstable_by_key(|(share, ..)| *share);
     for pair in knots.windows(2).filter(|pair| pair[1].0 == pair[0].0) {
-        problems.add(pair[1].2.clone(), say!("this percentile is there twice", "这个百分位写了两次"));
+        problems.add(pair[1].2.clone(), tr!("this percentile is there twice", "这个百分位写了两次"));
     }
     for pair in knots.windows(2).filter(|pair| pair[1].1 < pair[0].1) {
         let (shorter, longer) = (pair[1].1.to_string(), pair[0].1.to_string());
-        let message = say!(
+        let message = tr!(
             "{shorter} is shorter than {longer}, which a smaller share stays below",
             "{shorter} 比更小的百分位的 {longer} 还短",
-            shorter = shorter,
-            longer = longer
+            shorter,
+            longer
         );
         problems.add(pair[1].2.clone(), message);
     }
     if problems.count() == before && knots.last().is_none_or(|(share, ..)| *share < WHOLE) {
         problems
-            .add(value.span(), say!("`max` is missing", "缺少 `max`"))
-            .hint(say!("the tail decides: say how long it can be at most", "尾部起决定作用：请写明最长可能有多久"));
+            .add(value.span(), tr!("`max` is missing", "缺少 `max`"))
+            .hint(tr!("the tail decides: say how long it can be at most", "尾部起决定作用：请写明最长可能有多久"));
     }
     if problems.count() > before {
         return None;
@@ -167,13 +167,8 @@ fn pauses(
 ) -> Option<(f64, Quantiles)> {
     for (one, other) in [("log", "percentiles"), ("log_covers", "per_minute")] {
         if pause.value(one).is_some() && pause.value(other).is_some() {
-            let message = say!(
-                "`{one}` says the same as `{other}`",
-                "`{one}` 与 `{other}` 说的是同一件事",
-                one = one,
-                other = other
-            );
-            problems.add(pause.key_at(other), message).hint(say!("leave one of them out", "请去掉其中一个"));
+            let message = tr!("`{one}` says the same as `{other}`", "`{one}` 与 `{other}` 说的是同一件事", one, other);
+            problems.add(pause.key_at(other), message).hint(tr!("leave one of them out", "请去掉其中一个"));
         }
     }
     let Some(path) = pause.word("log", problems) else {
@@ -185,15 +180,15 @@ fn pauses(
         Err(why) => {
             problems
                 .add(path.at, why)
-                .hint(say!("a log is named from the model's own folder", "日志路径相对于模型文件所在的文件夹"));
+                .hint(tr!("a log is named from the model's own folder", "日志路径相对于模型文件所在的文件夹"));
             return None;
         }
     };
     let pauses = pauses_of_log(&text);
     let count = pauses.len() as f64;
     let Some(quantiles) = Quantiles::of_sample(pauses).filter(|quantiles| quantiles.at(WHOLE) <= YEAR) else {
-        let message = say!("there are no pauses of up to a year in this log", "这个日志里没有一年以内的停顿记录");
-        problems.add(path.at, message).hint(say!(
+        let message = tr!("there are no pauses of up to a year in this log", "这个日志里没有一年以内的停顿记录");
+        problems.add(path.at, message).hint(tr!(
             "a line is one span such as 12.3ms, or says Pause and ends in one",
             "每行一个时长（如 12.3ms），或含 Pause 字样并以时长结尾"
         ));
@@ -222,9 +217,9 @@ fn share(name: &str) -> Option<u64> {
 fn not_a_percentile(at: std::ops::Range<usize>, name: &str, problems: &mut Problems) {
     let given = short(name);
     problems
-        .add(at, say!("`{given}` is no percentile", "`{given}` 不是百分位", given = given))
+        .add(at, tr!("`{given}` is no percentile", "`{given}` 不是百分位", given))
         .names(&given, ["min", "p50", "p90", "p99", "p999", "max"])
-        .allowed(say!(
+        .allowed(tr!(
             "min, max, p01 to p99; from p90 on, more digits follow the point: p999 is 99.9 %",
             "min、max、p01 到 p99；从 p90 起，更多的数字是小数位：p999 即 99.9%"
         ));
@@ -242,7 +237,7 @@ fn real(value: &Value, most: f64, problems: &mut Problems) -> Option<f64> {
     };
     let number = number.filter(|number| (0.0..=most).contains(number));
     if number.is_none() {
-        problems.add(value.span(), say!("this is out of range", "超出范围")).allowed(say!(
+        problems.add(value.span(), tr!("this is out of range", "超出范围")).allowed(tr!(
             "0 to {most}",
             "0 到 {most}",
             most = most as u64

@@ -6,10 +6,10 @@ use super::model::Model;
 use super::quantiles::{Band, below};
 use super::statistics::poisson;
 use crate::i18n::Text;
-use crate::say;
 use crate::scenario::{Fault, FaultKind, Moment, Trigger};
 use crate::sim::Plan;
 use crate::time::Span;
+use crate::tr;
 use crate::wire::{ClientId, NodeId};
 
 /// One thing that may strike.
@@ -139,19 +139,19 @@ impl Kind {
     /// What it is, for a reader.
     pub fn title(&self) -> Text {
         match self {
-            Kind::Nothing => say!("nothing strikes", "没有故障"),
+            Kind::Nothing => tr!("nothing strikes", "没有故障"),
             Kind::One(Strike::Pause(band)) if band.least == band.most => {
-                say!("one pause of {length}", "一次停顿，{length}", length = band.most)
+                tr!("one pause of {length}", "一次停顿，{length}", length = band.most)
             }
-            Kind::One(Strike::Pause(band)) => say!(
+            Kind::One(Strike::Pause(band)) => tr!(
                 "one pause of {least} to {most}",
                 "一次停顿，{least} 到 {most}",
                 least = band.least,
                 most = band.most
             ),
-            Kind::One(Strike::Failover(_)) => say!("one failover", "一次主从切换"),
-            Kind::One(Strike::Restart(..)) => say!("one restart of a server", "一次服务器重启"),
-            Kind::Several(_) => say!("two or more of these", "以上的两次或更多"),
+            Kind::One(Strike::Failover(_)) => tr!("one failover", "一次主从切换"),
+            Kind::One(Strike::Restart(..)) => tr!("one restart of a server", "一次服务器重启"),
+            Kind::Several(_) => tr!("two or more of these", "以上的两次或更多"),
         }
     }
 }

@@ -2,39 +2,39 @@
 
 use super::Estimate;
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 impl Estimate {
     /// The estimate with its interval, and the bound of what was never seen.
     pub fn words(self) -> Text {
         let (low, high, unseen) = (shown(self.low), shown(self.high), shown(self.unseen));
         let Some(probability) = self.probability else {
-            return say!("not seen: at most {unseen} (95 %)", "未出现：至多 {unseen}（95%）", unseen = unseen);
+            return tr!("not seen: at most {unseen} (95 %)", "未出现：至多 {unseen}（95%）", unseen);
         };
         if self.is_vague() {
-            return say!(
+            return tr!(
                 "between {low} and {most}: too few runs to say more (seen so far: {value})",
                 "在 {low} 到 {most} 之间：运行次数太少，还说不准（目前见到的合计 {value}）",
-                low = low,
+                low,
                 most = shown(self.most()),
                 value = shown(probability)
             );
         }
-        let seen = say!(
+        let seen = tr!(
             "{value} (95 %: {low} to {high})",
             "{value}（95%：{low} 到 {high}）",
             value = shown(probability),
-            low = low,
-            high = high
+            low,
+            high
         );
         if self.unseen < self.high - probability {
             return seen;
         }
-        say!(
+        tr!(
             "{seen}, and at most {unseen} more from kinds of runs in which it was not seen",
             "{seen}；在没有见到它的那几类运行里，至多还有 {unseen}",
-            seen = seen,
-            unseen = unseen
+            seen,
+            unseen
         )
     }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::i18n::{Language, Text, did_you_mean};
-use crate::say;
+use crate::tr;
 
 /// An error in a listing's text.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -116,63 +116,59 @@ impl Problem {
             Problem::FullWidth => {
                 Text::new("this is a full-width character: write `:` or `,`", "这是全角标点，请写半角的 `:` 或 `,`")
             }
-            Problem::UnknownSection { found, .. } => say!(
+            Problem::UnknownSection { found, .. } => tr!(
                 "unknown section \"{found}\": sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`",
                 "没有小节 \"{found}\"；可用的小节：`acquire:`、`release:`、`renew every ...:`、`check:`、`parameters:`、`script 名字:`",
-                found = found
+                found
             ),
             Problem::Repeated { name } => {
-                say!("\"{name}\" is here for the second time", "\"{name}\" 重复出现", name = name)
+                tr!("\"{name}\" is here for the second time", "\"{name}\" 重复出现", name)
             }
-            Problem::Missing { section } => say!(
+            Problem::Missing { section } => tr!(
                 "a listing needs a section `{section}:` (it may be empty)",
                 "缺少小节 `{section}:`（可以为空）",
-                section = section
+                section
             ),
-            Problem::Interval { found } => say!(
+            Problem::Interval { found } => tr!(
                 "\"{found}\" is not an interval: write `renew every {{ttl}}/3:` or `renew every 2s:`",
                 "\"{found}\" 不是间隔；请写 `renew every {{ttl}}/3:` 或 `renew every 2s:`",
-                found = found
+                found
             ),
-            Problem::Program { found } => say!(
-                "a line is a command, and \"{found}\" is none",
-                "一行就是一条命令，而 \"{found}\" 不是命令",
-                found = found
-            ),
-            Problem::UnknownCommand { found, .. } => {
-                say!("unknown command \"{found}\"", "没有命令 \"{found}\"", found = found)
+            Problem::Program { found } => {
+                tr!("a line is a command, and \"{found}\" is none", "一行就是一条命令，而 \"{found}\" 不是命令", found)
             }
-            Problem::SmallCommand { found } => say!(
-                "a command is written in capitals, not \"{found}\"",
-                "命令要用大写，而不是 \"{found}\"",
-                found = found
-            ),
-            Problem::Unheeded { command, .. } => say!(
+            Problem::UnknownCommand { found, .. } => {
+                tr!("unknown command \"{found}\"", "没有命令 \"{found}\"", found)
+            }
+            Problem::SmallCommand { found } => {
+                tr!("a command is written in capitals, not \"{found}\"", "命令要用大写，而不是 \"{found}\"", found)
+            }
+            Problem::Unheeded { command, .. } => tr!(
                 "nobody looks at the reply of {command}, which alone says whether the lock was free",
                 "{command} 的回复没有人看，而锁是否空闲只有它说了算",
-                command = command
+                command
             ),
-            Problem::FixedLease { found, placeholder } => say!(
+            Problem::FixedLease { found, placeholder } => tr!(
                 "the lease is the scenario's: write {{{placeholder}}} instead of {found}",
                 "租约由场景决定：请把 {found} 写成 {{{placeholder}}}",
-                placeholder = placeholder,
-                found = found
+                placeholder,
+                found
             ),
-            Problem::NoKey { section } => say!(
+            Problem::NoKey { section } => tr!(
                 "`{section}` never names the lock's key: write {{key}} where your code has it",
                 "`{section}` 没有用到锁的键：请在代码里写键的地方写 {{key}}",
-                section = section
+                section
             ),
-            Problem::ForeignCommand { found } => say!(
+            Problem::ForeignCommand { found } => tr!(
                 "{found} is not for a listing: it sends commands that read or change keys, waits for no message and administers no server",
                 "listing 不能用 {found}：它只发送读写键的命令，不等待消息，也不管理服务器",
-                found = found
+                found
             ),
             Problem::NoCommand => Text::new("a line needs a command", "这一行缺少命令"),
-            Problem::UnknownPlaceholder { found, allowed, .. } => say!(
+            Problem::UnknownPlaceholder { found, allowed, .. } => tr!(
                 "nothing is called {{{found}}} here: allowed are {braced}",
                 "这里没有 {{{found}}}；可用的有 {braced}",
-                found = found,
+                found,
                 braced = braced(allowed)
             ),
             Problem::Brace => Text::new("`{` and `}` come in pairs", "`{` 与 `}` 必须成对"),
@@ -182,67 +178,67 @@ impl Problem {
                 Text::new("a renewal needs a line that extends the lease", "续期小节至少要有一行来延长租约")
             }
             Problem::UnknownScript { found, .. } => {
-                say!("there is no `script {found}:`", "没有 `script {found}:`", found = found)
+                tr!("there is no `script {found}:`", "没有 `script {found}:`", found)
             }
             Problem::UnusedScript { name } => {
-                say!("no line calls @{name}", "没有任何一行调用 @{name}", name = name)
+                tr!("no line calls @{name}", "没有任何一行调用 @{name}", name)
             }
             Problem::EmptyScript { name } => {
-                say!("the script \"{name}\" has no line", "脚本 \"{name}\" 是空的", name = name)
+                tr!("the script \"{name}\" has no line", "脚本 \"{name}\" 是空的", name)
             }
             Problem::Lua { message } => {
-                say!("this is not Lua 5.1: {message}", "这不是合法的 Lua 5.1：{message}", message = message)
+                tr!("this is not Lua 5.1: {message}", "这不是合法的 Lua 5.1：{message}", message)
             }
-            Problem::UnknownPattern { found, .. } => say!(
+            Problem::UnknownPattern { found, .. } => tr!(
                 "\"{found}\" matches no reply: patterns are `1`, `>=1`, `OK`, `nil`, `\"text\"`, `{{token}}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`",
                 "\"{found}\" 不匹配任何回复；可用的模式：`1`、`>=1`、`OK`、`nil`、`\"text\"`、`{{token}}`、`error`、`error CODE`、`timeout`、`disconnected`、`*`",
-                found = found
+                found
             ),
-            Problem::NoColon { found } => say!(
+            Problem::NoColon { found } => tr!(
                 "after `->` come pairs of `pattern: outcome`, not \"{found}\"",
                 "`->` 之后应是 `模式: 结果`，而不是 \"{found}\"",
-                found = found
+                found
             ),
-            Problem::UnknownOutcome { found, allowed, .. } => say!(
+            Problem::UnknownOutcome { found, allowed, .. } => tr!(
                 "unknown outcome \"{found}\": allowed here are {allowed}",
                 "没有结果 \"{found}\"；这里可用：{allowed}",
-                found = found,
+                found,
                 allowed = Text::list(allowed)
             ),
-            Problem::Misplaced { outcome, section, allowed } => say!(
+            Problem::Misplaced { outcome, section, allowed } => tr!(
                 "\"{outcome}\" means nothing in `{section}`: allowed here are {allowed}",
                 "\"{outcome}\" 在 `{section}` 中没有意义；这里可用：{allowed}",
-                outcome = outcome,
-                section = section,
+                outcome,
+                section,
                 allowed = Text::list(allowed)
             ),
-            Problem::Unreachable { pattern } => say!(
+            Problem::Unreachable { pattern } => tr!(
                 "\"{pattern}\" can never match: an earlier pattern takes everything that it would",
                 "\"{pattern}\" 永远匹配不到：前面的模式已经全部覆盖",
-                pattern = pattern
+                pattern
             ),
-            Problem::BadName { found } => say!(
+            Problem::BadName { found } => tr!(
                 "\"{found}\" cannot be a name here: use small letters, digits and _, and no name that is taken",
                 "\"{found}\" 不能用作名字；请用小写字母、数字和 _，并且不要与已有名字重复",
-                found = found
+                found
             ),
-            Problem::BadValue { found } => say!(
+            Problem::BadValue { found } => tr!(
                 "\"{found}\" is no value for a parameter: write a whole number or a span such as `100ms`",
                 "\"{found}\" 不能作为参数值；请写整数或时长，如 `100ms`",
-                found = found
+                found
             ),
-            Problem::Unit { name, span: true } => say!(
+            Problem::Unit { name, span: true } => tr!(
                 "{{{name}}} is a span of time and needs a unit: write {{{name}_ms}} or {{{name}_s}}",
                 "{{{name}}} 是时长，需要单位；请写 {{{name}_ms}} 或 {{{name}_s}}",
-                name = name
+                name
             ),
-            Problem::Unit { name, span: false } => say!(
+            Problem::Unit { name, span: false } => tr!(
                 "{{{name}}} is a number and has no unit: write {{{name}}}",
                 "{{{name}}} 是数字，没有单位；请写 {{{name}}}",
-                name = name
+                name
             ),
             Problem::TooLong { most } => {
-                say!("a listing has at most {most} characters", "listing 最多 {most} 个字符", most = most.to_string())
+                tr!("a listing has at most {most} characters", "listing 最多 {most} 个字符", most = most.to_string())
             }
         }
     }
@@ -257,26 +253,26 @@ impl Problem {
             Problem::UnknownScript { nearest, .. } => nearest.as_ref().map(|name| format!("@{name}")),
             Problem::SmallCommand { found } => Some(found.to_ascii_uppercase()),
             Problem::UnusedScript { name } => {
-                return Some(say!(
+                return Some(tr!(
                     "call it with `EVAL @{name} 1 {{key}} ...`, or leave it out",
                     "用 `EVAL @{name} 1 {{key}} ...` 调用它，或者删掉它",
-                    name = name
+                    name
                 ));
             }
             Problem::Unheeded { replies, .. } => {
-                return Some(say!(
+                return Some(tr!(
                     "write `-> {replies}`; or `-> *: ignore` if your code does not look at it either",
                     "请写 `-> {replies}`；如果你的代码确实不看回复，就写 `-> *: ignore`",
-                    replies = replies
+                    replies
                 ));
             }
             Problem::FixedLease { found, placeholder } => {
                 let unit = if *placeholder == "ttl_s" { "s" } else { "ms" };
-                return Some(say!(
+                return Some(tr!(
                     "and in the scenario, under [lock]: ttl = \"{found}{unit}\"",
                     "并在场景的 [lock] 下写：ttl = \"{found}{unit}\"",
-                    found = found,
-                    unit = unit
+                    found,
+                    unit
                 ));
             }
             Problem::Program { .. } => {

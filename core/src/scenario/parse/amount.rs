@@ -1,6 +1,6 @@
 //! Amounts that spans alone cannot say: `-30s`, `200ppm`, `0.5%`.
 
-use crate::reading::YEAR;
+use crate::config::YEAR;
 use crate::time::Span;
 
 /// A span with a sign such as `-30s`, in microseconds; at most a year.

@@ -7,12 +7,12 @@ use toml::de::DeTable;
 
 use super::lock::{Keys, Lock, wait};
 use super::steps::{self, Steps};
+use crate::config::{Fields, Problems, YEAR, short, unknown_name};
 use crate::history::Mode;
 use crate::i18n::Text;
-use crate::reading::{Fields, Problems, YEAR, short, unknown_name};
-use crate::say;
 use crate::scenario::{ClientSetting, ResourceSetting};
 use crate::time::{Span, Time};
+use crate::tr;
 use crate::wire::LockId;
 use crate::worker::Reaction;
 
@@ -79,10 +79,7 @@ pub(super) fn clients(
         Some(name) if !super::is_name(name.text) || name.text == super::names::RESOURCE => {
             let given = short(name.text);
             problems
-                .add(
-                    name.at,
-                    say!("\"{given}\" cannot be a client's name", "\"{given}\" 不能作为客户端的名字", given = given),
-                )
+                .add(name.at, tr!("\"{given}\" cannot be a client's name", "\"{given}\" 不能作为客户端的名字", given))
                 .allowed(Text::new(super::NAMES.0, super::NAMES.1));
         }
         Some(_) => {}
@@ -100,14 +97,14 @@ fn client(fields: &Fields, around: &Around, problems: &mut Problems) -> Option<C
     if every > Span::ZERO && fields.value("runs").is_none() {
         problems
             .add(fields.key_at("every"), Text::new("`every` without `runs`", "写了 `every` 却没有 `runs`"))
-            .hint(say!("say how often: `runs = 10`", "写上次数：`runs = 10`"));
+            .hint(tr!("say how often: `runs = 10`", "写上次数：`runs = 10`"));
     }
     let cell = cell(fields, around.resource, problems);
     let amount = fields.number("amount", -1_000_000..=1_000_000, problems);
     if amount.is_some() && around.resource.kind != crate::history::ResourceKind::Ledger {
         problems
             .add(fields.key_at("amount"), Text::new("only a ledger adds an amount", "只有 ledger 才有金额"))
-            .hint(say!("write `kind = \"ledger\"` in [resource]", "在 [resource] 里写 `kind = \"ledger\"`"));
+            .hint(tr!("write `kind = \"ledger\"` in [resource]", "在 [resource] 里写 `kind = \"ledger\"`"));
     }
     let mode = fields.one_of("mode", &MODES, problems).unwrap_or_default();
     let steps = steps::steps(fields, around.lock, mode, problems);
@@ -120,7 +117,7 @@ fn client(fields: &Fields, around: &Around, problems: &mut Problems) -> Option<C
     if attempts.is_some() && when_rejected != Reaction::Retry {
         problems
             .add(fields.key_at("attempts"), Text::new("`attempts` without a retry", "写了 `attempts` 却不会重试"))
-            .hint(say!("write `when_rejected = \"retry\"`", "写 `when_rejected = \"retry\"`"));
+            .hint(tr!("write `when_rejected = \"retry\"`", "写 `when_rejected = \"retry\"`"));
     }
     let starts = Time::START + fields.span("starts", Span::ZERO..=YEAR, problems).unwrap_or_default();
     let wait =

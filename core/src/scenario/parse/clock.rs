@@ -4,9 +4,9 @@ use toml::de::DeTable;
 
 use super::amount::{signed_ratio, signed_span};
 use super::names::Names;
+use crate::config::{Problems, Word, short, word};
 use crate::history::Machine;
-use crate::reading::{Problems, Word, short, word};
-use crate::say;
+use crate::tr;
 
 /// The strongest drift in parts per million: a clock never stands still or runs twice as fast.
 const MOST_DRIFT: i64 = 500_000;
@@ -37,8 +37,8 @@ pub(super) fn step(word: &Word, problems: &mut Problems) -> Option<i64> {
     if by.is_none() {
         let given = short(word.text);
         problems
-            .add(word.at.clone(), say!("\"{given}\" is no step of a clock", "\"{given}\" 不是时钟跳变", given = given))
-            .allowed(say!("\"+30s\" or \"-30s\", at most 365d", "\"+30s\" 或 \"-30s\"，最多 365d"));
+            .add(word.at.clone(), tr!("\"{given}\" is no step of a clock", "\"{given}\" 不是时钟跳变", given))
+            .allowed(tr!("\"+30s\" or \"-30s\", at most 365d", "\"+30s\" 或 \"-30s\"，最多 365d"));
     }
     by
 }
@@ -49,8 +49,8 @@ pub(super) fn drift(word: &Word, problems: &mut Problems) -> Option<i64> {
     if ppm.is_none() {
         let given = short(word.text);
         problems
-            .add(word.at.clone(), say!("\"{given}\" is no drift of a clock", "\"{given}\" 不是时钟漂移", given = given))
-            .allowed(say!("\"200ppm\" or \"-0.5%\", at most 50%", "\"200ppm\" 或 \"-0.5%\"，最多 50%"));
+            .add(word.at.clone(), tr!("\"{given}\" is no drift of a clock", "\"{given}\" 不是时钟漂移", given))
+            .allowed(tr!("\"200ppm\" or \"-0.5%\", at most 50%", "\"200ppm\" 或 \"-0.5%\"，最多 50%"));
     }
     ppm
 }

@@ -9,15 +9,15 @@ use super::kind::shipped;
 use super::lock::Lock;
 use super::names::Names;
 use crate::check::{Amount, Interval, Property, TOTALS, TotalInfo, Totals, happenings};
-use crate::i18n::Text;
-use crate::locks::Kind;
-use crate::reading::{
+use crate::config::{
     Fields, Problems, Value, Word, YEAR, number, short, span, span_value, table, unknown_key, unknown_name, word,
     wrong_type,
 };
-use crate::say;
+use crate::i18n::Text;
+use crate::locks::Kind;
 use crate::scenario::Expectation;
 use crate::time::{Span, Time};
+use crate::tr;
 
 /// Who stands for every client in a happening.
 const ANYBODY: &str = "any";
@@ -36,7 +36,7 @@ pub(super) fn expectations(
     let Some(value) = root.value("expect") else {
         problems
             .add(0..0, Text::new("nothing is expected: `[expect]` is missing", "没有写预期：缺少 `[expect]`"))
-            .hint(say!(
+            .hint(tr!(
                 "every scenario is a test: say which properties break, or what must happen",
                 "每个场景都是一个测试：写出哪些性质会被破坏，或者必须发生什么"
             ));
@@ -66,8 +66,8 @@ pub(super) fn expectations(
         if expectations.iter().any(|expectation| expectation.lock == kind.name) {
             let name = &kind.name;
             problems
-                .add(word.at, say!("`{name}` is expected twice", "`{name}` 的预期写了两次", name = name))
-                .hint(say!("`[expect]` is about the lock of [lock]", "`[expect]` 指的就是 [lock] 里的锁"));
+                .add(word.at, tr!("`{name}` is expected twice", "`{name}` 的预期写了两次", name))
+                .hint(tr!("`[expect]` is about the lock of [lock]", "`[expect]` 指的就是 [lock] 里的锁"));
             continue;
         }
         expectations.extend(reader.expectation(&kind.name, inner, key.span(), false, problems));
@@ -76,7 +76,7 @@ pub(super) fn expectations(
     if outer.is_empty() {
         problems
             .add(value.span(), Text::new("nothing is expected", "没有写预期"))
-            .hint(say!("say `broken = [...]` or `happens = [...]`", "写上 `broken = [...]` 或 `happens = [...]`"));
+            .hint(tr!("say `broken = [...]` or `happens = [...]`", "写上 `broken = [...]` 或 `happens = [...]`"));
     }
     (expectations, others)
 }
@@ -114,16 +114,16 @@ impl Reader<'_> {
             problems
                 .add(
                     fields.at.clone(),
-                    say!(
+                    tr!(
                         "nothing breaks with `{lock}`, and nothing must happen",
                         "`{lock}`：没有性质被破坏，也没有必须发生的事",
                         lock = short(lock)
                     ),
                 )
-                .hint(say!(
+                .hint(tr!(
                     "a lock that nobody ever gets cannot break anything: say `happens = [\"{example}\"]`",
                     "从来没人拿到的锁什么都破坏不了：写上 `happens = [\"{example}\"]`",
-                    example = example
+                    example
                 ));
         }
         Some(Expectation { lock: Arc::from(lock), broken, happens, totals, unstruck, not_live })
@@ -141,9 +141,9 @@ impl Reader<'_> {
             problems
                 .add(
                     written.at.clone(),
-                    say!("\"{given}\" does not say who does what", "\"{given}\" 没有说明谁做什么", given = given),
+                    tr!("\"{given}\" does not say who does what", "\"{given}\" 没有说明谁做什么", given),
                 )
-                .hint(say!("write, for example, \"{example}\"", "例如写成 \"{example}\"", example = example));
+                .hint(tr!("write, for example, \"{example}\"", "例如写成 \"{example}\"", example));
             return None;
         };
         let split = who.len();
@@ -168,8 +168,7 @@ fn broken(fields: &Fields, problems: &mut Problems) -> Vec<Property> {
     for word in fields.words("broken", problems).unwrap_or_default() {
         match word.text.parse::<Property>() {
             Ok(property) if broken.contains(&property) => {
-                let text =
-                    say!("`{property}` is there twice", "`{property}` 写了两次", property = property.to_string());
+                let text = tr!("`{property}` is there twice", "`{property}` 写了两次", property = property.to_string());
                 problems.add(word.at, text);
             }
             Ok(property) => broken.push(property),
@@ -225,7 +224,7 @@ fn amount(value: &Value, kind: &Amount, problems: &mut Problems) -> Option<Amoun
         Amount::Count(_) => Some(Amount::Count(number(value, 0..=i64::MAX, problems)? as u64)),
         Amount::Intervals(_) => intervals(value, problems).map(Amount::Intervals),
         Amount::Ratio(_) => {
-            problems.add(value.span(), Text::new("a ratio cannot be expected", "不能对比率写预期")).hint(say!(
+            problems.add(value.span(), Text::new("a ratio cannot be expected", "不能对比率写预期")).hint(tr!(
                 "expect the counts that it is made of, such as `commands`",
                 "对组成它的次数写预期，例如 `commands`"
             ));
@@ -265,7 +264,7 @@ fn interval(value: &Value, problems: &mut Problems) -> Option<Interval> {
     let [from, until] = &words[..] else {
         problems
             .add(value.span(), Text::new("a stretch of time has two ends", "时段要写两端"))
-            .allowed(say!("[\"10s\", \"12s\"] or [\"30s\", \"never\"]", "[\"10s\", \"12s\"] 或 [\"30s\", \"never\"]"));
+            .allowed(tr!("[\"10s\", \"12s\"] or [\"30s\", \"never\"]", "[\"10s\", \"12s\"] 或 [\"30s\", \"never\"]"));
         return None;
     };
     let from = span(from, Span::ZERO..=YEAR, problems)?;

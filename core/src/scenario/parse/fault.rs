@@ -7,12 +7,12 @@ use toml::de::DeTable;
 
 use super::names::Names;
 use super::{clock, network, trigger};
+use crate::config::{Fields, Problems, Word, YEAR, unknown_key, unknown_name};
 use crate::history::Trouble;
 use crate::i18n::Text;
-use crate::reading::{Fields, Problems, Word, YEAR, unknown_key, unknown_name};
-use crate::say;
 use crate::scenario::{Fault, FaultKind, Leg, Moment, Topology, Trigger};
 use crate::time::Span;
+use crate::tr;
 use crate::wire::{ClientId, Command, NodeId};
 
 /// A kind of fault: its key, the keys that go with it, and an example for each language's list.
@@ -91,13 +91,13 @@ fn no_single_kind(table: &DeTable, at: Range<usize>, kinds: &[&Kind], problems: 
         problems
             .add(
                 key,
-                say!(
+                tr!(
                     "one fault cannot be several things: {kinds}",
                     "一个故障不能同时是几种：{kinds}",
                     kinds = Text::list(all)
                 ),
             )
-            .hint(say!("write a [[fault]] for each", "每种各写一个 [[fault]]"));
+            .hint(tr!("write a [[fault]] for each", "每种各写一个 [[fault]]"));
         return;
     }
     let unknown = table.keys().find(|key| {
@@ -161,7 +161,7 @@ impl Reader<'_> {
             Some(Topology::Replicated { .. }) => ("the master is the master already", "它本来就是主节点"),
             _ => ("there is no replica to promote", "没有可以提升的副本"),
         };
-        problems.add(word.at.clone(), Text::new(en, zh)).hint(say!(
+        problems.add(word.at.clone(), Text::new(en, zh)).hint(tr!(
             "write `redis = \"replicated\"` in [servers] and name `replica-1`",
             "在 [servers] 里写 `redis = \"replicated\"`，这里写 `replica-1`"
         ));
@@ -175,7 +175,7 @@ fn pause(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<Fa
     if reader.names.find_node(word.text).is_some() {
         problems
             .add(word.at.clone(), Text::new("a server is not paused", "服务器不能用 pause"))
-            .hint(say!("use `slow`, `crash` or `partition`", "请用 `slow`、`crash` 或 `partition`"));
+            .hint(tr!("use `slow`, `crash` or `partition`", "请用 `slow`、`crash` 或 `partition`"));
         return None;
     }
     Some(vec![FaultKind::Pause { client: reader.names.client(word, problems)?, task, length }])
@@ -259,7 +259,7 @@ fn clock_error(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<
             if length.is_some() {
                 problems
                     .add(reader.fields.key_at("for"), Text::new("a step has no length", "时钟跳变没有持续时间"))
-                    .hint(say!("write a second fault that steps back", "要跳回去，请再写一个故障"));
+                    .hint(tr!("write a second fault that steps back", "要跳回去，请再写一个故障"));
             }
             let by = clock::step(&step, problems)?;
             Some(vec![FaultKind::Step { machine: machine?, by }])
@@ -274,7 +274,7 @@ fn clock_error(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<
                     reader.fields.key_at("drift"),
                     Text::new("`step` and `drift` exclude each other", "`step` 与 `drift` 不能同时写"),
                 )
-                .hint(say!("write a [[fault]] for each", "每种各写一个 [[fault]]"));
+                .hint(tr!("write a [[fault]] for each", "每种各写一个 [[fault]]"));
             None
         }
         (None, None) => {
@@ -304,7 +304,7 @@ fn operator(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec
     let Some(command) = Command::from_line(word.text).filter(|_| word.text.len() <= 1_000) else {
         problems
             .add(word.at.clone(), Text::new("this is no command", "这不是命令"))
-            .hint(say!("write, for example, `operator = \"DEL lock\"`", "例如写成 `operator = \"DEL lock\"`"));
+            .hint(tr!("write, for example, `operator = \"DEL lock\"`", "例如写成 `operator = \"DEL lock\"`"));
         return None;
     };
     let node = reader.on(problems)?;

@@ -4,10 +4,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use super::lock::Lock;
+use crate::config::{Problems, Word, short, unknown_name};
 use crate::i18n::Text;
 use crate::locks::{self, Kind, ParamError, Params};
-use crate::reading::{Problems, Word, short, unknown_name};
-use crate::say;
+use crate::tr;
 
 /// The lock that `kind` names: one that Locklab brings, or the scenario's own listing under a name of its own.
 pub(super) fn resolve(kind: &Word, listing: Option<&Word>, problems: &mut Problems) -> Option<Kind> {
@@ -15,14 +15,11 @@ pub(super) fn resolve(kind: &Word, listing: Option<&Word>, problems: &mut Proble
     let given = short(kind.text);
     if locks::find(kind.text).is_ok() {
         problems
-            .add(
-                kind.at.clone(),
-                say!("\"{given}\" is a lock that Locklab brings", "\"{given}\" 是内置的锁", given = given),
-            )
-            .hint(say!("give your own listing a name of its own", "给自己的 listing 另起一个名字"));
+            .add(kind.at.clone(), tr!("\"{given}\" is a lock that Locklab brings", "\"{given}\" 是内置的锁", given))
+            .hint(tr!("give your own listing a name of its own", "给自己的 listing 另起一个名字"));
     } else if !super::is_name(kind.text) {
         problems
-            .add(kind.at.clone(), say!("\"{given}\" cannot be a name", "\"{given}\" 不能作为名字", given = given))
+            .add(kind.at.clone(), tr!("\"{given}\" cannot be a name", "\"{given}\" 不能作为名字", given))
             .allowed(Text::new(super::NAMES.0, super::NAMES.1));
     }
     match Kind::from_listing(kind.text, listing.text) {
@@ -45,7 +42,7 @@ pub(super) fn shipped(word: &Word, problems: &mut Problems) -> Option<Kind> {
         let names = locks::kinds().iter().map(|kind| &*kind.name);
         let problem = unknown_name(word, ("a lock", "锁的名字"), names, problems);
         problem.hint.get_or_insert_with(|| {
-            say!(
+            tr!(
                 "a lock of your own stands in the scenario with what it sends: `listing` below its `kind`",
                 "自己的锁要在场景里写出它发送的命令：在 `kind` 下面写 `listing`"
             )
@@ -102,27 +99,18 @@ fn params(lock: &Lock) -> Params {
 
 fn complain(at: Range<usize>, kind: &Kind, error: &ParamError, problems: &mut Problems) {
     let (name, message) = (&kind.name, error.message());
-    problems
-        .add(at, say!("{message} (lock `{name}`)", "{message}（锁 `{name}`）", message = message, name = name))
-        .hint = error.hint();
+    problems.add(at, tr!("{message} (lock `{name}`)", "{message}（锁 `{name}`）", message, name)).hint = error.hint();
 }
 
 fn unknown_parameter(at: Range<usize>, name: &str, kind: &Kind, problems: &mut Problems) {
     let own = kind.parameters.iter().map(|parameter| parameter.name.as_str());
     let given = short(name);
     let kind = &kind.name;
-    let problem = problems.add(
-        at,
-        say!(
-            "the lock `{kind}` has no parameter `{given}`",
-            "锁 `{kind}` 没有参数 `{given}`",
-            kind = kind,
-            given = given
-        ),
-    );
+    let problem = problems
+        .add(at, tr!("the lock `{kind}` has no parameter `{given}`", "锁 `{kind}` 没有参数 `{given}`", kind, given));
     problem.names(&given, super::lock::KEYS.into_iter().chain(own));
     if let Some(other) = locks::kinds().iter().find(|kind| kind.parameter(name).is_ok()) {
-        problem.hint(say!(
+        problem.hint(tr!(
             "the lock `{other}` has it: set `kind` to that one",
             "锁 `{other}` 有这个参数：把 `kind` 改成它",
             other = other.name

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use toml::de::{DeTable, DeValue};
 
 use super::kind;
+use crate::config::{Fields, Problems, Value as Written, Word, YEAR, number, short, span, word, wrong_type};
 use crate::i18n::Text;
 use crate::locks::{Kind, TokenForm, Value};
-use crate::reading::{Fields, Problems, Value as Written, Word, YEAR, number, short, span, word, wrong_type};
-use crate::say;
 use crate::scenario::LockSetting;
 use crate::sorted::Sorted;
 use crate::time::Span;
+use crate::tr;
 
 /// What every lock knows.
 pub(super) const KEYS: [&str; 11] =
@@ -114,7 +114,7 @@ fn keys(fields: &Fields, cells: &[Arc<str>], problems: &mut Problems) -> (Vec<Ar
             );
         }
         if words.is_empty() || words.len() > MOST_KEYS {
-            problems.add(fields.key_at("keys"), Text::new("no keys, or too many", "键的个数不对")).allowed(say!(
+            problems.add(fields.key_at("keys"), Text::new("no keys, or too many", "键的个数不对")).allowed(tr!(
                 "1 to {most}",
                 "1 到 {most} 个",
                 most = MOST_KEYS.to_string()
@@ -124,10 +124,8 @@ fn keys(fields: &Fields, cells: &[Arc<str>], problems: &mut Problems) -> (Vec<Ar
         for word in words.iter().take(MOST_KEYS) {
             if is_key(word, problems) && keys.iter().any(|key| **key == *word.text) {
                 let given = short(word.text);
-                problems.add(
-                    word.at.clone(),
-                    say!("the key \"{given}\" is there twice", "键 \"{given}\" 写了两次", given = given),
-                );
+                problems
+                    .add(word.at.clone(), tr!("the key \"{given}\" is there twice", "键 \"{given}\" 写了两次", given));
             }
             keys.push(Arc::from(word.text));
         }
@@ -149,12 +147,12 @@ fn is_key(word: &Word, problems: &mut Problems) -> bool {
         && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter));
     if !good {
         let given = short(word.text);
-        problems
-            .add(word.at.clone(), say!("\"{given}\" cannot be a key", "\"{given}\" 不能作为键", given = given))
-            .allowed(say!(
+        problems.add(word.at.clone(), tr!("\"{given}\" cannot be a key", "\"{given}\" 不能作为键", given)).allowed(
+            tr!(
                 "1 to 64 characters without spaces, quotes and braces; `{{cell}}` stands for the client's cell",
                 "1 到 64 个字符，不含空格、引号和花括号；`{{cell}}` 代表客户端的单元"
-            ));
+            ),
+        );
     }
     good
 }

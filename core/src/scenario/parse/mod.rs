@@ -31,10 +31,10 @@ use self::client::{Around, MOST_CLIENTS};
 use self::lock::Lock;
 use self::names::Names;
 use super::{ClientSetting, Fault, FileErrors, ResourceHome, ResourceSetting, Scenario, Topology};
+use crate::config::{Fields, Problems, YEAR, not_toml, short, table, tables};
 use crate::i18n::Text;
-use crate::reading::{Fields, Problems, YEAR, not_toml, short, table, tables};
-use crate::say;
 use crate::time::{Span, Time};
+use crate::tr;
 use crate::wire::NodeId;
 
 /// The largest scenario file, in bytes.
@@ -93,7 +93,7 @@ impl Scenario {
     pub fn parse_for(name: &str, text: &str, playing: &[&str]) -> Result<Scenario, FileErrors> {
         if text.len() > LARGEST {
             let mut problems = Problems::in_text("");
-            problems.add(0..0, Text::new("the file is too large", "文件太大")).allowed(say!(
+            problems.add(0..0, Text::new("the file is too large", "文件太大")).allowed(tr!(
                 "at most {most} bytes",
                 "最多 {most} 字节",
                 most = LARGEST.to_string()
@@ -106,16 +106,16 @@ impl Scenario {
             problems
                 .add(
                     section..section + "acquire:".len(),
-                    say!("this is a lock's listing, and no scenario", "这是一把锁的 listing，不是场景"),
+                    tr!("this is a lock's listing, and no scenario", "这是一把锁的 listing，不是场景"),
                 )
-                .hint(say!(
+                .hint(tr!(
                     "name a scenario, and this file behind --lock",
                     "请写一个场景，并把这个文件写在 --lock 后面"
                 ));
             return Err(problems.into_errors(name));
         }
         if !errors.is_empty() && text.trim_start().starts_with('{') {
-            problems.add(0..0, say!("this is JSON, and no scenario", "这是 JSON，不是场景")).hint(say!(
+            problems.add(0..0, tr!("this is JSON, and no scenario", "这是 JSON，不是场景")).hint(tr!(
                 "a scenario is a TOML file; a recorded history is told by locklab check-history FILE",
                 "场景是 TOML 文件；历史记录请用 locklab check-history 文件 来看"
             ));
@@ -145,7 +145,7 @@ impl Scenario {
                 let mut problems = Problems::in_text(good);
                 problems
                     .add(good.len()..good.len(), Text::new("this is not text in UTF-8", "这里不是 UTF-8 文本"))
-                    .hint(say!("a scenario is a TOML file", "场景是一个 TOML 文件"));
+                    .hint(tr!("a scenario is a TOML file", "场景是一个 TOML 文件"));
                 Err(problems.into_errors(name))
             }
         }
@@ -245,15 +245,14 @@ fn clients(
             let taken = names.contains(&name) || nodes.iter().any(|(node, _)| *node == name);
             if taken {
                 let name = short(&name);
-                problems
-                    .add(at.clone(), say!("the name \"{name}\" is taken", "名字 \"{name}\" 已经有人用了", name = name));
+                problems.add(at.clone(), tr!("the name \"{name}\" is taken", "名字 \"{name}\" 已经有人用了", name));
             }
             names.push(name);
         }
         settings.extend(client::clients(table, at, &Around { lock, resource }, problems));
     }
     if names.len() > MOST_CLIENTS {
-        problems.add(root.key_at("client"), Text::new("too many clients", "客户端太多")).allowed(say!(
+        problems.add(root.key_at("client"), Text::new("too many clients", "客户端太多")).allowed(tr!(
             "at most {most}",
             "最多 {most} 个",
             most = MOST_CLIENTS.to_string()
@@ -304,7 +303,7 @@ fn faults(
             .extend(fault::fault(table, at, names, topology, problems).into_iter().map(|fault| (fault, place.clone())));
     }
     if faults.len() > MOST_FAULTS {
-        problems.add(root.key_at("fault"), Text::new("too many faults", "故障太多")).allowed(say!(
+        problems.add(root.key_at("fault"), Text::new("too many faults", "故障太多")).allowed(tr!(
             "at most {most}",
             "最多 {most} 个",
             most = MOST_FAULTS.to_string()

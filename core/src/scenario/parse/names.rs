@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use crate::config::{Problems, Word, short};
 use crate::history::Machine;
 use crate::i18n::Text;
-use crate::reading::{Problems, Word, short};
 use crate::wire::{ClientId, NodeId};
 
 /// What the resource is called as a machine.

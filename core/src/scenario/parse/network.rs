@@ -2,12 +2,12 @@
 
 use super::amount::ratio;
 use super::names::Names;
+use crate::config::{Fields, Problems, Word, short, span, tables};
 use crate::history::Machine;
 use crate::i18n::Text;
-use crate::reading::{Fields, Problems, Word, short, span, tables};
-use crate::say;
 use crate::scenario::{LinkSetting, NetworkSetting};
 use crate::time::Span;
+use crate::tr;
 
 /// The table's keys.
 pub(super) const KEYS: [&str; 4] = ["latency", "loss", "duplicates", "link"];
@@ -72,11 +72,8 @@ fn part(word: &Word, problems: &mut Problems) -> Option<u32> {
     if ppm.is_none() {
         let given = short(word.text);
         problems
-            .add(
-                word.at.clone(),
-                say!("\"{given}\" is not a share of the messages", "\"{given}\" 不是比例", given = given),
-            )
-            .allowed(say!("\"0.5%\" or \"200ppm\", at most 100%", "\"0.5%\" 或 \"200ppm\"，最多 100%"));
+            .add(word.at.clone(), tr!("\"{given}\" is not a share of the messages", "\"{given}\" 不是比例", given))
+            .allowed(tr!("\"0.5%\" or \"200ppm\", at most 100%", "\"0.5%\" 或 \"200ppm\"，最多 100%"));
     }
     ppm
 }
@@ -89,10 +86,9 @@ pub(super) fn pair(
     problems: &mut Problems,
 ) -> Option<(Machine, Machine)> {
     let [from, to] = words else {
-        problems.add(fields.key_at("between"), Text::new("a link has two ends", "一条链路有两端")).hint(say!(
-            "write, for example, `between = [\"A\", \"redis\"]`",
-            "例如写成 `between = [\"A\", \"redis\"]`"
-        ));
+        problems
+            .add(fields.key_at("between"), Text::new("a link has two ends", "一条链路有两端"))
+            .hint(tr!("write, for example, `between = [\"A\", \"redis\"]`", "例如写成 `between = [\"A\", \"redis\"]`"));
         return None;
     };
     let (from_machine, to_machine) = (names.machine(from, problems)?, names.machine(to, problems)?);
@@ -109,7 +105,7 @@ pub(super) fn talk(from: Machine, to: Machine, word: &Word, problems: &mut Probl
         }
         _ => return true,
     };
-    problems.add(word.at.clone(), Text::new(en, zh)).allowed(say!(
+    problems.add(word.at.clone(), Text::new(en, zh)).allowed(tr!(
         "a client and a server, a client and the resource, two servers",
         "客户端与服务器、客户端与资源、两台服务器"
     ));

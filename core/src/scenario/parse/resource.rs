@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use crate::config::{Fields, Problems, short};
 use crate::history::{Guard, ResourceKind};
 use crate::i18n::Text;
-use crate::reading::{Fields, Problems, short};
-use crate::say;
 use crate::scenario::{ResourceHome, ResourceSetting};
 use crate::time::Span;
+use crate::tr;
 
 /// The table's keys.
 pub(super) const KEYS: [&str; 6] = ["kind", "guard", "initial", "cells", "home", "resolution"];
@@ -63,7 +63,7 @@ pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> Resou
                     fields.key_at("guard"),
                     Text::new("a resource in Redis has no guard", "放在 Redis 里的资源没有防护"),
                 )
-                .hint(say!(
+                .hint(tr!(
                     "leave `guard` out; check and change in one Lua script with the step `atomic`",
                     "去掉 `guard`；用步骤 `atomic` 在一段 Lua 脚本里检查并修改"
                 ));
@@ -77,7 +77,7 @@ pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> Resou
                     fields.key_at("guard"),
                     Text::new("a unique key in a database guards a job", "数据库里的唯一键只能保护 job"),
                 )
-                .hint(say!(
+                .hint(tr!(
                     "write `kind = \"job\"`, or guard it with `version` or `state-machine`",
                     "写 `kind = \"job\"`，或者改用 `version`、`state-machine`"
                 ));
@@ -98,7 +98,7 @@ fn timestamp(setting: &ResourceSetting, fields: &Fields, problems: &mut Problems
                 fields.key_at("guard"),
                 Text::new("a guard by time stamp lives in a database", "时间戳防护要放在数据库里"),
             )
-            .hint(say!("write `home = \"database\"`", "写 `home = \"database\"`"));
+            .hint(tr!("write `home = \"database\"`", "写 `home = \"database\"`"));
     }
     if !stamped && fields.value("resolution").is_some() {
         problems
@@ -106,7 +106,7 @@ fn timestamp(setting: &ResourceSetting, fields: &Fields, problems: &mut Problems
                 fields.key_at("resolution"),
                 Text::new("`resolution` without a time stamp", "写了 `resolution` 却没有时间戳"),
             )
-            .hint(say!("write `guard = \"timestamp\"`", "写 `guard = \"timestamp\"`"));
+            .hint(tr!("write `guard = \"timestamp\"`", "写 `guard = \"timestamp\"`"));
     }
 }
 
@@ -124,11 +124,8 @@ fn initial(kind: ResourceKind, fields: &Fields, problems: &mut Problems) -> i64 
         ResourceKind::Register | ResourceKind::Job => {
             let name = name_of(kind);
             problems
-                .add(
-                    fields.key_at("initial"),
-                    say!("a {name} has no number to begin with", "{name} 没有初始数值", name = name),
-                )
-                .hint(say!("`initial` belongs to a stock or a ledger", "`initial` 用于 stock 或 ledger"));
+                .add(fields.key_at("initial"), tr!("a {name} has no number to begin with", "{name} 没有初始数值", name))
+                .hint(tr!("`initial` belongs to a stock or a ledger", "`initial` 用于 stock 或 ledger"));
             return 0;
         }
     };
@@ -139,7 +136,7 @@ fn cells(fields: &Fields, problems: &mut Problems) -> Vec<Arc<str>> {
     let words = fields.words("cells", problems).unwrap_or_default();
     let mut cells: Vec<Arc<str>> = Vec::new();
     if words.len() > MOST_CELLS {
-        problems.add(fields.key_at("cells"), Text::new("too many cells", "单元太多")).allowed(say!(
+        problems.add(fields.key_at("cells"), Text::new("too many cells", "单元太多")).allowed(tr!(
             "at most {most}",
             "最多 {most} 个",
             most = MOST_CELLS.to_string()
@@ -149,13 +146,11 @@ fn cells(fields: &Fields, problems: &mut Problems) -> Vec<Arc<str>> {
         let given = short(word.text);
         if !super::is_name(word.text) {
             problems
-                .add(word.at.clone(), say!("\"{given}\" cannot be a name", "\"{given}\" 不能作为名字", given = given))
+                .add(word.at.clone(), tr!("\"{given}\" cannot be a name", "\"{given}\" 不能作为名字", given))
                 .allowed(Text::new(super::NAMES.0, super::NAMES.1));
         } else if cells.iter().any(|cell| **cell == *word.text) {
-            problems.add(
-                word.at.clone(),
-                say!("the cell \"{given}\" is there twice", "单元 \"{given}\" 写了两次", given = given),
-            );
+            problems
+                .add(word.at.clone(), tr!("the cell \"{given}\" is there twice", "单元 \"{given}\" 写了两次", given));
         }
         cells.push(Arc::from(word.text));
     }

@@ -2,12 +2,12 @@
 
 use std::ops::Range;
 
+use crate::config::{Problems, short};
 use crate::history::Machine;
 use crate::i18n::Text;
-use crate::reading::{Problems, short};
-use crate::say;
 use crate::scenario::{ClientSetting, Fault, FaultKind, Milestone, Moment, Topology, Trigger};
 use crate::time::{Span, Time};
+use crate::tr;
 
 /// Complains about a milestone that a client with such steps never comes to.
 pub(super) fn milestone_is_possible(
@@ -25,14 +25,14 @@ pub(super) fn milestone_is_possible(
     problems
         .add(
             at.clone(),
-            say!(
+            tr!(
                 "{name} never comes to `{milestone}`",
                 "{name} 永远不会到达 `{milestone}`",
-                name = name,
+                name,
                 milestone = milestone.to_string()
             ),
         )
-        .hint(say!("its steps are: {steps}", "它的步骤是：{steps}", steps = steps));
+        .hint(tr!("its steps are: {steps}", "它的步骤是：{steps}", steps));
 }
 
 /// Complains about faults that contradict the scenario or each other. Each fault comes with its place in the file.
@@ -53,7 +53,7 @@ pub(super) fn faults(
         {
             problems
                 .add(at.clone(), Text::new("the run ends before this strikes", "运行在它发生之前就结束了"))
-                .hint(say!("`until` is {until}", "`until` 是 {until}", until = until.to_string()));
+                .hint(tr!("`until` is {until}", "`until` 是 {until}", until = until.to_string()));
         }
         for (earlier, _) in &faults[..index] {
             // At one moment, faults strike in the order of the file.
@@ -87,7 +87,7 @@ fn contradiction(
         }
         _ => ("the server is down at this moment".to_owned(), "此刻服务器已经停机".to_owned()),
     };
-    problems.add(at.clone(), Text::new(en, zh)).hint(say!(
+    problems.add(at.clone(), Text::new(en, zh)).hint(tr!(
         "another fault has struck it: give one of them another moment, or `restart_after`",
         "另一个故障已经让它停下：换一个时刻，或者写上 `restart_after`"
     ));
@@ -112,7 +112,7 @@ pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>
                         "资源放在 Redis 里，但这里没有（单一的）Redis",
                     ),
                 )
-                .hint(say!(
+                .hint(tr!(
                     "write `redis = \"single\"` in [servers], or leave `home` out",
                     "在 [servers] 里写 `redis = \"single\"`，或者去掉 `home`"
                 ));
@@ -124,7 +124,7 @@ pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>
 pub(super) fn resource_needs_database(at: Range<usize>, problems: &mut Problems) {
     problems
         .add(at, Text::new("the resource lives in a database that is not there", "资源放在数据库里，但这里没有数据库"))
-        .hint(say!(
+        .hint(tr!(
             "write `service = \"database\"` in [servers], or leave `home` out",
             "在 [servers] 里写 `service = \"database\"`，或者去掉 `home`"
         ));

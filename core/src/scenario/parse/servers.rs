@@ -1,10 +1,10 @@
 //! `[servers]`: which servers there are and how they are set up.
 
+use crate::config::{Fields, Problems, YEAR, short, span, unknown_name};
 use crate::i18n::Text;
-use crate::reading::{Fields, Problems, YEAR, short, span, unknown_name};
-use crate::say;
 use crate::scenario::{DatabaseSetting, Memory, Persistence, ServerSetting, Topology};
 use crate::time::Span;
+use crate::tr;
 
 /// The table's keys.
 pub(super) const KEYS: [&str; 11] = [
@@ -87,7 +87,7 @@ fn topology(fields: &Fields, problems: &mut Problems) -> Option<Topology> {
                     fields.key_at("service"),
                     Text::new("`redis` and `service` exclude each other", "`redis` 与 `service` 不能同时写"),
                 )
-                .hint(say!("keep the one that the lock lives on", "只保留锁所在的那一个"));
+                .hint(tr!("keep the one that the lock lives on", "只保留锁所在的那一个"));
         }
         let found = SERVICES.iter().find(|(name, _)| *name == service.text);
         if found.is_none() {
@@ -138,14 +138,14 @@ fn lags(fields: &Fields, problems: &mut Problems) -> Option<Vec<Span>> {
         problems
             .add(
                 fields.key_at("lag"),
-                say!(
+                tr!(
                     "{given} lags for {replicas} replicas",
                     "{replicas} 个副本，却写了 {given} 个延迟",
                     given = given.to_string(),
                     replicas = replicas.to_string()
                 ),
             )
-            .allowed(say!(
+            .allowed(tr!(
                 "one for all, or one for each of at most {most}",
                 "一个（对所有副本）或每个副本一个，副本最多 {most} 个",
                 most = REPLICAS.to_string()
@@ -161,8 +161,8 @@ fn only_for(fields: &Fields, keys: &[&str], needs: &str, problems: &mut Problems
         problems
             .add(
                 fields.key_at(key),
-                say!("`{key}` means nothing with these servers", "`{key}` 对这样的服务器没有意义", key = key),
+                tr!("`{key}` means nothing with these servers", "`{key}` 对这样的服务器没有意义", key),
             )
-            .hint(say!("it belongs to `{needs}`", "它用于 `{needs}`", needs = short(needs)));
+            .hint(tr!("it belongs to `{needs}`", "它用于 `{needs}`", needs = short(needs)));
     }
 }

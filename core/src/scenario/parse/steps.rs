@@ -2,11 +2,11 @@
 
 use super::client::MODES;
 use super::lock::{Keys, Lock};
+use crate::config::{Fields, Problems, Word, YEAR, short, span};
 use crate::history::Mode;
 use crate::i18n::{Text, nearest};
-use crate::reading::{Fields, Problems, Word, YEAR, short, span};
-use crate::say;
 use crate::time::{Span, SpanError};
+use crate::tr;
 use crate::wire::LockId;
 use crate::worker::Step;
 
@@ -35,7 +35,7 @@ pub(super) fn steps(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: 
                     fields.key_at("work"),
                     Text::new("`work` and `steps` exclude each other", "`work` 与 `steps` 不能同时写"),
                 )
-                .hint(say!(
+                .hint(tr!(
                     "`work = \"3s\"` is short for `steps = [\"lock\", \"read\", \"3s\", \"write\", \"unlock\"]`",
                     "`work = \"3s\"` 是 `steps = [\"lock\", \"read\", \"3s\", \"write\", \"unlock\"]` 的简写"
                 ));
@@ -55,7 +55,7 @@ fn short_form(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut P
     if lock.is_some_and(|lock| lock.keys == Keys::Named) {
         problems
             .add(fields.key_at("work"), Text::new("`work` does not say which lock", "`work` 没有说明用哪把锁"))
-            .hint(say!("write the steps out: `steps = [\"lock a\", ...]`", "写出各步：`steps = [\"lock a\", ...]`"));
+            .hint(tr!("write the steps out: `steps = [\"lock a\", ...]`", "写出各步：`steps = [\"lock a\", ...]`"));
         return None;
     }
     let slot = 0;
@@ -66,7 +66,7 @@ fn short_form(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut P
 fn written(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut Problems) -> Option<Steps> {
     let words = fields.words("steps", problems)?;
     if words.is_empty() || words.len() > MOST {
-        problems.add(fields.key_at("steps"), Text::new("no steps, or too many", "步骤的个数不对")).allowed(say!(
+        problems.add(fields.key_at("steps"), Text::new("no steps, or too many", "步骤的个数不对")).allowed(tr!(
             "1 to {most}",
             "1 到 {most} 步",
             most = MOST.to_string()
@@ -85,7 +85,7 @@ fn written(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut Prob
         reader.named.push((None, mode));
     }
     if reader.named.len() > MOST_LOCKS {
-        problems.add(fields.key_at("steps"), Text::new("too many different locks", "用到的锁太多")).allowed(say!(
+        problems.add(fields.key_at("steps"), Text::new("too many different locks", "用到的锁太多")).allowed(tr!(
             "at most {most}, one that is taken shared and exclusive counts twice",
             "最多 {most} 个，同一把锁的读写两种模式算两个",
             most = MOST_LOCKS.to_string()
@@ -121,13 +121,11 @@ impl Reader<'_> {
         };
         if object.is_some() {
             let given = short(word.text);
-            problems.add(word.at.clone(), say!("\"{given}\" is no step", "\"{given}\" 不是步骤", given = given)).hint(
-                say!(
-                    "write \"{verb}\"; which cell is the client's `cell`",
-                    "只写 \"{verb}\"；操作哪个单元由客户端的 `cell` 决定",
-                    verb = verb
-                ),
-            );
+            problems.add(word.at.clone(), tr!("\"{given}\" is no step", "\"{given}\" 不是步骤", given)).hint(tr!(
+                "write \"{verb}\"; which cell is the client's `cell`",
+                "只写 \"{verb}\"；操作哪个单元由客户端的 `cell` 决定",
+                verb
+            ));
             return None;
         }
         Some(plain)
@@ -145,11 +143,8 @@ impl Reader<'_> {
             (None, Some(object)) => {
                 let given = short(object);
                 problems
-                    .add(
-                        word.at.clone(),
-                        say!("there is no lock \"{given}\"", "没有名为 \"{given}\" 的锁", given = given),
-                    )
-                    .hint(say!(
+                    .add(word.at.clone(), tr!("there is no lock \"{given}\"", "没有名为 \"{given}\" 的锁", given))
+                    .hint(tr!(
                         "name the locks first: `keys = [\"a\", \"b\"]` in [lock]",
                         "先在 [lock] 里命名：`keys = [\"a\", \"b\"]`"
                     ));
@@ -161,10 +156,10 @@ impl Reader<'_> {
                     let given = short(object.unwrap_or(""));
                     let message = match object {
                         Some(_) => {
-                            say!("there is no lock \"{given}\"", "没有名为 \"{given}\" 的锁", given = given)
+                            tr!("there is no lock \"{given}\"", "没有名为 \"{given}\" 的锁", given)
                         }
                         None => {
-                            say!("\"{word}\" which lock?", "\"{word}\" 哪把锁？", word = word.text)
+                            tr!("\"{word}\" which lock?", "\"{word}\" 哪把锁？", word = word.text)
                         }
                     };
                     problems.add(word.at.clone(), message).names(&given, keys.iter().map(|key| &**key));
@@ -230,7 +225,7 @@ fn span_or_complaint(word: &Word, problems: &mut Problems) -> Option<Step> {
         return span(word, Span::ZERO..=YEAR, problems).map(Step::Work);
     }
     let given = short(word.text);
-    let problem = problems.add(word.at.clone(), say!("\"{given}\" is no step", "\"{given}\" 不是步骤", given = given));
+    let problem = problems.add(word.at.clone(), tr!("\"{given}\" is no step", "\"{given}\" 不是步骤", given));
     if let Some(near) = nearest(&given, WORDS) {
         problem.meant(near);
     }

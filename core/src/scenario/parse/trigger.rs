@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use super::names::Names;
+use crate::config::{self, Problems, Word, YEAR};
 use crate::i18n::Text;
-use crate::reading::{self, Problems, Word, YEAR};
-use crate::say;
 use crate::scenario::{Milestone, Moment, Trigger};
 use crate::time::Span;
+use crate::tr;
 use crate::wire::NodeId;
 
 /// The largest occurrence that a fault can wait for.
@@ -78,10 +78,9 @@ fn executed<'w>(
         Some(by) if by.text == "by" => match parts.next() {
             Some(client) => Some(names.client(&client, problems)?),
             None => {
-                problems.add(by.at, Text::new("by whom?", "由谁执行？")).hint(say!(
-                    "name a client: \"redis.executed SET by A\"",
-                    "写上客户端：\"redis.executed SET by A\""
-                ));
+                problems
+                    .add(by.at, Text::new("by whom?", "由谁执行？"))
+                    .hint(tr!("name a client: \"redis.executed SET by A\"", "写上客户端：\"redis.executed SET by A\""));
                 return None;
             }
         },
@@ -108,15 +107,15 @@ fn milestone(event: &Word, problems: &mut Problems) -> Option<Milestone> {
 fn command(event: &Word, name: Option<Word>, problems: &mut Problems) -> Option<Arc<str>> {
     let Some(name) = name else {
         problems
-            .add(event.at.clone(), say!("`{event}` which command?", "`{event}` 哪条命令？", event = event.text))
-            .hint(say!("name it: \"{event} SET\"", "写上命令名：\"{event} SET\"", event = event.text));
+            .add(event.at.clone(), tr!("`{event}` which command?", "`{event}` 哪条命令？", event = event.text))
+            .hint(tr!("name it: \"{event} SET\"", "写上命令名：\"{event} SET\"", event = event.text));
         return None;
     };
     if name.text.is_empty() || !name.text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_') {
         let given = reading::short(name.text);
         problems
-            .add(name.at, say!("\"{given}\" is not the name of a command", "\"{given}\" 不是命令名", given = given))
-            .allowed(say!("a name in capitals, such as SET or EVAL", "大写的命令名，例如 SET、EVAL"));
+            .add(name.at, tr!("\"{given}\" is not the name of a command", "\"{given}\" 不是命令名", given))
+            .allowed(tr!("a name in capitals, such as SET or EVAL", "大写的命令名，例如 SET、EVAL"));
         return None;
     }
     Some(Arc::from(name.text))
@@ -127,8 +126,8 @@ fn occurrence(word: &Word, problems: &mut Problems) -> Option<u32> {
     if count.is_none() {
         let given = reading::short(word.text);
         problems
-            .add(word.at.clone(), say!("\"#{given}\" is not a number of times", "\"#{given}\" 不是次数", given = given))
-            .allowed(say!("#1 to #{most}", "#1 到 #{most}", most = OCCURRENCES.to_string()));
+            .add(word.at.clone(), tr!("\"#{given}\" is not a number of times", "\"#{given}\" 不是次数", given))
+            .allowed(tr!("#1 to #{most}", "#1 到 #{most}", most = OCCURRENCES.to_string()));
     }
     count
 }
@@ -136,7 +135,7 @@ fn occurrence(word: &Word, problems: &mut Problems) -> Option<u32> {
 fn nothing_more(word: Option<Word>, problems: &mut Problems) -> Option<()> {
     let Some(word) = word else { return Some(()) };
     let given = reading::short(word.text);
-    problems.add(word.at, say!("\"{given}\" is one word too many", "多了 \"{given}\"", given = given)).allowed(say!(
+    problems.add(word.at, tr!("\"{given}\" is one word too many", "多了 \"{given}\"", given)).allowed(tr!(
         "\"A.sent SET #2 + 1s\", \"redis.executed SET by A\"",
         "\"A.sent SET #2 + 1s\"、\"redis.executed SET by A\""
     ));
@@ -145,7 +144,10 @@ fn nothing_more(word: Option<Word>, problems: &mut Problems) -> Option<()> {
 
 fn shape(word: &Word, problems: &mut Problems) {
     let given = reading::short(word.text);
-    problems.add(word.at.clone(), say!("\"{given}\" is not a moment", "\"{given}\" 不是时刻", given = given)).allowed(say!("a time such as \"5s\", or an event such as \"A.acquired + 2s\", \"A.sent SET\", \"redis.executed SET by A\"", "时间（如 \"5s\"），或事件（如 \"A.acquired + 2s\"、\"A.sent SET\"、\"redis.executed SET by A\"）"));
+    problems.add(word.at.clone(), tr!("\"{given}\" is not a moment", "\"{given}\" 不是时刻", given)).allowed(tr!(
+        "a time such as \"5s\", or an event such as \"A.acquired + 2s\", \"A.sent SET\", \"redis.executed SET by A\"",
+        "时间（如 \"5s\"），或事件（如 \"A.acquired + 2s\"、\"A.sent SET\"、\"redis.executed SET by A\"）"
+    ));
 }
 
 /// A trimmed part of a word, with its place.

@@ -7,7 +7,7 @@ use unicode_width::UnicodeWidthStr;
 use super::scale::Scale;
 use super::{Unit, paper};
 use crate::i18n::{Language, Text};
-use crate::say;
+use crate::tr;
 use crate::view::svg::StyleSheet;
 
 /// One point of a curve; heights are in thousandths of a power of ten, so that -3,000 is a thousandth.
@@ -49,7 +49,7 @@ impl Curve {
     /// The curve for a terminal: a line a point, with a bar from the lower to the upper bound.
     pub fn text(&self, language: Language, columns: usize) -> String {
         let (low, high) = self.heights();
-        let shown: Vec<String> = self.points.iter().map(|point| self.unit.say(point.at, language)).collect();
+        let shown: Vec<String> = self.points.iter().map(|point| self.unit.localize(point.at, language)).collect();
         let label = shown.iter().map(|shown| shown.width()).max().unwrap_or(0);
         let words = self.points.iter().map(|point| point.words.width()).max().unwrap_or(0);
         let size = columns.saturating_sub(label + words + 6).clamp(10, 60) as i64;
@@ -74,7 +74,7 @@ impl Curve {
             " ".repeat((size as usize).saturating_sub(8)),
             high / 1_000
         );
-        let key = say!(
+        let key = tr!(
             "{axis}: ● the estimate  ─ its 95 % interval  ◁ only an upper bound is known",
             "{axis}：● 估计值  ─ 95% 区间  ◁ 只知道上限",
             axis = self.axis
@@ -134,7 +134,7 @@ mod tests {
         let point = |at, height, low, high, words: &str| CurvePoint { at, height, low, high, words: words.into() };
         Curve {
             title: "risk".into(),
-            axis: say!("ttl", "租约时长"),
+            axis: tr!("ttl", "租约时长"),
             unit: Unit::Micros,
             points: vec![
                 point(1_000_000, Some(-2_000), Some(-2_100), -1_900, "1e-2"),

@@ -1,6 +1,6 @@
 //! Where a value lies on a chart, and which values are written at its edge.
 
-use crate::i18n::{Language, Say, Short};
+use crate::i18n::{Language, Localize, Short};
 use crate::time::Span;
 
 /// What the numbers of an axis count.
@@ -14,9 +14,9 @@ pub enum Unit {
 
 impl Unit {
     /// A value as a reader sees it in a list.
-    pub fn say(self, value: u64, language: Language) -> String {
+    pub fn localize(self, value: u64, language: Language) -> String {
         match self {
-            Unit::Micros => Short(Span(value)).say(language),
+            Unit::Micros => Short(Span(value)).localize(language),
             Unit::Ppm => self.show(value),
         }
     }

@@ -7,7 +7,7 @@ use unicode_width::UnicodeWidthStr;
 use super::scale::Scale;
 use super::{Unit, paper};
 use crate::i18n::{Language, Text};
-use crate::say;
+use crate::tr;
 use crate::view::svg::{Markup, StyleSheet};
 
 /// What a piece of a strip says.
@@ -79,9 +79,9 @@ impl Tone {
 
     fn title(self) -> Text {
         match self {
-            Tone::Held => say!("holds", "成立"),
-            Tone::Broken => say!("broken", "被破坏"),
-            Tone::Unknown => say!("unknown", "无法判定"),
+            Tone::Held => tr!("holds", "成立"),
+            Tone::Broken => tr!("broken", "被破坏"),
+            Tone::Unknown => tr!("unknown", "无法判定"),
         }
     }
 }
@@ -129,7 +129,7 @@ impl Strips {
             .into_iter()
             .map(|tone| format!("{} {}", tone.sign(), tone.title().in_language(language)))
             .collect();
-        let key = say!("{axis}: {legend}", "{axis}：{legend}", axis = self.axis, legend = legend.join("  "));
+        let key = tr!("{axis}: {legend}", "{axis}：{legend}", axis = self.axis, legend = legend.join("  "));
         let _ = writeln!(page, "{}  {}", " ".repeat(label), key.in_language(language));
         page
     }
@@ -246,7 +246,7 @@ mod tests {
         let piece = |from, to, tone| Piece { from, to, tone };
         Strips {
             title: "a <lock>".into(),
-            axis: say!("a pause", "停顿"),
+            axis: tr!("a pause", "停顿"),
             unit: Unit::Micros,
             from: 0,
             to: 20_000_000,

@@ -8,8 +8,8 @@ use super::text::rows::{Row, rows};
 use super::{Highlight, Moments, Scene, Whose, scene};
 use crate::check::Report;
 use crate::history::{History, Object};
-use crate::i18n::{Language, Say, Text};
-use crate::say;
+use crate::i18n::{Language, Localize, Text};
+use crate::tr;
 
 /// The most steps that a file holds; what is beyond is drawn, but not stepped through.
 const MOST_STEPS: usize = 2_000;
@@ -67,7 +67,7 @@ pub fn html(history: &History, report: &Report, language: Language) -> String {
 fn verdict(page: &mut Markup, report: &Report, language: Language) {
     let broken: Vec<_> = report.broken().collect();
     if !broken.is_empty() {
-        page.text("h2", &[], say!("Broken promises", "被打破的承诺").in_language(language));
+        page.text("h2", &[], tr!("Broken promises", "被打破的承诺").in_language(language));
     }
     page.open("ul", &[("class", &"verdict")]);
     if broken.is_empty() {
@@ -85,19 +85,19 @@ fn verdict(page: &mut Markup, report: &Report, language: Language) {
 /// The slider, its buttons, the words of the step and what every machine knows at it.
 fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Language) {
     let label = |text: Text| text.in_language(language).to_owned();
-    page.open("section", &[("class", &"cursor-panel"), ("aria-label", &label(say!("Step through", "逐步查看")))]);
+    page.open("section", &[("class", &"cursor-panel"), ("aria-label", &label(tr!("Step through", "逐步查看")))]);
     page.open("div", &[("class", &"controls")]);
     let buttons = [
-        ("back", "‹", say!("Previous step", "上一步")),
-        ("play", "▶", say!("Play or stop", "播放或停止")),
-        ("next", "›", say!("Next step", "下一步")),
+        ("back", "‹", tr!("Previous step", "上一步")),
+        ("play", "▶", tr!("Play or stop", "播放或停止")),
+        ("next", "›", tr!("Next step", "下一步")),
     ];
     for (id, sign, name) in buttons {
         let name = label(name);
         page.text("button", &[("id", &id), ("type", &"button"), ("aria-label", &name), ("title", &name)], sign);
     }
     let count = step_rows(scene).len().saturating_sub(1);
-    let name = label(say!("Step", "步骤"));
+    let name = label(tr!("Step", "步骤"));
     page.raw(&format!(
         "<input id=\"step\" type=\"range\" min=\"0\" max=\"{count}\" value=\"0\" aria-label=\"{name}\">\n"
     ));
@@ -116,7 +116,7 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
     page.close();
     if rows(scene).len() > MOST_STEPS {
         let most = MOST_STEPS.to_string();
-        let words = say!("The first {most} steps can be stepped through.", "可以逐步查看前 {most} 步。", most = most);
+        let words = tr!("The first {most} steps can be stepped through.", "可以逐步查看前 {most} 步。", most);
         page.text("p", &[("class", &"where")], words.in_language(language));
     }
     page.close();
@@ -127,7 +127,7 @@ fn cause(page: &mut Markup, report: &Report, language: Language) {
         return;
     }
     page.open("section", &[("class", &"cause")]);
-    page.text("h2", &[], say!("What happened", "发生了什么").in_language(language));
+    page.text("h2", &[], tr!("What happened", "发生了什么").in_language(language));
     page.open("ol", &[]);
     for sentence in &report.cause {
         page.text("li", &[], sentence.in_language(language));
@@ -159,7 +159,7 @@ fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (
         step.field("event", &row.at.event);
         step.field("narrow", &narrow.x(row.at));
         step.field("state", &state);
-        step.field("time", &row.at.at.say(language));
+        step.field("time", &row.at.at.localize(language));
         step.field("wide", &wide.x(row.at));
         step.field("words", &row.words.in_language(language).to_owned());
         step.close();

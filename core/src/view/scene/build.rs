@@ -7,9 +7,9 @@ use super::{Bar, BarKind, Element, Highlight, LaneId, Mark, MarkKind, Point, Sce
 use crate::check::Unstruck;
 use crate::history::{EndReason, Event, GrantId, History, Machine, NodeRole, What};
 use crate::i18n::Text;
-use crate::say;
 use crate::sorted::Sorted;
 use crate::time::Time;
+use crate::tr;
 use crate::view::highlight;
 use crate::wire::{ClientId, LockId, NodeId};
 
@@ -117,7 +117,7 @@ impl<'h> Builder<'h> {
             What::Grant { lock, event } => self.grant(point, *lock, event),
             What::Fault(fault) => self.fault(point, fault),
             What::Unstruck { fault, at, came } => {
-                let label = say!("fault {fault} did nothing", "故障 {fault} 没有起作用", fault = *fault);
+                let label = tr!("fault {fault} did nothing", "故障 {fault} 没有起作用", fault = *fault);
                 let words = Unstruck::new(*fault, at, *came).why;
                 self.mark(Whose::Faults, point, MarkKind::Strikes, Tone::Plain, Weight::Plain, label, words)
             }

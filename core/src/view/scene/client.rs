@@ -5,8 +5,8 @@ use super::words;
 use super::{BarKind, Element, MarkKind, Point, Tone, Weight, Whose};
 use crate::history::{ClientEvent, LeaveReason, LockEvent, Refusal};
 use crate::i18n::{Short, Text};
-use crate::say;
 use crate::time::Span;
+use crate::tr;
 use crate::wire::{ClientId, LockId};
 
 impl Builder<'_> {
@@ -19,13 +19,13 @@ impl Builder<'_> {
                 whose,
                 point,
                 Weight::Quiet,
-                say!("{name} begins (run {run})", "{name} 开始（第 {run} 次）", name = name, run = run),
+                tr!("{name} begins (run {run})", "{name} 开始（第 {run} 次）", name, run),
             ),
             ClientEvent::Step { step } => {
                 self.close(Open::Work(client), point);
                 if let Ok(span) = step.parse() {
                     let long = Short(span);
-                    let words = say!("{name} works for {long}", "{name} 工作 {long}", name = name, long = long);
+                    let words = tr!("{name} works for {long}", "{name} 工作 {long}", name, long);
                     return self.open(
                         Open::Work(client),
                         whose,
@@ -33,16 +33,11 @@ impl Builder<'_> {
                         BarKind::Work,
                         tone,
                         point,
-                        say!("{long}", "{long}", long = long),
+                        tr!("{long}", "{long}", long),
                         words,
                     );
                 }
-                self.note(
-                    whose,
-                    point,
-                    Weight::Quiet,
-                    say!("{name}: {step}", "{name}：{step}", name = name, step = step),
-                )
+                self.note(whose, point, Weight::Quiet, tr!("{name}: {step}", "{name}：{step}", name, step))
             }
             ClientEvent::Entered { lock, hold, .. } => self.entered(point, client, *lock, *hold),
             ClientEvent::Left { lock, hold, why } => {
@@ -58,9 +53,9 @@ impl Builder<'_> {
             ClientEvent::Finished { done } => {
                 self.close(Open::Work(client), point);
                 match done {
-                    true => self.note(whose, point, Weight::Quiet, say!("{name} is done", "{name} 完成", name = name)),
+                    true => self.note(whose, point, Weight::Quiet, tr!("{name} is done", "{name} 完成", name)),
                     false => {
-                        let words = say!("{name} gives up its work", "{name} 放弃了它的工作", name = name);
+                        let words = tr!("{name} gives up its work", "{name} 放弃了它的工作", name);
                         self.mark(
                             whose,
                             point,
@@ -83,10 +78,10 @@ impl Builder<'_> {
         let row = self.row(client, lock);
         let key = Open::Section(client, lock, hold);
         if !self.open.contains_key(&key) {
-            let words = say!(
+            let words = tr!(
                 "{name} acts as holder (hold {hold})",
                 "{name} 以持有者身份行事（第 {hold} 次持有）",
-                name = name,
+                name,
                 hold = hold.to_string()
             );
             self.open(key, whose, row, BarKind::Section, tone, point, Text::same(&name), words);
@@ -99,7 +94,7 @@ impl Builder<'_> {
                 Element::Mark(index)
             }
             None => {
-                let words = say!("{name} ENTERS", "{name} 进入临界区", name = name);
+                let words = tr!("{name} ENTERS", "{name} 进入临界区", name);
                 self.mark(whose, point, MarkKind::Entered, tone, Weight::Loud, label, words)
             }
         }
@@ -121,21 +116,18 @@ impl Builder<'_> {
         let empty = Text::default();
         let of = self.section_of(lock);
         let believed = |span: Option<Span>| match span {
-            Some(span) => say!(", sure of the lock for {span}", "，自认为还能持有 {span}", span = Short(span)),
+            Some(span) => tr!(", sure of the lock for {span}", "，自认为还能持有 {span}", span = Short(span)),
             None => Text::default(),
         };
         match event {
             LockEvent::Acquiring => {
-                let words = say!("{name} wants the lock", "{name} 想要锁", name = name);
+                let words = tr!("{name} wants the lock", "{name} 想要锁", name);
                 let row = self.row(client, lock);
                 self.open(Open::Waiting(client, lock), whose, row, BarKind::Waiting, tone, point, empty, words)
             }
-            LockEvent::Checked => self.note(
-                whose,
-                point,
-                Weight::Quiet,
-                say!("{name} reads its clock", "{name} 看自己的时钟", name = name),
-            ),
+            LockEvent::Checked => {
+                self.note(whose, point, Weight::Quiet, tr!("{name} reads its clock", "{name} 看自己的时钟", name))
+            }
             LockEvent::Acquired { token, valid_for } => {
                 self.close(Open::Waiting(client, lock), point);
                 let (token_en, token_zh) = self.shown_token(token.as_ref()).map_or_else(Default::default, |token| {
@@ -156,43 +148,33 @@ impl Builder<'_> {
                 whose,
                 point,
                 Weight::Plain,
-                say!(
-                    "{name} enters once more (depth {count})",
-                    "{name} 重入（深度 {count}）",
-                    name = name,
-                    count = count
-                ),
+                tr!("{name} enters once more (depth {count})", "{name} 重入（深度 {count}）", name, count),
             ),
             LockEvent::Refused { why } => {
                 self.close(Open::Waiting(client, lock), point);
                 let why = words::refusal(why);
-                let words =
-                    say!("{name} does not get the lock: {why}", "{name} 没有拿到锁：{why}", name = name, why = why);
+                let words = tr!("{name} does not get the lock: {why}", "{name} 没有拿到锁：{why}", name, why);
                 self.mark(whose, point, MarkKind::Refused, tone, Weight::Loud, Text::new("no lock", "没拿到"), words)
             }
             LockEvent::Looked { mine: true } => self.note(
                 whose,
                 point,
                 Weight::Plain,
-                say!("{name} looks: the lock is still its own", "{name} 检查：锁还是自己的", name = name),
+                tr!("{name} looks: the lock is still its own", "{name} 检查：锁还是自己的", name),
             ),
             LockEvent::Looked { mine: false } => {
-                let words = say!(
-                    "{name} looks: the lock is NOT its own any more",
-                    "{name} 检查：锁已经不是自己的",
-                    name = name
-                );
+                let words =
+                    tr!("{name} looks: the lock is NOT its own any more", "{name} 检查：锁已经不是自己的", name);
                 self.mark(whose, point, MarkKind::Refused, tone, Weight::Loud, Text::new("not mine", "不是我的"), words)
             }
             LockEvent::Extended { valid_for } => {
                 let believed = believed(*valid_for);
-                let words =
-                    say!("{name} renewed{believed}", "{name} 续期成功{believed}", name = name, believed = believed);
+                let words = tr!("{name} renewed{believed}", "{name} 续期成功{believed}", name, believed);
                 self.mark(whose, point, MarkKind::Renewed, tone, Weight::Quiet, Text::new("renewed", "续期"), words)
             }
             LockEvent::ExtendFailed { why } => {
                 let why = words::refusal(why);
-                let words = say!("{name}'s renewal FAILS: {why}", "{name} 续期失败：{why}", name = name, why = why);
+                let words = tr!("{name}'s renewal FAILS: {why}", "{name} 续期失败：{why}", name, why);
                 self.mark(
                     whose,
                     point,
@@ -204,40 +186,37 @@ impl Builder<'_> {
                 )
             }
             LockEvent::Lost => {
-                let words = say!("{name} learns that the lock is LOST", "{name} 得知锁已丢失", name = name);
+                let words = tr!("{name} learns that the lock is LOST", "{name} 得知锁已丢失", name);
                 self.mark(whose, point, MarkKind::Vanished, tone, Weight::Loud, Text::new("lost", "丢锁"), words)
             }
-            LockEvent::Releasing => self.note(
-                whose,
-                point,
-                Weight::Quiet,
-                say!("{name} starts to release", "{name} 开始释放锁", name = name),
-            ),
+            LockEvent::Releasing => {
+                self.note(whose, point, Weight::Quiet, tr!("{name} starts to release", "{name} 开始释放锁", name))
+            }
             LockEvent::Descended { count } => self.note(
                 whose,
                 point,
                 Weight::Quiet,
-                say!(
+                tr!(
                     "{name} gives back an inner hold (depth {count})",
                     "{name} 退出一层重入（深度 {count}）",
-                    name = name,
-                    count = count
+                    name,
+                    count
                 ),
             ),
             LockEvent::Released => {
-                self.note(whose, point, Weight::Quiet, say!("{name} released the lock", "{name} 已释放锁", name = name))
+                self.note(whose, point, Weight::Quiet, tr!("{name} released the lock", "{name} 已释放锁", name))
             }
             LockEvent::ReleaseFailed { why } => {
                 let unknown = matches!(why, Refusal::TimedOut | Refusal::Disconnected);
                 let why = words::refusal(why);
                 let words = match unknown {
-                    true => say!(
+                    true => tr!(
                         "{name} does not know what its release did: {why}",
                         "{name} 不知道释放是否成功：{why}",
-                        name = name,
-                        why = why
+                        name,
+                        why
                     ),
-                    false => say!("{name}'s release fails: {why}", "{name} 的释放失败：{why}", name = name, why = why),
+                    false => tr!("{name}'s release fails: {why}", "{name} 的释放失败：{why}", name, why),
                 };
                 self.mark(
                     whose,

@@ -7,9 +7,9 @@ use super::words;
 use super::{Element, Exchange, ExchangeTarget, MarkKind, Point, Tone, Weight, Whose};
 use crate::history::{CellId, Code, Effect, LossReason, Operation, Outcome, Phase, What};
 use crate::i18n::Text;
-use crate::say;
 use crate::sorted::Sorted;
 use crate::time::Time;
+use crate::tr;
 use crate::wire::{ClientId, Command, NodeId, RequestId};
 
 /// Where the exchanges under way are in the scene, and which was executed last.
@@ -53,12 +53,7 @@ impl Builder<'_> {
             }
             What::Executed { client: None, node, command, .. } => {
                 let (node_name, command) = (self.names.node(*node), self.names.command(command, None));
-                let words = say!(
-                    "{node_name} runs {command}",
-                    "{node_name} 执行 {command}",
-                    node_name = node_name,
-                    command = command
-                );
+                let words = tr!("{node_name} runs {command}", "{node_name} 执行 {command}", node_name, command);
                 self.exchanges.last_on.remove(node);
                 self.note(Whose::Node(*node), point, Weight::Quiet, words)
             }
@@ -98,17 +93,17 @@ impl Builder<'_> {
                 self.describe(index);
                 let exchange = &mut self.scene.exchanges[index as usize];
                 exchange.waits =
-                    waits.then(|| say!("{asked}, and waits", "{asked}，等待回复", asked = exchange.words.clone()));
+                    waits.then(|| tr!("{asked}, and waits", "{asked}，等待回复", asked = exchange.words.clone()));
                 Element::Exchange(index)
             }
             What::Got { client, request, node, reply, .. } => {
                 let Some(index) = self.exchanges.index.get(&(*client, *request)).copied() else {
                     let (client_name, node_name) = (self.names.client(*client), self.names.node(*node));
-                    let words = say!(
+                    let words = tr!(
                         "{client_name} hears {node_name}: {reply}",
                         "{client_name} 收到 {node_name}：{reply}",
-                        client_name = client_name,
-                        node_name = node_name,
+                        client_name,
+                        node_name,
                         reply = reply.to_string()
                     );
                     return self.note(Whose::Client(*client), point, Weight::Quiet, words);
@@ -125,12 +120,12 @@ impl Builder<'_> {
             What::Pushed { client, node, message } => {
                 let (client_name, node_name, message) =
                     (self.names.client(*client), self.names.node(*node), words::reply(message));
-                let words = say!(
+                let words = tr!(
                     "{node_name} tells {client_name}: {message}",
                     "{node_name} 通知 {client_name}：{message}",
-                    node_name = node_name,
-                    client_name = client_name,
-                    message = message
+                    node_name,
+                    client_name,
+                    message
                 );
                 self.mark(
                     Whose::Client(*client),
@@ -186,7 +181,7 @@ impl Builder<'_> {
         let token = self.shown_token(effect.token.as_ref());
         let exchange = &mut self.scene.exchanges[index as usize];
         if exchange.executed.is_some() {
-            let words = say!("the request arrives once more: {answer}", "请求再次到达：{answer}", answer = answer);
+            let words = tr!("the request arrives once more: {answer}", "请求再次到达：{answer}", answer);
             return self.mark(
                 Whose::Resource,
                 point,
@@ -200,7 +195,7 @@ impl Builder<'_> {
         exchange.executed = Some(point);
         if let (Some(token), false) = (token, effect.operation == Operation::Call) {
             exchange.asked =
-                say!("{asked} with token {token}", "{asked}（令牌 {token}）", asked = exchange.asked, token = token);
+                tr!("{asked} with token {token}", "{asked}（令牌 {token}）", asked = exchange.asked, token);
         }
         if let ExchangeTarget::Changing(outcome) = &mut exchange.target {
             *outcome = Some(accepted);
@@ -221,7 +216,7 @@ impl Builder<'_> {
         }
         let Some(index) = self.exchanges.index.get(&(client, request)).copied() else {
             let name = self.names.client(client);
-            let words = say!("{name} hears the resource", "{name} 收到资源的回复", name = name);
+            let words = tr!("{name} hears the resource", "{name} 收到资源的回复", name);
             return self.note(Whose::Client(client), point, Weight::Quiet, words);
         };
         self.scene.exchanges[index as usize].heard.get_or_insert(point);
@@ -235,7 +230,7 @@ impl Builder<'_> {
                 Whose::Client(client),
                 point,
                 Weight::Plain,
-                say!("{name}: {why}", "{name}：{why}", name = name, why = why),
+                tr!("{name}: {why}", "{name}：{why}", name, why),
             );
         };
         // A loss on the wire is followed by the client's giving up: the first says why, the last says when.
@@ -271,7 +266,7 @@ impl Builder<'_> {
         let exchange = &mut self.scene.exchanges[index as usize];
         exchange.server = resource;
         exchange.target = target(operation);
-        exchange.asked = say!("{label} by {asked}", "{label}（{asked}）", label = label, asked = exchange.asked);
+        exchange.asked = tr!("{label} by {asked}", "{label}（{asked}）", label, asked = exchange.asked);
         exchange.label = label;
         self.describe(index);
     }
@@ -314,24 +309,22 @@ impl Builder<'_> {
         let server = &self.scene.lanes[usize::from(exchange.server.0)].name;
         let asks_one_of_several = matches!(exchange.target, ExchangeTarget::Service(_)) && self.names.0.nodes.len() > 1;
         let who = match asks_one_of_several {
-            true => say!("{client} to {server}", "{client} → {server}", client = client, server = server),
+            true => tr!("{client} to {server}", "{client} → {server}", client, server),
             false => client.clone(),
         };
-        let answer = exchange
-            .answer
-            .as_ref()
-            .map_or_else(Text::default, |answer| say!(" → {answer}", " → {answer}", answer = answer));
+        let answer =
+            exchange.answer.as_ref().map_or_else(Text::default, |answer| tr!(" → {answer}", " → {answer}", answer));
         let missed = exchange.missed.map_or_else(Text::default, |(_, why)| {
             let why = words::loss(why);
-            say!("; {why}", "；{why}", why = why)
+            tr!("; {why}", "；{why}", why)
         });
-        let words = say!(
+        let words = tr!(
             "{who}: {asked}{answer}{missed}",
             "{who}：{asked}{answer}{missed}",
-            who = who,
+            who,
             asked = exchange.asked,
-            answer = answer,
-            missed = missed
+            answer,
+            missed
         );
         self.scene.exchanges[index as usize].words = words;
     }

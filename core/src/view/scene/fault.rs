@@ -6,8 +6,8 @@ use super::words::{self, Names};
 use super::{BarKind, Element, LaneId, MarkKind, Point, Scene, Tone, Weight, Whose};
 use crate::history::{FaultEvent, Machine};
 use crate::i18n::{Short, Text};
-use crate::say;
 use crate::time::Span;
+use crate::tr;
 use crate::wire::LockId;
 
 impl Builder<'_> {
@@ -18,7 +18,7 @@ impl Builder<'_> {
         match fault {
             FaultEvent::Paused { client, length, .. } => {
                 let words = words.clone();
-                let label = lasting(say!("stopped", "停顿"), *length);
+                let label = lasting(tr!("stopped", "停顿"), *length);
                 self.open(
                     Open::Paused(*client),
                     Whose::Client(*client),
@@ -118,12 +118,12 @@ impl Builder<'_> {
         self.close(Open::Clock(machine), point);
         let name = self.names.machine(machine);
         if error == 0 {
-            let words = say!("the clock of {name} is right", "{name} 的时钟准确", name = name);
+            let words = tr!("the clock of {name} is right", "{name} 的时钟准确", name);
             return self.note(whose(machine), point, Weight::Quiet, words);
         }
         let off = words::signed(error);
-        let words = say!("the clock of {name} is off by {off}", "{name} 的时钟偏差 {off}", name = name, off = off);
-        let label = say!("clock {off}", "时钟 {off}", off = off);
+        let words = tr!("the clock of {name} is off by {off}", "{name} 的时钟偏差 {off}", name, off);
+        let label = tr!("clock {off}", "时钟 {off}", off);
         self.open(Open::Clock(machine), whose(machine), 0, BarKind::ClockOff, Tone::Fault, point, label, words)
     }
 }
@@ -131,7 +131,7 @@ impl Builder<'_> {
 /// What happens, and for how long if that is known.
 fn lasting(what: Text, length: Option<Span>) -> Text {
     match length {
-        Some(length) => say!("{what} {length}", "{what} {length}", what = what, length = Short(length)),
+        Some(length) => tr!("{what} {length}", "{what} {length}", what, length = Short(length)),
         None => what,
     }
 }
@@ -141,46 +141,46 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
     match fault {
         FaultEvent::Paused { client, length, .. } => {
             let client = names.client(*client);
-            lasting(say!("{client} stops", "{client} 停顿", client = client), *length)
+            lasting(tr!("{client} stops", "{client} 停顿", client), *length)
         }
         FaultEvent::Resumed { client } => {
             let client = names.client(*client);
-            say!("{client} goes on", "{client} 恢复", client = client)
+            tr!("{client} goes on", "{client} 恢复", client)
         }
         FaultEvent::Crashed { client } => {
             let client = names.client(*client);
-            say!("{client} crashes", "{client} 崩溃", client = client)
+            tr!("{client} crashes", "{client} 崩溃", client)
         }
         FaultEvent::Restarted { client } => {
             let client = names.client(*client);
-            say!("{client} restarts", "{client} 重启", client = client)
+            tr!("{client} restarts", "{client} 重启", client)
         }
         FaultEvent::Down { node } => {
             let node = names.node(*node);
-            say!("{node} down", "{node} 宕机", node = node)
+            tr!("{node} down", "{node} 宕机", node)
         }
         FaultEvent::Up { node, .. } => {
             let node = names.node(*node);
-            say!("{node} up", "{node} 恢复", node = node)
+            tr!("{node} up", "{node} 恢复", node)
         }
         FaultEvent::Promoted { node } => {
             let node = names.node(*node);
-            say!("{node} is master", "{node} 升主", node = node)
+            tr!("{node} is master", "{node} 升主", node)
         }
         FaultEvent::Cut { from, to } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
-            say!("cut {from} | {to}", "断网 {from} | {to}", from = from, to = to)
+            tr!("cut {from} | {to}", "断网 {from} | {to}", from, to)
         }
         FaultEvent::Healed { .. } => Text::new("healed", "恢复"),
         FaultEvent::Request { .. } => Text::new("request", "请求"),
         FaultEvent::Reply { .. } => Text::new("reply", "回复"),
         FaultEvent::Stepped { by, .. } => {
-            say!("clock {by}", "时钟 {by}", by = words::signed(*by))
+            tr!("clock {by}", "时钟 {by}", by = words::signed(*by))
         }
-        FaultEvent::Drifts { ppm, .. } => say!("drift {ppm} ppm", "漂移 {ppm} ppm", ppm = ppm.to_string()),
+        FaultEvent::Drifts { ppm, .. } => tr!("drift {ppm} ppm", "漂移 {ppm} ppm", ppm = ppm.to_string()),
         FaultEvent::Slowed { node, .. } => {
             let node = names.node(*node);
-            say!("{node} slow", "{node} 变慢", node = node)
+            tr!("{node} slow", "{node} 变慢", node)
         }
         FaultEvent::Evicted { .. } => Text::new("evicted", "淘汰"),
         FaultEvent::ScriptsFlushed { .. } => Text::new("scripts flushed", "脚本清空"),

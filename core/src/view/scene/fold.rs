@@ -9,9 +9,9 @@ use super::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, LaneId, Mark, MarkKind, Point, Scene, Weight, Whose,
 };
 use crate::history::{LossReason, Phase};
-use crate::i18n::{Language, Say, Short, Text};
-use crate::say;
+use crate::i18n::{Language, Localize, Short, Text};
 use crate::time::{Span, Time};
+use crate::tr;
 
 /// The longest block that is searched for, in requests and notes: five nodes asked and released fit.
 const LONGEST_BLOCK: usize = 24;
@@ -228,29 +228,29 @@ fn tell(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: 
     let a_block = requests.len() / count as usize;
     let name = names.client(crate::wire::ClientId(client as u16));
     let every = interval(requests.iter().step_by(a_block.max(1)).map(|request| request.sent.at))
-        .map_or_else(Text::default, |span| say!(", every {span}", "，每 {span}一次", span = Short(span)));
+        .map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)));
     let until = requests.iter().map(|request| request.last()).fold(last.last(), Point::max);
     let each = match a_block {
         1 => answered(first, &first.asked),
         2..=4 => {
             let all = requests[..a_block].iter().map(|request| answered(request, &request.label));
-            all.reduce(|left, right| say!("{left}, {right}", "{left}、{right}", left = left, right = right))?
+            all.reduce(|left, right| tr!("{left}, {right}", "{left}、{right}", left, right))?
         }
-        _ => say!("{count} requests each", "每次 {count} 个请求", count = a_block.to_string()),
+        _ => tr!("{count} requests each", "每次 {count} 个请求", count = a_block.to_string()),
     };
     let effect = requests
         .iter()
         .rev()
         .find_map(|request| request.effects.last())
-        .map_or_else(Text::default, |effect| say!("; in the end, {effect}", "；最后，{effect}", effect = effect));
+        .map_or_else(Text::default, |effect| tr!("; in the end, {effect}", "；最后，{effect}", effect));
     let (verb_en, verb_zh, label) = match first.target {
         ExchangeTarget::Service(Phase::Renew) => {
-            ("renews", "又续期", say!("{count} renewals", "续期 {count} 次", count = count.to_string()))
+            ("renews", "又续期", tr!("{count} renewals", "续期 {count} 次", count = count.to_string()))
         }
         ExchangeTarget::Service(Phase::Check) => {
-            ("looks", "又检查", say!("{count} looks", "检查 {count} 次", count = count.to_string()))
+            ("looks", "又检查", tr!("{count} looks", "检查 {count} 次", count = count.to_string()))
         }
-        _ => ("tries", "又尝试", say!("{count} tries", "重试 {count} 次", count = count.to_string())),
+        _ => ("tries", "又尝试", tr!("{count} tries", "重试 {count} 次", count = count.to_string())),
     };
     let at = until.at;
     Some(Fold {
@@ -265,7 +265,7 @@ fn tell(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: 
             format!(
                 "{name} {verb_zh} {count} 次{}，直到 {}：{}{}",
                 every.zh,
-                at.say(Language::Chinese),
+                at.localize(Language::Chinese),
                 each.zh,
                 effect.zh
             ),
@@ -278,9 +278,9 @@ fn answered(request: &Exchange, asked: &Text) -> Text {
     match (request.target, &request.answer, request.missed) {
         (ExchangeTarget::Reading, ..) => request.label.clone(),
         (ExchangeTarget::Changing(_), Some(answer), _) => answer.clone(),
-        (_, Some(answer), _) => say!("{asked} → {answer}", "{asked} → {answer}", asked = asked, answer = answer),
+        (_, Some(answer), _) => tr!("{asked} → {answer}", "{asked} → {answer}", asked, answer),
         (_, None, Some((_, why))) => {
-            say!("{asked} ({why})", "{asked}（{why}）", asked = asked, why = words::loss(why))
+            tr!("{asked} ({why})", "{asked}（{why}）", asked, why = words::loss(why))
         }
         (_, None, None) => asked.clone(),
     }
@@ -298,19 +298,19 @@ fn tell_notes(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
     }
     let count = (folded.len() / block) as u32;
     let every = interval(marks.filter(|mark| mark.words == first.words).map(|mark| mark.at.at))
-        .map_or_else(Text::default, |span| say!(", every {span}", "，每 {span}一次", span = Short(span)));
+        .map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)));
     Some(Fold {
         client: first.lane,
         server: first.lane,
         from: first.at,
         until: last.at,
         count,
-        label: say!("{count} times", "{count} 次", count = count.to_string()),
-        words: say!(
+        label: tr!("{count} times", "{count} 次", count = count.to_string()),
+        words: tr!(
             "{count} more times{every}, until {until}: {words}",
             "又 {count} 次{every}，直到 {until}：{words}",
             count = count.to_string(),
-            every = every,
+            every,
             until = last.at.at,
             words = first.words
         ),

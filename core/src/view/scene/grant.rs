@@ -6,7 +6,7 @@ use super::words::{self, Remover};
 use super::{BarKind, Element, MarkKind, Point, Tone, Weight, Whose};
 use crate::history::{GrantEnd, GrantEvent, Guard, KeyChange, Phase, Token, What};
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 use crate::wire::{ClientId, LockId, NodeId};
 
 impl Builder<'_> {
@@ -17,8 +17,7 @@ impl Builder<'_> {
             GrantEvent::Granted { grant, holder, ends, .. } => {
                 let name = self.names.client(*holder);
                 let until = words::lease_until(*ends);
-                let words =
-                    say!("{name}'s lease{on} {until}", "{name} 的租约{on}{until}", name = name, on = on, until = until);
+                let words = tr!("{name}'s lease{on} {until}", "{name} 的租约{on}{until}", name, on, until);
                 self.holders.insert((lock, *grant), *holder);
                 let key = Open::Lease(lock, *grant);
                 let tone = Tone::Client(*holder);
@@ -35,13 +34,7 @@ impl Builder<'_> {
                 let holder = self.holders.get(&(lock, *grant)).copied();
                 let name = holder.map_or_else(String::new, |holder| self.names.client(holder));
                 let until = words::lease_until(*ends);
-                let words = say!(
-                    "{name}'s lease{on} now runs {until}",
-                    "{name} 的租约{on}改为{until}",
-                    name = name,
-                    on = on,
-                    until = until
-                );
+                let words = tr!("{name}'s lease{on} now runs {until}", "{name} 的租约{on}改为{until}", name, on, until);
                 let tone = holder.map_or(Tone::Plain, Tone::Client);
                 if let Some(exchange) = self.follows(point, *by, words.clone()) {
                     return Element::Exchange(exchange);
@@ -184,7 +177,7 @@ impl Builder<'_> {
     pub(super) fn which(&self, lock: LockId) -> Text {
         let locks = &self.history.header.locks;
         match locks.get(usize::from(lock.0)) {
-            Some(info) if locks.len() > 1 => say!(" on {key}", "（{key}）", key = info.key),
+            Some(info) if locks.len() > 1 => tr!(" on {key}", "（{key}）", key = info.key),
             _ => Text::default(),
         }
     }

@@ -3,7 +3,7 @@
 use super::{Lane, LaneId, Whose};
 use crate::history::{Guard, Header, Machine, NodeRole, ResourceKind};
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 use crate::wire::{ClientId, LockId, NodeId};
 
 /// The lanes of a run in drawing order: faults, clients, the lock where no single server decides, servers, resource.
@@ -19,7 +19,7 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
         lanes.push(lane(
             Whose::Client(ClientId(index as u16)),
             Text::same(name),
-            say!("Client {name}: what it believes and does.", "客户端 {name}：它相信什么、做什么。", name = name),
+            tr!("Client {name}: what it believes and does.", "客户端 {name}：它相信什么、做什么。", name),
         ));
     }
     if decided_together(header) {
@@ -28,10 +28,10 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
             lanes.push(lane(
                 Whose::Lock(LockId(index as u8)),
                 Text::same(key),
-                say!(
+                tr!(
                     "Who holds {key}, by the records of all nodes together.",
                     "综合所有节点的记录，谁持有 {key}。",
-                    key = key
+                    key
                 ),
             ));
         }
@@ -39,10 +39,10 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
     for (index, node) in header.nodes.iter().enumerate() {
         let name = &node.name;
         let words = match node.role {
-            NodeRole::Master => say!("Server {name}, the master.", "服务器 {name}，主节点。", name = name),
-            NodeRole::Replica => say!("Server {name}, a replica.", "服务器 {name}，副本。", name = name),
+            NodeRole::Master => tr!("Server {name}, the master.", "服务器 {name}，主节点。", name),
+            NodeRole::Replica => tr!("Server {name}, a replica.", "服务器 {name}，副本。", name),
             NodeRole::Independent => {
-                say!("Server {name}, an independent node.", "服务器 {name}，独立节点。", name = name)
+                tr!("Server {name}, an independent node.", "服务器 {name}，独立节点。", name)
             }
         };
         lanes.push(lane(Whose::Node(NodeId(index as u8)), Text::same(name), words));

@@ -7,8 +7,8 @@ use crate::history::{
     Operation, Outcome, Refusal, Token, Trouble,
 };
 use crate::i18n::{Short, Text};
-use crate::say;
 use crate::time::{Span, Time};
+use crate::tr;
 use crate::wire::{ClientId, Command, NodeId, Reply};
 
 /// The longest word of a command that is printed in full, in columns.
@@ -135,13 +135,13 @@ pub(super) fn token(token: &Token) -> String {
 /// What was asked of the resource, as an infinitive; `cell` says of which cell, where there are several.
 pub(super) fn operation(operation: Operation, cell: Option<&str>) -> Text {
     let verb = match operation {
-        Operation::Read => say!("read", "读取"),
-        Operation::Write => say!("write", "写入"),
-        Operation::Atomic => say!("atomic step", "原子操作"),
-        Operation::Call => say!("call", "调用"),
+        Operation::Read => tr!("read", "读取"),
+        Operation::Write => tr!("write", "写入"),
+        Operation::Atomic => tr!("atomic step", "原子操作"),
+        Operation::Call => tr!("call", "调用"),
     };
     match cell {
-        Some(cell) => say!("{verb} {cell}", "{verb} {cell}", verb = verb, cell = cell),
+        Some(cell) => tr!("{verb} {cell}", "{verb} {cell}", verb, cell),
         None => verb,
     }
 }
@@ -162,16 +162,16 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
             let value = value(&effected.value);
             let version = effected.version;
             match operation {
-                Operation::Read => say!(
+                Operation::Read => tr!(
                     "{value} (version {version})",
                     "{value}（版本 {version}）",
-                    value = value,
+                    value,
                     version = version.to_string()
                 ),
-                _ => say!(
+                _ => tr!(
                     "accepted: {value} (version {version})",
                     "接受：{value}（版本 {version}）",
-                    value = value,
+                    value,
                     version = version.to_string(),
                 ),
             }
@@ -183,20 +183,20 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
                     Text::new("REFUSED: no token is shown", "拒绝：没有出示令牌")
                 }
                 Guard::Fencing => {
-                    say!("REFUSED: it has seen token {because}", "拒绝：已经见过令牌 {because}", because = because)
+                    tr!("REFUSED: it has seen token {because}", "拒绝：已经见过令牌 {because}", because)
                 }
                 Guard::Version => {
-                    say!("REFUSED: the version is {because} now", "拒绝：版本已经是 {because}", because = because)
+                    tr!("REFUSED: the version is {because} now", "拒绝：版本已经是 {because}", because)
                 }
-                Guard::Timestamp => say!(
+                Guard::Timestamp => tr!(
                     "REFUSED: changed at {because} by the writer's clock",
                     "拒绝：按写入者的时钟，修改于 {because}",
-                    because = because
+                    because
                 ),
                 Guard::UniqueKey => {
-                    say!("REFUSED: {because} is there already", "拒绝：{because} 已经存在", because = because)
+                    tr!("REFUSED: {because} is there already", "拒绝：{because} 已经存在", because)
                 }
-                Guard::StateMachine | Guard::None => say!("REFUSED: {because}", "拒绝：{because}", because = because),
+                Guard::StateMachine | Guard::None => tr!("REFUSED: {because}", "拒绝：{because}", because),
             }
         }
         Outcome::SoldOut => Text::new("sold out", "已售罄"),
@@ -207,9 +207,9 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
 pub(super) fn effect_label(operation: Operation, outcome: &Outcome) -> Text {
     match (outcome, operation) {
         (Outcome::Accepted(effected), Operation::Read) => {
-            say!("reads {value}", "读到 {value}", value = value(&effected.value))
+            tr!("reads {value}", "读到 {value}", value = value(&effected.value))
         }
-        (Outcome::Accepted(effected), _) => say!("now {value}", "变为 {value}", value = value(&effected.value)),
+        (Outcome::Accepted(effected), _) => tr!("now {value}", "变为 {value}", value = value(&effected.value)),
         (Outcome::Refused { .. }, _) => Text::new("REFUSED", "被拒绝"),
         (Outcome::SoldOut, _) => Text::new("sold out", "已售罄"),
     }
@@ -224,9 +224,9 @@ pub(super) fn refusal(why: &Refusal) -> Text {
         Refusal::TimedOut => Text::new("no answer in time", "等待回复超时"),
         Refusal::Disconnected => Text::new("connection lost", "连接中断"),
         Refusal::Error(code) if **code == *Refusal::UNEXPECTED => {
-            say!("an answer that its code does not list", "代码中没有列出这种答复")
+            tr!("an answer that its code does not list", "代码中没有列出这种答复")
         }
-        Refusal::Error(code) => say!("error {code}", "错误 {code}", code = code),
+        Refusal::Error(code) => tr!("error {code}", "错误 {code}", code),
     }
 }
 
@@ -241,9 +241,9 @@ pub(in crate::view) fn loss(why: LossReason) -> Text {
 
 pub(super) fn left(client: &str, why: LeaveReason) -> Text {
     match why {
-        LeaveReason::Releasing => say!("{client} leaves", "{client} 离开临界区", client = client),
-        LeaveReason::Died => say!("{client} dies inside", "{client} 在临界区内死亡", client = client),
-        LeaveReason::Stopped => say!("{client} stops its work", "{client} 停止工作", client = client),
+        LeaveReason::Releasing => tr!("{client} leaves", "{client} 离开临界区", client),
+        LeaveReason::Died => tr!("{client} dies inside", "{client} 在临界区内死亡", client),
+        LeaveReason::Stopped => tr!("{client} stops its work", "{client} 停止工作", client),
     }
 }
 
@@ -266,52 +266,25 @@ pub(super) enum Remover<'a> {
 pub(super) fn lease_ended(holder: &str, on: &Text, why: GrantEnd, by: Remover<'_>) -> Text {
     match (why, by) {
         (GrantEnd::Expired, _) => {
-            say!("{holder}'s lease{on} is over: time is up", "{holder} 的租约{on}到期", holder = holder, on = on)
+            tr!("{holder}'s lease{on} is over: time is up", "{holder} 的租约{on}到期", holder, on)
         }
         (GrantEnd::Vanished, _) => {
-            say!(
-                "{holder}'s lease{on} is gone with its record",
-                "{holder} 的租约{on}随记录一起消失",
-                holder = holder,
-                on = on
-            )
+            tr!("{holder}'s lease{on} is gone with its record", "{holder} 的租约{on}随记录一起消失", holder, on)
         }
         (GrantEnd::Removed, Remover::Holder) => {
-            say!("{holder}'s lease{on} ends: released", "{holder} 的租约{on}结束：已释放", holder = holder, on = on)
+            tr!("{holder}'s lease{on} ends: released", "{holder} 的租约{on}结束：已释放", holder, on)
         }
         (GrantEnd::Removed, Remover::Successor(by)) => {
-            say!(
-                "{by} TAKES OVER {holder}'s lease{on}",
-                "{by} 抢占了 {holder} 的租约{on}",
-                by = by,
-                holder = holder,
-                on = on
-            )
+            tr!("{by} TAKES OVER {holder}'s lease{on}", "{by} 抢占了 {holder} 的租约{on}", by, holder, on)
         }
         (GrantEnd::Removed, Remover::Client(by)) => {
-            say!(
-                "{by} REMOVES {holder}'s lease{on}",
-                "{by} 删掉了 {holder} 的租约{on}",
-                by = by,
-                holder = holder,
-                on = on
-            )
+            tr!("{by} REMOVES {holder}'s lease{on}", "{by} 删掉了 {holder} 的租约{on}", by, holder, on)
         }
         (GrantEnd::Removed, Remover::Nobody) => {
-            say!(
-                "{holder}'s lease{on} ends: its record is deleted",
-                "{holder} 的租约{on}结束：记录已被删除",
-                holder = holder,
-                on = on
-            )
+            tr!("{holder}'s lease{on} ends: its record is deleted", "{holder} 的租约{on}结束：记录已被删除", holder, on)
         }
         (GrantEnd::Removed, Remover::Operator) => {
-            say!(
-                "an operator REMOVES {holder}'s lease{on}",
-                "运维人员删掉了 {holder} 的租约{on}",
-                holder = holder,
-                on = on
-            )
+            tr!("an operator REMOVES {holder}'s lease{on}", "运维人员删掉了 {holder} 的租约{on}", holder, on)
         }
     }
 }
@@ -319,19 +292,19 @@ pub(super) fn lease_ended(holder: &str, on: &Text, why: GrantEnd, by: Remover<'_
 /// When a lease is over, if ever.
 pub(super) fn lease_until(ends: Option<Time>) -> Text {
     match ends {
-        Some(ends) => say!("until {ends}", "持续到 {ends}", ends = ends),
+        Some(ends) => tr!("until {ends}", "持续到 {ends}", ends),
         None => Text::new("without end", "永不到期"),
     }
 }
 
 pub(super) fn key_changed(node: &str, key: &str, change: KeyChange) -> Text {
     match change {
-        KeyChange::Created => say!("{key} appears on {node}", "{key} 出现在 {node} 上", key = key, node = node),
-        KeyChange::Changed => say!("{key} changes on {node}", "{key} 在 {node} 上被修改", key = key, node = node),
-        KeyChange::Deleted => say!("{key} is deleted on {node}", "{key} 在 {node} 上被删除", key = key, node = node),
-        KeyChange::Expired => say!("{key} expires on {node}", "{key} 在 {node} 上过期", key = key, node = node),
-        KeyChange::Evicted => say!("{node} evicts {key}", "{node} 淘汰了 {key}", node = node, key = key),
-        KeyChange::Vanished => say!("{key} is gone from {node}", "{key} 从 {node} 上消失", key = key, node = node),
+        KeyChange::Created => tr!("{key} appears on {node}", "{key} 出现在 {node} 上", key, node),
+        KeyChange::Changed => tr!("{key} changes on {node}", "{key} 在 {node} 上被修改", key, node),
+        KeyChange::Deleted => tr!("{key} is deleted on {node}", "{key} 在 {node} 上被删除", key, node),
+        KeyChange::Expired => tr!("{key} expires on {node}", "{key} 在 {node} 上过期", key, node),
+        KeyChange::Evicted => tr!("{node} evicts {key}", "{node} 淘汰了 {key}", node, key),
+        KeyChange::Vanished => tr!("{key} is gone from {node}", "{key} 从 {node} 上消失", key, node),
     }
 }
 
@@ -346,13 +319,13 @@ pub(super) fn ended(why: EndReason) -> Text {
 /// A signed clock error: `+3s`, `-250ms`; `+3 秒`, `-250 毫秒`.
 pub(in crate::view) fn signed(micros: i64) -> Text {
     let sign = if micros < 0 { "-" } else { "+" };
-    say!("{sign}{span}", "{sign}{span}", sign = sign, span = Short(Span(micros.unsigned_abs())))
+    tr!("{sign}{span}", "{sign}{span}", sign, span = Short(Span(micros.unsigned_abs())))
 }
 
 fn trouble(trouble: Trouble) -> Text {
     match trouble {
         Trouble::Lost => Text::new("is lost", "丢失"),
-        Trouble::Delayed(span) => say!("is delayed by {span}", "延迟 {span}", span = Short(span)),
+        Trouble::Delayed(span) => tr!("is delayed by {span}", "延迟 {span}", span = Short(span)),
         Trouble::Doubled => Text::new("arrives twice", "到达两次"),
     }
 }
@@ -362,113 +335,96 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
     match fault {
         FaultEvent::Paused { client, task, length } => {
             let client = names.client(*client);
-            let long = length.map_or(Text::default(), |span| say!(" for {span}", "，持续 {span}", span = Short(span)));
+            let long = length.map_or(Text::default(), |span| tr!(" for {span}", "，持续 {span}", span = Short(span)));
             match task {
-                false => say!("{client} STOPS{long}", "{client} 整个进程停顿{long}", client = client, long = long),
-                true => say!(
+                false => tr!("{client} STOPS{long}", "{client} 整个进程停顿{long}", client, long),
+                true => tr!(
                     "{client}'s work STOPS{long}; its timers run on",
                     "{client} 的工作停顿{long}，定时器照常运行",
-                    client = client,
-                    long = long
+                    client,
+                    long
                 ),
             }
         }
         FaultEvent::Resumed { client } => {
             let client = names.client(*client);
-            say!("{client} goes on, unaware of the pause", "{client} 恢复运行，并不知道自己停过", client = client)
+            tr!("{client} goes on, unaware of the pause", "{client} 恢复运行，并不知道自己停过", client)
         }
         FaultEvent::Crashed { client } => {
             let client = names.client(*client);
-            say!("{client} CRASHES", "{client} 崩溃", client = client)
+            tr!("{client} CRASHES", "{client} 崩溃", client)
         }
         FaultEvent::Restarted { client } => {
             let client = names.client(*client);
-            say!("{client} starts again", "{client} 重新启动", client = client)
+            tr!("{client} starts again", "{client} 重新启动", client)
         }
         FaultEvent::Down { node } => {
             let node = names.node(*node);
-            say!("{node} goes DOWN", "{node} 宕机", node = node)
+            tr!("{node} goes DOWN", "{node} 宕机", node)
         }
         FaultEvent::Up { node, data_kept } => {
             let node = names.node(*node);
             match data_kept {
-                true => say!("{node} is back with its data", "{node} 恢复，数据还在", node = node),
-                false => say!("{node} is back WITHOUT its data", "{node} 恢复，数据全丢", node = node),
+                true => tr!("{node} is back with its data", "{node} 恢复，数据还在", node),
+                false => tr!("{node} is back WITHOUT its data", "{node} 恢复，数据全丢", node),
             }
         }
         FaultEvent::Promoted { node } => {
             let node = names.node(*node);
-            say!("{node} becomes the MASTER", "{node} 成为主节点", node = node)
+            tr!("{node} becomes the MASTER", "{node} 成为主节点", node)
         }
         FaultEvent::Cut { from, to } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
-            say!("{from} and {to} are CUT OFF from each other", "{from} 与 {to} 之间网络断开", from = from, to = to)
+            tr!("{from} and {to} are CUT OFF from each other", "{from} 与 {to} 之间网络断开", from, to)
         }
         FaultEvent::Healed { from, to } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
-            say!("{from} and {to} reach each other again", "{from} 与 {to} 之间网络恢复", from = from, to = to)
+            tr!("{from} and {to} reach each other again", "{from} 与 {to} 之间网络恢复", from, to)
         }
         FaultEvent::Request { client, to, trouble: how, .. } => {
             let (client, to, how) = (names.client(*client), names.machine(*to), trouble(*how));
-            say!(
-                "a request of {client} to {to} {how}",
-                "{client} 发给 {to} 的请求{how}",
-                client = client,
-                to = to,
-                how = how
-            )
+            tr!("a request of {client} to {to} {how}", "{client} 发给 {to} 的请求{how}", client, to, how)
         }
         FaultEvent::Reply { client, to, trouble: how, .. } => {
             let (client, to, how) = (names.client(*client), names.machine(*to), trouble(*how));
-            say!(
-                "a reply of {to} to {client} {how}",
-                "{to} 给 {client} 的回复{how}",
-                to = to,
-                client = client,
-                how = how
-            )
+            tr!("a reply of {to} to {client} {how}", "{to} 给 {client} 的回复{how}", to, client, how)
         }
         FaultEvent::Stepped { machine, by } => {
             let (machine, by) = (names.machine(*machine), signed(*by));
-            say!("the clock of {machine} JUMPS by {by}", "{machine} 的时钟跳变 {by}", machine = machine, by = by)
+            tr!("the clock of {machine} JUMPS by {by}", "{machine} 的时钟跳变 {by}", machine, by)
         }
         FaultEvent::Drifts { machine, ppm: 0 } => {
             let machine = names.machine(*machine);
-            say!("the clock of {machine} runs true again", "{machine} 的时钟恢复正常走速", machine = machine)
+            tr!("the clock of {machine} runs true again", "{machine} 的时钟恢复正常走速", machine)
         }
         FaultEvent::Drifts { machine, ppm } => {
             let machine = names.machine(*machine);
-            say!(
+            tr!(
                 "the clock of {machine} drifts by {ppm} ppm",
                 "{machine} 的时钟漂移 {ppm} ppm",
-                machine = machine,
+                machine,
                 ppm = ppm.to_string()
             )
         }
         FaultEvent::Slowed { node, by: Span::ZERO } => {
             let node = names.node(*node);
-            say!("{node} is fast again", "{node} 恢复正常速度", node = node)
+            tr!("{node} is fast again", "{node} 恢复正常速度", node)
         }
         FaultEvent::Slowed { node, by } => {
             let node = names.node(*node);
-            say!("{node} is SLOW: {by} a command", "{node} 变慢：每条命令 {by}", node = node, by = Short(*by))
+            tr!("{node} is SLOW: {by} a command", "{node} 变慢：每条命令 {by}", node, by = Short(*by))
         }
         FaultEvent::Evicted { node, key } => {
             let node = names.node(*node);
-            say!("{node} evicts {key}", "{node} 淘汰了 {key}", node = node, key = key)
+            tr!("{node} evicts {key}", "{node} 淘汰了 {key}", node, key)
         }
         FaultEvent::ScriptsFlushed { node } => {
             let node = names.node(*node);
-            say!("{node} forgets its scripts", "{node} 的脚本缓存被清空", node = node)
+            tr!("{node} forgets its scripts", "{node} 的脚本缓存被清空", node)
         }
         FaultEvent::Operator { node, command } => {
             let (node, command) = (names.node(*node), names.command(command, None));
-            say!(
-                "an operator on {node}: {command}",
-                "运维人员在 {node} 上执行：{command}",
-                node = node,
-                command = command
-            )
+            tr!("an operator on {node}: {command}", "运维人员在 {node} 上执行：{command}", node, command)
         }
     }
 }

@@ -48,7 +48,7 @@ impl Pen<'_> {
             classes.push_str(" outside");
         }
         self.group(element, &classes, bar.from, bar.until);
-        let label = self.say(&bar.label).to_owned();
+        let label = self.localize(&bar.label).to_owned();
         match bar.kind {
             BarKind::Section | BarKind::Lease | BarKind::Record => {
                 self.rect(from, top, width, BAR, 4);
@@ -128,7 +128,7 @@ impl Pen<'_> {
         let place = self.layout.place(bar.lane).filter(|_| matches!(bar.kind, BarKind::Paused | BarKind::Down))?;
         let (from, until) = (self.x(bar.from), self.x(bar.until));
         let (from, until) = self.in_sight(from, until);
-        let width = text_width(self.say(&bar.label), SMALL) + 14;
+        let width = text_width(self.localize(&bar.label), SMALL) + 14;
         let left = from + 9;
         let rect = Rect { left, top: place.middle - 9, right: left + width, bottom: place.middle + 9 };
         (width + 6 <= until - from && self.labels.take(rect)).then_some(rect)

@@ -95,10 +95,10 @@ impl Pen<'_> {
     /// Over the line of another arrow it would be taken for that one's: there it stands only where there is room to tell them apart, and on a phone it is left to
     /// whoever points at the arrow.
     fn label(&mut self, Wanted { exchange, tone, x, lines }: Wanted<'_>) {
-        let label = self.say(&exchange.label);
+        let label = self.localize(&exchange.label);
         let (band, label) = match (exchange.target, &exchange.answer) {
             (ExchangeTarget::Service(_), Some(answer)) => {
-                (self.layout.requests, format!("{label} → {}", cut(self.say(answer), 24)))
+                (self.layout.requests, format!("{label} → {}", cut(self.localize(answer), 24)))
             }
             (ExchangeTarget::Service(_), None) => (self.layout.requests, label.to_owned()),
             (ExchangeTarget::Reading | ExchangeTarget::Changing(_), _) => (self.layout.effects, label.to_owned()),

@@ -3,9 +3,9 @@
 use super::labels::text_width;
 use super::layout::{BAR, SMALL};
 use super::{Pen, STYLE, StyleSheet, Theme, tone_class};
-use crate::i18n::Say;
-use crate::say;
+use crate::i18n::Localize;
 use crate::time::Time;
+use crate::tr;
 use crate::view::{AxisMode, Tone, Weight, Whose};
 
 impl Pen<'_> {
@@ -34,7 +34,7 @@ impl Pen<'_> {
                 ("data-width", &self.layout.width),
             ],
         );
-        let scene_title = self.say(&self.scene.title).to_owned();
+        let scene_title = self.localize(&self.scene.title).to_owned();
         self.out.text("title", &[("id", &title)], &format!("{scene_title} ({})", self.scene.lock));
         let words = self.story();
         self.out.text("desc", &[("id", &story)], &words);
@@ -62,16 +62,12 @@ impl Pen<'_> {
 
     /// What a screen reader hears first: what is broken, or how much happens.
     fn story(&self) -> String {
-        let broken: Vec<&str> = self.scene.highlights.iter().map(|highlight| self.say(&highlight.words)).collect();
+        let broken: Vec<&str> = self.scene.highlights.iter().map(|highlight| self.localize(&highlight.words)).collect();
         let end = self.scene.end;
         let count = self.scene.times.len().to_string();
-        let whole = say!(
-            "A timeline of {end} with {count} events.",
-            "一条 {end} 的时间线，共 {count} 个事件。",
-            end = end,
-            count = count
-        );
-        format!("{} {}", self.say(&whole), broken.join(". "))
+        let whole =
+            tr!("A timeline of {end} with {count} events.", "一条 {end} 的时间线，共 {count} 个事件。", end, count);
+        format!("{} {}", self.localize(&whole), broken.join(". "))
     }
 
     pub(super) fn lanes(&mut self) {
@@ -85,7 +81,7 @@ impl Pen<'_> {
             };
             let id = format!("{}lane-{}", self.options.prefix, place.lane.0);
             self.out.open("g", &[("id", &id), ("class", &class)]);
-            self.out.text("title", &[], self.say(&lane.words));
+            self.out.text("title", &[], self.localize(&lane.words));
             let (x, edge) = (left - 6, width + 14);
             self.out.leaf(
                 "rect",
@@ -113,7 +109,7 @@ impl Pen<'_> {
     pub(super) fn names(&mut self) {
         self.out.open("g", &[("class", &"names")]);
         for place in self.layout.places.clone() {
-            let name = self.say(&self.scene.lanes[usize::from(place.lane.0)].name).to_owned();
+            let name = self.localize(&self.scene.lanes[usize::from(place.lane.0)].name).to_owned();
             let (x, y, anchor) = match self.layout.narrow {
                 true => (self.layout.left, place.top + 13, "start"),
                 false => (self.layout.left - 16, place.middle + 4, "end"),
@@ -134,7 +130,7 @@ impl Pen<'_> {
             if x < free_from || x > end || !self.is_visible(x, x) {
                 continue;
             }
-            let label = at.say(self.options.language);
+            let label = at.localize(self.options.language);
             let half = text_width(&label, SMALL) / 2;
             let is_cut = self.options.zoom.is_none() && (x - half < 0 || x + half > edge);
             if x - half < free_from || is_cut {

@@ -50,7 +50,7 @@ impl Pen<'_> {
                 ("data-until", &highlight.until_in(self.scene).0),
             ],
         );
-        let words = self.say(&highlight.words).to_owned();
+        let words = self.localize(&highlight.words).to_owned();
         self.title(&words);
         let width = (until - from).max(2);
         for place in &places {

@@ -4,7 +4,7 @@ use super::labels::text_width;
 use super::layout::{ROW, SMALL};
 use super::{Pen, cross};
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 use crate::view::{BarKind, Exchange, ExchangeTarget, Scene};
 
 /// The signs that drawings use: what a legend explains.
@@ -87,22 +87,22 @@ fn is_used(sign: Sign, scene: &Scene) -> bool {
 /// What a sign means.
 fn meaning(sign: Sign) -> Text {
     match sign {
-        Sign::Lasting(BarKind::Section) => say!("a client acts as holder", "客户端以持有者身份行事"),
-        Sign::Lasting(BarKind::Lease) => say!("the lease, by the records", "按记录的租约"),
-        Sign::Lasting(BarKind::Record) => say!("a copy of the record", "记录的副本"),
-        Sign::Lasting(BarKind::Waiting) => say!("waits for the lock", "等待锁"),
-        Sign::Lasting(BarKind::Paused) => say!("stopped", "停顿"),
-        Sign::Lasting(BarKind::Down) => say!("down", "宕机"),
-        Sign::Lasting(BarKind::Dead) => say!("dead", "已死"),
-        Sign::Lasting(BarKind::ClockOff) => say!("clock is off", "时钟不准"),
+        Sign::Lasting(BarKind::Section) => tr!("a client acts as holder", "客户端以持有者身份行事"),
+        Sign::Lasting(BarKind::Lease) => tr!("the lease, by the records", "按记录的租约"),
+        Sign::Lasting(BarKind::Record) => tr!("a copy of the record", "记录的副本"),
+        Sign::Lasting(BarKind::Waiting) => tr!("waits for the lock", "等待锁"),
+        Sign::Lasting(BarKind::Paused) => tr!("stopped", "停顿"),
+        Sign::Lasting(BarKind::Down) => tr!("down", "宕机"),
+        Sign::Lasting(BarKind::Dead) => tr!("dead", "已死"),
+        Sign::Lasting(BarKind::ClockOff) => tr!("clock is off", "时钟不准"),
         // These say in words of their own what they are.
         Sign::Lasting(BarKind::Work | BarKind::Slow | BarKind::Cut) => Text::default(),
-        Sign::Look => say!("read", "读取"),
-        Sign::Effect => say!("accepted", "接受"),
-        Sign::Refusal => say!("refused", "拒绝"),
-        Sign::Lost => say!("a message is lost", "消息丢失"),
-        Sign::Broken => say!("a promise is broken", "承诺被打破"),
-        Sign::Differs => say!("differs from the other drawing (times by over 1%)", "与另一幅图不同（时间差超过 1%）"),
+        Sign::Look => tr!("read", "读取"),
+        Sign::Effect => tr!("accepted", "接受"),
+        Sign::Refusal => tr!("refused", "拒绝"),
+        Sign::Lost => tr!("a message is lost", "消息丢失"),
+        Sign::Broken => tr!("a promise is broken", "承诺被打破"),
+        Sign::Differs => tr!("differs from the other drawing (times by over 1%)", "与另一幅图不同（时间差超过 1%）"),
     }
 }
 
@@ -130,7 +130,7 @@ impl Pen<'_> {
     fn spread(&self, signs: Signs) -> Vec<(Sign, String, (i64, i64))> {
         let (mut x, mut y) = (self.layout.left, self.layout.legend);
         let place = |sign: Sign| {
-            let words = self.say(&meaning(sign)).to_owned();
+            let words = self.localize(&meaning(sign)).to_owned();
             let width = 34 + text_width(&words, SMALL);
             if x + width > i64::from(self.options.width) && x > self.layout.left {
                 (x, y) = (self.layout.left, y + ROW + 4);

@@ -38,12 +38,12 @@ impl Pen<'_> {
         if mark.lane == LaneId(0) {
             let y = place.middle;
             self.sign_at(mark.kind, x, y, y - 5, y + 5);
-            let label = self.say(&mark.label).to_owned();
+            let label = self.localize(&mark.label).to_owned();
             let band = self.layout.faults;
             self.label_in(band, &class, x + 4, &label);
         } else {
             self.sign_at(mark.kind, x, middle, top - 3, bottom + 3);
-            let label = self.say(&mark.label).to_owned();
+            let label = self.localize(&mark.label).to_owned();
             let above = Band { top: place.bars - 16, rows: 1 };
             let below = Band { top: place.bottom - 14, rows: 1 };
             let band = if matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Vanished) {
@@ -103,7 +103,7 @@ impl Pen<'_> {
             self.group(Element::Fold(index as u32), &format!("fold {tone}"), fold.from, fold.until);
             let y = place.bars + BAR + 4;
             self.out.leaf("line", &[("x1", &from), ("x2", &until), ("y1", &y), ("y2", &y)]);
-            let label = self.say(&fold.label).to_owned();
+            let label = self.localize(&fold.label).to_owned();
             let width = text_width(&label, SMALL);
             let left = self.in_sight(from, until).0 + 4;
             let top = place.bars - 16;

@@ -262,7 +262,7 @@ impl Pen<'_> {
             ("data-last", &last.event),
         ];
         self.out.open("g", &attributes);
-        let words = self.say(self.scene.words(element));
+        let words = self.localize(self.scene.words(element));
         self.title(&format!("{}  {words}", first.at));
     }
 

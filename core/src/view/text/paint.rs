@@ -5,9 +5,9 @@ use unicode_width::UnicodeWidthStr;
 use super::columns::{Column, Columns, columns};
 use super::rows::{Arrow, Row, Way, rows};
 use super::{Fragment, Line, Style, Timeline};
-use crate::i18n::{Language, Say, Text};
-use crate::say;
+use crate::i18n::{Language, Localize, Text};
 use crate::time::{Span, Time};
+use crate::tr;
 use crate::view::wrap::{cut, cut_name, wrap};
 use crate::view::{Bar, BarKind, Highlight, LaneId, Point, Scene, Tone, Whose};
 
@@ -24,7 +24,8 @@ pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline
     let rows = rows(scene);
     let heading = Text::new("time", "时间");
     let heading = heading.in_language(language);
-    let time = rows.iter().map(|row| row.at.at.say(language).width()).chain([heading.width(), 8]).max().unwrap_or(8);
+    let time =
+        rows.iter().map(|row| row.at.at.localize(language).width()).chain([heading.width(), 8]).max().unwrap_or(8);
     let columns = columns(scene, language, width, time);
     let highlights = scene.highlights.iter().map(|highlight| (highlight, highlight.begins(scene))).collect();
     let painter = Painter { scene, language, columns, bars: bars_by_lane(scene), highlights };
@@ -105,7 +106,7 @@ impl Painter<'_> {
             let mut canvas = Canvas::default();
             let first = index == 0;
             if first && !repeats {
-                let time = row.at.at.say(self.language);
+                let time = row.at.at.localize(self.language);
                 canvas.put(self.columns.time - time.width(), &time, Style::Plain);
             }
             self.gutter(&mut canvas, row, first, seen);
@@ -120,7 +121,7 @@ impl Painter<'_> {
 
     /// Where the middle of a long story would stand.
     fn left_out(&self, rows: usize, width: usize) -> Line {
-        let words = say!("… {rows} rows are left out here", "……此处略去 {rows} 行", rows = rows.to_string());
+        let words = tr!("… {rows} rows are left out here", "……此处略去 {rows} 行", rows = rows.to_string());
         let mut canvas = Canvas::default();
         canvas.put(0, &cut(words.in_language(self.language), width), Style::Faint);
         canvas.line()

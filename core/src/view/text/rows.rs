@@ -3,8 +3,8 @@
 use super::Style;
 use crate::history::LossReason;
 use crate::i18n::Text;
-use crate::say;
 use crate::time::{Span, Time};
+use crate::tr;
 use crate::view::scene::loss;
 use crate::view::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, LaneId, MarkKind, Point, Scene, Tone, Weight, Whose,
@@ -79,7 +79,7 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
         rows.push(plain(bar.from, bar.words.clone(), mark_style(bar.tone)));
     }
     for highlight in &scene.highlights {
-        let words = say!("!! {words}", "!! {words}", words = highlight.words);
+        let words = tr!("!! {words}", "!! {words}", words = highlight.words);
         rows.push(plain(highlight.begins(scene), words, Style::Broken));
     }
     rows.sort_by_key(|row| (row.at.event, row.style == Style::Broken));
@@ -151,17 +151,16 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
     rows.push(row(told_at, way, words));
     if let Some((missed, why)) = exchange.missed.filter(|(point, _)| point.at.since(executed.at) > SLOW) {
         let why = loss(why);
-        let words =
-            say!("{name}: {why} ({label})", "{name}：{why}（{label}）", name = name, why = why, label = exchange.label);
+        let words = tr!("{name}: {why} ({label})", "{name}：{why}（{label}）", name, why, label = exchange.label);
         rows.push(plain(missed, words, style));
     } else if let Some(heard) = exchange.heard.filter(|point| point.at.since(executed.at) > SLOW) {
         let answer = exchange.answer.clone().unwrap_or_default();
-        let words = say!(
+        let words = tr!(
             "{name} hears of its {label}: {answer}",
             "{name} 收到 {label} 的回复：{answer}",
-            name = name,
+            name,
             label = exchange.label,
-            answer = answer
+            answer
         );
         rows.push(row(heard, Way::Back, words));
     }
@@ -169,13 +168,7 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
 
 fn asks(exchange: &Exchange, name: &Text, scene: &Scene) -> Text {
     let server = &scene.lanes[usize::from(exchange.server.0)].name;
-    say!(
-        "{name} sends {asked} to {server}",
-        "{name} 向 {server} 发出 {asked}",
-        name = name,
-        asked = exchange.asked,
-        server = server
-    )
+    tr!("{name} sends {asked} to {server}", "{name} 向 {server} 发出 {asked}", name, asked = exchange.asked, server)
 }
 
 /// What is told of an exchange and what followed from it at once.

@@ -2,7 +2,7 @@
 
 use locklab_core::check::{Amount, TOTALS, check, happened, happenings};
 use locklab_core::history::{EndReason, GrantEnd, Guard};
-use locklab_core::i18n::{Language, Say};
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::time::{Span, Time};
 
 use crate::run::{A, B, Run, gc_pause};
@@ -62,7 +62,7 @@ fn every_total_has_a_name_a_meaning_and_a_value() {
     let totals = check(&gc_pause().quiet()).totals;
     for total in TOTALS {
         let amount = totals.by_name(total.name).expect("it is listed");
-        assert!(!amount.say(Language::English).is_empty());
+        assert!(!amount.localize(Language::English).is_empty());
         assert!(total.en.ends_with('.') && total.zh.ends_with('。'), "{}", total.name);
     }
     assert_eq!(totals.by_name("overlap_conflicting"), totals.by_name("overlap"));

@@ -1,7 +1,7 @@
 //! A level: what is to be broken, what may strike, the timeline on which the reader chooses the moment, and how it went.
 
 use locklab_core::game::{Attempt, LEVELS, Level, OverBudget};
-use locklab_core::i18n::Say;
+use locklab_core::i18n::Localize;
 use locklab_core::sim::FaultClass;
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo};
 
@@ -59,7 +59,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                 <h3>{ words.strike }</h3>
                 <p class="quiet">{ words.strike_hint }</p>
                 <p class="moment">
-                    <strong>{ cursor.at.say(language) }</strong>
+                    <strong>{ cursor.at.localize(language) }</strong>
                     { " " }{ step.map(|step| step.words.in_language(language).to_owned()) }
                     { " " }<code class="quiet">{ state.moment_at_cursor() }</code>
                 </p>

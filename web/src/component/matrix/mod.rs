@@ -5,7 +5,7 @@ mod row;
 
 use locklab_core::compare::Threat;
 use locklab_core::i18n::Language;
-use locklab_core::say;
+use locklab_core::tr;
 use yew::{Callback, Html, InputEvent, KeyboardEvent, html};
 
 use self::row::{Row, cell_id};
@@ -18,7 +18,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let words = words(language);
     let (played, all) = sheet.progress();
     let far =
-        say!("{played} of {all} cells played", "已播放 {played}/{all} 格", played = played as u64, all = all as u64);
+        tr!("{played} of {all} cells played", "已播放 {played}/{all} 格", played = played as u64, all = all as u64);
     let filter = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: InputEvent| {

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use locklab_core::compare::{Answer, Found, Mechanism, Threat};
-use locklab_core::i18n::{Language, Say};
-use locklab_core::say;
+use locklab_core::i18n::{Language, Localize};
+use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
 
 use super::detail::Detail;
@@ -63,7 +63,7 @@ fn cell(properties: &RowProperties, column: usize, threat: Threat, entry: &Entry
     let found = &entry.found;
     let name = mechanism.name();
     let sentence = match found.edge {
-        Some(edge) => say!(
+        Some(edge) => tr!(
             "{sentence}; {bound}",
             "{sentence}；{bound}",
             sentence = found.sentence(),
@@ -88,7 +88,7 @@ fn cell(properties: &RowProperties, column: usize, threat: Threat, entry: &Entry
                         <small>{ counted(found) }</small>
                     }
                     if let Some(edge) = found.edge {
-                        <small class="bound">{ format!("≤ {}", edge.held.say(*language)) }</small>
+                        <small class="bound">{ format!("≤ {}", edge.held.localize(*language)) }</small>
                     }
                 </span>
                 <span class="visually-hidden">{ format!("{}, {}: {}", said[0], said[1], said[2]) }</span>

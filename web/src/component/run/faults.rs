@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::i18n::{Language, Say};
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::scenario;
 use locklab_core::view::{Lane, Whose};
 use yew::{Callback, Html, Properties, component, html};
@@ -35,7 +35,7 @@ pub fn Faults(properties: &FaultsProperties) -> Html {
                     { for (1..=count).map(|number| fault(number, properties)) }
                 </ol>
             }
-            <p class="quiet small">{ words.add_fault }{ " " }<strong>{ cursor.at.say(*language) }</strong></p>
+            <p class="quiet small">{ words.add_fault }{ " " }<strong>{ cursor.at.localize(*language) }</strong></p>
             <div class="blows">
                 { for lanes.map(|lane| offers(lane, properties)) }
             </div>

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::i18n::{Language, Say};
+use locklab_core::i18n::{Language, Localize};
 use yew::{Html, Properties, component, html};
 
 use crate::state::Played;
@@ -25,7 +25,7 @@ pub fn Figures(properties: &FiguresProperties) -> Html {
                 { for run.report.totals.telling().into_iter().map(|(info, amount)| html! {
                     <div data-total={info.name}>
                         <dt><span class="mono">{ info.name }</span></dt>
-                        <dd class="amount">{ amount.say(*language) }</dd>
+                        <dd class="amount">{ amount.localize(*language) }</dd>
                         <dd class="quiet small">{ info.meaning().in_language(*language) }</dd>
                     </div>
                 }) }

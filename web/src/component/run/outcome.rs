@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use locklab_core::check::Property;
-use locklab_core::i18n::{Language, Say};
-use locklab_core::say;
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::time::Time;
+use locklab_core::tr;
 use yew::{Callback, Html, Properties, classes, component, html};
 
 use crate::state::{Action, Apart, Move, Played};
@@ -75,23 +75,23 @@ fn apart_from(properties: &OutcomeProperties, first: &str) -> Html {
         properties;
     let kept = (!kept_here.is_empty()).then(|| {
         let names = named(kept_here.iter().copied(), *language);
-        say!("kept, unlike with {first}: {names}", "不同于 {first}，守住了：{names}", first = first, names = names)
+        tr!("kept, unlike with {first}: {names}", "不同于 {first}，守住了：{names}", first, names)
     });
     let broken = (!broken_here.is_empty()).then(|| {
         let names = named(broken_here.iter().copied(), *language);
-        say!("broken, unlike with {first}: {names}", "不同于 {first}，被破坏：{names}", first = first, names = names)
+        tr!("broken, unlike with {first}: {names}", "不同于 {first}，被破坏：{names}", first, names)
     });
     let go = |at: &Time| {
         let at = *at;
         html! {
             <button type="button" class="part" onclick={dispatch.reform(move |_| Action::Go(Move::At(at)))}>
-                { at.say(*language) }
+                { at.localize(*language) }
             </button>
         }
     };
     let parts = match instants.is_empty() {
-        true => say!("the same story as with {first}", "经过与 {first} 相同", first = first),
-        false => say!("differs from {first} at", "与 {first} 不同之处：", first = first),
+        true => tr!("the same story as with {first}", "经过与 {first} 相同", first),
+        false => tr!("differs from {first} at", "与 {first} 不同之处：", first),
     };
     let more = instants.len().saturating_sub(MOST_INSTANTS);
     html! {
@@ -106,7 +106,7 @@ fn apart_from(properties: &OutcomeProperties, first: &str) -> Html {
                 { parts.in_language(*language).to_owned() }
                 { for instants.iter().take(MOST_INSTANTS).map(go) }
                 if more > 0 {
-                    <span class="quiet">{ say!("and {more} more", "等，另有 {more} 处", more = more as u64).in_language(*language).to_owned() }</span>
+                    <span class="quiet">{ tr!("and {more} more", "等，另有 {more} 处", more = more as u64).in_language(*language).to_owned() }</span>
                 }
             </span>
         </p>

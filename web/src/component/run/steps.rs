@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::i18n::{Language, Say};
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::view::{Step, Whose};
 use yew::{
     Callback, Event, Html, KeyboardEvent, Properties, classes, component, html, use_effect_with, use_node_ref,
@@ -83,7 +83,7 @@ fn item(run: &Run, index: usize, step: &Step, is_current: bool, properties: &Ste
             <button type="button" id={id_of(index)} class={classes!("step", step.is_violation.then_some("is-broken"))}
                 aria-current={is_current.then_some("step")}
                 onclick={properties.dispatch.reform(move |_| Action::Go(Move::To(index)))}>
-                <span class="when">{ step.at.at.say(language) }</span>
+                <span class="when">{ step.at.at.localize(language) }</span>
                 <span class="who" aria-hidden="true">{ who }</span>
                 <span>{ step.words.in_language(language).to_owned() }</span>
             </button>

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::i18n::{Language, Say};
+use locklab_core::i18n::{Language, Localize};
 use wasm_bindgen::JsCast;
 use yew::{Callback, Event, FocusEvent, Html, InputEvent, Properties, classes, component, html, use_memo};
 
@@ -70,7 +70,7 @@ fn walk(
 }
 
 fn slider(knob: &Knob, language: Language, dispatch: &Callback<Action>) -> Html {
-    let value = knob.value.say(language);
+    let value = knob.value.localize(language);
     let turn = {
         let knob = knob.clone();
         dispatch.reform(move |event: InputEvent| {

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::check::Property;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 use yew::{Html, Properties, classes, component, html};
 
 use super::effort::reached;
@@ -81,12 +81,12 @@ fn each(findings: &Findings, language: Language) -> Html {
     let attacks = findings.searched.answers.iter().filter_map(|(property, sought)| match sought {
         Sought::Broken { faults, choices, begins, run } => Some((
             property,
-            say!(
+            tr!(
                 "faults {faults}, choices {choices}, begins at {begins}",
                 "故障 {faults} 次，选择 {choices} 次，始于 {begins}",
-                faults = faults,
-                choices = choices,
-                begins = begins
+                faults,
+                choices,
+                begins
             ),
             run,
         )),
@@ -136,7 +136,7 @@ fn row(label: &str, class: &'static str, properties: &[Property], language: Lang
 
 fn spent(findings: &Findings) -> Text {
     let effort = &findings.searched.effort;
-    say!(
+    tr!(
         "{states} states in {millis} ms, {waiting} of them not looked at",
         "{millis} 毫秒内 {states} 个状态，其中 {waiting} 个未展开",
         states = effort.states,

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::explore::envelope::{Axis, Outcome, Stretch};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 use locklab_core::view::chart::{Piece, Strip, Strips, Tone, Unit};
 use locklab_core::view::svg::StyleSheet;
 use yew::{Html, Properties, component, html};
@@ -100,13 +100,13 @@ fn row_of(properties: &EdgesProperties, line: &EdgeLine) -> Option<Text> {
 fn name_of(properties: &EdgesProperties, line: &EdgeLine) -> Text {
     match row_of(properties, line) {
         None => line.property.title(),
-        Some(row) => say!("{property}, {row}", "{property}，{row}", property = line.property.title(), row = row),
+        Some(row) => tr!("{property}, {row}", "{property}，{row}", property = line.property.title(), row),
     }
 }
 
 /// A line of the chart in a sentence.
 fn told(properties: &EdgesProperties, line: &EdgeLine) -> Text {
-    say!(
+    tr!(
         "{name}: {known}",
         "{name}：{known}",
         name = name_of(properties, line),
@@ -115,7 +115,7 @@ fn told(properties: &EdgesProperties, line: &EdgeLine) -> Text {
 }
 
 fn decided(edges: &Edges) -> Text {
-    say!(
+    tr!(
         "{points} points, each decided by a search of its own; where two neighbours agree, what lies between them is taken to agree",
         "{points} 个点，各自独立搜索判定；相邻两点结论相同时，认为其间也相同",
         points = edges.points

@@ -1,7 +1,7 @@
 //! How far a search is.
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 use yew::{Html, html};
 
 use crate::errand::{Effort, MOST_MEMORY};
@@ -29,7 +29,7 @@ pub fn card(language: Language, effort: &Effort) -> Html {
 
 /// How many states there are, and how fast.
 fn counted(effort: &Effort) -> Text {
-    say!(
+    tr!(
         "{states} states, {rate} a second, {waiting} waiting",
         "{states} 个状态，每秒 {rate} 个，待查 {waiting} 个",
         states = effort.states,
@@ -40,5 +40,5 @@ fn counted(effort: &Effort) -> Text {
 
 /// Up to where everything has been looked at.
 pub fn reached(effort: &Effort) -> Text {
-    say!("Looked at in full: {done}.", "已查完：{done}。", done = effort.reached.done_before())
+    tr!("Looked at in full: {done}.", "已查完：{done}。", done = effort.reached.done_before())
 }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 use yew::{Html, Properties, component, html};
 
 use crate::errand::{Chance, Odds};
@@ -50,7 +50,7 @@ pub fn OddsCard(properties: &OddsProperties) -> Html {
 }
 
 fn sampled(odds: &Odds) -> Text {
-    say!(
+    tr!(
         "{runs} runs, {acquisitions} acquisitions in each; the intervals are of 95 % and of chance only: they say nothing about whether the model is right",
         "{runs} 次运行，每次加锁 {acquisitions} 次；区间均为 95%，只反映抽样误差，不说明模型是否符合实际",
         runs = odds.runs,

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::i18n::{Language, Say, Text};
+use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::time::Time;
 use locklab_core::view::{Element, Exchange, Scene, Whose};
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_node_ref};
@@ -70,10 +70,10 @@ fn element_of(properties: &ExplainProperties, run: &Run, element: Element) -> Ht
     html! {
         <>
             <p class="when">
-                { from.say(*language) }
+                { from.localize(*language) }
                 if until > from {
-                    { " – " }{ until.say(*language) }
-                    <span class="quiet">{ " · " }{ until.since(from).say(*language) }</span>
+                    { " – " }{ until.localize(*language) }
+                    <span class="quiet">{ " · " }{ until.since(from).localize(*language) }</span>
                 }
             </p>
             <p>{ run.scene.words(element).in_language(*language).to_owned() }</p>
@@ -94,7 +94,7 @@ fn offer(properties: &ExplainProperties, run: &Run, whose: Whose) -> Html {
     let lane = run.scene.lanes.iter().find(|lane| lane.whose == whose);
     html! {
         <>
-            <p class="when">{ at.say(*language) }</p>
+            <p class="when">{ at.localize(*language) }</p>
             <p>{ lane.map(|lane| lane.words.in_language(*language).to_owned()) }</p>
             <p class="buttons">
                 { for Blow::of(whose).iter().copied().map(|blow| html! {

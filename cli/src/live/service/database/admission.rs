@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use locklab_core::history::{History, What};
 use locklab_core::i18n::Text;
-use locklab_core::say;
 use locklab_core::scenario::FaultKind;
 use locklab_core::servers::database::Access;
 use locklab_core::servers::database::sql::{Advisory, AdvisoryKey, Statement};
 use locklab_core::sim::Plan;
+use locklab_core::tr;
 
 use super::super::super::error::LiveError;
 use super::text_of;
@@ -30,10 +30,10 @@ impl Admission {
     /// Refuses a statement that would touch something else.
     pub fn admit(&mut self, text: &str) -> Result<(), LiveError> {
         let Ok(parsed) = Statement::parse(text) else {
-            return refuse(say!(
+            return refuse(tr!(
                 "the run would send a statement that Locklab does not know: {text}",
                 "这次运行会发送 Locklab 不认识的语句：{text}",
-                text = text
+                text
             ));
         };
         match parsed {
@@ -49,7 +49,7 @@ impl Admission {
                 if self.tables.contains(&table) {
                     return Ok(());
                 }
-                refuse(say!(
+                refuse(tr!(
                     "the run would touch the table \"{table}\", which it has not made",
                     "这次运行会碰到表 \"{table}\"，它不是本次运行建的",
                     table = &*table
@@ -62,10 +62,10 @@ impl Admission {
                     AdvisoryKey::Text(name) => name.to_string(),
                     AdvisoryKey::Number(number) => number.to_string(),
                 };
-                refuse(say!(
+                refuse(tr!(
                     "the run would take the advisory lock {key}, which others may use; write hashtext('{{key}}') in the listing",
                     "这次运行会使用 advisory lock {key}，别人也可能在用；请在清单里写 hashtext('{{key}}')",
-                    key = key
+                    key
                 ))
             }
         }
@@ -75,7 +75,7 @@ impl Admission {
 /// Refuses a run that harms the server, or puts something before it.
 pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
     if let Access::Pooled { .. } = plan.database_settings.access {
-        return refuse(say!(
+        return refuse(tr!(
             "this scenario has a connection pooler in front of the database, which is put only before a PostgreSQL of the run's own",
             "这个场景的数据库前面有连接池，而连接池只会放在本次运行自己启动的 PostgreSQL 前面"
         ));
@@ -84,7 +84,7 @@ pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
         matches!(kind, FaultKind::Down { .. } | FaultKind::Failover { .. } | FaultKind::Promote { .. })
     };
     if plan.faults.iter().any(|fault| harms(&fault.kind)) {
-        return refuse(say!(
+        return refuse(tr!(
             "this scenario does something to the server itself, which is never done to a server that you name",
             "这个场景会对服务器本身动手脚，在你指定的服务器上绝不会这样做"
         ));

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 use locklab_core::wire::Reply;
 use serde::{Deserialize, Serialize};
 
@@ -37,7 +37,7 @@ impl Login {
     /// Errors when it is not such an address, or when its host has no address.
     pub fn parse(text: &str) -> Result<Login, LiveError> {
         let url = ServerUrl::parse(text, FORM)?;
-        let Some(user) = url.user else { return Err(FORM.malformed(say!("it names no user", "没有写用户"))) };
+        let Some(user) = url.user else { return Err(FORM.malformed(tr!("it names no user", "没有写用户"))) };
         for (name, value) in &url.settings {
             match (name.as_str(), value.as_str()) {
                 ("sslmode", "disable" | "allow" | "prefer") => {}
@@ -45,11 +45,7 @@ impl Login {
                     return Err(FORM.encrypted());
                 }
                 _ => {
-                    return Err(FORM.malformed(say!(
-                        "there is no setting {name}",
-                        "没有 {name} 这个设置",
-                        name = name
-                    )));
+                    return Err(FORM.malformed(tr!("there is no setting {name}", "没有 {name} 这个设置", name)));
                 }
             }
         }
@@ -65,36 +61,36 @@ impl Login {
             NoConnection::Unreachable(error) => LiveError::unreachable(self)(error),
             NoConnection::Silent(given) => LiveError::Unreachable {
                 server: self.to_string(),
-                why: say!(
+                why: tr!(
                     "it did not let us in within {seconds} s",
                     "{seconds} 秒内没有允许登录",
                     seconds = given.as_secs()
                 ),
             },
             NoConnection::Strange(came) => {
-                let said = say!("malformed reply: {came}", "回复的格式不对：{came}", came = quoted(&came));
+                let said = tr!("malformed reply: {came}", "回复的格式不对：{came}", came = quoted(&came));
                 LiveError::Strange { server: self.to_string(), said }
             }
             NoConnection::Refused(reply) => LiveError::Refused { server: self.to_string(), reply },
             NoConnection::WantsPassword => self.unsuitable(
-                say!("it wants a password", "它需要密码"),
-                Some(say!("postgres://USER:PASSWORD@HOST:PORT/DATABASE", "请写 postgres://用户:密码@主机:端口/数据库")),
+                tr!("it wants a password", "它需要密码"),
+                Some(tr!("postgres://USER:PASSWORD@HOST:PORT/DATABASE", "请写 postgres://用户:密码@主机:端口/数据库")),
             ),
             NoConnection::WantsAnother => self.unsuitable(
-                say!("it asks for an authentication that is not supported", "它要求的认证方式不受支持"),
-                Some(say!(
+                tr!("it asks for an authentication that is not supported", "它要求的认证方式不受支持"),
+                Some(tr!(
                     "supported are passwords by scram-sha-256, and trust, in pg_hba.conf",
                     "支持的是 pg_hba.conf 中的 scram-sha-256 密码，以及 trust"
                 )),
             ),
             NoConnection::WantsTooManyRounds(rounds) => self.unsuitable(
-                say!(
+                tr!(
                     "it wants the password hashed {rounds} times, and {most} is the most that is done for a server",
                     "它要求对密码做 {rounds} 次哈希，而最多只会做 {most} 次",
                     rounds = rounds.to_string(),
                     most = MOST_ROUNDS
                 ),
-                Some(say!(
+                Some(tr!(
                     "if it is the server that you mean: SET scram_iterations TO 4096 there, then set the password again",
                     "如果确实是你要连的服务器：在那里 SET scram_iterations TO 4096，再重设一次密码"
                 )),
@@ -145,10 +141,10 @@ impl Schema {
         let major: u32 = version.split(['.', ' ']).next().and_then(|major| major.parse().ok()).unwrap_or(0);
         if major < OLDEST {
             return Err(self.login.unsuitable(
-                say!(
+                tr!(
                     "it is a PostgreSQL {version}; {oldest} or newer is needed",
                     "它是 PostgreSQL {version}，至少需要 {oldest}",
-                    version = version,
+                    version,
                     oldest = OLDEST
                 ),
                 None,
@@ -156,29 +152,25 @@ impl Schema {
         }
         if row.first().and_then(Reply::integer) != Some(connection.process().into()) {
             return Err(self.login.unsuitable(
-                say!("a connection pooler stands before it", "它前面有连接池"),
-                Some(say!("name the server itself", "请直接写数据库服务器的地址")),
+                tr!("a connection pooler stands before it", "它前面有连接池"),
+                Some(tr!("name the server itself", "请直接写数据库服务器的地址")),
             ));
         }
         if is_set(2) {
             return Err(self.login.unsuitable(
-                say!("it is a standby, which can only be read", "它是备库，只能读"),
-                Some(say!("name its primary", "请写它的主库")),
+                tr!("it is a standby, which can only be read", "它是备库，只能读"),
+                Some(tr!("name its primary", "请写它的主库")),
             ));
         }
         if !is_set(3) {
             let Login { user, database, .. } = &self.login;
             return Err(self.login.unsuitable(
-                say!(
-                    "{user} has no right to create a schema there",
-                    "{user} 没有在那里创建 schema 的权限",
-                    user = user
-                ),
-                Some(say!(
+                tr!("{user} has no right to create a schema there", "{user} 没有在那里创建 schema 的权限", user),
+                Some(tr!(
                     "the database's owner can give it: GRANT CREATE ON DATABASE {database} TO {user}",
                     "数据库的所有者可以授予：GRANT CREATE ON DATABASE {database} TO {user}",
-                    database = database,
-                    user = user
+                    database,
+                    user
                 )),
             ));
         }

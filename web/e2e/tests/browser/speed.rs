@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use locklab_core::i18n::Text;
-use locklab_core::say;
+use locklab_core::tr;
 use locklab_e2e::{By, ElementQueryable, Language, Look, Page, visit};
 use serde_json::json;
 
@@ -146,11 +146,11 @@ impl Figure {
 
 /// The figures as a table.
 fn table(figures: &[Figure], steps: &str, language: Language) -> String {
-    let head = say!(
+    let head = tr!(
         "|  | middle | 95 of 100 within | processor time | wanted |\n| --- | --- | --- | --- | --- |\n",
         "|  | 中位数 | 95% 不超过 | 处理器时间 | 目标 |\n| --- | --- | --- | --- | --- |\n"
     );
-    let note = say!("\nThe busy run has {steps} steps.\n", "\n其中的长运行共有 {steps} 步。\n", steps = steps);
+    let note = tr!("\nThe busy run has {steps} steps.\n", "\n其中的长运行共有 {steps} 步。\n", steps);
     let rows = figures.iter().map(|figure| figure.row(language)).collect::<String>();
     format!("{}{rows}{}", head.in_language(language), note.in_language(language))
 }
@@ -223,7 +223,7 @@ async fn attacks(page: &Page<'_>) -> anyhow::Result<Spent> {
 fn measured() -> anyhow::Result<()> {
     visit(Look::default(), async |page| {
         let (second, edit, frame) =
-            (say!("1 s", "1 秒"), say!("50 ms", "50 毫秒"), say!("95 of 100 within 20 ms", "95% 不超过 20 毫秒"));
+            (tr!("1 s", "1 秒"), tr!("50 ms", "50 毫秒"), tr!("95 of 100 within 20 ms", "95% 不超过 20 毫秒"));
         // Hundreds of frames take longer than a driver waits for a script, where other work slows them down.
         page.set_script_timeout(Duration::from_secs(600)).await?;
         let threads = json!({ "timeDomain": "threadTicks" });
@@ -234,10 +234,10 @@ fn measured() -> anyhow::Result<()> {
             print!("{}", figure.row(Language::English));
             figures.push(figure);
         };
-        measure(say!("first timeline after a cold load", "冷启动后第一次画出时间线"), &second, cold_loads(page).await?);
-        measure(say!("edit to redrawn timeline", "修改到重新画出时间线"), &edit, spent(page, EDITS).await?);
+        measure(tr!("first timeline after a cold load", "冷启动后第一次画出时间线"), &second, cold_loads(page).await?);
+        measure(tr!("edit to redrawn timeline", "修改到重新画出时间线"), &edit, spent(page, EDITS).await?);
         measure(
-            say!(
+            tr!(
                 "one jump of a clock against Redlock, five nodes: from the button to the attack, told",
                 "用一次时钟跳变攻击五节点 Redlock：从点击到说明攻击"
             ),
@@ -250,7 +250,7 @@ fn measured() -> anyhow::Result<()> {
         let count = page.text_of(".count").await?;
         let steps = count.rsplit(' ').next().unwrap_or_default().to_owned();
         measure(
-            say!("a frame while scrubbing the busy run, all of it seen", "长运行，显示全部，拖动光标时的一帧"),
+            tr!("a frame while scrubbing the busy run, all of it seen", "长运行，显示全部，拖动光标时的一帧"),
             &frame,
             spent(page, &frames(SCRUB)).await?,
         );
@@ -258,12 +258,12 @@ fn measured() -> anyhow::Result<()> {
             page.click(".control.nearer").await?;
         }
         measure(
-            say!("a frame while scrubbing it, sixteen times nearer", "长运行，放大十六倍，拖动光标时的一帧"),
+            tr!("a frame while scrubbing it, sixteen times nearer", "长运行，放大十六倍，拖动光标时的一帧"),
             &frame,
             spent(page, &frames(SCRUB)).await?,
         );
         measure(
-            say!("a frame while panning it, sixteen times nearer", "长运行，放大十六倍，平移时的一帧"),
+            tr!("a frame while panning it, sixteen times nearer", "长运行，放大十六倍，平移时的一帧"),
             &frame,
             spent(page, &frames(PAN)).await?,
         );

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use anyhow::{Context, ensure};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::say;
+use locklab_core::tr;
 
 use crate::growth::{CLIENTS, Cell, FAULTS, NODES};
 use crate::{SearchFigures, simulator};
@@ -71,28 +71,25 @@ fn of_simulator(figures: &simulator::Figures, language: Language) -> String {
     let say = |text: Text| text.in_language(language).to_owned();
     let rows = figures.rows().map(|(name, rate, ratio)| {
         let name = match name {
-            "turmoil" => say(say!("turmoil", "turmoil")),
-            "with history" => say(say!("Locklab, keeping the history", "Locklab，保留历史记录")),
-            _ => say(say!("Locklab, with nobody looking", "Locklab，不保留历史记录")),
+            "turmoil" => say(tr!("turmoil", "turmoil")),
+            "with history" => say(tr!("Locklab, keeping the history", "Locklab，保留历史记录")),
+            _ => say(tr!("Locklab, with nobody looking", "Locklab，不保留历史记录")),
         };
         vec![name, whole(rate), format!("{ratio:.1}")]
     });
-    let headings = ["".to_owned(), say(say!("commands a second", "每秒命令数")), say(say!("ratio", "倍数"))];
+    let headings = ["".to_owned(), say(tr!("commands a second", "每秒命令数")), say(tr!("ratio", "倍数"))];
     table(&headings, rows)
 }
 
 fn searches(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
     let search = &figures.search;
     let rows = [
-        (say!("Locklab's search", "Locklab 的搜索"), &search.locklab),
+        (tr!("Locklab's search", "Locklab 的搜索"), &search.locklab),
         (
-            say!("Locklab's world, searched by stateright", "Locklab 的模拟世界，由 stateright 搜索"),
+            tr!("Locklab's world, searched by stateright", "Locklab 的模拟世界，由 stateright 搜索"),
             &search.world_in_stateright,
         ),
-        (
-            say!("the lock written by hand for stateright", "为 stateright 手写的同一把锁"),
-            &search.by_hand_in_stateright,
-        ),
+        (tr!("the lock written by hand for stateright", "为 stateright 手写的同一把锁"), &search.by_hand_in_stateright),
     ];
     let rows = rows.map(|(name, searched)| {
         let ratio = format!("{:.2}", searched.per_second / search.locklab.per_second);
@@ -100,11 +97,11 @@ fn searches(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
     });
     let headings = [
         String::new(),
-        say(say!("different states", "不同状态数")),
-        say(say!("states a second", "每秒状态数")),
-        say(say!("ratio", "倍数")),
+        say(tr!("different states", "不同状态数")),
+        say(tr!("states a second", "每秒状态数")),
+        say(tr!("ratio", "倍数")),
     ];
-    let memory = say!(
+    let memory = tr!(
         "Memory of Locklab's search: {each} bytes for each state in the table at its end, {most} at most, worlds that wait included.",
         "Locklab 搜索所用内存：结束时状态表平均每个状态 {each} 字节；最多时（含待查的状态）{most}。",
         each = format!("{:.0}", search.bytes_a_state),
@@ -125,19 +122,19 @@ fn attacks(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
         ]
     });
     let headings = [
-        say(say!("attack", "攻击")),
-        say(say!("a client asks every", "客户端重试间隔")),
-        say(say!("found in", "找到用时")),
-        say(say!("states met", "遇到的状态")),
-        say(say!("faults", "故障数")),
-        say(say!("choices of order", "顺序选择数")),
+        say(tr!("attack", "攻击")),
+        say(tr!("a client asks every", "客户端重试间隔")),
+        say(tr!("found in", "找到用时")),
+        say(tr!("states met", "遇到的状态")),
+        say(tr!("faults", "故障数")),
+        say(tr!("choices of order", "顺序选择数")),
     ];
     table(&headings, rows)
 }
 
 fn sample(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
     let sample = &figures.sample;
-    let words = say!(
+    let words = tr!(
         "{runs} seeded runs of `expiry/gc-pause` on {cores} cores: {seconds} s, {rate} runs a second.",
         "`expiry/gc-pause` 的 {runs} 次带种子的运行，{cores} 个核：{seconds} 秒，每秒 {rate} 次。",
         runs = whole(sample.runs as f64),
@@ -153,8 +150,8 @@ fn growth(cells: &[Cell], say: &impl Fn(Text) -> String) -> String {
     let mut out = String::new();
     for nodes in NODES {
         let title = match nodes {
-            1 => say!("One node, `token-lua`", "一个节点，`token-lua`"),
-            nodes => say!("{nodes} nodes, `redlock`", "{nodes} 个节点，`redlock`", nodes = nodes),
+            1 => tr!("One node, `token-lua`", "一个节点，`token-lua`"),
+            nodes => tr!("{nodes} nodes, `redlock`", "{nodes} 个节点，`redlock`", nodes),
         };
         let rows = CLIENTS.map(|clients| {
             let told = FAULTS.map(|faults| {
@@ -164,7 +161,7 @@ fn growth(cells: &[Cell], say: &impl Fn(Text) -> String) -> String {
             [clients.to_string()].into_iter().chain(told).collect()
         });
         let headings: Vec<String> =
-            [say(say!("clients", "客户端"))].into_iter().chain(FAULTS.map(|faults| format!("`{faults}`"))).collect();
+            [say(tr!("clients", "客户端"))].into_iter().chain(FAULTS.map(|faults| format!("`{faults}`"))).collect();
         let gap = if out.is_empty() { "" } else { "\n" };
         let _ = write!(out, "{gap}**{}**\n\n{}", say(title), table(&headings, rows));
     }
@@ -175,19 +172,19 @@ fn cell(cell: &Cell) -> Text {
     let (states, bytes) = (whole(cell.states as f64), size(cell.bytes));
     let seconds = format!("{:.2}", cell.seconds);
     match cell.is_over {
-        true => say!(
+        true => tr!(
             "{states} states, {seconds} s, {bytes}",
             "{states} 个状态，{seconds} 秒，{bytes}",
-            states = states,
-            seconds = seconds,
-            bytes = bytes
+            states,
+            seconds,
+            bytes
         ),
-        false => say!(
+        false => tr!(
             "not over in {seconds} s: {states} states, {bytes}; reached {faults} faults and {choices} choices",
             "{seconds} 秒内未完：{states} 个状态，{bytes}；到达 {faults} 次故障、{choices} 次选择",
-            seconds = seconds,
-            states = states,
-            bytes = bytes,
+            seconds,
+            states,
+            bytes,
             faults = cell.reached.faults,
             choices = cell.reached.choices
         ),

@@ -7,8 +7,8 @@ use toml::de::{DeTable, DeValue};
 
 use super::{Problem, Problems};
 use crate::i18n::Text;
-use crate::say;
 use crate::time::{Span, SpanError};
+use crate::tr;
 
 /// The longest span that a file can say: a year.
 pub(crate) const YEAR: Span = Span::from_secs(365 * 24 * 3_600);
@@ -78,10 +78,10 @@ impl<'t> Fields<'t> {
 
     /// Says that a key is missing.
     pub(crate) fn missing(&self, key: &str, example: &str, problems: &mut Problems) {
-        problems.add(self.at.clone(), say!("`{key}` is missing", "缺少 `{key}`", key = key)).hint(say!(
+        problems.add(self.at.clone(), tr!("`{key}` is missing", "缺少 `{key}`", key)).hint(tr!(
             "write, for example, `{example}`",
             "例如写成 `{example}`",
-            example = example
+            example
         ));
     }
 
@@ -171,9 +171,11 @@ pub(crate) fn tables<'t>(
     match value.get_ref() {
         DeValue::Array(list) => list.iter().filter_map(|item| Some((table(item, problems)?, item.span()))).collect(),
         DeValue::Table(_) => {
-            problems
-                .add(value.span(), say!("`{name}` is a list of tables", "`{name}` 是一组表", name = name))
-                .hint(say!("write `[[{name}]]`", "写成 `[[{name}]]`", name = name));
+            problems.add(value.span(), tr!("`{name}` is a list of tables", "`{name}` 是一组表", name)).hint(tr!(
+                "write `[[{name}]]`",
+                "写成 `[[{name}]]`",
+                name
+            ));
             Vec::new()
         }
         other => {
@@ -212,14 +214,14 @@ pub(crate) fn span(word: &Word, bounds: RangeInclusive<Span>, problems: &mut Pro
         Ok(_) | Err(SpanError::TooFine | SpanError::TooLong) => {
             let (low, high) = (bounds.start(), bounds.end());
             let high = if *high == YEAR { "365d".to_owned() } else { high.to_string() };
-            problems
-                .add(word.at.clone(), say!("\"{given}\" is out of range", "\"{given}\" 超出范围", given = given))
-                .allowed(say!(
+            problems.add(word.at.clone(), tr!("\"{given}\" is out of range", "\"{given}\" 超出范围", given)).allowed(
+                tr!(
                     "{low} to {high}, in whole microseconds",
                     "{low} 到 {high}，最小单位为微秒",
                     low = low.to_string(),
                     high = high.to_string()
-                ));
+                ),
+            );
             None
         }
         Err(error) => {
@@ -232,17 +234,17 @@ pub(crate) fn span(word: &Word, bounds: RangeInclusive<Span>, problems: &mut Pro
 /// Says that a string is no length of time.
 pub(crate) fn not_a_span(word: &Word, error: SpanError, problems: &mut Problems) {
     let given = short(word.text);
-    let problem = problems
-        .add(word.at.clone(), say!("\"{given}\" is not a length of time", "\"{given}\" 不是时间长度", given = given));
-    problem.allowed(say!(
+    let problem =
+        problems.add(word.at.clone(), tr!("\"{given}\" is not a length of time", "\"{given}\" 不是时间长度", given));
+    problem.allowed(tr!(
         "a number with a unit: us, ms, s, m, h or d, such as \"250ms\"",
         "数字加单位：us、ms、s、m、h 或 d，例如 \"250ms\""
     ));
     if error == SpanError::NoUnit && word.text.bytes().all(|byte| byte.is_ascii_digit()) {
-        problem.hint(say!(
+        problem.hint(tr!(
             "say the unit: \"{given}s\" or \"{given}ms\"?",
             "写上单位：\"{given}s\" 还是 \"{given}ms\"？",
-            given = given
+            given
         ));
     }
 }
@@ -257,7 +259,7 @@ pub(crate) fn number(value: &Value, bounds: RangeInclusive<i64>, problems: &mut 
     if number.is_none() {
         let given = short(integer.as_str());
         let (low, high) = bounds.into_inner();
-        problems.add(value.span(), say!("{given} is out of range", "{given} 超出范围", given = given)).allowed(say!(
+        problems.add(value.span(), tr!("{given} is out of range", "{given} 超出范围", given)).allowed(tr!(
             "{low} to {high}",
             "{low} 到 {high}",
             low = low.to_string(),
@@ -271,9 +273,9 @@ pub(crate) fn number(value: &Value, bounds: RangeInclusive<i64>, problems: &mut 
 pub(crate) fn unknown_key(at: Range<usize>, given: &str, table: &str, keys: &[&str], problems: &mut Problems) {
     let given = short(given);
     let message = match table {
-        "" => say!("unknown key `{given}`", "没有 `{given}` 这个键", given = given),
+        "" => tr!("unknown key `{given}`", "没有 `{given}` 这个键", given),
         table => {
-            say!("unknown key `{given}` in {table}", "{table} 里没有 `{given}` 这个键", given = given, table = table)
+            tr!("unknown key `{given}` in {table}", "{table} 里没有 `{given}` 这个键", given, table)
         }
     };
     problems.add(at, message).names(&given, keys.iter().copied());

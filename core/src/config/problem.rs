@@ -7,7 +7,7 @@ use std::ops::Range;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use crate::i18n::{Language, Text, by_likeness, did_you_mean, nearest};
-use crate::say;
+use crate::tr;
 
 /// One thing that is wrong, at one place of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -220,10 +220,10 @@ impl Problem {
                 let like = &by_likeness(given, names)[..AS_MANY_AS_A_LINE_HOLDS];
                 let shown = Text::list(like);
                 let more = all - like.len();
-                self.allowed(say!(
+                self.allowed(tr!(
                     "{shown} and {more} others",
                     "{shown}，以及另外 {more} 个",
-                    shown = shown,
+                    shown,
                     more = more.to_string()
                 ))
             }

@@ -24,7 +24,7 @@ use sha2::{Digest, Sha256};
 
 use crate::choices::{Choices, Taken};
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 /// The version of the address format that this build writes.
 pub const VERSION: u32 = 1;
@@ -62,7 +62,7 @@ pub struct Change {
 impl Change {
     /// What follows a scenario's title and question, which speak of the scenario as it was written: what is not so in this run.
     pub fn told(changes: &Text) -> Text {
-        say!("Changed here: {changes}", "本次改动：{changes}", changes = changes)
+        tr!("Changed here: {changes}", "本次改动：{changes}", changes)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::Problems;
 use crate::i18n::Text;
-use crate::say;
+use crate::tr;
 
 /// The parser's reasons that a scenario's author can meet; a rarer one stays as the parser words it.
 const REASONS: [(&str, &str); 27] = [
@@ -53,7 +53,7 @@ pub(crate) fn not_toml(errors: &[toml::de::Error], problems: &mut Problems) {
     for error in errors {
         let why = message(error.message());
         let at = error.span().unwrap_or(0..0);
-        problems.add(at, say!("this is not TOML: {why}", "这里不符合 TOML 语法：{why}", why = why));
+        problems.add(at, tr!("this is not TOML: {why}", "这里不符合 TOML 语法：{why}", why));
     }
 }
 

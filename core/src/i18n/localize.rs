@@ -1,0 +1,183 @@
+//! Sentences with parameters, both languages side by side.
+
+use std::sync::Arc;
+
+use super::{Language, Text};
+use crate::time::{Span, Time};
+
+/// A value that a sentence can mention, worded for each language.
+pub trait Localize {
+    /// The value's words in one language.
+    fn localize(&self, language: Language) -> String;
+}
+
+/// Builds a [`Text`] from an English and a Chinese format string: `tr!("{client} waits", "{client} 在等待", client)`.
+///
+/// Arguments are written `name` or `name = value` and must implement [`Localize`]. A placeholder without an argument
+/// is a compile error, and an argument that neither string uses is a warning.
+#[macro_export]
+macro_rules! tr {
+    (@value $name:ident) => { &$name };
+    (@value $name:ident $value:expr) => { &$value };
+    ($en:literal, $zh:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {
+        $crate::i18n::Text::format([$($crate::tr!(@value $name $($value)?)),*], |language, [$($name),*]| match language {
+            $crate::i18n::Language::English => format!($en),
+            $crate::i18n::Language::Chinese => format!($zh),
+        })
+    };
+}
+
+impl<T: Localize + ?Sized> Localize for &T {
+    fn localize(&self, language: Language) -> String {
+        (**self).localize(language)
+    }
+}
+
+impl<T: Localize + ?Sized> Localize for Arc<T> {
+    fn localize(&self, language: Language) -> String {
+        (**self).localize(language)
+    }
+}
+
+impl Localize for str {
+    fn localize(&self, _: Language) -> String {
+        self.to_owned()
+    }
+}
+
+impl Localize for String {
+    fn localize(&self, _: Language) -> String {
+        self.clone()
+    }
+}
+
+impl Localize for Text {
+    fn localize(&self, language: Language) -> String {
+        self.in_language(language).to_owned()
+    }
+}
+
+/// Whole numbers, with thousands set apart: `1,234,567`.
+impl Localize for u64 {
+    fn localize(&self, _: Language) -> String {
+        let digits = self.to_string();
+        let mut grouped = String::new();
+        for (index, digit) in digits.chars().enumerate() {
+            if index > 0 && (digits.len() - index).is_multiple_of(3) {
+                grouped.push(',');
+            }
+            grouped.push(digit);
+        }
+        grouped
+    }
+}
+
+impl Localize for u32 {
+    fn localize(&self, language: Language) -> String {
+        u64::from(*self).localize(language)
+    }
+}
+
+/// A span with its unit set apart, as running text wants it: `10 s`, `1.5 秒`.
+impl Localize for Span {
+    fn localize(&self, language: Language) -> String {
+        let short = self.to_string();
+        let split = short.find(|char: char| char.is_ascii_alphabetic()).unwrap_or(short.len());
+        let (number, unit) = short.split_at(split);
+        let unit = match (language, unit) {
+            (Language::English, "m") => "min",
+            (Language::English, "us") => "µs",
+            (Language::English, unit) => unit,
+            (Language::Chinese, "h") => "小时",
+            (Language::Chinese, "m") => "分钟",
+            (Language::Chinese, "s") => "秒",
+            (Language::Chinese, "ms") => "毫秒",
+            (Language::Chinese, _) => "微秒",
+        };
+        format!("{number} {unit}")
+    }
+}
+
+/// A span where room is scarce, as drawings and states want it: `10s`, `10 秒`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Short(pub Span);
+
+impl Localize for Short {
+    fn localize(&self, language: Language) -> String {
+        match language {
+            Language::English => self.0.to_string(),
+            Language::Chinese => self.0.localize(language),
+        }
+    }
+}
+
+/// An instant since the start of the run: `10.001s`, `10.001 秒`.
+impl Localize for Time {
+    fn localize(&self, language: Language) -> String {
+        match language {
+            Language::English => self.to_string(),
+            Language::Chinese => format!("{} 秒", self.to_string().trim_end_matches('s')),
+        }
+    }
+}
+
+/// A list: `A`, `A and B`, `A, B and C`; `A 和 B`, `A、B 和 C`.
+impl<T: Localize> Localize for [T] {
+    fn localize(&self, language: Language) -> String {
+        let (comma, and) = match language {
+            Language::English => (", ", " and "),
+            Language::Chinese => ("、", " 和 "),
+        };
+        match self {
+            [] => String::new(),
+            [one] => one.localize(language),
+            [first @ .., last] => {
+                let first: Vec<String> = first.iter().map(|item| item.localize(language)).collect();
+                let and =
+                    if language == Language::Chinese { tight(and, &first, &last.localize(language)) } else { and };
+                format!("{}{and}{}", first.join(comma), last.localize(language))
+            }
+        }
+    }
+}
+
+impl<T: Localize> Localize for Vec<T> {
+    fn localize(&self, language: Language) -> String {
+        self.as_slice().localize(language)
+    }
+}
+
+/// Between two Chinese words `和` stands without the spaces that it needs beside Latin letters.
+fn tight<'a>(and: &'a str, first: &[String], last: &str) -> &'a str {
+    let latin = |char: Option<char>| char.is_some_and(|char| char.is_ascii_alphanumeric());
+    let before = first.last().and_then(|word| word.chars().next_back());
+    if latin(before) || latin(last.chars().next()) { and } else { and.trim() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sentence_has_both_languages_and_their_units() {
+        let text = tr!("{who} waited for {span}", "{who} 等了 {span}", who = "A", span = Span::from_millis(1_500));
+        assert_eq!(text, Text::new("A waited for 1.5 s", "A 等了 1.5 秒"));
+        assert_eq!(Span::from_secs(120).localize(Language::English), "2 min");
+        assert_eq!(Time(10_001_000).localize(Language::Chinese), "10.001 秒");
+    }
+
+    #[test]
+    fn lists_are_joined_as_each_language_does() {
+        let names = ["A", "B", "C"];
+        assert_eq!(names[..2].localize(Language::English), "A and B");
+        assert_eq!(names[..].localize(Language::English), "A, B and C");
+        assert_eq!(names[..].localize(Language::Chinese), "A、B 和 C");
+        assert_eq!(["读", "写"][..].localize(Language::Chinese), "读和写");
+    }
+
+    #[test]
+    fn large_numbers_are_grouped() {
+        assert_eq!(1_234_567_u64.localize(Language::English), "1,234,567");
+        assert_eq!(12_u32.localize(Language::Chinese), "12");
+    }
+}
