@@ -52,7 +52,7 @@ pub struct FolderServer {
 impl FolderServer {
     /// Serves the folder `web/dist` under a path, which starts and ends with `/`.
     pub fn start(path: &'static str) -> anyhow::Result<FolderServer> {
-        let dist = Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/dist");
+        let dist = Path::new(env!("CARGO_MANIFEST_DIR")).join("../dist");
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let url = format!("http://{}{path}", listener.local_addr()?);
         thread::spawn(move || {

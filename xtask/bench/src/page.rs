@@ -233,7 +233,7 @@ mod tests {
 
     #[test]
     fn the_pages_have_every_block() {
-        let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
+        let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
         let blocks =
             ["machine", "search", "attacks", "sample", "growth", "simulator"].map(|name| (name, String::new()));
         for page in ["performance.md", "zh/performance.md"] {

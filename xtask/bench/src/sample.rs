@@ -14,7 +14,7 @@ use crate::stopwatch::Stopwatch;
 const RUNS: u64 = 1_000_000;
 
 /// The model that docs/risk.md begins with.
-const MODEL: &str = include_str!("../../docs/models/java-service.toml");
+const MODEL: &str = include_str!("../../../docs/models/java-service.toml");
 
 /// What it came to.
 #[derive(Clone, Debug, Serialize)]

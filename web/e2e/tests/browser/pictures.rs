@@ -51,7 +51,7 @@ const PICTURES: [Picture; 10] = [
 
 /// Saves what the reader sees. WebP is a third of what the same picture is as PNG, and every browser and GitHub show it.
 async fn take(page: &Page<'_>, name: &str) -> anyhow::Result<()> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/pictures");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/pictures");
     let how = json!({ "format": "webp", "quality": 88 });
     let taken = page.browser().driver().cdp().send_raw("Page.captureScreenshot", how).await?;
     let coded = taken.get("data").and_then(Value::as_str).context("the browser takes no picture")?;

@@ -37,7 +37,7 @@ happens = ["A.wrote", "B.wrote"]
 "#;
 
 /// Two clients, five nodes, one clock that jumps: the attack that `cargo xtask performance` finds without a browser.
-const REDLOCK: &str = include_str!("../../../bench/src/redlock.toml");
+const REDLOCK: &str = include_str!("../../../../xtask/bench/src/redlock.toml");
 
 /// How often an attack is searched for.
 const SEARCHES: usize = 5;
@@ -157,7 +157,7 @@ fn table(figures: &[Figure], steps: &str, language: Language) -> String {
 
 /// Puts the figures where they stand in a page of the docs.
 fn write(page: &str, block: &str) -> anyhow::Result<()> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(page);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(page);
     let text = fs::read_to_string(&path)?;
     let (before, rest) = text.split_once(OPEN).with_context(|| format!("{page} has no `{OPEN}`"))?;
     let (_, after) = rest.split_once(CLOSE).with_context(|| format!("{page} has no `{CLOSE}`"))?;
