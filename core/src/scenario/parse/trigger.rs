@@ -23,11 +23,11 @@ pub(super) fn moment(word: &Word, names: &Names, problems: &mut Problems) -> Opt
         None => (word.text, None),
     };
     if head.trim().starts_with(|first: char| first.is_ascii_digit() || first == '-') {
-        let plus = reading::span(word, Span::ZERO..=YEAR, problems)?;
+        let plus = config::span(word, Span::ZERO..=YEAR, problems)?;
         return Some(Moment { trigger: Trigger::Start, occurrence: 1, plus });
     }
     let plus = match plus {
-        Some(plus) => reading::span(&plus, Span::ZERO..=YEAR, problems),
+        Some(plus) => config::span(&plus, Span::ZERO..=YEAR, problems),
         None => Some(Span::ZERO),
     };
     let (head, occurrence) = match head.split_once('#') {
@@ -70,7 +70,7 @@ fn executed<'w>(
     problems: &mut Problems,
 ) -> Option<Trigger> {
     if event.text != "executed" {
-        reading::unknown_name(event, ("something that a server does", "服务器会做的事"), ["executed"], problems);
+        config::unknown_name(event, ("something that a server does", "服务器会做的事"), ["executed"], problems);
         return None;
     }
     let command = command(event, parts.next(), problems)?;
@@ -98,7 +98,7 @@ fn milestone(event: &Word, problems: &mut Problems) -> Option<Milestone> {
     let milestone = Milestone::from_name(event.text);
     if milestone.is_none() {
         let names = Milestone::ALL.iter().map(|(name, _)| *name).chain(COMMAND_EVENTS);
-        reading::unknown_name(event, ("something that a client comes to", "客户端会到达的时刻"), names, problems);
+        config::unknown_name(event, ("something that a client comes to", "客户端会到达的时刻"), names, problems);
     }
     milestone
 }
@@ -112,7 +112,7 @@ fn command(event: &Word, name: Option<Word>, problems: &mut Problems) -> Option<
         return None;
     };
     if name.text.is_empty() || !name.text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_') {
-        let given = reading::short(name.text);
+        let given = config::short(name.text);
         problems
             .add(name.at, tr!("\"{given}\" is not the name of a command", "\"{given}\" 不是命令名", given))
             .allowed(tr!("a name in capitals, such as SET or EVAL", "大写的命令名，例如 SET、EVAL"));
@@ -124,7 +124,7 @@ fn command(event: &Word, name: Option<Word>, problems: &mut Problems) -> Option<
 fn occurrence(word: &Word, problems: &mut Problems) -> Option<u32> {
     let count = word.text.parse::<u32>().ok().filter(|count| (1..=OCCURRENCES).contains(count));
     if count.is_none() {
-        let given = reading::short(word.text);
+        let given = config::short(word.text);
         problems
             .add(word.at.clone(), tr!("\"#{given}\" is not a number of times", "\"#{given}\" 不是次数", given))
             .allowed(tr!("#1 to #{most}", "#1 到 #{most}", most = OCCURRENCES.to_string()));
@@ -134,7 +134,7 @@ fn occurrence(word: &Word, problems: &mut Problems) -> Option<u32> {
 
 fn nothing_more(word: Option<Word>, problems: &mut Problems) -> Option<()> {
     let Some(word) = word else { return Some(()) };
-    let given = reading::short(word.text);
+    let given = config::short(word.text);
     problems.add(word.at, tr!("\"{given}\" is one word too many", "多了 \"{given}\"", given)).allowed(tr!(
         "\"A.sent SET #2 + 1s\", \"redis.executed SET by A\"",
         "\"A.sent SET #2 + 1s\"、\"redis.executed SET by A\""
@@ -143,7 +143,7 @@ fn nothing_more(word: Option<Word>, problems: &mut Problems) -> Option<()> {
 }
 
 fn shape(word: &Word, problems: &mut Problems) {
-    let given = reading::short(word.text);
+    let given = config::short(word.text);
     problems.add(word.at.clone(), tr!("\"{given}\" is not a moment", "\"{given}\" 不是时刻", given)).allowed(tr!(
         "a time such as \"5s\", or an event such as \"A.acquired + 2s\", \"A.sent SET\", \"redis.executed SET by A\"",
         "时间（如 \"5s\"），或事件（如 \"A.acquired + 2s\"、\"A.sent SET\"、\"redis.executed SET by A\"）"

@@ -223,7 +223,7 @@ impl Pen<'_> {
         self.layout.left + self.axis.start_of_time(at) - self.shift()
     }
 
-    fn say<'t>(&self, text: &'t Text) -> &'t str {
+    fn localize<'t>(&self, text: &'t Text) -> &'t str {
         text.in_language(self.options.language)
     }
 
