@@ -8,7 +8,7 @@ use expect_test::expect_file;
 use locklab_core::check::{Report, TOTALS, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::EndReason;
-use locklab_core::i18n::{Language, Say as _};
+use locklab_core::i18n::{Language, Localize as _};
 use locklab_core::locks::{self, Kind};
 use locklab_core::scenario::{Expectation, Scenario, library};
 use locklab_core::sim::{self, Run};
