@@ -12,44 +12,39 @@
 
 mod client;
 mod consul;
+#[cfg(test)]
+mod contract_tests;
 mod dispatch;
+pub mod dsl;
 mod etcd;
-mod explained;
-mod grants;
-mod interpreter;
-mod kind;
+mod explanation;
+mod holder;
 mod kubernetes;
-mod libraries;
-pub mod listing;
-mod one_service;
 mod outbox;
 mod params;
-mod presets;
-mod reading;
 mod redisson;
 mod redlock;
 mod registry;
-mod shipped;
-#[cfg(test)]
-mod stage;
+mod single_service;
+mod spec;
 mod tables;
+#[cfg(test)]
+mod test_support;
 mod zookeeper;
 
 pub use client::{Input, LockClient, LockRequest, Output};
 pub use consul::Consul;
 pub use dispatch::Client;
+pub use dsl::interpreter::{Interpreter, MAX_RENEWALS, RENEW_EVERY};
 pub use etcd::Etcd;
-pub use grants::{ChangeCause, GrantTracker};
-pub use interpreter::{Interpreter, MAX_RENEWALS, RENEW_EVERY};
-pub use kind::{
-    Defaults, Implementation, Kind, LONGEST_TTL, Needs, ParamError, ParamProblem, Parameter, Range, Standing,
-};
+pub use holder::{ChangeCause, Fields, GrantTracker, Holding, NodeRecords, Place, Reading};
 pub use kubernetes::Kubernetes;
 pub use params::{Identity, Params, TokenForm, Value};
-pub use presets::{Difference, Preset, preset};
-pub use reading::{Fields, Holding, NodeRecords, Place, Reading};
 pub use redisson::{Multi, Redisson};
 pub use redlock::Redlock;
-pub use registry::{UnknownLock, find, kinds};
+pub use registry::{Difference, Preset, UnknownLock, find, kinds, preset};
+pub use spec::{
+    Defaults, Implementation, Kind, LONGEST_TTL, Needs, ParamError, ParamProblem, Parameter, Range, Standing,
+};
 pub use tables::tables;
 pub use zookeeper::ZooKeeper;

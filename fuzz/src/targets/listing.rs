@@ -2,7 +2,7 @@
 
 use locklab_core::i18n::Language;
 use locklab_core::locks;
-use locklab_core::locks::listing::Listing;
+use locklab_core::locks::dsl::Listing;
 
 use super::Target;
 

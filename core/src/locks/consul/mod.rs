@@ -4,15 +4,15 @@
 //! holder's session is lost, nobody gets the key for the lock-delay: a grace for a holder that has not noticed yet, which helps only one that
 //! notices in time. Sources: the sessions page of the Consul documentation; `api/lock.go`; issue 9788.
 
-mod kind;
-mod setup;
+mod config;
+mod spec;
 #[cfg(test)]
 mod tests;
 
-pub(super) use kind::kind;
-use setup::{Question, Setup};
+use config::{Question, Setup};
+pub(super) use spec::kind;
 
-use super::one_service::{Again, Answer, Attempt, OnSession, OneService, Protocol, Terms};
+use super::single_service::{Again, Answer, Attempt, OnSession, OneService, Protocol, Terms};
 use crate::history::{LockEvent, Refusal, Token};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, Reply};
@@ -29,7 +29,7 @@ struct Seen {
 
 impl Protocol for Setup {
     type Question = Question;
-    type Known = Option<super::one_service::Session<()>>;
+    type Known = Option<super::single_service::Session<()>>;
 
     /// The library refuses a second acquire of the same lock.
     const AGAIN: Again = Again::Refused;

@@ -1,9 +1,9 @@
 use expect_test::expect;
 
-use super::setup::CODE;
+use super::config::CODE;
 use super::*;
 use crate::locks::Input;
-use crate::locks::stage::{Stage, assert_asks, error};
+use crate::locks::test_support::{Stage, assert_asks, error};
 
 fn stage() -> Stage {
     Stage::new("consul", |_| {})

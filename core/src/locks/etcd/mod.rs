@@ -4,17 +4,17 @@
 //! so nobody is woken in vain. While it waits and while it holds it keeps the lease alive. After the wait it reads its own key once more:
 //! it may have lost its lease, and its place, while it waited. Source: `client/v3/concurrency` of etcd; issue 11456 for the last look.
 
-mod kind;
+mod config;
 mod reply;
-mod setup;
+mod spec;
 #[cfg(test)]
 mod tests;
 
-pub(super) use kind::kind;
+use config::{Question, Setup};
 use reply::{entered, key, lease};
-use setup::{Question, Setup};
+pub(super) use spec::kind;
 
-use super::one_service::{Again, Answer, Attempt, Inquiry, OnSession, OneService, Protocol, Session, Terms, Work};
+use super::single_service::{Again, Answer, Attempt, Inquiry, OnSession, OneService, Protocol, Session, Terms, Work};
 use crate::history::{LockEvent, Refusal, Token};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, Reply};

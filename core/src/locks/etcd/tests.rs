@@ -1,8 +1,8 @@
 use expect_test::expect;
 
-use super::setup::CODE;
+use super::config::CODE;
 use super::*;
-use crate::locks::stage::{Stage, array, assert_asks, error};
+use crate::locks::test_support::{Stage, array, assert_asks, error};
 use crate::locks::{Input, Value};
 
 fn stage(switches: &[(&str, bool)]) -> Stage {

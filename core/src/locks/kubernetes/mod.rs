@@ -6,19 +6,19 @@
 //! candidates' clocks may be apart, but not run at different rates; and a leader that cannot stop in time is not fenced. Sources:
 //! `tools/leaderelection` of client-go, and what its package documentation says of fencing.
 
-mod kind;
+mod config;
 mod record;
-mod setup;
+mod spec;
 #[cfg(test)]
 mod tests;
 
 use std::hash::{Hash, Hasher};
 
-pub(super) use kind::kind;
+use config::{Question, Setup};
 use record::Observed;
-use setup::{Question, Setup};
+pub(super) use spec::kind;
 
-use super::one_service::{Again, Answer, Attempt, Inquiry, Known, OneService, Protocol, Terms};
+use super::single_service::{Again, Answer, Attempt, Inquiry, Known, OneService, Protocol, Terms};
 use crate::history::{LockEvent, Phase, Refusal, Token};
 use crate::time::{LocalTime, Span, between, later};
 use crate::wire::Reply;

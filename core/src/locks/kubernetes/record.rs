@@ -2,7 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 
-use super::setup::{Judges, Setup};
+use super::config::{Judges, Setup};
 use crate::time::{LocalTime, Span, later};
 use crate::wire::Reply;
 

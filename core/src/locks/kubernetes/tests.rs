@@ -1,8 +1,8 @@
 use expect_test::expect;
 
-use super::setup::CODE;
+use super::config::CODE;
 use super::*;
-use crate::locks::stage::{Stage, assert_asks, error};
+use crate::locks::test_support::{Stage, assert_asks, error};
 use crate::locks::{Input, Params, Value};
 
 fn stage(change: impl FnOnce(&mut Params)) -> Stage {

@@ -9,18 +9,18 @@
 //!
 //! Source: the behaviour of Redisson 4 as its source shows it; the scripts are written anew.
 
-mod code;
-mod kind;
+mod config;
 mod multi;
-mod setup;
+mod source;
+mod spec;
 mod state;
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-pub(super) use kind::kinds;
+use config::{Act, Call, Flavor, Setup, WatchdogStops};
 pub use multi::Multi;
-use setup::{Act, Call, Flavor, Setup, WatchdogStops};
+pub(super) use spec::kinds;
 use state::{Attempt, Sent, Watchdog, Work};
 
 use super::outbox::Outbox;

@@ -9,7 +9,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use super::Redisson;
-use super::setup::{Act, Call, Flavor, Setup, millis};
+use super::config::{Act, Call, Flavor, Setup, millis};
 use crate::history::{LockEvent, Refusal};
 use crate::locks::{Identity, Input, LockClient, LockRequest, Output, Params};
 use crate::time::{LocalTime, Span, between, later};

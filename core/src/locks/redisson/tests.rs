@@ -4,7 +4,7 @@ use expect_test::expect;
 
 use super::*;
 use crate::history::Mode;
-use crate::locks::stage::{Stage, client};
+use crate::locks::test_support::{Stage, client};
 use crate::locks::{Value, find};
 use crate::wire::NodeId;
 

@@ -6,18 +6,18 @@
 //!
 //! Libraries differ from it in switches: what each one is called and does stands in [`kind`], what a library sets, in its preset.
 
-mod ballot;
-mod extend;
-mod kind;
-mod setup;
+mod config;
+mod renewal;
+mod round;
+mod spec;
 mod state;
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use ballot::{Ballot, Open};
-pub(super) use kind::kind;
-use setup::{Act, CleanUp, Extension, OnFailure, Setup, Vote};
+use config::{Act, CleanUp, Extension, OnFailure, Setup, Vote};
+use round::{Ballot, Open};
+pub(super) use spec::kind;
 use state::{Attempt, Hold, Renewal, Work};
 
 use super::outbox::Outbox;

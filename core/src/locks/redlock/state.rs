@@ -2,7 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 
-use super::ballot::Ballot;
+use super::round::Ballot;
 use crate::history::Refusal;
 use crate::time::Span;
 

@@ -2,9 +2,9 @@
 
 use expect_test::expect;
 
-use super::setup::{Act, CODE, EXTEND, RECREATE, RELEASE, Setup};
+use super::config::{Act, CODE, EXTEND, RECREATE, RELEASE, Setup};
 use super::*;
-use crate::locks::stage::{Stage, client};
+use crate::locks::test_support::{Stage, client};
 use crate::locks::{Value, find};
 use crate::wire::{NodeId, Reply};
 

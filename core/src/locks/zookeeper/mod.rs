@@ -5,17 +5,17 @@
 //! it, and the client learns that only when it hears of the ensemble again. Nobody interrupts the work meanwhile. Sources: the recipes page
 //! of ZooKeeper; Curator's documentation of its mutex and of connection states.
 
-mod kind;
-mod place;
-mod setup;
+mod config;
+mod position;
+mod spec;
 #[cfg(test)]
 mod tests;
 
-pub(super) use kind::kind;
-use place::{Place, Queued};
-use setup::{Question, Setup};
+use config::{Question, Setup};
+use position::{Place, Queued};
+pub(super) use spec::kind;
 
-use super::one_service::{Again, Answer, Attempt, OnSession, OneService, Protocol, Session, Terms};
+use super::single_service::{Again, Answer, Attempt, OnSession, OneService, Protocol, Session, Terms};
 use crate::history::{LockEvent, Refusal, Token};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, Reply};
