@@ -8,10 +8,12 @@ use std::sync::Arc;
 
 use rand_core::{RngCore, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
+use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
 /// What is being chosen; shown when a run is told choice by choice.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum ChoiceLabel {
     /// Which of several simultaneous events comes first.
     Order,
@@ -32,7 +34,7 @@ pub enum ChoiceLabel {
 }
 
 /// One choice that was not the default: the how-manieth it was, and its index.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Taken {
     /// Counts all choices of the run from 0.
     pub at: u32,

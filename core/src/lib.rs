@@ -18,7 +18,6 @@ pub mod resource;
 pub mod scenario;
 pub mod servers;
 pub mod sim;
-pub mod sorted;
 pub mod time;
 pub mod view;
 pub mod wire;

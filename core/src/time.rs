@@ -7,8 +7,10 @@ use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
 use std::str::FromStr;
 
+use serde::{Deserialize, Serialize};
+
 /// A length of time in microseconds, never negative.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Span(pub u64);
 
 impl Span {
@@ -116,7 +118,7 @@ impl FromStr for Span {
 }
 
 /// An instant of the run's true time: microseconds since its start.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Time(pub u64);
 
 impl Time {
@@ -197,7 +199,7 @@ pub fn between(from: i64, to: i64) -> Span {
 /// What one machine's clocks show at one instant, in microseconds.
 ///
 /// `wall` may jump (a clock step); `monotonic` only runs, perhaps too fast or too slow (drift).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LocalTime {
     /// The calendar clock, in microseconds since the run's epoch; can be negative after a step back.
     pub wall: i64,
@@ -216,7 +218,7 @@ impl LocalTime {
 ///
 /// `wall = true + offset + drift`, `monotonic = true + drift`. Drift is parts per million and is accumulated from the instant it was set,
 /// so changing it never makes a clock jump.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LocalClock {
     offset: i64,
     drift_ppm: i64,

@@ -1,5 +1,7 @@
 //! The figures that no property needs: counts, waiting, holding, idleness.
 
+use std::collections::BTreeMap;
+
 use super::facts::{Facts, Lease};
 use super::totals::{Interval, Ratio};
 use super::{Judge, Totals};
@@ -8,7 +10,6 @@ use crate::history::{
     CellId, ClientEvent, Effect, Event, FaultEvent, GrantEvent, Guard, Header, LockEvent, Mode, Operation, Outcome,
     Phase, What,
 };
-use crate::sorted::Sorted;
 use crate::time::Time;
 use crate::wire::{ClientId, LockId, NodeId, RecordValue};
 
@@ -23,7 +24,7 @@ pub struct Figures {
     keys: Vec<String>,
     messages: u64,
     /// The version of each cell of the resource.
-    versions: Sorted<CellId, u32>,
+    versions: BTreeMap<CellId, u32>,
     /// Whether the resource refuses by version, and so can report a conflict.
     finds_conflicts: bool,
     done: Vec<Option<bool>>,
@@ -57,7 +58,7 @@ impl Figures {
             names: header.clients.iter().map(|client| client.name.clone()).collect(),
             keys: header.locks.iter().map(|lock| lock.key.clone()).collect(),
             messages: 0,
-            versions: Sorted::new(),
+            versions: BTreeMap::new(),
             finds_conflicts: finds_conflicts(header.resource.guard),
             done: vec![None; header.clients.len()],
             hold_counts: vec![0; header.locks.len()],
@@ -207,7 +208,7 @@ impl Figures {
 
     fn effect(&mut self, before: &Facts, effect: &Effect) {
         let Some(client) = self.clients.get_mut(usize::from(effect.client.0)) else { return };
-        let version = self.versions.or_default(effect.cell);
+        let version = self.versions.entry(effect.cell).or_default();
         let changes = matches!(effect.operation, Operation::Write | Operation::Atomic);
         // Where there is no lock to try for, a change is what is tried.
         self.totals.attempts += u64::from(changes && !before.exclusion);

@@ -2,19 +2,20 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::{Header, History, Place};
 
 /// SHA-256 of a history's canonical lines.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Digest([u8; 32]);
 
 impl History {
     /// The digest of the history: the same for a simulated run natively, in the browser and replayed.
     pub fn digest(&self) -> Digest {
         let mut hasher = Sha256::new();
-        self.each_line(|line| hasher.update(line));
+        self.lines().for_each(|line| hasher.update(line));
         Digest(hasher.finalize().into())
     }
 

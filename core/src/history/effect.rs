@@ -2,14 +2,17 @@
 
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use crate::wire::{ClientId, RequestId};
 
 /// A cell of the resource, such as one order; counted from 0.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct CellId(pub u8);
 
 /// What a client shows to the resource to prove its grant.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Token {
     /// A number that grows with every grant.
     Number(u64),
@@ -18,7 +21,7 @@ pub enum Token {
 }
 
 /// A request that the resource answered, in the order of acceptance.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Effect {
     /// Who asked.
     pub client: ClientId,
@@ -47,7 +50,8 @@ impl Effect {
 }
 
 /// What is asked of the resource.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Operation {
     /// Look at the value.
     Read,
@@ -60,7 +64,8 @@ pub enum Operation {
 }
 
 /// What the resource did.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Outcome {
     /// It accepted.
     Accepted(Effected),
@@ -74,7 +79,7 @@ pub enum Outcome {
 }
 
 /// The value after an accepted request.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Effected {
     /// The version that a write was computed from (an atomic step: the version just before it).
     pub base: u32,

@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::{CellId, Effect, FaultEvent, GrantEvent, LockEvent, Machine, Mode, Operation};
 use crate::time::Time;
 use crate::wire::{ClientId, Command, LockId, NodeId, Record, Reply, RequestId};
 
 /// Something that happened, and when (true time, which nobody in the run can read).
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
     /// True time.
     pub at: Time,
@@ -18,7 +20,8 @@ pub struct Event {
 const _: () = assert!(size_of::<Event>() <= 64, "an event fits into a cache line: a run keeps many");
 
 /// What happened.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the fields are named by their types")]
 pub enum What {
     /// A client put a command on the wire.
@@ -57,7 +60,8 @@ pub enum What {
 }
 
 /// What a command is for. Phase triggers name these, so they mean the same for every lock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Phase {
     /// To get the lock.
     Acquire,
@@ -72,7 +76,8 @@ pub enum Phase {
 }
 
 /// A part of a listing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Section {
     /// `acquire:`
     Acquire,
@@ -107,7 +112,7 @@ impl Section {
 }
 
 /// Where in the lock's code a client stands.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Code {
     /// The section.
     pub section: Section,
@@ -116,7 +121,8 @@ pub struct Code {
 }
 
 /// Why a request was not answered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum LossReason {
     /// The request was lost: the server never ran it.
     RequestLost,
@@ -129,7 +135,8 @@ pub enum LossReason {
 }
 
 /// Something that a client did or learned, by its own account.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the fields are named by their types")]
 pub enum ClientEvent {
     /// It begins its steps; `run` counts its runs from 1.
@@ -153,7 +160,8 @@ pub enum ClientEvent {
 }
 
 /// Why a client is no longer inside its section.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum LeaveReason {
     /// It starts to release.
     Releasing,
@@ -164,7 +172,8 @@ pub enum LeaveReason {
 }
 
 /// How a record changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum KeyChange {
     /// It was absent and is there now.
     Created,
@@ -181,7 +190,8 @@ pub enum KeyChange {
 }
 
 /// Why a run is over.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum EndReason {
     /// Nothing was left to happen.
     Quiet,

@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use crate::time::Span;
 use crate::wire::{ClientId, Command, NodeId, RequestId};
 
 /// A machine with a clock of its own.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Machine {
     /// A client's.
     Client(ClientId),
@@ -17,7 +20,8 @@ pub enum Machine {
 }
 
 /// A fault that struck, or ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the fields are named by their types")]
 pub enum FaultEvent {
     /// A client stops: its whole process, or (`task`) only its work while its timers go on. `length` is known where the scenario says it.
@@ -57,7 +61,8 @@ pub enum FaultEvent {
 }
 
 /// What happens to one message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Trouble {
     /// It never arrives.
     Lost,

@@ -1,11 +1,13 @@
 //! What a reader of a history needs before its first event: who is who, and what was promised.
 
+use serde::{Deserialize, Serialize};
+
 use super::{CellId, Place};
 use crate::i18n::Text;
 use crate::time::Span;
 
 /// The opening of a history. Checkers and drawings know the run by this alone.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
     /// The format's version, [`super::VERSION`] when written by this build.
     pub version: u32,
@@ -38,7 +40,7 @@ pub struct Header {
 }
 
 /// What a lock promises, as far as a property asks.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Promises {
     /// Sections exclude each other. False for "no lock".
     pub exclusion: bool,
@@ -49,7 +51,7 @@ pub struct Promises {
 }
 
 /// A client of the run.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClientInfo {
     /// Its name in the scenario, such as `A`.
     pub name: String,
@@ -58,7 +60,7 @@ pub struct ClientInfo {
 }
 
 /// A server of the run.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeInfo {
     /// Its name in the scenario, such as `redis`, `replica-1`, `node-3`.
     pub name: String,
@@ -67,7 +69,8 @@ pub struct NodeInfo {
 }
 
 /// What a server is at the start of a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum NodeRole {
     /// The only server, or a master.
     Master,
@@ -78,14 +81,14 @@ pub enum NodeRole {
 }
 
 /// A lock of the run: one key, or one path, that clients exclude each other by.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LockInfo {
     /// The key or path.
     pub key: String,
 }
 
 /// The protected resource.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResourceInfo {
     /// What it is.
     pub kind: ResourceKind,
@@ -98,7 +101,8 @@ pub struct ResourceInfo {
 }
 
 /// What the lock protects.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum ResourceKind {
     /// A text to which each write appends the client's name.
     #[default]
@@ -112,7 +116,8 @@ pub enum ResourceKind {
 }
 
 /// What the resource checks before it accepts a request.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Guard {
     /// Nothing.
     #[default]

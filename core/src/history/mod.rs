@@ -6,9 +6,13 @@ mod event;
 mod fault;
 mod grant;
 mod header;
-mod lines;
+mod jsonl;
 mod lock;
+mod messages;
 mod place;
+mod validate;
+
+use serde::{Deserialize, Serialize};
 
 pub use digest::Digest;
 pub use effect::{CellId, Effect, Effected, Operation, Outcome, Token, Written};
@@ -16,8 +20,7 @@ pub use event::{ClientEvent, Code, EndReason, Event, KeyChange, LeaveReason, Los
 pub use fault::{FaultEvent, Machine, Trouble};
 pub use grant::{GrantEnd, GrantEvent, GrantId};
 pub use header::{ClientInfo, Guard, Header, LockInfo, NodeInfo, NodeRole, Promises, ResourceInfo, ResourceKind};
-pub(crate) use lines::Object;
-pub use lines::{LinesError, Problem};
+pub use jsonl::{LinesError, Problem};
 pub use lock::{LockEvent, Mode, Refusal};
 pub use place::{Place, PlaceClock};
 
@@ -25,7 +28,7 @@ pub use place::{Place, PlaceClock};
 pub const VERSION: u32 = 1;
 
 /// A whole run: its header, then everything that happened, in order.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct History {
     /// What a reader needs to know before the first event.
     pub header: Header,

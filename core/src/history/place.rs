@@ -2,11 +2,14 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 use crate::i18n::Text;
 use crate::tr;
 
 /// Where a run took place. Its text is that of a history's `played_on`, and reads back as the same place.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
 pub enum Place {
     /// In the simulator: `sim`.
     #[default]
@@ -23,7 +26,8 @@ pub enum Place {
 }
 
 /// Whose time it was on real servers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum PlaceClock {
     /// The simulator's: servers' clocks stand still until it moves them. Exact.
     Virtual,
@@ -67,6 +71,18 @@ impl fmt::Display for Place {
             }
             Place::Elsewhere(words) => f.write_str(words),
         }
+    }
+}
+
+impl From<Place> for String {
+    fn from(environment: Place) -> String {
+        environment.to_string()
+    }
+}
+
+impl From<String> for Place {
+    fn from(text: String) -> Place {
+        text.as_str().into()
     }
 }
 

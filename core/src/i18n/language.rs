@@ -1,7 +1,10 @@
 //! The languages that Locklab speaks.
 
+use serde::{Deserialize, Serialize};
+
 /// A language in which everything that a reader sees exists.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Language {
     /// English.
     #[default]

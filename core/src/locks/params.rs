@@ -1,9 +1,9 @@
 //! The numbers and switches of a lock that a scenario sets.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::history::Mode;
-use crate::sorted::Sorted;
 use crate::time::{Span, later};
 use crate::wire::NodeId;
 
@@ -27,7 +27,7 @@ pub struct Params {
     /// The nodes that serve this lock: one, or all of Redlock's.
     pub nodes: Vec<NodeId>,
     /// What only some locks know, by its name in the scenario, such as `renew_every` or `drift`; checked against the lock's own list.
-    pub extra: Sorted<String, Value>,
+    pub extra: BTreeMap<String, Value>,
 }
 
 impl Params {

@@ -5,10 +5,11 @@
 
 use std::sync::Arc;
 
+use litemap::LiteMap;
+
 use super::Statements;
 use super::home::Seen;
 use crate::history::{CellId, Effect, Effected, Guard, Operation, Outcome, Phase, ResourceKind};
-use crate::sorted::Sorted;
 use crate::wire::{ClientId, Command, Reply};
 
 /// Counts the versions of cells that live in a database.
@@ -19,9 +20,9 @@ pub struct DatabaseHome {
     versions: Vec<u32>,
     /// The token or the stamp that the last accepted write left in each cell.
     marks: Vec<String>,
-    read: Sorted<(ClientId, CellId), u32>,
+    read: LiteMap<(ClientId, CellId), u32>,
     /// Who is inside a transaction block, and what it has written there.
-    open: Sorted<ClientId, Vec<Effect>>,
+    open: LiteMap<ClientId, Vec<Effect>>,
 }
 
 impl DatabaseHome {
@@ -29,7 +30,7 @@ impl DatabaseHome {
     pub fn new(statements: Statements, initial: i64, cells: usize) -> DatabaseHome {
         let versions = vec![0; cells.max(1)];
         let marks = vec!["0".to_owned(); versions.len()];
-        DatabaseHome { statements, initial, versions, marks, read: Sorted::new(), open: Sorted::new() }
+        DatabaseHome { statements, initial, versions, marks, read: LiteMap::new(), open: LiteMap::new() }
     }
 
     /// The statements that make the rows before the run.
@@ -42,7 +43,7 @@ impl DatabaseHome {
         let Seen { client, command, reply, .. } = seen;
         match (command.name().as_str(), reply) {
             ("BEGIN", Reply::Status(_)) => {
-                self.open.or_default(client);
+                self.open.entry(client).or_default();
                 Vec::new()
             }
             ("COMMIT", Reply::Status(tag)) => {

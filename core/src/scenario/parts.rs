@@ -1,10 +1,10 @@
 //! The parts of a scenario: servers, lock, resource, clients, network.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::history::{CellId, Guard, Machine, Mode, ResourceKind};
 use crate::locks::{TokenForm, Value};
-use crate::sorted::Sorted;
 use crate::time::{Span, Time};
 use crate::wire::LockId;
 use crate::worker::{Reaction, Step};
@@ -137,7 +137,7 @@ pub struct LockSetting {
     /// How a client marks the lock as its own.
     pub token: TokenForm,
     /// What only some locks know.
-    pub extra: Sorted<String, Value>,
+    pub extra: BTreeMap<String, Value>,
 }
 
 /// The protected resource.

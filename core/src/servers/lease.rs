@@ -2,7 +2,8 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::sorted::Sorted;
+use litemap::LiteMap;
+
 use crate::time::{Span, later};
 
 /// The number of a lease.
@@ -12,7 +13,7 @@ pub(super) type LeaseId = u64;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Leases<T = ()> {
     granted: LeaseId,
-    on: Sorted<LeaseId, Lease<T>>,
+    on: LiteMap<LeaseId, Lease<T>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,7 +27,7 @@ struct Lease<T> {
 
 impl<T> Default for Leases<T> {
     fn default() -> Leases<T> {
-        Leases { granted: 0, on: Sorted::new() }
+        Leases { granted: 0, on: LiteMap::new() }
     }
 }
 
@@ -79,14 +80,14 @@ impl<T: Hash> Leases<T> {
 
     /// The leader is gone, and with it all that it knew of how much is left.
     pub fn stop_counting(&mut self) {
-        for lease in self.on.values_mut() {
+        for (_, lease) in &mut self.on {
             lease.ends = None;
         }
     }
 
     /// A new leader gives every lease its full time.
     pub fn start_anew(&mut self, now: i64) {
-        for lease in self.on.values_mut() {
+        for (_, lease) in &mut self.on {
             lease.ends = Some(later(now, lease.length));
         }
     }

@@ -1,5 +1,6 @@
 //! A scenario made ready for one lock: every name resolved, every default filled in.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Allowance, FaultClass};
@@ -13,7 +14,6 @@ use crate::scenario::{
     ClientSetting, Fault, FaultKind, LinkSetting, Memory, NetworkSetting, ResourceHome, Scenario, Topology, Trigger,
 };
 use crate::servers::{database, redis};
-use crate::sorted::Sorted;
 use crate::time::{LocalClock, Span, Time};
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId};
@@ -365,7 +365,7 @@ fn params(scenario: &Scenario, kind: &Kind, topology: &Topology) -> Vec<Params> 
         _ => vec![NodeId(0)],
     };
     let lock = &scenario.lock;
-    let known: Sorted<String, Value> = lock
+    let known: BTreeMap<String, Value> = lock
         .extra
         .iter()
         .filter(|(name, _)| kind.parameter(name).is_ok())

@@ -4,13 +4,13 @@
 //! however long the run.
 
 use std::borrow::Borrow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::history::{
     CellId, ClientEvent, Code, Event, FaultEvent, GrantEvent, GrantId, Header, History, LockEvent, Machine, NodeRole,
     Outcome, What,
 };
-use crate::sorted::Sorted;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId, Record, Records};
 
@@ -29,9 +29,9 @@ pub struct Moment {
     /// The servers, by id.
     pub nodes: Vec<NodeMoment>,
     /// The leases that are running, by lock.
-    pub leases: Sorted<(LockId, GrantId), Lease>,
+    pub leases: BTreeMap<(LockId, GrantId), Lease>,
     /// The resource's cells, by id: what was last accepted.
-    pub cells: Sorted<CellId, CellMoment>,
+    pub cells: BTreeMap<CellId, CellMoment>,
 }
 
 /// What a client believes and does.
@@ -111,8 +111,8 @@ impl Moment {
             events: 0,
             clients: vec![ClientMoment::default(); header.clients.len()],
             nodes: header.nodes.iter().map(|info| node(info.role)).collect(),
-            leases: Sorted::new(),
-            cells: Sorted::new(),
+            leases: BTreeMap::new(),
+            cells: BTreeMap::new(),
         }
     }
 

@@ -2,12 +2,15 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 use super::Bytes;
 
 /// A command as its words; the first is the command's name.
 ///
 /// Words are bytes, as Redis takes them. Commands are shared (`Arc<Command>`) and never changed.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(transparent)]
 pub struct Command {
     words: Box<[Bytes]>,
 }

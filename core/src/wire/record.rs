@@ -1,24 +1,28 @@
 //! What a service keeps: the records from which a lock's reading tells who holds it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use litemap::LiteMap;
+use serde::{Deserialize, Serialize};
+
 use super::ClientId;
-use crate::sorted::Sorted;
 use crate::time::Time;
 
 /// The value of a record.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum RecordValue {
     /// A string.
     Text(String),
     /// Fields and their values, such as a Redis hash or a database row.
-    Fields(Sorted<String, String>),
+    Fields(BTreeMap<String, String>),
     /// A list or an ordered set, first element first.
     List(Vec<String>),
 }
 
 /// One key of one service, as an observer beside the server sees it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Record {
     /// The value.
     pub value: RecordValue,
@@ -31,7 +35,7 @@ pub struct Record {
 }
 
 /// The records of one node, by key.
-pub type Records = Sorted<String, Record>;
+pub type Records = BTreeMap<String, Record>;
 
 /// The records of one node, by key, for whoever keeps them: clones share them.
-pub type SharedRecords = Sorted<Arc<str>, Arc<Record>>;
+pub type SharedRecords = LiteMap<Arc<str>, Arc<Record>>;

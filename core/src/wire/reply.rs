@@ -2,8 +2,11 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 /// A reply in the shapes of RESP2, which serve every service.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Reply {
     /// A status, such as `OK`.
     Status(String),
@@ -12,13 +15,14 @@ pub enum Reply {
     /// An integer.
     Integer(i64),
     /// A string of bytes.
-    Bulk(Vec<u8>),
+    Bulk(#[serde(with = "super::bytes::text_or_array")] Vec<u8>),
     /// No such value.
     Nil,
-    /// A list of replies.
-    Array(Vec<Reply>),
     /// A list that is not there (RESP2's null array, such as EXEC after a lost WATCH).
     NilArray,
+    /// An array. Untagged, so that the deepest reply of a script fits the nesting limit of `serde_json`.
+    #[serde(untagged)]
+    Array(Vec<Reply>),
 }
 
 impl Reply {

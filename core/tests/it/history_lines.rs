@@ -1,5 +1,6 @@
 //! Histories as JSON lines.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use expect_test::expect;
@@ -7,7 +8,6 @@ use locklab_core::history::{
     CellId, ClientEvent, Code, Effect, EndReason, FaultEvent, GrantEnd, GrantId, History, KeyChange, LeaveReason,
     LockEvent, LossReason, Machine, Operation, Outcome, Phase, Problem, Refusal, Section, Token, Trouble, What,
 };
-use locklab_core::sorted::Sorted;
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Record, RecordValue, Reply, RequestId};
 
@@ -46,7 +46,7 @@ fn everything() -> History {
         run.what(What::Missed { client: A, node, request, why });
     }
     run.what(What::Pushed { client: A, node, message: Arc::new(Reply::bulk("m")) });
-    let fields = Sorted::from([("a".to_owned(), "1".to_owned()), ("b".to_owned(), String::new())]);
+    let fields = BTreeMap::from([("a".to_owned(), "1".to_owned()), ("b".to_owned(), String::new())]);
     for value in [RecordValue::Text("t".into()), RecordValue::Fields(fields), RecordValue::List(vec!["x".into()])] {
         let record = Record { value, gone_at: Some(Time(u64::MAX)), created_by: Some(A), created: 3 };
         run.what(What::Key {
@@ -192,7 +192,7 @@ fn ids_beyond_the_header_never_reach_a_reader() {
         history.events.push(locklab_core::history::Event { at: Time(2_000_000), what });
         assert!(matches!(
             History::from_lines(&history.to_lines()).expect_err("unknown id").problem,
-            Problem::Unknown { .. }
+            Problem::UnknownId { .. }
         ));
     };
     refuses(What::Grant {

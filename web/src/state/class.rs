@@ -1,11 +1,11 @@
 //! The course: which lesson is open, and how far its class has come.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use locklab_core::i18n::Language;
 use locklab_core::lesson::{COURSE, Lesson, Scene};
 use locklab_core::scenario::library;
-use locklab_core::sorted::Sorted;
 
 use super::{Piece, Played, Source, State, Trouble, View};
 
@@ -25,7 +25,7 @@ pub struct Class {
     /// Whether the letters are large, for a projector.
     pub large: bool,
     /// The lessons that have been loaded.
-    loaded: Sorted<(usize, Language), Rc<Loaded>>,
+    loaded: BTreeMap<(usize, Language), Rc<Loaded>>,
 }
 
 /// How far a lesson has come.

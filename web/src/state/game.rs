@@ -1,5 +1,6 @@
 //! "Break this lock": the level that is open, the faults that the reader has placed, and how it went so far.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use locklab_core::explore::{Answer, Search, allowance_of};
@@ -7,7 +8,6 @@ use locklab_core::game::{LEVELS, Level};
 use locklab_core::i18n::Text;
 use locklab_core::scenario::{self, Moment, Trigger};
 use locklab_core::sim::{self, FaultClass};
-use locklab_core::sorted::Sorted;
 use locklab_core::time::Span;
 
 use super::{Cursor, Move, Piece, Source, State, View};
@@ -23,9 +23,9 @@ pub struct Game {
     /// Whether the reader says that this level cannot be broken.
     pub is_given_up: bool,
     /// What the search says of the levels that it has searched.
-    searched: Sorted<usize, Rc<Par>>,
+    searched: BTreeMap<usize, Rc<Par>>,
     /// The fewest faults with which each level has been solved, by its name; for one that cannot be broken, none.
-    pub solved: Sorted<String, usize>,
+    pub solved: BTreeMap<String, usize>,
 }
 
 /// What the search says of a level.
@@ -207,7 +207,7 @@ impl State {
             }
         };
         if let Some(faults) = solved {
-            let best = self.game.solved.or_insert_with(level.name.to_owned(), || faults);
+            let best = self.game.solved.entry(level.name.to_owned()).or_insert(faults);
             *best = faults.min(*best);
         }
         self

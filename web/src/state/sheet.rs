@@ -1,10 +1,10 @@
 //! The matrix in the page: every mechanism against every threat, as far as it has been played.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use locklab_core::compare::{Found, Mechanism, Threat, mechanisms};
 use locklab_core::i18n::Text;
-use locklab_core::sorted::Sorted;
 
 use super::hunt::opened;
 use super::{Played, State, View};
@@ -14,7 +14,7 @@ use crate::errand::{CellName, PlayedCell, Report};
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Sheet {
     /// The cells that have been played.
-    entries: Rc<Sorted<CellName, Rc<Entry>>>,
+    entries: Rc<BTreeMap<CellName, Rc<Entry>>>,
     /// What the names of the rows that are shown have in common.
     pub filter: String,
     /// The cell that is explained.

@@ -2,12 +2,13 @@
 
 use std::hash::{Hash, Hasher};
 
+use litemap::LiteMap;
+
 use crate::check::evidence::Evidence;
 use crate::check::facts::Facts;
 use crate::check::monitor::{Finding, Watch, finding};
 use crate::check::{Property, Violation};
 use crate::history::{CellId, ClientEvent, Effect, EndReason, Event, Header, Operation, Outcome, ResourceKind, What};
-use crate::sorted::Sorted;
 
 /// Broken when a job's effect was accepted twice, or when the run is over and it was never accepted.
 ///
@@ -19,7 +20,7 @@ pub struct Monitor {
     job: bool,
     /// Each client's cell, and which of its runs it is in; 0 before the first.
     clients: Vec<(CellId, u32)>,
-    jobs: Sorted<(CellId, u32), Effects>,
+    jobs: LiteMap<(CellId, u32), Effects>,
     missed: u32,
     evidence: Evidence,
 }
@@ -43,7 +44,7 @@ impl Monitor {
         Monitor {
             job: header.resource.kind == ResourceKind::Job,
             clients: header.clients.iter().map(|client| (client.cell.unwrap_or_default(), 0)).collect(),
-            jobs: Sorted::new(),
+            jobs: LiteMap::new(),
             missed: 0,
             evidence: Evidence::default(),
         }
@@ -61,7 +62,7 @@ impl Monitor {
 
     fn effect(&mut self, before: &Facts, event: &Event, effect: &Effect) {
         let run = self.clients.get(usize::from(effect.client.0)).map_or(0, |client| client.1);
-        let effects = self.jobs.or_default((effect.cell, run.max(1)));
+        let effects = self.jobs.entry((effect.cell, run.max(1))).or_default();
         if !matches!(effect.outcome, Outcome::Accepted(_)) {
             return;
         }
@@ -84,7 +85,7 @@ impl Watch for Monitor {
             What::Client { client, event: ClientEvent::Started { run } } => {
                 let Some(client) = self.clients.get_mut(usize::from(client.0)) else { return };
                 client.1 = *run;
-                self.jobs.or_default((client.0, *run));
+                self.jobs.entry((client.0, *run)).or_default();
             }
             What::Effect(effect) if effect.operation != Operation::Read => self.effect(before, event, effect),
             What::End(EndReason::Quiet | EndReason::Until) => {

@@ -1,9 +1,10 @@
 //! What a story is about: which violations, whose, from where to where.
 
+use std::collections::BTreeMap;
+
 use crate::check::facts::Facts;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, History, LockEvent, What};
-use crate::sorted::Sorted;
 use crate::wire::ClientId;
 
 /// More clients than this are not followed one by one.
@@ -17,7 +18,7 @@ pub struct Scope {
     /// The first violation of each property, and the overlap that a foreign release led to.
     pub firsts: Vec<Violation>,
     /// The violations among them that are made visible by one event, by its position.
-    pub at: Sorted<usize, Vec<Violation>>,
+    pub at: BTreeMap<usize, Vec<Violation>>,
     /// The clients whose doings are told.
     pub clients: Vec<ClientId>,
     /// The position of the first event that is told, and of the first that no longer is.
@@ -56,9 +57,9 @@ impl Scope {
             .position(|(position, event)| !within(position) && until.is_some_and(|until| event.at > until));
         let first = first_hold(history, &firsts);
         let faults = history.events.iter().filter(|event| matches!(event.what, What::Fault(_))).count();
-        let mut at: Sorted<usize, Vec<Violation>> = Sorted::new();
+        let mut at: BTreeMap<usize, Vec<Violation>> = BTreeMap::new();
         for violation in &firsts {
-            at.or_default(violation.event).push(violation.clone());
+            at.entry(violation.event).or_default().push(violation.clone());
         }
         Scope {
             firsts,

@@ -1,5 +1,7 @@
 //! The walk through a history that tells what took part in the violations.
 
+use std::collections::BTreeMap;
+
 use super::scope::Scope;
 use super::{effect, fault, hold};
 use crate::check::facts::Facts;
@@ -8,7 +10,6 @@ use crate::history::{
     Outcome, Phase, Refusal, Trouble, What,
 };
 use crate::i18n::Text;
-use crate::sorted::Sorted;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId, NodeId};
 
@@ -83,7 +84,7 @@ pub struct Teller<'a> {
     /// The last fault of a server, until something follows from it.
     pub(super) last_server_fault: Option<FaultEvent>,
     /// What has made each lock free, until somebody else has it.
-    freed: Sorted<LockId, Freed>,
+    freed: BTreeMap<LockId, Freed>,
     /// What is told, each with the instant at which a reader finds it in the timeline.
     sentences: Vec<(Time, Text)>,
 }
@@ -98,7 +99,7 @@ impl<'a> Teller<'a> {
             facts: Facts::start(&history.header),
             notes: vec![Notes::default(); history.header.clients.len()],
             last_server_fault: None,
-            freed: Sorted::new(),
+            freed: BTreeMap::new(),
             sentences: Vec::new(),
         }
     }

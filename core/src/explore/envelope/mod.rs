@@ -16,8 +16,9 @@ pub use axis::{Axis, AxisError};
 pub use critical::critical;
 pub use point::point;
 
+use std::collections::BTreeMap;
+
 use super::{Answer, Search};
-use crate::sorted::Sorted;
 
 /// What one point came to for one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -60,7 +61,7 @@ pub struct Stretch {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Envelope {
     unit: u64,
-    points: Sorted<u64, Option<Vec<Outcome>>>,
+    points: BTreeMap<u64, Option<Vec<Outcome>>>,
 }
 
 impl Envelope {
@@ -69,7 +70,7 @@ impl Envelope {
     pub fn new(from: u64, to: u64, step: u64, unit: u64, critical: &[u64]) -> Envelope {
         let (unit, step) = (unit.max(1), step.max(1));
         let on_grid = |value: u64| from + value.saturating_sub(from) / unit * unit;
-        let mut points = Sorted::new();
+        let mut points = BTreeMap::new();
         let mut add = |value: u64| {
             if (from..=to).contains(&value) {
                 points.insert(value, None);

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use litemap::LiteMap;
+
 use super::{Holding, NodeRecords};
 use crate::history::Mode;
-use crate::sorted::Sorted;
 use crate::time::Time;
 use crate::wire::{ClientId, NodeId, Record, RecordValue, SharedRecords};
 
@@ -45,7 +46,7 @@ pub(super) fn read(
     nodes: &[NodeRecords],
     names: &[Arc<str>],
 ) -> Vec<Holding> {
-    let mut held: Sorted<(ClientId, Mode), Vec<Share>> = Sorted::new();
+    let mut held: LiteMap<(ClientId, Mode), Vec<Share>> = LiteMap::new();
     for place in places {
         let at = nodes.iter().find(|node| place.node.map_or(node.master, |wanted| wanted == node.node));
         let Some(NodeRecords { node, records, .. }) = at else { continue };
@@ -56,7 +57,7 @@ pub(super) fn read(
                 continue;
             };
             let identity = (*node, hash.created);
-            held.or_default((holder, mode)).push(Share { ends, identity });
+            held.entry((holder, mode)).or_default().push(Share { ends, identity });
         }
     }
     let single = places.len() == 1;

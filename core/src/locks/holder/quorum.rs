@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use litemap::LiteMap;
+
 use super::{Holding, NodeRecords};
 use crate::history::Mode;
 use crate::locks::TokenForm;
-use crate::sorted::Sorted;
 use crate::time::Time;
 use crate::wire::{ClientId, NodeId, Record, RecordValue};
 
@@ -18,14 +19,14 @@ pub(super) fn read<'a>(
     names: &[Arc<str>],
 ) -> Option<Holding> {
     let mut configured = 0;
-    let mut votes: Sorted<&str, Vec<&Record>> = Sorted::new();
+    let mut votes: LiteMap<&str, Vec<&Record>> = LiteMap::new();
     for board in nodes {
         configured += 1;
         let Some(record) = board.records.get(key).filter(|record| record.gone_at.is_none_or(|gone| gone > now)) else {
             continue;
         };
         if let RecordValue::Text(token) = &record.value {
-            votes.or_default(token).push(record);
+            votes.entry(token).or_default().push(record);
         }
     }
     let quorum = configured / 2 + 1;

@@ -2,16 +2,16 @@
 //!
 //! The listing is the single source: what a person reads beside the timeline is what is sent.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::history::{Code, Section};
-use crate::sorted::Sorted;
 
 /// A listing taken apart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Listing {
     lines: Vec<Line>,
-    scripts: Sorted<String, Arc<str>>,
+    scripts: BTreeMap<String, Arc<str>>,
 }
 
 /// A line that sends a command.
@@ -27,7 +27,7 @@ const COMMANDS: [&str; 6] = ["EVAL", "SUBSCRIBE", "UNSUBSCRIBE", "WAIT", "PEXPIR
 
 impl Listing {
     pub fn read(text: &str) -> Listing {
-        let (mut lines, mut scripts) = (Vec::new(), Sorted::new());
+        let (mut lines, mut scripts) = (Vec::new(), BTreeMap::new());
         let mut section = None;
         let mut script: Option<(String, String)> = None;
         for (number, line) in (1..).zip(text.lines()) {

@@ -1,5 +1,6 @@
 //! `[lock]`: which lock it is and its parameters.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -10,7 +11,6 @@ use crate::config::{Fields, Problems, Value as Written, Word, YEAR, number, shor
 use crate::i18n::Text;
 use crate::locks::{Kind, TokenForm, Value};
 use crate::scenario::LockSetting;
-use crate::sorted::Sorted;
 use crate::time::Span;
 use crate::tr;
 
@@ -44,7 +44,7 @@ pub(super) struct Lock {
     /// How long a client waits unless it says so itself.
     pub(super) wait: Option<Span>,
     /// Where each parameter stands.
-    pub(super) places: Sorted<String, Range<usize>>,
+    pub(super) places: BTreeMap<String, Range<usize>>,
 }
 
 /// How the keys were written.
@@ -78,7 +78,7 @@ pub(super) fn lock(table: &DeTable, fields: &Fields, cells: &[Arc<str>], problem
     let timeout = fields.span("timeout", SHORTEST..=SLOWEST, problems).or(defaults.timeout);
     let token = fields.one_of("token", &TOKENS, problems).unwrap_or(defaults.token);
     let wait = wait(fields, problems);
-    let mut extra = Sorted::new();
+    let mut extra = BTreeMap::new();
     for (key, value) in table.iter().filter(|(key, _)| !KEYS.contains(&key.get_ref().as_ref())) {
         extra.extend(extra_value(value, problems).map(|value| (key.get_ref().to_string(), value)));
     }

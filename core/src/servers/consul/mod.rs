@@ -27,9 +27,10 @@ mod tests;
 
 use std::hash::{Hash, Hasher};
 
+use litemap::LiteMap;
+
 use super::lease::{LeaseId, Leases};
 use super::service::{Delivery, Execution, Outcome, Service};
-use crate::sorted::Sorted;
 use crate::time::{LocalClock, LocalTime, Span, Time, later};
 use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
@@ -42,13 +43,13 @@ type SessionId = LeaseId;
 /// A Consul cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Consul {
-    keys: Sorted<String, Entry>,
+    keys: LiteMap<String, Entry>,
     /// The index of the latest write.
     index: u64,
     /// Who is taken to be alive.
     sessions: Leases<Session>,
     /// Until when, by the leader's monotonic clock, nobody may acquire which key.
-    delays: Sorted<String, i64>,
+    delays: LiteMap<String, i64>,
     /// Who waits until which key's index is above which.
     queries: Vec<Query>,
 }
@@ -152,7 +153,7 @@ impl Consul {
             created: index,
             created_by: client,
         };
-        let entry = self.keys.or_insert_with(key.to_owned(), fresh);
+        let entry = self.keys.entry(key.to_owned()).or_insert_with(fresh);
         // Who holds it already only writes the value.
         if entry.session.is_none() {
             entry.lock_index += 1;

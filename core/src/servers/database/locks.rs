@@ -4,10 +4,11 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
+use litemap::LiteMap;
+
 use super::datum::Datum;
 use super::session::SessionId;
 use super::sql::AdvisoryKey;
-use crate::sorted::Sorted;
 use crate::wire::ClientId;
 
 /// Something that one session at a time may hold.
@@ -53,7 +54,7 @@ struct Waiter {
 /// All locks of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Locks {
-    held: Sorted<Lockable, Hold>,
+    held: LiteMap<Lockable, Hold>,
     taken: u64,
 }
 
@@ -84,7 +85,7 @@ impl Locks {
 
     /// Waits no longer.
     pub fn stop_waiting(&mut self, session: SessionId) {
-        for hold in self.held.values_mut() {
+        for (_, hold) in &mut self.held {
             hold.queue.retain(|waiter| waiter.session != session);
         }
     }
@@ -98,7 +99,7 @@ impl Locks {
 
     /// A transaction is over. Gives the sessions whose wait is over, too.
     pub fn end_transaction(&mut self, session: SessionId) -> Vec<SessionId> {
-        for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
+        for (_, hold) in self.held.iter_mut().filter(|(_, hold)| hold.holder == session) {
             hold.transaction = false;
         }
         self.hand_on(|_, hold| hold.holder == session)
@@ -106,7 +107,7 @@ impl Locks {
 
     /// A session gives back all that it holds for itself.
     pub fn end_session(&mut self, session: SessionId) -> Vec<SessionId> {
-        for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
+        for (_, hold) in self.held.iter_mut().filter(|(_, hold)| hold.holder == session) {
             hold.depth = 0;
         }
         self.hand_on(|_, hold| hold.holder == session)

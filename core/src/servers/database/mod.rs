@@ -65,7 +65,7 @@ pub use settings::{Access, Settings};
 
 use std::sync::Arc;
 
-use crate::sorted::Sorted;
+use litemap::LiteMap;
 use locks::Locks;
 use session::{Peer, Session, SessionId};
 use table::Table;
@@ -74,16 +74,16 @@ use table::Table;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Database {
     settings: Settings,
-    tables: Sorted<Arc<str>, Table>,
-    sessions: Sorted<SessionId, Session>,
+    tables: LiteMap<Arc<str>, Table>,
+    sessions: LiteMap<SessionId, Session>,
     /// How many sessions there have been.
     opened: u32,
     /// In which session a peer's next statement runs.
-    bound: Sorted<Peer, SessionId>,
+    bound: LiteMap<Peer, SessionId>,
     /// A pooler's sessions that nobody uses, the one used last at the end.
     idle: Vec<SessionId>,
     /// Connections that the server has ended, and what their clients will be told.
-    ended: Sorted<Peer, SqlError>,
+    ended: LiteMap<Peer, SqlError>,
     locks: Locks,
     /// How many rows have been created.
     created: u64,

@@ -1,10 +1,11 @@
 //! What an observer beside the server sees: rows, and who holds which lock.
 
+use std::collections::BTreeMap;
+
 use super::Database;
 use super::datum::Datum;
 use super::locks::Lockable;
 use super::table::{Row, Table, Values};
-use crate::sorted::Sorted;
 use crate::time::{LocalClock, Time};
 use crate::wire::{Record, RecordValue, Records};
 
@@ -44,7 +45,7 @@ impl Database {
 fn record_of(table: &Table, row: &Row, values: &Values, gone_at: Option<Time>) -> Record {
     let columns = table.columns.iter().zip(values.iter());
     let shown = columns.filter(|(_, value)| **value != Datum::Null);
-    let fields: Sorted<String, String> =
+    let fields: BTreeMap<String, String> =
         shown.map(|(column, value)| (column.name.to_string(), value.to_string())).collect();
     Record { value: RecordValue::Fields(fields), gone_at, created_by: row.created_by, created: row.created }
 }

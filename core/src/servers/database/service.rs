@@ -49,10 +49,10 @@ impl Service for Database {
     }
 
     fn down(&mut self, _now: LocalTime) {
-        for row in self.tables.values_mut().flat_map(|table| table.rows.values_mut()) {
+        for (_, row) in self.tables.iter_mut().flat_map(|(_, table)| &mut table.rows) {
             row.pending = None;
         }
-        for table in self.tables.values_mut() {
+        for (_, table) in &mut self.tables {
             table.rows.retain(|_, row| row.committed.is_some());
         }
         self.sessions.clear();
@@ -65,7 +65,7 @@ impl Service for Database {
     /// What was committed is on its disk. Without its data it has its tables, and nothing in them.
     fn up(&mut self, _now: LocalTime, data_kept: bool) {
         if !data_kept {
-            self.tables.values_mut().for_each(|table| table.rows.clear());
+            self.tables.iter_mut().for_each(|(_, table)| table.rows.clear());
         }
     }
 

@@ -3,11 +3,12 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use litemap::LiteMap;
+
 use super::datum::Datum;
 use super::session::SessionId;
 use super::sql::{Column, Comparison, Condition, Expression, Operator};
 use super::{SqlError, Type};
-use crate::sorted::Sorted;
 use crate::wire::ClientId;
 
 /// The values of a row, in the order of its table's columns.
@@ -20,7 +21,7 @@ pub(super) struct Table {
     pub columns: Vec<Column>,
     /// Which column is the primary key.
     pub primary: usize,
-    pub rows: Sorted<Datum, Row>,
+    pub rows: LiteMap<Datum, Row>,
 }
 
 /// A row in its versions: what is committed, and what one open transaction makes of it.

@@ -1,9 +1,9 @@
 //! The keys and the revision of the store.
 
+use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
 use super::parse::Operation;
-use crate::sorted::Sorted;
 use crate::wire::{ClientId, Reply};
 
 /// The keys of a cluster.
@@ -11,13 +11,13 @@ use crate::wire::{ClientId, Reply};
 pub(super) struct Store {
     /// The revision of the latest write.
     revision: u64,
-    keys: Sorted<String, Entry>,
+    keys: BTreeMap<String, Entry>,
 }
 
 impl Default for Store {
     /// An empty store is at revision 1 from its birth.
     fn default() -> Store {
-        Store { revision: 1, keys: Sorted::new() }
+        Store { revision: 1, keys: BTreeMap::new() }
     }
 }
 

@@ -20,17 +20,17 @@
 //! One namespace, Leases only, no watch, no admission, no rate limit; the cluster's etcd below it is taken to be always there. Source: the
 //! API conventions (concurrency control) and the Lease reference of the Kubernetes documentation.
 
+use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
 use super::service::{Delivery, Execution, Service};
-use crate::sorted::Sorted;
 use crate::time::{LocalClock, LocalTime, Time, between};
 use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
 /// An API server and its Leases.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Kubernetes {
-    leases: Sorted<String, Lease>,
+    leases: BTreeMap<String, Lease>,
     /// The resource version of the latest write: one counter for all objects.
     version: u64,
 }
@@ -39,7 +39,7 @@ pub struct Kubernetes {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Lease {
     /// What its writers filled in.
-    fields: Sorted<String, String>,
+    fields: BTreeMap<String, String>,
     /// The write that made it what it is.
     version: u64,
     created: u64,
@@ -110,8 +110,8 @@ impl Lease {
 }
 
 /// Fields and their values, and the version that was named.
-fn read(words: &[&str]) -> Option<(Option<u64>, Sorted<String, String>)> {
-    let mut fields = Sorted::new();
+fn read(words: &[&str]) -> Option<(Option<u64>, BTreeMap<String, String>)> {
+    let mut fields = BTreeMap::new();
     for word in words {
         let (name, value) = word.split_once('=')?;
         fields.insert(name.to_owned(), value.to_owned());

@@ -73,7 +73,8 @@ pub use settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use crate::sorted::Sorted;
+use litemap::LiteMap;
+
 use crate::time::LocalTime;
 use crate::wire::{ClientId, Command, NodeId};
 use call::Call;
@@ -101,7 +102,7 @@ pub struct Redis {
     /// Who waits for a list, first come first.
     waiting: Vec<Waiting>,
     /// The script cache: source by SHA-1 in hexadecimal.
-    scripts: Arc<Sorted<Bytes, Bytes>>,
+    scripts: Arc<LiteMap<Bytes, Bytes>>,
     settings: Settings,
     scripting: Scripting,
 }

@@ -30,10 +30,11 @@ mod tests;
 
 use std::hash::{Hash, Hasher};
 
+use litemap::LiteMap;
+
 use super::lease::{LeaseId, Leases};
 use super::service::{Delivery, Execution, Outcome, Service};
 use super::watch::Watches;
-use crate::sorted::Sorted;
 use crate::time::{LocalClock, LocalTime, Span, Time};
 use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
@@ -43,9 +44,9 @@ type SessionId = LeaseId;
 /// A ZooKeeper ensemble.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ZooKeeper {
-    znodes: Sorted<String, Znode>,
+    znodes: LiteMap<String, Znode>,
     /// How many children have been created below each parent, for the numbers of sequential znodes.
-    children: Sorted<String, u64>,
+    children: LiteMap<String, u64>,
     /// The id of the latest write.
     zxid: u64,
     /// Who is taken to be alive.
@@ -125,7 +126,7 @@ impl ZooKeeper {
 
     fn create(&mut self, path: &str, data: &str, created_by: Option<ClientId>, owner: Option<SessionId>) -> Reply {
         let parent = parent(path).to_owned();
-        let number = self.children.or_insert_with(parent, u64::default);
+        let number = self.children.entry(parent).or_default();
         // Only an ephemeral znode is asked for by number here.
         let path = if owner.is_some() { format!("{path}{number:010}") } else { path.to_owned() };
         if self.znodes.contains_key(&path) {

@@ -7,7 +7,7 @@ use super::svg::{Markup, Options, STYLE, StyleSheet, axis_of, svg};
 use super::text::rows::{Row, rows};
 use super::{Highlight, Moments, Scene, Whose, scene};
 use crate::check::Report;
-use crate::history::{History, Object};
+use crate::history::History;
 use crate::i18n::{Language, Localize, Text};
 use crate::tr;
 
@@ -146,27 +146,23 @@ fn step_rows(scene: &Scene) -> Vec<Row> {
 fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (&Options, &Options)) -> String {
     let moments = Moments::new(history);
     let (wide, narrow) = (axis_of(scene, wide), axis_of(scene, narrow));
-    let mut list = String::from("[");
-    for (index, row) in step_rows(scene).iter().enumerate() {
+    let mut list = Vec::new();
+    for row in step_rows(scene) {
         let moment = moments.after(row.state as usize + 1);
         let state: Vec<String> =
             moment.lines(&history.header).iter().map(|line| line.state().in_language(language).to_owned()).collect();
-        if index > 0 {
-            list.push(',');
-        }
-        let mut step = Object::open(&mut list);
-        step.field("element", &scene.owners.get(row.at.event as usize).map(ToString::to_string));
-        step.field("event", &row.at.event);
-        step.field("narrow", &narrow.x(row.at));
-        step.field("state", &state);
-        step.field("time", &row.at.at.localize(language));
-        step.field("wide", &wide.x(row.at));
-        step.field("words", &row.words.in_language(language).to_owned());
-        step.close();
+        list.push(serde_json::json!({
+            "element": scene.owners.get(row.at.event as usize).map(ToString::to_string),
+            "event": row.at.event,
+            "narrow": narrow.x(row.at),
+            "state": state,
+            "time": row.at.at.localize(language),
+            "wide": wide.x(row.at),
+            "words": row.words.in_language(language),
+        }));
     }
-    list.push(']');
     // Inside a script element only `<` could end it.
-    list.replace('<', "\\u003c")
+    serde_json::Value::Array(list).to_string().replace('<', "\\u003c")
 }
 
 #[cfg(test)]

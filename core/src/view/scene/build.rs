@@ -1,5 +1,7 @@
 //! One pass over a history that turns each event into an element, or makes it part of one.
 
+use std::collections::BTreeMap;
+
 use super::exchange::Exchanges;
 use super::lanes::{lane_of, lanes};
 use super::words::{self, Names};
@@ -7,7 +9,6 @@ use super::{Bar, BarKind, Element, Highlight, LaneId, Mark, MarkKind, Point, Sce
 use crate::check::Unstruck;
 use crate::history::{EndReason, Event, GrantId, History, Machine, NodeRole, What};
 use crate::i18n::Text;
-use crate::sorted::Sorted;
 use crate::time::Time;
 use crate::tr;
 use crate::view::highlight;
@@ -44,10 +45,10 @@ pub(super) struct Builder<'h> {
     pub(super) history: &'h History,
     pub(super) names: Names<'h>,
     pub(super) scene: Scene,
-    pub(super) open: Sorted<Open, u32>,
-    pub(super) holders: Sorted<(LockId, GrantId), ClientId>,
-    pub(super) acquired: Sorted<(ClientId, LockId), u32>,
-    pub(super) rows: Sorted<ClientId, Vec<LockId>>,
+    pub(super) open: BTreeMap<Open, u32>,
+    pub(super) holders: BTreeMap<(LockId, GrantId), ClientId>,
+    pub(super) acquired: BTreeMap<(ClientId, LockId), u32>,
+    pub(super) rows: BTreeMap<ClientId, Vec<LockId>>,
     pub(super) master: NodeId,
     pub(super) promoted: Option<Point>,
     pub(super) exchanges: Exchanges,
@@ -74,10 +75,10 @@ impl<'h> Builder<'h> {
             history,
             names: Names(header),
             scene,
-            open: Sorted::new(),
-            holders: Sorted::new(),
-            acquired: Sorted::new(),
-            rows: Sorted::new(),
+            open: BTreeMap::new(),
+            holders: BTreeMap::new(),
+            acquired: BTreeMap::new(),
+            rows: BTreeMap::new(),
             master: NodeId(master as u8),
             promoted: None,
             exchanges: Exchanges::default(),

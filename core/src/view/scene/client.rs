@@ -102,7 +102,7 @@ impl Builder<'_> {
 
     /// The row of a client's lane on which one of its locks is drawn: in the order in which it first wants them.
     fn row(&mut self, client: ClientId, lock: LockId) -> u8 {
-        let locks = self.rows.or_default(client);
+        let locks = self.rows.entry(client).or_default();
         let row = locks.iter().position(|known| *known == lock).unwrap_or(locks.len());
         if row == locks.len() {
             locks.push(lock);

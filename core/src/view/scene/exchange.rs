@@ -7,7 +7,6 @@ use super::words;
 use super::{Element, Exchange, ExchangeTarget, MarkKind, Point, Tone, Weight, Whose};
 use crate::history::{CellId, Code, Effect, LossReason, Operation, Outcome, Phase, What};
 use crate::i18n::Text;
-use crate::sorted::Sorted;
 use crate::time::Time;
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId, RequestId};
@@ -17,10 +16,10 @@ use crate::wire::{ClientId, Command, NodeId, RequestId};
 pub(super) struct Exchanges {
     /// Grows with the run, and clients take turns in it.
     index: BTreeMap<(ClientId, RequestId), u32>,
-    last_on: Sorted<NodeId, (Time, u32)>,
-    last_by: Sorted<ClientId, (Time, u32)>,
+    last_on: BTreeMap<NodeId, (Time, u32)>,
+    last_by: BTreeMap<ClientId, (Time, u32)>,
     /// How many exchanges there were when a client's process was started anew, which numbers its requests from the beginning.
-    before: Sorted<ClientId, u32>,
+    before: BTreeMap<ClientId, u32>,
 }
 
 impl Exchanges {

@@ -1,9 +1,10 @@
 //! What lasts: sections, leases, pauses, and the like.
 
+use std::collections::BTreeMap;
+
 use super::labels::{Rect, text_width};
 use super::layout::{BAR, BAR_STEP, SMALL};
 use super::{Pen, tone_class};
-use crate::sorted::Sorted;
 use crate::view::{Bar, BarKind, Element, LaneId, Point};
 
 impl Pen<'_> {
@@ -14,7 +15,7 @@ impl Pen<'_> {
         let bars: Vec<(usize, &Bar)> = bars.collect();
         let sections = Sections::of(&bars);
         // Nobody reads a name through the hatching: what stopped a machine is told there before all else.
-        let pills: Sorted<usize, Rect> =
+        let pills: BTreeMap<usize, Rect> =
             bars.iter().filter_map(|(index, bar)| Some((*index, self.room_for_pill(bar)?))).collect();
         for depth in 0..4 {
             for (index, bar) in bars.iter().filter(|(_, bar)| depth_of(bar.kind) == depth) {
@@ -143,13 +144,13 @@ impl Pen<'_> {
 }
 
 /// The sections of each lane by their beginning, each with the latest end of it and those before: what is inside one is found at once.
-struct Sections(Sorted<LaneId, Vec<(Point, Point)>>);
+struct Sections(BTreeMap<LaneId, Vec<(Point, Point)>>);
 
 impl Sections {
     fn of(bars: &[(usize, &Bar)]) -> Sections {
-        let mut sections: Sorted<LaneId, Vec<(Point, Point)>> = Sorted::new();
+        let mut sections: BTreeMap<LaneId, Vec<(Point, Point)>> = BTreeMap::new();
         for (_, bar) in bars.iter().filter(|(_, bar)| bar.kind == BarKind::Section) {
-            let lane = sections.or_default(bar.lane);
+            let lane = sections.entry(bar.lane).or_default();
             let latest = lane.last().map_or(bar.until, |(_, latest)| bar.until.max(*latest));
             lane.push((bar.from, latest));
         }

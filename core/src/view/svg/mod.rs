@@ -25,13 +25,14 @@ mod markup;
 mod tests;
 mod zoom;
 
+use std::collections::BTreeMap;
+
 use self::labels::{Labels, Rect, text_width};
 use self::layout::{Band, Layout, ROW, SMALL};
 pub use self::legend::Signs;
 pub(in crate::view) use self::markup::Markup;
 pub use self::zoom::Zoom;
 use crate::i18n::{Language, Text};
-use crate::sorted::Sorted;
 use crate::time::Time;
 use crate::view::{Axis, AxisMode, Difference, Element, Exchange, LaneId, Point, Scene, Tone};
 
@@ -160,7 +161,7 @@ struct Pen<'s> {
     /// Whether arrows and marks go without words.
     dense: bool,
     /// The rightmost pixel of each kind of thing on each pair of lanes, to merge what would lie on top of each other.
-    last_drawn: Sorted<(&'static str, LaneId, LaneId), i64>,
+    last_drawn: BTreeMap<(&'static str, LaneId, LaneId), i64>,
 }
 
 impl<'s> Pen<'s> {
@@ -178,7 +179,7 @@ impl<'s> Pen<'s> {
             words: Vec::new(),
             unequal: Vec::new(),
             dense: false,
-            last_drawn: Sorted::new(),
+            last_drawn: BTreeMap::new(),
         }
     }
 }
@@ -229,7 +230,7 @@ impl Pen<'_> {
 
     /// Whether something of this kind was drawn on these lanes less than `gap` pixels before; if not, notes that it is now.
     fn is_merged(&mut self, kind: &'static str, lanes: (LaneId, LaneId), until: i64, gap: i64) -> bool {
-        let last = self.last_drawn.or_insert_with((kind, lanes.0, lanes.1), || i64::MIN / 2);
+        let last = self.last_drawn.entry((kind, lanes.0, lanes.1)).or_insert(i64::MIN / 2);
         let merged = until < *last + gap;
         if !merged {
             *last = until;

@@ -41,7 +41,7 @@ fn a_recorded_history_is_judged_and_drawn_and_a_broken_one_is_told_by_its_line()
     fs::write(&good, &lines)?;
     let broken = folder.path().join("broken.jsonl");
     let mut half: Vec<&str> = lines.lines().take(9).collect();
-    half[6] = "{\"at\":1,\"what\":{\"is\":\"client\",\"client\":9999}}";
+    half[6] = "{\"at\":1,\"kind\":{\"client\":{\"client\":9999}}}";
     fs::write(&broken, half.join("\n"))?;
     visit(Look::default(), async |page| {
         let before = page.text_of("code.digest").await?;

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use locklab_core::servers::database::sql::Statement;
 use locklab_core::servers::database::{Datum, EPOCH, Type};
-use locklab_core::sorted::Sorted;
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Record, RecordValue, Records, Reply};
 
@@ -133,7 +132,7 @@ impl Looker {
             let created = self.ledger.number(&name, transaction);
             records.insert(name, holder.record(created));
         }
-        let mut fields: Sorted<String, String> = shape
+        let mut fields: BTreeMap<String, String> = shape
             .columns
             .iter()
             .zip(values)

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 
 use locklab_core::servers::database::sql::Statement;
 use locklab_core::servers::{Delivery, Outcome};
-use locklab_core::sorted::Sorted;
 use locklab_core::time::Time;
 use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 use rusqlite::Connection;
@@ -58,7 +57,7 @@ impl Sqlite {
         let connection = self.connection(None)?;
         let mut statement = connection.prepare(&format!("SELECT * FROM {table}")).map_err(broken)?;
         let names: Vec<String> = statement.column_names().map(str::to_owned).collect();
-        let mut found: Vec<Sorted<String, String>> = Vec::new();
+        let mut found: Vec<BTreeMap<String, String>> = Vec::new();
         let mut rows = statement.query([]).map_err(broken)?;
         while let Some(row) = rows.next().map_err(broken)? {
             let texts = names.iter().enumerate().filter_map(|(index, name)| {

@@ -9,6 +9,7 @@ mod run;
 
 pub use engine::{ScriptBudget, was_killed};
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::Role;
@@ -18,7 +19,6 @@ use super::number;
 use super::refusal::Refusal;
 use super::settings::Memory;
 use super::verb::Verb;
-use crate::sorted::Sorted;
 use crate::wire::{Reply, script_digest};
 use engine::Ending;
 use memo::Memo;
@@ -35,9 +35,9 @@ pub struct Scripting {
 /// What has been computed before.
 #[derive(Debug, Default)]
 struct Library {
-    digests: Sorted<Bytes, Bytes>,
+    digests: BTreeMap<Bytes, Bytes>,
     /// The literals of the scripts that only compare, by digest.
-    literals: Sorted<Bytes, Option<Vec<Bytes>>>,
+    literals: BTreeMap<Bytes, Option<Vec<Bytes>>>,
     memo: Memo,
 }
 
