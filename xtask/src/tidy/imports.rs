@@ -12,8 +12,7 @@ const RULE: &str = "imports";
 
 /// Each room of the core and the rooms that it is built on.
 const ROOMS: [(&str, &[&str]); 20] = [
-    ("sorted", &[]),
-    ("time", &["sorted"]),
+    ("time", &[]),
     ("i18n", &["time"]),
     ("reading", &["i18n"]),
     ("choices", &["time"]),

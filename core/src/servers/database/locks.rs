@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use litemap::LiteMap;
+use std::collections::BTreeMap;
 
 use super::datum::Datum;
 use super::session::SessionId;
@@ -54,7 +54,7 @@ struct Waiter {
 /// All locks of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Locks {
-    held: LiteMap<Lockable, Hold>,
+    held: BTreeMap<Lockable, Hold>,
     taken: u64,
 }
 
@@ -85,7 +85,7 @@ impl Locks {
 
     /// Waits no longer.
     pub fn stop_waiting(&mut self, session: SessionId) {
-        for (_, hold) in &mut self.held {
+        for hold in self.held.values_mut() {
             hold.queue.retain(|waiter| waiter.session != session);
         }
     }
@@ -99,7 +99,7 @@ impl Locks {
 
     /// A transaction is over. Gives the sessions whose wait is over, too.
     pub fn end_transaction(&mut self, session: SessionId) -> Vec<SessionId> {
-        for (_, hold) in self.held.iter_mut().filter(|(_, hold)| hold.holder == session) {
+        for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
             hold.transaction = false;
         }
         self.hand_on(|_, hold| hold.holder == session)
@@ -107,7 +107,7 @@ impl Locks {
 
     /// A session gives back all that it holds for itself.
     pub fn end_session(&mut self, session: SessionId) -> Vec<SessionId> {
-        for (_, hold) in self.held.iter_mut().filter(|(_, hold)| hold.holder == session) {
+        for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
             hold.depth = 0;
         }
         self.hand_on(|_, hold| hold.holder == session)

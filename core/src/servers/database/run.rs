@@ -9,7 +9,7 @@ use super::datum::Datum;
 use super::locks::{Lockable, Scope as LockScope};
 use super::session::{Found, Progress, SessionId};
 use super::sql::{Advisory, AdvisoryCall, AdvisoryKey, Column, Condition, Expression, Locking, Output, Statement};
-use super::table::{Pending, Row, Scope, Table, Values};
+use super::table::{Pending, Scope, Table, Values};
 use super::turn::{Step, Turn};
 use crate::wire::Reply;
 
