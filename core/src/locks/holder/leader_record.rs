@@ -48,7 +48,7 @@ mod tests {
             created_by: Some(ClientId(0)),
             created: 1,
         };
-        let records: SharedRecords = [("lock".into(), Arc::new(record))].into();
+        let records: SharedRecords = [("lock".into(), Arc::new(record))].into_iter().collect();
         let boards = [NodeRecords { node: NodeId(0), master: true, records: &records }];
         let names: [Arc<str>; 2] = ["A".into(), "B".into()];
         let holding = |micros| read(Time(micros), "lock", TokenForm::Unique, &boards, &names);

@@ -209,7 +209,7 @@ mod tests {
                 created_by: Some(ClientId(0)),
                 created: 1,
             };
-            let records = [("lock".into(), Arc::new(created))].into();
+            let records = [("lock".into(), Arc::new(created))].into_iter().collect();
             let board = NodeRecords { node: NodeId(0), master: true, records: &records };
             let reading = Reading::Named { key: "lock".into(), token: TokenForm::Unique };
             reading.read(Time::START, &[board], &["A".into(), "B".into()])[0].holder
@@ -229,7 +229,7 @@ mod tests {
                 created_by: Some(ClientId(0)),
                 created: 1,
             };
-            let records = [("lock".into(), Arc::new(created))].into();
+            let records = [("lock".into(), Arc::new(created))].into_iter().collect();
             let board = NodeRecords { node: NodeId(0), master: true, records: &records };
             let mut holdings = reading.read(now, &[board], &[]);
             reading.attribute(&mut holdings, cause, &tracker);

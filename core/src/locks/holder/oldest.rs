@@ -34,7 +34,8 @@ mod tests {
             ("lock/2".into(), record(3, 0, 5).into()),
             ("locked".into(), record(1, 2, 20).into()),
         ]
-        .into();
+        .into_iter()
+        .collect();
         let boards = [NodeRecords { node: NodeId(0), master: true, records: &records }];
         let holder = |second| read(Time::START + Span::from_secs(second), "lock/", &boards).map(|held| held.holder.0);
         assert_eq!([holder(4), holder(5), holder(20)], [Some(0), Some(1), None]);

@@ -1,10 +1,8 @@
 //! Row locks and advisory locks: who holds them, who waits for them, and in which order.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
-
-use std::collections::BTreeMap;
 
 use super::datum::Datum;
 use super::session::SessionId;
