@@ -2,18 +2,18 @@
 //!
 //! The resource knows nothing of locks. It sees requests in some order, and that order is the truth: what it accepted happened.
 
-mod ask;
 mod cell;
-mod database_home;
-mod home;
-mod redis_home;
+mod colocated;
+mod database;
+mod redis;
+mod request;
 mod statements;
 mod value;
 
-pub use ask::Ask;
 pub use cell::Resource;
-pub use database_home::{DatabaseHome, operation as operation_of_statement};
-pub use home::{Home, Seen};
-pub use redis_home::{RedisHome, SCRIPT};
+pub use colocated::{Home, Seen};
+pub use database::{DatabaseHome, operation as operation_of_statement};
+pub use redis::{RedisHome, SCRIPT};
+pub use request::Ask;
 pub use statements::{Request, Statements};
 pub use value::{changed, initial_text, is_sold_out};

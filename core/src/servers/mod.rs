@@ -11,7 +11,7 @@ mod lease;
 pub mod redis;
 mod service;
 #[cfg(test)]
-mod typed;
+mod test_support;
 mod watch;
 pub mod zookeeper;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use educe::Educe;
 
-use super::parts::{Answer, Call, Change, Delivery, Executed};
+use super::backend::{Answer, Call, Change, Delivery, Executed};
 use super::plan::Plan;
 use super::service::{Act, Service};
 use super::{Instant, Parts};

@@ -1,7 +1,7 @@
 //! The network: routes, delays, losses and cuts.
 
 use super::Parts;
-use super::late::Late;
+use super::adversary::Late;
 use super::queue::Rank;
 use super::server::Ending;
 use super::sink::Sink;

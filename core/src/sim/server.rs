@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::adversary::Point;
-use super::parts::{Answer, Call, Change, Delivery, Executed};
+use super::backend::{Answer, Call, Change, Delivery, Executed};
 use super::queue::Rank;
 use super::sink::Sink;
 use super::state::{Blocked, ForClient, Message, Pending};

@@ -6,7 +6,7 @@
 use std::hash::Hasher;
 
 use super::Instant;
-use super::parts::{Answer, Change, Delivery, Executed};
+use super::backend::{Answer, Change, Delivery, Executed};
 use super::plan::Plan;
 use crate::history::KeyChange;
 use crate::scenario::Topology;

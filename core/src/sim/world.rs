@@ -5,14 +5,14 @@ use std::sync::Arc;
 use educe::Educe;
 use smallvec::SmallVec;
 
-use super::adversary::Adversary;
+use super::adversary::{Adversary, partial_order};
 use super::plan::Plan;
 use super::queue::{Queue, Rank};
 use super::server::Ending;
 use super::sink::Sink;
 use super::state::{ClientState, ForClient, Lift, NodeState, Pending, Stopped};
 use super::trigger::{Armed, Memory};
-use super::{Instant, Parts, independence, is_news};
+use super::{Instant, Parts, is_news};
 use crate::choices::{ChoiceLabel, Choices};
 use crate::history::{EndReason, Event, Machine, What};
 use crate::locks::GrantTracker;
@@ -238,7 +238,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
         let event = Event { at: self.now, what: what() };
         if let Some(adversary) = &mut self.adversary {
-            adversary.is_heard |= independence::is_heard(&event.what);
+            adversary.is_heard |= partial_order::is_heard(&event.what);
             if !adversary.open.is_empty() && is_news(&event.what) {
                 adversary.rounds.clear();
             }

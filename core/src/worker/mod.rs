@@ -3,9 +3,9 @@
 mod io;
 mod machine;
 mod plan;
-mod remember;
 mod resource;
 mod slot;
+mod state_hash;
 mod step;
 
 pub use io::{Input, Output};

@@ -1,12 +1,12 @@
 //! The exhaustive search: known answers, witnesses that play again, counts of states.
 
-mod alike;
 mod envelope;
 mod naive;
 mod names;
 mod quiet;
 mod reductions;
 mod risk;
+mod state_hash;
 mod stories;
 
 use locklab_core::check::{Property, check};

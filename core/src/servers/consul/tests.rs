@@ -1,5 +1,5 @@
 use super::*;
-use crate::servers::typed::{A, B, at, execute, run};
+use crate::servers::test_support::{A, B, at, execute, run};
 
 /// A cluster in which session 1 holds the key.
 fn held() -> Consul {

@@ -1,5 +1,5 @@
 use super::*;
-use crate::servers::typed::{A, B, at, execute, run};
+use crate::servers::test_support::{A, B, at, execute, run};
 
 #[test]
 fn every_write_has_the_next_revision_and_a_key_keeps_that_of_its_creation() {

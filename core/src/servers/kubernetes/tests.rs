@@ -1,5 +1,5 @@
 use super::*;
-use crate::servers::typed::{at, run};
+use crate::servers::test_support::{at, run};
 
 #[test]
 fn of_two_writers_who_read_the_same_version_the_second_is_refused() {

@@ -4,9 +4,9 @@
 
 use super::data::{Bytes, Entry, Value};
 use super::effect::{Cause, Change, Effect};
+use super::error::Refusal;
 use super::keyspace::Slot;
 use super::outcome::{Delivery, Execution, Outcome};
-use super::refusal::Refusal;
 use super::session::Caller;
 use super::{Redis, Role};
 use crate::time::LocalTime;

@@ -3,10 +3,10 @@
 //! An expiry is an absolute instant of this server's wall clock. One that is not in the future deletes the key at once.
 
 use super::call::{Answer, Call, Words};
+use super::command_table::Verb;
 use super::effect::Cause;
+use super::error::Refusal;
 use super::number;
-use super::refusal::Refusal;
-use super::verb::Verb;
 use crate::wire::Reply;
 
 /// The conditions of an EXPIRE.

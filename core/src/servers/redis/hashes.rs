@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::call::{Answer, Call, Words};
+use super::command_table::Verb;
 use super::data::{Bytes, Value};
+use super::error::Refusal;
 use super::number::{self, Decimal};
-use super::refusal::Refusal;
-use super::verb::Verb;
 use crate::wire::Reply;
 
 type Fields = Arc<Vec<(Bytes, Bytes)>>;

@@ -1,12 +1,12 @@
 //! Keys of any type: DEL, EXISTS, RENAME, COPY, KEYS, OBJECT, FLUSHALL.
 
 use super::call::{Answer, Call, Words};
+use super::command_table::Verb;
 use super::data::{Bytes, Value};
 use super::effect::{Cause, Change};
+use super::error::Refusal;
 use super::keyspace::{Keyspace, Slot};
 use super::number;
-use super::refusal::Refusal;
-use super::verb::Verb;
 use crate::wire::Reply;
 
 impl Call<'_> {

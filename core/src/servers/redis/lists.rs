@@ -4,12 +4,12 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::call::{Answer, Call, Context, Words};
+use super::command_table::Verb;
 use super::data::{Bytes, Value};
 use super::effect::Change;
+use super::error::Refusal;
 use super::number;
 use super::outcome::{Blocked, Delivery, Outcome};
-use super::refusal::Refusal;
-use super::verb::Verb;
 use crate::time::Span;
 use crate::wire::{ClientId, Reply};
 

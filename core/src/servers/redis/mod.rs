@@ -39,8 +39,11 @@
 //! replication, persistence, transactions, pub/sub and scripting of the Redis documentation, and the recorded replies in the tests.
 
 mod call;
+mod command_table;
 mod data;
+mod dispatch;
 mod effect;
+mod error;
 mod expiry;
 mod hashes;
 mod keys;
@@ -49,19 +52,16 @@ mod lists;
 mod number;
 mod observe;
 mod outcome;
-mod process;
 mod pubsub;
-mod refusal;
 mod replication;
 mod script;
 mod server;
 mod session;
 mod sets;
 mod settings;
-mod sorted;
+mod sorted_sets;
 mod strings;
 mod transaction;
-mod verb;
 
 pub use data::{Bytes, Entry, Score, Value};
 pub use effect::{Cause, Change, Effect};

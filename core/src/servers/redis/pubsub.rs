@@ -3,13 +3,13 @@
 //! A message reaches who subscribes at that instant, at most once, and nobody else ever.
 
 use super::call::{Answer, Call, Words};
+use super::command_table::Verb;
 use super::data::Bytes;
 use super::effect::Change;
+use super::error::Refusal;
 use super::keys::glob;
 use super::outcome::{Delivery, Outcome};
-use super::refusal::Refusal;
 use super::session::Session;
-use super::verb::Verb;
 use crate::wire::Reply;
 
 impl Call<'_> {

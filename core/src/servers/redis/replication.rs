@@ -7,10 +7,10 @@ use super::Redis;
 use super::call::{Answer, Call, Context, Words};
 use super::data::{Bytes, Entry, Value};
 use super::effect::{Change, Effect};
+use super::error::Refusal;
 use super::keyspace::{Keyspace, Slot};
 use super::number;
 use super::outcome::{Blocked, Delivery, Outcome};
-use super::refusal::Refusal;
 use crate::time::{LocalTime, Span};
 use crate::wire::{ClientId, NodeId, Reply};
 

@@ -2,9 +2,9 @@
 
 use super::call::{Answer, Call, Words};
 use super::data::Bytes;
+use super::error::Refusal;
 use super::keys::glob;
 use super::number;
-use super::refusal::Refusal;
 use super::settings::{Memory, StaleReads, Subscriptions};
 use super::{Redis, Role};
 use crate::wire::Reply;

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::call::{Answer, Call, Words};
+use super::command_table::Verb;
 use super::data::{Bytes, Value};
+use super::error::Refusal;
 use super::number;
-use super::refusal::Refusal;
-use super::verb::Verb;
 use crate::wire::Reply;
 
 type Members = Arc<BTreeSet<Bytes>>;

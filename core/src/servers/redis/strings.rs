@@ -3,12 +3,12 @@
 //! SET replaces value and expiry, whatever the key held; APPEND, INCR and SETRANGE keep the expiry.
 
 use super::call::{Answer, Call, Words};
+use super::command_table::Verb;
 use super::data::Bytes;
 use super::effect::Cause;
+use super::error::Refusal;
 use super::keyspace::Slot;
 use super::number::{self, Decimal};
-use super::refusal::Refusal;
-use super::verb::Verb;
 use crate::wire::Reply;
 
 /// The longest string that SETRANGE and APPEND make, in bytes: `proto-max-bulk-len` at its least, so that a run's memory is bounded.

@@ -4,8 +4,8 @@
 //! makes EXEC answer nil.
 
 use super::call::{Answer, Call, Context, Words};
+use super::dispatch::look_up;
 use super::outcome::Outcome;
-use super::process::look_up;
 use super::session::{Transaction, Watched};
 use crate::wire::Reply;
 

@@ -1,5 +1,5 @@
 use super::*;
-use crate::servers::typed::{A, B, at, execute, run};
+use crate::servers::test_support::{A, B, at, execute, run};
 
 /// An ensemble with a session of 10 s for A and one for B.
 fn connected() -> ZooKeeper {

@@ -14,11 +14,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::Role;
 use super::call::{Answer, Call, Words};
+use super::command_table::Verb;
 use super::data::Bytes;
+use super::error::Refusal;
 use super::number;
-use super::refusal::Refusal;
 use super::settings::Memory;
-use super::verb::Verb;
 use crate::wire::{Reply, script_digest};
 use engine::Ending;
 use memo::Memo;

@@ -5,12 +5,12 @@ use super::memo::Path;
 use super::pattern::{self, Piece, Symbols};
 use super::{Header, Library, MOST_DIGESTS, Scripting};
 use crate::servers::redis::call::{Call, Context, Words};
+use crate::servers::redis::command_table::Spec;
 use crate::servers::redis::data::Bytes;
+use crate::servers::redis::dispatch::look_up;
+use crate::servers::redis::error::Refusal;
 use crate::servers::redis::outcome::Outcome;
-use crate::servers::redis::process::look_up;
-use crate::servers::redis::refusal::Refusal;
 use crate::servers::redis::settings::Memory;
-use crate::servers::redis::verb::Spec;
 use crate::wire::Reply;
 
 /// What a script's commands may do.

@@ -4,11 +4,11 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use super::call::{Answer, Call, Words};
+use super::command_table::Verb;
 use super::data::{Bytes, Score, Value};
+use super::error::Refusal;
 use super::lists::range;
 use super::number;
-use super::refusal::Refusal;
-use super::verb::Verb;
 use crate::wire::Reply;
 
 type Members = Arc<Vec<(Score, Bytes)>>;

@@ -5,13 +5,13 @@
 
 use std::sync::Arc;
 
-use super::adversary::{Adversary, End, Instants};
-use super::sink::{Recorder, Sink};
-use super::state::{ForClient, Lift, Pending};
-use super::world::{Progress, World};
-use super::{Instant, Model, NotApplicable, Parts, Plan, check_modelled};
+use super::{Adversary, End, Instants};
 use crate::choices::Choices;
 use crate::history::{ClientEvent, Event, GrantEvent, LockEvent, What};
+use crate::sim::sink::{Recorder, Sink};
+use crate::sim::state::{ForClient, Lift, Pending};
+use crate::sim::world::{Progress, World};
+use crate::sim::{Instant, Model, NotApplicable, Parts, Plan, check_modelled};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
@@ -21,7 +21,7 @@ pub struct Habits {
     waits: Arc<[(ClientId, Span)]>,
     margins: Arc<[Span]>,
     /// Whether nothing is left out of what clients do again and again.
-    pub(super) is_patient: bool,
+    pub(in crate::sim) is_patient: bool,
 }
 
 /// So many steps of the run are looked at.
@@ -115,7 +115,7 @@ impl<P: Parts, S: Sink> World<P, S> {
     }
 
     /// Adds the instants before `until` from which on a habit leads to just before, or just behind, the end of a lease or what another client waits for.
-    pub(super) fn add_decisive(&self, until: Time, instants: &mut Instants) {
+    pub(in crate::sim) fn add_decisive(&self, until: Time, instants: &mut Instants) {
         let is_quiet = until.since(self.now) > Span(3);
         let Some(Adversary { habits, .. }) = self.adversary.as_ref().filter(|_| is_quiet) else { return };
         let mut add = |at: Time| {

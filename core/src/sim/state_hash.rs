@@ -6,8 +6,8 @@
 use std::hash::{Hash, Hasher};
 
 use super::adversary::End;
-use super::allowance::{Allowance, FaultClass};
-use super::late::Late;
+use super::adversary::Late;
+use super::adversary::{Allowance, FaultClass};
 use super::sink::Sink;
 use super::state::{ClientState, ForClient, NodeState, Pending};
 use super::world::World;

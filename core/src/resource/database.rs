@@ -8,7 +8,7 @@ use std::sync::Arc;
 use litemap::LiteMap;
 
 use super::Statements;
-use super::home::Seen;
+use super::colocated::Seen;
 use crate::history::{CellId, Effect, Effected, Guard, Operation, Outcome, Phase, ResourceKind};
 use crate::wire::{ClientId, Command, Reply};
 

@@ -3,7 +3,7 @@
 //! A client notices nothing between two things that happen to it. So a pause that begins anywhere between them does the same as any other, but for its end:
 //! it is placed once, with the window of instants in which it may end, and where it ends decides where it began.
 
-use super::allowance::FaultClass;
+use super::budget::FaultClass;
 use crate::time::{Span, Time};
 
 /// How long a fault of each class lasts, how far a clock steps, how late a message comes; a class without a length is as long as an adversary likes.
@@ -35,7 +35,7 @@ impl Lengths {
 
 /// The instants at which a fault with a length may end, both included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Window {
+pub(in crate::sim) struct Window {
     /// As if it had struck as soon as possible.
     pub from: Time,
     /// As if it had struck as late as possible.

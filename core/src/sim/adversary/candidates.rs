@@ -2,20 +2,20 @@
 
 use smallvec::SmallVec;
 
-use super::Parts;
-use super::adversary::{Offer, Point};
-use super::allowance::FaultClass;
-use super::sink::Sink;
-use super::state::{ForClient, Lift, Pending};
-use super::world::World;
+use super::budget::FaultClass;
+use super::{Offer, Point};
 use crate::history::{Machine, Trouble};
 use crate::scenario::{FaultKind, Leg};
+use crate::sim::Parts;
+use crate::sim::sink::Sink;
+use crate::sim::state::{ForClient, Lift, Pending};
+use crate::sim::world::World;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
 impl<P: Parts, S: Sink> World<P, S> {
     /// Tells what may strike by the clock before what happens next: only what that could notice.
-    pub(super) fn harm_before(&self, ends_first: bool, offer: &mut Offer<'_>) {
+    pub(in crate::sim) fn harm_before(&self, ends_first: bool, offer: &mut Offer<'_>) {
         // Hardly ever is one by the clock due already.
         let is_due = self.placed_faults().last().is_some_and(|last| last.by_clock && last.at >= self.now);
         if !is_due {
@@ -77,7 +77,7 @@ impl<P: Parts, S: Sink> World<P, S> {
     }
 
     /// Tells what may strike behind an event.
-    pub(super) fn harm_at(&self, point: Point, offer: &mut Offer<'_>) {
+    pub(in crate::sim) fn harm_at(&self, point: Point, offer: &mut Offer<'_>) {
         match point {
             Point::Nowhere => {}
             Point::Client(client) => {
@@ -220,7 +220,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.nodes[usize::from(node.0)].records.values().filter_map(|record| record.gone_at).max()
     }
 
-    pub(super) fn endings(&self) -> impl Iterator<Item = Time> + '_ {
+    pub(in crate::sim) fn endings(&self) -> impl Iterator<Item = Time> + '_ {
         let leases = self.grants.iter().flat_map(|grants| grants.live().filter_map(|(_, holding)| holding.ends));
         leases.filter(|ends| *ends > self.now)
     }

@@ -4,28 +4,28 @@
 
 use std::sync::Arc;
 
-use super::Parts;
-use super::adversary::{End, Open};
-use super::allowance::FaultClass;
-use super::lengths::Window;
-use super::sink::Sink;
-use super::state::{ForClient, Pending};
-use super::world::World;
+use super::budget::FaultClass;
+use super::durations::Window;
+use super::{End, Open};
 use crate::history::Trouble;
 use crate::scenario::{FaultKind, Leg, Topology};
+use crate::sim::Parts;
+use crate::sim::sink::Sink;
+use crate::sim::state::{ForClient, Pending};
+use crate::sim::world::World;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, RequestId};
 
 /// A request that is held back, or the reply to it.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Late {
+pub(in crate::sim) struct Late {
     pub client: ClientId,
     pub request: RequestId,
 }
 
 impl<P: Parts, S: Sink> World<P, S> {
     /// When a message arrives that comes `by` later than `usual`: an adversary without fixed lengths leaves that open. `there`: on the way to the server.
-    pub(super) fn come_late(&mut self, late: Late, there: bool, usual: Time, by: Span) -> Time {
+    pub(in crate::sim) fn come_late(&mut self, late: Late, there: bool, usual: Time, by: Span) -> Time {
         let leg = if there { Leg::Request } else { Leg::Reply };
         let kind = FaultKind::Message { client: late.client, leg, trouble: Trouble::Delayed(by) };
         let adversary = self.adversary.as_mut().filter(|adversary| adversary.lengths.of(FaultClass::Delay).is_none());
@@ -37,7 +37,7 @@ impl<P: Parts, S: Sink> World<P, S> {
     }
 
     /// A message that was held back arrives at an instant, `by` later than usual. On a session, what waits behind it comes right after, up to the next that is held back itself.
-    pub(super) fn let_arrive(&mut self, placed: u8, late: Late, at: Time, by: Span) {
+    pub(in crate::sim) fn let_arrive(&mut self, placed: u8, late: Late, at: Time, by: Span) {
         let Some(adversary) = &mut self.adversary else { return };
         if let FaultKind::Message { trouble, .. } = &mut Arc::make_mut(&mut adversary.placed)[usize::from(placed)].kind
         {

@@ -4,18 +4,28 @@
 //! left open, and at each later instant at which something happens the adversary may end it: just after the instant before, at that instant, or, where
 //! a lease or a record ends then, just before.
 
+mod budget;
+mod candidates;
+mod delay;
+mod durations;
+pub(super) mod partial_order;
+mod polling;
+mod timing_profile;
+
+pub use budget::{Allowance, FaultClass};
+pub(super) use delay::Late;
+pub use durations::Lengths;
+use durations::Window;
+use partial_order::REACH_MESSAGES;
+use polling::Rounds;
+pub use timing_profile::Habits;
+
 use std::sync::Arc;
 
 use smallvec::{SmallVec, smallvec};
 
 use super::Parts;
-use super::allowance::{Allowance, FaultClass};
-use super::habits::Habits;
-use super::independence::REACH_MESSAGES;
-use super::late::Late;
-use super::lengths::{Lengths, Window};
 use super::queue::Rank;
-use super::rounds::Rounds;
 use super::sink::Sink;
 use super::state::{Lift, Pending};
 use super::trigger;

@@ -4,12 +4,12 @@
 //! a transaction is being queued makes its EXEC refuse too.
 
 use super::call::{Answer, Call, Context, Words};
+use super::command_table::{Spec, Subcommand, Verb, check_subcommand};
 use super::data::Bytes;
+use super::error::Refusal;
 use super::outcome::Outcome;
-use super::refusal::Refusal;
 use super::session::Session;
 use super::settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
-use super::verb::{Spec, Subcommand, Verb, check_subcommand};
 use super::{Link, Role};
 use crate::wire::{Command, Reply};
 

@@ -8,27 +8,27 @@
 //! Nor is it tried to let something come before an adversary's stop of a client, or its end. Behind something of another machine the stop is the same; behind something of the client's own
 //! it is a stop that comes later, which is tried by itself, unless it has a fixed length.
 
-use super::Parts;
-use super::allowance::FaultClass;
-use super::queue::Rank;
-use super::sink::Sink;
-use super::state::{Lift, NodeState, Pending};
-use super::world::World;
+use super::budget::FaultClass;
 use crate::choices::ChoiceLabel;
 use crate::history::{ClientEvent, What};
 use crate::scenario::{FaultKind, Topology};
+use crate::sim::Parts;
+use crate::sim::queue::Rank;
+use crate::sim::sink::Sink;
+use crate::sim::state::{Lift, NodeState, Pending};
+use crate::sim::world::World;
 use crate::wire::ClientId;
 
 /// A step to come that may be private.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Candidate {
+pub(in crate::sim) struct Candidate {
     client: ClientId,
     /// How many questions had been asked before.
     asked: usize,
 }
 
 /// Faults that decide whether a message goes through, so that it matters what comes first, or that are as long as what waits for its turn.
-pub(super) const REACH_MESSAGES: [FaultClass; 5] =
+pub(in crate::sim) const REACH_MESSAGES: [FaultClass; 5] =
     [FaultClass::Restart, FaultClass::RestartEmpty, FaultClass::Failover, FaultClass::Partition, FaultClass::Delay];
 
 impl<P: Parts, S: Sink> World<P, S> {
@@ -47,7 +47,7 @@ impl<P: Parts, S: Sink> World<P, S> {
     }
 
     /// Whether the next thing is that an adversary stops a client or lets it go on, and that nobody else notices.
-    pub(super) fn is_one_clients_affair_next(&self) -> bool {
+    pub(in crate::sim) fn is_one_clients_affair_next(&self) -> bool {
         let Some(adversary) = &self.adversary else { return false };
         let is_of_any_length = adversary.lengths.of(FaultClass::Pause).is_none();
         match self.queue.first() {
@@ -68,7 +68,7 @@ impl<P: Parts, S: Sink> World<P, S> {
     }
 
     /// The step to come, if it may be private.
-    pub(super) fn candidate(&mut self, item: &Pending) -> Option<Candidate> {
+    pub(in crate::sim) fn candidate(&mut self, item: &Pending) -> Option<Candidate> {
         let Pending::ForClient { client, .. } = item else { return None };
         let adversary = self.adversary.as_mut()?;
         if adversary.reaches_messages || !self.plan.faults.is_empty() || self.plan.topology == Topology::Database {
@@ -80,7 +80,7 @@ impl<P: Parts, S: Sink> World<P, S> {
     }
 
     /// Takes note of whether the step that was taken was private: it told nothing that others are judged by, and left nothing open but faults.
-    pub(super) fn note_private(&mut self, candidate: Option<Candidate>) {
+    pub(in crate::sim) fn note_private(&mut self, candidate: Option<Candidate>) {
         let Some(adversary) = &mut self.adversary else { return };
         let is_private = |candidate: &Candidate| {
             let mut asked = self.choices.asked().iter().skip(candidate.asked);
@@ -91,7 +91,7 @@ impl<P: Parts, S: Sink> World<P, S> {
 }
 
 /// Whether the place of an event among those of others at its instant can matter to whoever judges.
-pub(super) fn is_heard(what: &What) -> bool {
+pub(in crate::sim) fn is_heard(what: &What) -> bool {
     let is_own = |event: &ClientEvent| {
         matches!(event, ClientEvent::Step { .. } | ClientEvent::Asked { .. } | ClientEvent::Answered { .. })
     };
