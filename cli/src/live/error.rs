@@ -8,7 +8,7 @@ use locklab_core::i18n::Text;
 use locklab_core::tr;
 
 use super::said::{cut, words};
-use crate::failure::Failure;
+use crate::error::Failure;
 
 /// What keeps a live run from being played, with what to do about it.
 #[derive(Clone, Debug)]

@@ -29,7 +29,7 @@ use super::parts::{Crew, LiveParts};
 use super::service::{self, Login, PostgreSql, RealService, Schema, ServiceParts};
 use super::stage::{Stage, folder};
 use super::supervisor::{Belonging, Supervisor};
-use crate::progress::ProgressLine;
+use crate::output::progress::ProgressLine;
 
 /// How often a run that this machine was too slow for is tried.
 const ATTEMPTS: u32 = 3;

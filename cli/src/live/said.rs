@@ -7,7 +7,7 @@ use std::io::{self, ErrorKind};
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
-use crate::failure::reason;
+use crate::error::reason;
 
 /// The most characters of an answer that are shown.
 const MOST_SHOWN: usize = 300;

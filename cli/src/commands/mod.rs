@@ -1,0 +1,16 @@
+//! One module per subcommand. Commands do not import each other.
+
+pub mod advise;
+pub mod check_history;
+pub mod compare;
+pub mod completions;
+pub mod doctor;
+pub mod envelope;
+pub mod explain;
+pub mod explore;
+pub mod list;
+pub mod merge;
+pub mod replay;
+pub mod risk;
+pub mod run;
+pub mod shrink;
