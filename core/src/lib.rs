@@ -7,6 +7,7 @@ pub mod check;
 pub mod choices;
 pub mod compare;
 mod config;
+pub mod explain;
 pub mod explore;
 pub mod game;
 pub mod history;

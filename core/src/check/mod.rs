@@ -1,38 +1,39 @@
-//! Judgement: what a history says about a lock's promises, with evidence, figures and the cause in words.
+//! Checks a history against the lock and data properties, and computes its metrics.
 //!
-//! Every [`Property`] is a fold over events, run by a [`Judge`]; [`check`] runs all of them over a whole [`crate::history::History`]. The same judge serves a
-//! simulated run, a live run and every branch of a search. Nothing here knows a scenario, a lock's code or a kind of server.
+//! Each [`Property`] has a monitor that consumes one event at a time. A [`Checker`] drives a set of monitors, and
+//! [`check`] runs all of them over a complete [`History`](crate::history::History). Simulated runs, live runs and
+//! searches share this code, which does not depend on scenarios, lock implementations or server types.
 //!
-//! Three things are kept apart: a *grant* (who holds the lock by the records of the service that decides), a *section* (while a client acts as
-//! holder) and an *effect* (what the protected resource accepted). Every violation is a statement about these three.
+//! Properties are defined in terms of three separate concepts:
+//!
+//! - a *grant*: the period in which the lock service records a client as the holder;
+//! - a *critical section*: the period in which the client acts as the holder;
+//! - an *effect*: a request that reached the protected resource.
 
-mod consequence;
+mod active_faults;
+mod checker;
+mod event_query;
 mod evidence;
-mod facts;
-mod figures;
-mod happened;
-mod judge;
+mod ineffective_fault;
+mod messages;
+mod metrics;
 mod monitor;
-mod names;
-mod patience;
 mod properties;
 mod property;
 mod report;
-mod story;
+mod run_verdict;
+pub(crate) mod state;
 mod totals;
-mod troubles;
-mod units;
-mod unstruck;
-mod upshot;
+mod unknown_name;
 mod verdict;
+mod wait_bound;
 
-pub use happened::{happened, happenings};
-pub use judge::Judge;
-pub use names::UnknownName;
+pub use checker::Judge;
+pub use event_query::{happened, happenings};
+pub use ineffective_fault::Unstruck;
 pub use property::Property;
 pub use report::{Report, check};
+pub use run_verdict::RunVerdict;
 pub use totals::{Amount, Interval, TOTALS, TotalInfo, Totals};
-pub use units::mixed_units;
-pub use unstruck::Unstruck;
-pub use upshot::Upshot;
+pub use unknown_name::UnknownName;
 pub use verdict::{Verdict, Violation};

@@ -2,11 +2,11 @@
 
 use std::hash::Hasher;
 
-use super::facts::Facts;
 use super::properties::{
     available, continuity, exactly_once, fairness, false_success, fencing_monotonic, foreign_release, lost_update,
     mutual_exclusion, no_deadlock, overrun, oversell, progress, stale_write,
 };
+use super::state::Facts;
 use super::{Property, Violation};
 use crate::history::{Event, Header};
 use crate::time::Time;

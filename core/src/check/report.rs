@@ -1,60 +1,51 @@
-//! The whole judgement of a history.
+//! The result of checking a complete history.
 
-use super::figures::Figures;
-use super::story;
-use super::{Judge, Property, Totals, Unstruck, Upshot, Verdict, Violation};
-use crate::history::{Event, Guard, History, Operation, What};
-use crate::i18n::Text;
+use serde::{Deserialize, Serialize};
 
-/// What is to be said about a run.
-#[derive(Clone, Debug, PartialEq, Eq)]
+use super::metrics::Figures;
+use super::run_verdict::corrupts_data;
+use super::{Judge, Property, RunVerdict, Totals, Unstruck, Verdict, Violation};
+use crate::history::{Event, History};
+
+/// The verdicts, violations and metrics of one run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
-    /// What the run amounts to.
-    pub upshot: Upshot,
-    /// Every property's verdict, in the order of [`Property::ALL`].
+    /// The overall verdict.
+    pub run_verdict: RunVerdict,
+    /// The verdict for each property, in the order of [`Property::ALL`].
     pub verdicts: Vec<(Property, Verdict)>,
-    /// The figures.
+    /// The run's metrics.
     pub totals: Totals,
-    /// Every violation of every broken property, by time.
+    /// All violations, ordered by start time.
     pub violations: Vec<Violation>,
-    /// The faults of the scenario that did nothing.
+    /// The scenario's faults that had no effect.
     pub unstruck: Vec<Unstruck>,
-    /// Why it broke, as a chain of sentences; where nothing broke, what kept it safe or what is missing.
-    pub cause: Vec<Text>,
 }
 
 impl Report {
-    /// The verdict on one property.
+    /// Returns the verdict for `property`.
     pub fn verdict(&self, property: Property) -> &Verdict {
-        let found = self.verdicts.iter().find(|(of, _)| *of == property);
-        &found.expect("a report judges every property").1
+        let found = self.verdicts.iter().find(|(candidate, _)| *candidate == property);
+        &found.expect("a report covers every property").1
     }
 
-    /// The broken properties that brought the data to harm in this run. Whoever is late harms nobody where the resource checks versions, nor with a change that the
-    /// resource makes in one step of what is there.
+    /// Returns the properties whose violations corrupted data in this run.
+    ///
+    /// Stale writes that passed a version check or were atomic updates do not count.
     pub fn harm(&self, history: &History) -> Vec<Property> {
-        let is_in_one_step = |violation: &Violation| match history.events.get(violation.event).map(|event| &event.what)
-        {
-            Some(What::Effect(effect)) => effect.operation == Operation::Atomic,
-            _ => false,
+        let is_corrupting = |property: &Property| {
+            self.verdict(*property).violations().iter().any(|violation| corrupts_data(history, violation))
         };
-        let is_harmless = |verdict: &Verdict| {
-            history.header.resource.guard == Guard::Version || evidence(verdict).iter().all(is_in_one_step)
-        };
-        let does_harm = |property: &Property| match self.verdict(*property) {
-            verdict @ Verdict::Broken { .. } => *property != Property::NoStaleWrite || !is_harmless(verdict),
-            _ => false,
-        };
-        Property::OF_DATA.into_iter().filter(does_harm).collect()
+        Property::OF_DATA.into_iter().filter(is_corrupting).collect()
     }
 
-    /// The broken properties, in order.
+    /// Returns the violated properties, in the order of [`Property::ALL`].
     pub fn broken(&self) -> impl Iterator<Item = Property> + '_ {
         self.verdicts.iter().filter(|(_, verdict)| verdict.is_broken()).map(|(property, _)| *property)
     }
 }
 
-/// Judges a history: every property, every figure, and the cause in words.
+/// Checks every property against `history` and computes its metrics.
 pub fn check(history: &History) -> Report {
     let mut judge = Judge::start(&history.header, Property::ALL);
     let mut figures = Figures::start(&history.header);
@@ -62,13 +53,13 @@ pub fn check(history: &History) -> Report {
         step(&mut judge, &mut figures, event);
     }
     let verdicts = judge.verdicts();
-    let mut violations: Vec<Violation> = verdicts.iter().flat_map(|(_, verdict)| evidence(verdict)).cloned().collect();
+    let mut violations: Vec<Violation> =
+        verdicts.iter().flat_map(|(_, verdict)| verdict.violations()).cloned().collect();
     violations.sort_by_key(|violation| (violation.from, violation.event, violation.property));
     let totals = figures.totals(&judge);
     let unstruck = Unstruck::of(history);
-    let cause = story::cause(history, &verdicts, &violations, &totals, &unstruck);
-    let upshot = Upshot::of(&history.header, &verdicts, &totals, &unstruck);
-    Report { upshot, verdicts, totals, violations, unstruck, cause }
+    let run_verdict = RunVerdict::new(history, &verdicts, &totals);
+    Report { run_verdict, verdicts, totals, violations, unstruck }
 }
 
 fn step(judge: &mut Judge, figures: &mut Figures, event: &Event) {
@@ -79,10 +70,4 @@ fn step(judge: &mut Judge, figures: &mut Figures, event: &Event) {
     figures.step(judge.facts(), event);
     judge.step(event);
 }
-
-fn evidence(verdict: &Verdict) -> &[Violation] {
-    match verdict {
-        Verdict::Broken { evidence } => evidence,
-        Verdict::Holds | Verdict::Unknown | Verdict::NotApplicable => &[],
-    }
-}
+//@ unstruck ineffective_faults, harm corrupting_properties, broken violated, judge checker, figures metrics

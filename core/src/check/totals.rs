@@ -3,9 +3,10 @@
 use super::UnknownName;
 use crate::i18n::{Language, Localize, Text};
 use crate::time::{Span, Time};
+use serde::{Deserialize, Serialize};
 
 /// A figure of a run.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Amount {
     /// A length of time.
     Span(Span),
@@ -21,7 +22,7 @@ pub enum Amount {
 pub type Interval = (Time, Time);
 
 /// A ratio of two numbers, kept as the two numbers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ratio {
     /// What is divided.
     pub of: u64,
@@ -122,7 +123,7 @@ impl TotalInfo {
 macro_rules! totals {
     ($($name:ident: $type:ty, $en:literal, $zh:literal;)*) => {
         /// The figures of a run. A property that has a figure is broken exactly when it is judged and the figure is above zero.
-        #[derive(Clone, Debug, Default, PartialEq, Eq)]
+        #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
         pub struct Totals {
             $(#[doc = $en] pub $name: $type,)*
         }

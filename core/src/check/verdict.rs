@@ -1,30 +1,32 @@
-//! The answer to one property, and one violation of it.
+//! Per-property verdicts and the violations that support them.
+
+use serde::{Deserialize, Serialize};
 
 use super::Property;
 use crate::history::{CellId, GrantId};
-use crate::i18n::Text;
 use crate::time::{Span, Time};
-use crate::tr;
 use crate::wire::{ClientId, LockId};
 
-/// What was found about one property.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The result of checking one property.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Verdict {
-    /// It could have broken, and did not.
+    /// The run exercised the property and did not violate it.
     Holds,
-    /// It broke; at least one violation.
+    /// The run violated the property.
+    #[serde(rename = "broken")]
     Broken {
-        /// Each violation, by time.
+        /// At least one violation, ordered by start time.
         evidence: Vec<Violation>,
     },
-    /// The history ends too early to tell: the budget or the data ran out.
+    /// The history ends too early to decide, because it is truncated or the run reached a limit.
     Unknown,
-    /// There is no lock, or nothing happened that could have broken it.
+    /// The run has no lock, or nothing in it could have violated the property.
     NotApplicable,
 }
 
 impl Verdict {
-    /// The canonical word: `holds`, `broken`, `unknown`, `not-applicable`.
+    /// Returns the stable id used in TOML and JSON: `holds`, `broken`, `unknown` or `not-applicable`.
     pub fn name(&self) -> &'static str {
         match self {
             Verdict::Holds => "holds",
@@ -34,66 +36,65 @@ impl Verdict {
         }
     }
 
-    /// The word for a reader.
-    pub fn title(&self) -> Text {
+    /// Returns the violations, which are empty unless the property was violated.
+    pub fn violations(&self) -> &[Violation] {
         match self {
-            Verdict::Holds => tr!("holds", "成立"),
-            Verdict::Broken { .. } => tr!("broken", "被破坏"),
-            Verdict::Unknown => tr!("unknown", "无法判定"),
-            Verdict::NotApplicable => tr!("not applicable", "不适用"),
+            Verdict::Broken { evidence } => evidence,
+            Verdict::Holds | Verdict::Unknown | Verdict::NotApplicable => &[],
         }
     }
 
-    /// Whether it broke.
+    /// Returns whether the property was violated.
     pub fn is_broken(&self) -> bool {
         matches!(self, Verdict::Broken { .. })
     }
 }
 
-/// One violation of one property: when, by whom, of what.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// A single violation of a property.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Violation {
-    /// When it began.
+    /// The start time.
     pub from: Time,
-    /// When it was over: equal to `from` for something that happens at one instant, [`Time::NEVER`] for what has no end.
+    /// The end time: equal to `from` for an instantaneous violation, or [`Time::NEVER`] if it never ends.
     pub until: Time,
-    /// What was violated.
+    /// The violated property.
     pub property: Property,
-    /// Who took part; the one who should not have acted comes first.
+    /// The clients involved, starting with the offender.
     pub clients: Vec<ClientId>,
-    /// Which lock, where one is concerned.
+    /// The affected lock, if any.
     pub lock: Option<LockId>,
-    /// Which grant: the one that suffered.
+    /// The affected grant (the victim's), if any.
     pub grant: Option<GrantId>,
-    /// Which cell of the resource, where one is concerned.
+    /// The affected resource cell, if any.
     pub cell: Option<CellId>,
-    /// The position in the history of the event that made it visible.
+    /// The index of the history event that revealed the violation.
     pub event: usize,
 }
 
 impl Violation {
-    /// A violation at one instant, with nothing else known of it yet.
+    /// Creates an instantaneous violation with no lock, grant or cell.
     pub fn at(property: Property, at: Time, event: usize, clients: Vec<ClientId>) -> Violation {
         Violation { from: at, until: at, property, clients, lock: None, grant: None, cell: None, event }
     }
 
-    /// The same violation, of this lock.
+    /// Sets the affected lock.
     pub fn of_lock(self, lock: LockId) -> Violation {
         Violation { lock: Some(lock), ..self }
     }
 
-    /// The same violation, of this grant.
+    /// Sets the affected grant.
     pub fn of_grant(self, grant: Option<GrantId>) -> Violation {
         Violation { grant, ..self }
     }
 
-    /// The same violation, of this cell.
+    /// Sets the affected cell.
     pub fn of_cell(self, cell: CellId) -> Violation {
         Violation { cell: Some(cell), ..self }
     }
 
-    /// How long it lasted; `None` when it has no end.
+    /// Returns the duration, or `None` if the violation never ends.
     pub fn length(&self) -> Option<Span> {
         (self.until != Time::NEVER).then(|| self.until.since(self.from))
     }
 }
+//@ Broken Violated, is_broken is_violated, of_lock with_lock, of_grant with_grant, of_cell with_cell, length duration

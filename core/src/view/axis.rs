@@ -244,8 +244,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::view::examples::{failover, gc_pause};
     use crate::view::scene;
+    use crate::view::test_support::{failover, gc_pause};
 
     fn axes(width: u32) -> Vec<Axis> {
         let scenes = [scene(&gc_pause(), Vec::new()), scene(&failover(), Vec::new())];

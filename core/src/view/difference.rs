@@ -155,8 +155,8 @@ fn client_of(scene: &Scene, lane: LaneId) -> Option<ClientId> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::view::examples::gc_pause;
     use crate::view::scene;
+    use crate::view::test_support::gc_pause;
 
     #[test]
     fn a_run_does_not_differ_from_itself() {

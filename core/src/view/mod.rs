@@ -14,21 +14,23 @@
 mod axis;
 pub mod chart;
 mod difference;
-#[cfg(test)]
-mod examples;
 mod highlight;
 mod html;
+mod markup;
 mod moment;
 mod scene;
 mod state;
 mod step;
 pub mod svg;
+#[cfg(test)]
+mod test_support;
 mod text;
 mod wrap;
 
 pub use axis::{Axis, AxisMode};
 pub use difference::{Difference, differences};
 pub use html::html;
+pub use markup::escape;
 pub use moment::{Belief, CellMoment, ClientMoment, Lease, Moment, Moments, NodeMoment};
 pub use scene::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, Highlight, Lane, LaneId, Mark, MarkKind, NoElement, Point,

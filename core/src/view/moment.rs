@@ -298,7 +298,7 @@ impl<H: Borrow<History>> Moments<H> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::view::examples::{A, failover, gc_pause, long};
+    use crate::view::test_support::{A, failover, gc_pause, long};
 
     #[test]
     fn a_paused_holder_still_believes_while_the_server_has_forgotten() {

@@ -41,8 +41,8 @@ fn unmarked(words: Text) -> Text {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::view::examples::gc_pause;
     use crate::view::scene;
+    use crate::view::test_support::gc_pause;
 
     #[test]
     fn steps_go_forward_in_time_and_in_events() {

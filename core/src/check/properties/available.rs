@@ -2,9 +2,9 @@
 
 use std::hash::Hasher;
 
-use crate::check::facts::Facts;
 use crate::check::monitor::{Finding, Watch};
-use crate::check::patience::Patience;
+use crate::check::state::Facts;
+use crate::check::wait_bound::Patience;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, Header, LockEvent, What};
 use crate::time::Time;

@@ -5,8 +5,8 @@ use std::hash::{Hash, Hasher};
 use litemap::LiteMap;
 
 use crate::check::evidence::Evidence;
-use crate::check::facts::Facts;
 use crate::check::monitor::{Finding, Watch, finding};
+use crate::check::state::Facts;
 use crate::check::{Property, Violation};
 use crate::history::{CellId, ClientEvent, Effect, EndReason, Event, Header, Operation, Outcome, ResourceKind, What};
 

@@ -3,8 +3,8 @@
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::facts::{Facts, Lease};
 use crate::check::monitor::{Finding, Watch, finding};
+use crate::check::state::{Facts, Lease};
 use crate::check::{Property, Violation};
 use crate::history::{Event, GrantEnd, GrantEvent, Header, Mode, Phase, What};
 use crate::wire::{ClientId, LockId};

@@ -3,8 +3,8 @@
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::facts::{Facts, Inside};
 use crate::check::monitor::{Finding, Watch, finding};
+use crate::check::state::{Facts, Inside};
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, Header, LockEvent, Mode, What};
 use crate::time::{Span, Time};

@@ -3,8 +3,8 @@
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::facts::Facts;
 use crate::check::monitor::{Finding, Watch, finding};
+use crate::check::state::Facts;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, Header, What};
 use crate::time::{Span, Time};

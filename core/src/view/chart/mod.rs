@@ -10,7 +10,8 @@ pub use curve::{Curve, CurvePoint};
 pub use scale::Unit;
 pub use strips::{Piece, Strip, Strips, Tone};
 
-use crate::view::svg::{Markup, STYLE, StyleSheet};
+use crate::view::markup::Markup;
+use crate::view::svg::{STYLE, StyleSheet};
 
 /// What charts need beyond the drawing's own style sheet.
 const CHART: &str = include_str!("style.css");

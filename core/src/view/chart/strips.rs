@@ -8,7 +8,8 @@ use super::scale::Scale;
 use super::{Unit, paper};
 use crate::i18n::{Language, Text};
 use crate::tr;
-use crate::view::svg::{Markup, StyleSheet};
+use crate::view::markup::Markup;
+use crate::view::svg::StyleSheet;
 
 /// What a piece of a strip says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

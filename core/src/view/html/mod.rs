@@ -3,7 +3,8 @@
 //! The file asks nothing of the network (its own content security policy says so) and needs no wasm: the steps and what every machine knew at
 //! each are in it as data, and a small script moves the cursor. Two drawings are in it, one for wide screens and one for phones.
 
-use super::svg::{Markup, Options, STYLE, StyleSheet, axis_of, svg};
+use super::markup::Markup;
+use super::svg::{Options, STYLE, StyleSheet, axis_of, svg};
 use super::text::rows::{Row, rows};
 use super::{Highlight, Moments, Scene, Whose, scene};
 use crate::check::Report;
@@ -52,7 +53,7 @@ pub fn html(history: &History, report: &Report, language: Language) -> String {
         page.close();
     }
     controls(&mut page, &scene, history, language);
-    cause(&mut page, report, language);
+    cause(&mut page, &crate::explain::explain(history, report), language);
     page.close();
     let data = steps(history, &scene, language, (&wide, &narrow));
     page.raw("<script type=\"application/json\" id=\"steps\">");
@@ -71,7 +72,7 @@ fn verdict(page: &mut Markup, report: &Report, language: Language) {
     }
     page.open("ul", &[("class", &"verdict")]);
     if broken.is_empty() {
-        page.text("li", &[("class", &"held")], report.upshot.said().in_language(language));
+        page.text("li", &[("class", &"held")], report.headline().in_language(language));
     }
     for property in broken {
         page.open("li", &[("class", &"broken")]);
@@ -122,14 +123,14 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
     page.close();
 }
 
-fn cause(page: &mut Markup, report: &Report, language: Language) {
-    if report.cause.is_empty() {
+fn cause(page: &mut Markup, sentences: &[Text], language: Language) {
+    if sentences.is_empty() {
         return;
     }
     page.open("section", &[("class", &"cause")]);
     page.text("h2", &[], tr!("What happened", "发生了什么").in_language(language));
     page.open("ol", &[]);
-    for sentence in &report.cause {
+    for sentence in sentences {
         page.text("li", &[], sentence.in_language(language));
     }
     page.close();
@@ -169,7 +170,7 @@ fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (
 mod tests {
     use super::*;
     use crate::check::check;
-    use crate::view::examples::gc_pause;
+    use crate::view::test_support::gc_pause;
 
     fn page(history: &History, language: Language) -> String {
         html(history, &check(history), language)

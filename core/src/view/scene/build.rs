@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::exchange::Exchanges;
 use super::lanes::{lane_of, lanes};
-use super::words::{self, Names};
+use super::messages::{self, Names};
 use super::{Bar, BarKind, Element, Highlight, LaneId, Mark, MarkKind, Point, Scene, Tone, Weight, Whose, fault, fold};
 use crate::check::Unstruck;
 use crate::history::{EndReason, Event, GrantId, History, Machine, NodeRole, What};
@@ -119,13 +119,21 @@ impl<'h> Builder<'h> {
             What::Fault(fault) => self.fault(point, fault),
             What::Unstruck { fault, at, came } => {
                 let label = tr!("fault {fault} did nothing", "故障 {fault} 没有起作用", fault = *fault);
-                let words = Unstruck::new(*fault, at, *came).why;
+                let words = Unstruck::describe(*fault, at, *came);
                 self.mark(Whose::Faults, point, MarkKind::Strikes, Tone::Plain, Weight::Plain, label, words)
             }
             What::Clock { machine, error } => self.clock(point, *machine, *error),
             What::End(why) => {
                 let weight = if *why == EndReason::Quiet { Weight::Quiet } else { Weight::Plain };
-                self.mark(Whose::Faults, point, MarkKind::End, Tone::Plain, weight, Text::default(), words::ended(*why))
+                self.mark(
+                    Whose::Faults,
+                    point,
+                    MarkKind::End,
+                    Tone::Plain,
+                    weight,
+                    Text::default(),
+                    messages::ended(*why),
+                )
             }
         }
     }

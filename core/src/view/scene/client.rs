@@ -1,7 +1,7 @@
 //! What clients do and believe.
 
 use super::build::{Builder, Open};
-use super::words;
+use super::messages;
 use super::{BarKind, Element, MarkKind, Point, Tone, Weight, Whose};
 use crate::history::{ClientEvent, LeaveReason, LockEvent, Refusal};
 use crate::i18n::{Short, Text};
@@ -44,7 +44,7 @@ impl Builder<'_> {
                 self.close(Open::Section(client, *lock, *hold), point);
                 self.close(Open::Work(client), point);
                 let weight = if *why == LeaveReason::Died { Weight::Quiet } else { Weight::Plain };
-                self.mark(whose, point, MarkKind::Left, tone, weight, Text::default(), words::left(&name, *why))
+                self.mark(whose, point, MarkKind::Left, tone, weight, Text::default(), messages::left(&name, *why))
             }
             ClientEvent::Lock { lock, event } => self.lock_event(point, client, *lock, event),
             ClientEvent::Asked { request, operation, cell } => self.asked(point, client, *request, *operation, *cell),
@@ -152,7 +152,7 @@ impl Builder<'_> {
             ),
             LockEvent::Refused { why } => {
                 self.close(Open::Waiting(client, lock), point);
-                let why = words::refusal(why);
+                let why = messages::refusal(why);
                 let words = tr!("{name} does not get the lock: {why}", "{name} 没有拿到锁：{why}", name, why);
                 self.mark(whose, point, MarkKind::Refused, tone, Weight::Loud, Text::new("no lock", "没拿到"), words)
             }
@@ -173,7 +173,7 @@ impl Builder<'_> {
                 self.mark(whose, point, MarkKind::Renewed, tone, Weight::Quiet, Text::new("renewed", "续期"), words)
             }
             LockEvent::ExtendFailed { why } => {
-                let why = words::refusal(why);
+                let why = messages::refusal(why);
                 let words = tr!("{name}'s renewal FAILS: {why}", "{name} 续期失败：{why}", name, why);
                 self.mark(
                     whose,
@@ -208,7 +208,7 @@ impl Builder<'_> {
             }
             LockEvent::ReleaseFailed { why } => {
                 let unknown = matches!(why, Refusal::TimedOut | Refusal::Disconnected);
-                let why = words::refusal(why);
+                let why = messages::refusal(why);
                 let words = match unknown {
                     true => tr!(
                         "{name} does not know what its release did: {why}",

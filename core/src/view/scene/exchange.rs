@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::build::Builder;
-use super::words;
+use super::messages;
 use super::{Element, Exchange, ExchangeTarget, MarkKind, Point, Tone, Weight, Whose};
 use crate::history::{CellId, Code, Effect, LossReason, Operation, Outcome, Phase, What};
 use crate::i18n::Text;
@@ -64,7 +64,7 @@ impl Builder<'_> {
                     return Element::Exchange(index);
                 }
                 self.exchanges.executed(point.at, *client, Some(*node), index);
-                let answer = reply.as_ref().map(|reply| Text::same(words::reply(reply)));
+                let answer = reply.as_ref().map(|reply| Text::same(messages::reply(reply)));
                 let exchange = &mut self.scene.exchanges[index as usize];
                 let again = exchange.executed.is_some() && exchange.answer.is_some();
                 if again {
@@ -110,7 +110,7 @@ impl Builder<'_> {
                 let exchange = &mut self.scene.exchanges[index as usize];
                 exchange.heard.get_or_insert(point);
                 if !self.is_of_the_resource(index) {
-                    self.scene.exchanges[index as usize].answer = Some(Text::same(words::reply(reply)));
+                    self.scene.exchanges[index as usize].answer = Some(Text::same(messages::reply(reply)));
                     self.describe(index);
                 }
                 Element::Exchange(index)
@@ -118,7 +118,7 @@ impl Builder<'_> {
             What::Missed { client, request, why, .. } => self.missed(point, *client, *request, *why),
             What::Pushed { client, node, message } => {
                 let (client_name, node_name, message) =
-                    (self.names.client(*client), self.names.node(*node), words::reply(message));
+                    (self.names.client(*client), self.names.node(*node), messages::reply(message));
                 let words = tr!(
                     "{node_name} tells {client_name}: {message}",
                     "{node_name} 通知 {client_name}：{message}",
@@ -176,7 +176,7 @@ impl Builder<'_> {
         let index = known.unwrap_or_else(|| self.begin_ask(point, effect.client, effect.operation, effect.cell));
         self.exchanges.executed(point.at, effect.client, None, index);
         let accepted = matches!(effect.outcome, Outcome::Accepted(_));
-        let answer = words::outcome(self.names.0.resource.guard, effect);
+        let answer = messages::outcome(self.names.0.resource.guard, effect);
         let token = self.shown_token(effect.token.as_ref());
         let exchange = &mut self.scene.exchanges[index as usize];
         if exchange.executed.is_some() {
@@ -203,7 +203,7 @@ impl Builder<'_> {
             exchange.tone = Tone::Refused;
         }
         exchange.answer = Some(answer);
-        exchange.label = words::effect_label(effect.operation, &effect.outcome);
+        exchange.label = messages::effect_label(effect.operation, &effect.outcome);
         self.describe(index);
         Element::Exchange(index)
     }
@@ -224,7 +224,7 @@ impl Builder<'_> {
 
     fn missed(&mut self, point: Point, client: ClientId, request: RequestId, why: LossReason) -> Element {
         let Some(index) = self.exchanges.index.get(&(client, request)).copied() else {
-            let (name, why) = (self.names.client(client), words::loss(why));
+            let (name, why) = (self.names.client(client), messages::loss(why));
             return self.note(
                 Whose::Client(client),
                 point,
@@ -254,14 +254,14 @@ impl Builder<'_> {
     }
 
     fn begin_ask(&mut self, sent: Point, client: ClientId, operation: Operation, cell: CellId) -> u32 {
-        let asked = words::operation(operation, self.names.cell(cell));
+        let asked = messages::operation(operation, self.names.cell(cell));
         self.begin(sent, client, Whose::Resource, target(operation), asked.clone(), asked)
     }
 
     /// A command on its way turns out to ask a resource that lives in the server: one exchange, with the resource.
     fn turn_into_ask(&mut self, index: u32, operation: Operation, cell: CellId) {
         let resource = self.lane(Whose::Resource);
-        let label = words::operation(operation, self.names.cell(cell));
+        let label = messages::operation(operation, self.names.cell(cell));
         let exchange = &mut self.scene.exchanges[index as usize];
         exchange.server = resource;
         exchange.target = target(operation);
@@ -314,7 +314,7 @@ impl Builder<'_> {
         let answer =
             exchange.answer.as_ref().map_or_else(Text::default, |answer| tr!(" → {answer}", " → {answer}", answer));
         let missed = exchange.missed.map_or_else(Text::default, |(_, why)| {
-            let why = words::loss(why);
+            let why = messages::loss(why);
             tr!("; {why}", "；{why}", why)
         });
         let words = tr!(

@@ -2,7 +2,7 @@
 
 use super::build::{Builder, Open};
 use super::lanes::whose;
-use super::words::{self, Names};
+use super::messages::{self, Names};
 use super::{BarKind, Element, LaneId, MarkKind, Point, Scene, Tone, Weight, Whose};
 use crate::history::{FaultEvent, Machine};
 use crate::i18n::{Short, Text};
@@ -12,7 +12,7 @@ use crate::wire::LockId;
 
 impl Builder<'_> {
     pub(super) fn fault(&mut self, point: Point, fault: &FaultEvent) -> Element {
-        let words = words::fault(self.names, fault);
+        let words = messages::fault(self.names, fault);
         let mut kind = MarkKind::Strikes;
         let label = fault_label(self.names, fault);
         match fault {
@@ -121,7 +121,7 @@ impl Builder<'_> {
             let words = tr!("the clock of {name} is right", "{name} 的时钟准确", name);
             return self.note(whose(machine), point, Weight::Quiet, words);
         }
-        let off = words::signed(error);
+        let off = messages::signed(error);
         let words = tr!("the clock of {name} is off by {off}", "{name} 的时钟偏差 {off}", name, off);
         let label = tr!("clock {off}", "时钟 {off}", off);
         self.open(Open::Clock(machine), whose(machine), 0, BarKind::ClockOff, Tone::Fault, point, label, words)
@@ -175,7 +175,7 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
         FaultEvent::Request { .. } => Text::new("request", "请求"),
         FaultEvent::Reply { .. } => Text::new("reply", "回复"),
         FaultEvent::Stepped { by, .. } => {
-            tr!("clock {by}", "时钟 {by}", by = words::signed(*by))
+            tr!("clock {by}", "时钟 {by}", by = messages::signed(*by))
         }
         FaultEvent::Drifts { ppm, .. } => tr!("drift {ppm} ppm", "漂移 {ppm} ppm", ppm = ppm.to_string()),
         FaultEvent::Slowed { node, .. } => {

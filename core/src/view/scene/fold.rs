@@ -4,7 +4,7 @@
 //! client's requests between two turns of its story are searched for blocks that repeat; all repetitions but the first become one
 //! [`Fold`]. Nothing is folded that changed the resource, nor across a section's begin or end.
 
-use super::words::{self, Names};
+use super::messages::{self, Names};
 use super::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, LaneId, Mark, MarkKind, Point, Scene, Weight, Whose,
 };
@@ -280,7 +280,7 @@ fn answered(request: &Exchange, asked: &Text) -> Text {
         (ExchangeTarget::Changing(_), Some(answer), _) => answer.clone(),
         (_, Some(answer), _) => tr!("{asked} → {answer}", "{asked} → {answer}", asked, answer),
         (_, None, Some((_, why))) => {
-            tr!("{asked} ({why})", "{asked}（{why}）", asked, why = words::loss(why))
+            tr!("{asked} ({why})", "{asked}（{why}）", asked, why = messages::loss(why))
         }
         (_, None, None) => asked.clone(),
     }

@@ -2,7 +2,7 @@
 
 use super::build::{Builder, Open};
 use super::lanes::decided_together;
-use super::words::{self, Remover};
+use super::messages::{self, Remover};
 use super::{BarKind, Element, MarkKind, Point, Tone, Weight, Whose};
 use crate::history::{GrantEnd, GrantEvent, Guard, KeyChange, Phase, Token, What};
 use crate::i18n::Text;
@@ -16,7 +16,7 @@ impl Builder<'_> {
         match event {
             GrantEvent::Granted { grant, holder, ends, .. } => {
                 let name = self.names.client(*holder);
-                let until = words::lease_until(*ends);
+                let until = messages::lease_until(*ends);
                 let words = tr!("{name}'s lease{on} {until}", "{name} 的租约{on}{until}", name, on, until);
                 self.holders.insert((lock, *grant), *holder);
                 let key = Open::Lease(lock, *grant);
@@ -33,7 +33,7 @@ impl Builder<'_> {
             GrantEvent::Moved { grant, ends, by } => {
                 let holder = self.holders.get(&(lock, *grant)).copied();
                 let name = holder.map_or_else(String::new, |holder| self.names.client(holder));
-                let until = words::lease_until(*ends);
+                let until = messages::lease_until(*ends);
                 let words = tr!("{name}'s lease{on} now runs {until}", "{name} 的租约{on}改为{until}", name, on, until);
                 let tone = holder.map_or(Tone::Plain, Tone::Client);
                 if let Some(exchange) = self.follows(point, *by, words.clone()) {
@@ -51,7 +51,7 @@ impl Builder<'_> {
                 self.close(Open::Lease(lock, *grant), point);
                 let other = by.map(|by| self.names.client(by));
                 let remover = self.remover(point, *by == holder, other.as_deref());
-                let words = words::lease_ended(&name, &on, *why, remover);
+                let words = messages::lease_ended(&name, &on, *why, remover);
                 if let (GrantEnd::Removed, true) = (why, *by == holder)
                     && let Some(exchange) = self.follows(point, *by, words.clone())
                 {
@@ -100,7 +100,7 @@ impl Builder<'_> {
         let lock = self.history.header.locks.iter().position(|lock| key.starts_with(lock.key.as_str()));
         let whose = Whose::Node(node);
         let tone = creator.map_or(Tone::Plain, Tone::Client);
-        let words = words::key_changed(&self.names.node(node), key, change);
+        let words = messages::key_changed(&self.names.node(node), key, change);
         let caused = self.exchanges.just_executed(point.at, node);
         let decisive = self.decider(LockId(0)) == whose;
         if let (Some(lock), false) = (lock, decisive) {
@@ -192,6 +192,6 @@ impl Builder<'_> {
     /// A token that tells a reader something: a number, or whatever is shown to a guard that wants one.
     pub(super) fn shown_token(&self, token: Option<&Token>) -> Option<String> {
         let guarded = self.history.header.resource.guard == Guard::Fencing;
-        token.filter(|token| guarded || matches!(token, Token::Number(_))).map(words::token)
+        token.filter(|token| guarded || matches!(token, Token::Number(_))).map(messages::token)
     }
 }

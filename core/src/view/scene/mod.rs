@@ -10,10 +10,10 @@ mod fault;
 mod fold;
 mod grant;
 mod lanes;
-mod words;
+mod messages;
 
 pub use build::scene;
-pub(super) use words::{Names, loss, signed, value};
+pub(super) use messages::{Names, loss, signed, value};
 
 use crate::history::{LossReason, Phase};
 use crate::i18n::Text;

@@ -12,7 +12,7 @@
 
 mod bars;
 mod captions;
-mod differs;
+mod differences;
 mod exchanges;
 mod frame;
 mod highlights;
@@ -20,7 +20,6 @@ mod labels;
 mod layout;
 mod legend;
 mod marks;
-mod markup;
 #[cfg(test)]
 mod tests;
 mod zoom;
@@ -30,10 +29,10 @@ use std::collections::BTreeMap;
 use self::labels::{Labels, Rect, text_width};
 use self::layout::{Band, Layout, ROW, SMALL};
 pub use self::legend::Signs;
-pub(in crate::view) use self::markup::Markup;
 pub use self::zoom::Zoom;
 use crate::i18n::{Language, Text};
 use crate::time::Time;
+use crate::view::markup::Markup;
 use crate::view::{Axis, AxisMode, Difference, Element, Exchange, LaneId, Point, Scene, Tone};
 
 /// The style sheet of the drawing.

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::view::examples::{failover, gc_pause, gc_pause_highlights, long, quorum};
+use crate::view::test_support::{failover, gc_pause, gc_pause_highlights, long, quorum};
 use crate::view::{Weight, scene};
 
 /// The names of the elements that are opened and closed, checked to nest; panics where the markup is malformed.

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use unicode_width::UnicodeWidthStr;
 
 use crate::i18n::Language;
-use crate::view::examples::{failover, gc_pause, gc_pause_highlights, quorum};
+use crate::view::test_support::{failover, gc_pause, gc_pause_highlights, quorum};
 use crate::view::{Element, Scene, scene, timeline};
 
 fn english(scene: &Scene) -> String {

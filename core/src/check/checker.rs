@@ -4,8 +4,8 @@ use std::hash::Hasher;
 
 use educe::Educe;
 
-use super::facts::{ClientFacts, Facts};
 use super::monitor::{Finding, Monitor, Watch};
+use super::state::{ClientFacts, Facts};
 use super::{Property, Verdict, Violation};
 use crate::history::{EndReason, Event, Header, What};
 use crate::time::Time;

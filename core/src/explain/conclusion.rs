@@ -2,7 +2,7 @@
 
 use super::names;
 use super::scope::Scope;
-use crate::check::facts::Facts;
+use crate::check::state::Facts;
 use crate::check::{Property, Totals, Verdict, Violation};
 use crate::history::{ClientEvent, Event, Header, History, LockEvent, Refusal, What};
 use crate::i18n::Text;

@@ -1,7 +1,7 @@
 //! Sentences about what the resource accepted and refused.
 
+use super::explainer::{Belief, Teller};
 use super::names;
-use super::teller::{Belief, Teller};
 use crate::check::{Property, Violation};
 use crate::history::{Effect, Guard, Operation, Outcome, ResourceKind, Token};
 use crate::i18n::Text;

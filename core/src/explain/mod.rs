@@ -5,15 +5,17 @@
 
 mod conclusion;
 mod effect;
+mod explainer;
 mod fault;
-mod hold;
+mod lock;
 mod names;
 mod scope;
-mod teller;
+mod units;
 
+use self::explainer::Teller;
 use self::scope::Scope;
-use self::teller::Teller;
-use super::{Property, Totals, Unstruck, Verdict, Violation, mixed_units};
+pub use self::units::mixed_units;
+use crate::check::Report;
 use crate::history::History;
 use crate::i18n::Text;
 use crate::tr;
@@ -22,13 +24,8 @@ use crate::tr;
 const TOLD: usize = 24;
 
 /// Why a run broke, sentence by sentence; for a run in which nothing broke, what it withstood.
-pub fn cause(
-    history: &History,
-    verdicts: &[(Property, Verdict)],
-    violations: &[Violation],
-    totals: &Totals,
-    unstruck: &[Unstruck],
-) -> Vec<Text> {
+pub fn explain(history: &History, report: &Report) -> Vec<Text> {
+    let Report { verdicts, violations, totals, unstruck, .. } = report;
     let scope = Scope::of(history, violations);
     let mut teller = Teller::start(history, &scope);
     for (position, event) in history.events.iter().enumerate() {
@@ -38,7 +35,13 @@ pub fn cause(
     let mut sentences = shortened(teller.finish(), scope.firsts.is_empty());
     sentences.extend(conclusion);
     sentences.extend(mixed_units(history));
-    sentences.extend(unstruck.iter().map(Unstruck::sentence));
+    sentences.extend(unstruck.iter().map(|fault| {
+        tr!(
+            "Note: {reason}. This run does not show whether the lock tolerates that fault.",
+            "注意：{reason}。本次运行无法说明锁能否容忍该故障。",
+            reason = fault.why
+        )
+    }));
     unrepeated(sentences)
 }
 

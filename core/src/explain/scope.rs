@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::check::facts::Facts;
+use crate::check::state::Facts;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, History, LockEvent, What};
 use crate::wire::ClientId;

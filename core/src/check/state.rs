@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 use educe::Educe;
 use smallvec::{SmallVec, smallvec};
 
-use super::troubles::Troubles;
+use super::active_faults::Troubles;
 use crate::history::{
     ClientEvent, EndReason, Event, FaultEvent, GrantEvent, GrantId, Header, LockEvent, Mode, Phase, What,
 };

@@ -1,7 +1,7 @@
 //! Sentences about faults.
 
+use super::explainer::Teller;
 use super::names;
-use super::teller::Teller;
 use crate::history::{FaultEvent, Machine, Trouble};
 use crate::i18n::Text;
 use crate::time::{Span, Time};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::facts::{Facts, Lease};
+use super::state::{Facts, Lease};
 use super::totals::{Interval, Ratio};
 use super::{Judge, Totals};
 use crate::check::monitor::Monitor;

@@ -1,9 +1,9 @@
 //! Sentences about grants, sections and what a lock client reports.
 
+use super::explainer::{Belief, Freed, Teller};
 use super::names;
-use super::teller::{Belief, Freed, Teller};
 use crate::check::Property;
-use crate::check::facts::Lease;
+use crate::check::state::Lease;
 use crate::history::{
     ClientEvent, FaultEvent, GrantEnd, GrantId, LeaveReason, LockEvent, Machine, Mode, NodeRole, Phase, Refusal,
 };

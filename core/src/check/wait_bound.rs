@@ -3,8 +3,8 @@
 use std::hash::{Hash, Hasher};
 
 use super::evidence::Evidence;
-use super::facts::Facts;
 use super::monitor::Finding;
+use super::state::Facts;
 use super::{Property, Violation};
 use crate::history::{EndReason, Header};
 use crate::time::Time;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::scope::Scope;
-use super::{effect, fault, hold};
-use crate::check::facts::Facts;
+use super::{effect, fault, lock};
+use crate::check::state::Facts;
 use crate::history::{
     ClientEvent, Effect, Event, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, History, LockEvent, Operation,
     Outcome, Phase, Refusal, Trouble, What,
@@ -235,16 +235,16 @@ impl<'a> Teller<'a> {
             What::Grant { event: GrantEvent::Granted { holder, .. }, .. }
                 if self.follows(*holder) && self.facts.client(*holder).is_some_and(|holder| holder.paused) =>
             {
-                Some(hold::unheard(self, event.at, *holder))
+                Some(lock::unheard(self, event.at, *holder))
             }
             What::Grant { lock, event: GrantEvent::Ended { grant, why, by } } => {
-                hold::ended(self, position, event.at, *lock, *grant, *why, *by)
+                lock::ended(self, position, event.at, *lock, *grant, *why, *by)
             }
             What::Grant { lock, event: GrantEvent::Moved { grant, by, .. } } => {
-                hold::moved(self, position, event.at, *lock, *grant, *by)
+                lock::moved(self, position, event.at, *lock, *grant, *by)
             }
             What::Client { client, event: did } if self.follows(*client) => {
-                hold::told(self, position, event.at, *client, did)
+                lock::told(self, position, event.at, *client, did)
             }
             What::Effect(answered) if self.follows(answered.client) => effect::told(self, position, event.at, answered),
             _ => None,

@@ -53,7 +53,7 @@ impl Markup {
     /// An element with only text in it.
     pub fn text(&mut self, name: &'static str, attributes: &[(&str, &dyn Display)], text: &str) {
         self.tag(name, attributes, ">");
-        escape(&mut self.text, text);
+        escape_into(&mut self.text, text);
         let _ = writeln!(self.text, "</{name}>");
     }
 
@@ -117,13 +117,19 @@ struct Escaped<'t>(&'t mut String);
 
 impl Write for Escaped<'_> {
     fn write_str(&mut self, text: &str) -> std::fmt::Result {
-        escape(self.0, text);
+        escape_into(self.0, text);
         Ok(())
     }
 }
 
-/// Escapes what has a meaning in markup, and drops what XML does not allow at all.
-fn escape(into: &mut String, text: &str) {
+/// Escapes `text` for XML or HTML content and attribute values, dropping characters that XML forbids.
+pub fn escape(text: &str) -> String {
+    let mut escaped = String::new();
+    escape_into(&mut escaped, text);
+    escaped
+}
+
+fn escape_into(into: &mut String, text: &str) {
     // Most of a drawing is numbers and names.
     if text.bytes().all(|byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'&' | b'<' | b'>' | b'"' | b'\'')) {
         return into.push_str(text);

@@ -1,0 +1,62 @@
+//! The overall verdict of a run.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Property, Totals, Verdict, Violation};
+use crate::history::{Guard, History, Operation, What};
+
+/// The overall verdict of a run. It describes this run only; use a search to cover other timings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RunVerdict {
+    /// The resource is in a wrong state: a harmful stale write, a lost update, overselling, or a duplicate or missed job.
+    DataCorrupted,
+    /// A property was violated, but the data properties were exercised and show no corruption.
+    DataSafe,
+    /// A property was violated, and the run is no evidence about the data: it was cut short, or it exercised no data
+    /// property.
+    LockViolated,
+    /// No violation was found, but the run ended before every property could be decided.
+    Unknown,
+    /// No violation was found, but no client ever acquired the lock.
+    NotTested,
+    /// Every applicable property holds.
+    NoViolations,
+}
+
+impl RunVerdict {
+    pub(super) fn new(history: &History, verdicts: &[(Property, Verdict)], totals: &Totals) -> RunVerdict {
+        let all = || verdicts.iter().map(|(_, verdict)| verdict);
+        let data = || verdicts.iter().filter(|(property, _)| property.is_of_data()).map(|(_, verdict)| verdict);
+        if all().flat_map(Verdict::violations).any(|violation| corrupts_data(history, violation)) {
+            RunVerdict::DataCorrupted
+        } else if all().any(Verdict::is_broken) {
+            let is_decided = data().all(|verdict| *verdict != Verdict::Unknown);
+            let is_exercised = data().any(|verdict| *verdict != Verdict::NotApplicable);
+            if is_decided && is_exercised { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
+        } else if all().any(|verdict| *verdict == Verdict::Unknown) {
+            RunVerdict::Unknown
+        } else if history.header.promises.exclusion && totals.grants == 0 {
+            RunVerdict::NotTested
+        } else {
+            RunVerdict::NoViolations
+        }
+    }
+
+    /// Returns whether at least one property was violated.
+    pub fn is_violation(self) -> bool {
+        matches!(self, RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated)
+    }
+}
+
+/// Returns whether `violation` corrupted the data.
+///
+/// A stale write is harmless if it was based on the current value: it passed a version check or was an atomic update.
+pub(super) fn corrupts_data(history: &History, violation: &Violation) -> bool {
+    if violation.property != Property::NoStaleWrite {
+        return violation.property.is_of_data();
+    }
+    let event = history.events.get(violation.event).map(|event| &event.what);
+    let is_atomic = matches!(event, Some(What::Effect(effect)) if effect.operation == Operation::Atomic);
+    !is_atomic && history.header.resource.guard != Guard::Version
+}
