@@ -196,7 +196,7 @@ impl Page {
             self.heading(&tr!("What it sends, with one client and no fault", "一个客户端、没有故障时它发送什么"));
             let scene = view::scene(&judged.history, Highlight::of(&judged.report, &judged.history.header));
             self.text.push_str(&view::timeline(&scene, self.language, self.width).to_string());
-            if let Some(slip) = check::mixed_units(&judged.history) {
+            if let Some(slip) = locklab_core::explain::mixed_units(&judged.history) {
                 self.heading(&tr!("Is this what you mean?", "这是你的本意吗？"));
                 self.paragraph(&slip);
             }

@@ -4,7 +4,7 @@ use super::cell::Stage;
 use super::judgement::Severity;
 use super::placement::placements;
 use super::{Mechanism, Threat, Witness, mechanisms, scene};
-use crate::check::{Property, Report, check};
+use crate::check::{Property, check};
 use crate::choices::Choices;
 use crate::locks;
 use crate::scenario::{Scenario, library, set};
@@ -16,16 +16,16 @@ fn names(threat: Threat) -> &'static [&'static str] {
         Threat::CrashHolding | Threat::CrashBetween => &["A crashed"],
         Threat::LongWork => &["work took longer than its lease"],
         Threat::Pause | Threat::PauseAfterCheck => &["A was paused"],
-        Threat::LateRequest | Threat::LateRelease => &["was held up"],
+        Threat::LateRequest | Threat::LateRelease => &["was delayed"],
         Threat::LostReply => &["was lost"],
-        Threat::CutOff => &["could no longer reach each other"],
+        Threat::CutOff => &["a network partition separated"],
         Threat::Failover => &["was promoted to master"],
-        Threat::RestartEmpty => &["was back, without its data"],
+        Threat::RestartEmpty => &["restarted without its data"],
         Threat::ClockOne | Threat::ClockMajority | Threat::ClockClient => &["clock jumped"],
         Threat::OneDown | Threat::MajorityDown => &["went down"],
         Threat::Eviction => &["evicted"],
         Threat::ForeignDelete => &["an operator ran"],
-        Threat::ReEntry => &["although it was inside already"],
+        Threat::ReEntry => &["while already in the critical section"],
         Threat::Duplicate => &["delivered twice"],
     }
 }
@@ -48,13 +48,13 @@ fn witness(mechanism: &Mechanism, threat: Threat) -> Option<Witness> {
 }
 
 /// The run of a witness, with only those of its changes that are wanted.
-fn played(witness: &Witness, wanted: impl Fn(&str) -> bool) -> Report {
+fn played(witness: &Witness, wanted: impl Fn(&str) -> bool) -> crate::history::History {
     let text = library::find(witness.scenario).expect("a built-in scenario").text.to_owned();
     let changes = witness.changes.iter().filter(|(key, _)| wanted(key));
     let text = changes.fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("a change"));
     let scenario = Scenario::parse(witness.scenario, &text).expect("a scenario");
     let lock = locks::find(&witness.lock).expect("a lock");
-    check(&sim::run(&scenario, lock, Choices::scripted()).expect("it applies").history)
+    sim::run(&scenario, lock, Choices::scripted()).expect("it applies").history
 }
 
 #[test]
@@ -64,13 +64,16 @@ fn every_witness_tells_what_struck_and_no_other_cause() {
     for mechanism in mechanisms() {
         for threat in Threat::ALL {
             let Some(witness) = witness(&mechanism, threat) else { continue };
-            let report = played(&witness, |_| true);
+            let history = played(&witness, |_| true);
+            let report = check(&history);
+            let explanation = crate::explain::explain(&history, &report);
             // What breaks without the fault has another cause.
-            let calm: Vec<Property> = played(&witness, |key| key != "fault" && key != "A.steps").broken().collect();
+            let calm: Vec<Property> =
+                check(&played(&witness, |key| key != "fault" && key != "A.steps")).broken().collect();
             if witness.breaks.iter().any(|property| calm.contains(property)) {
                 continue;
             }
-            let story: Vec<&str> = report.cause.iter().map(|said| said.en.as_str()).collect();
+            let story: Vec<&str> = explanation.iter().map(|said| said.en.as_str()).collect();
             let says = |words: &str| story.iter().any(|said| said.contains(words));
             let is_named = names(threat).iter().any(|words| says(words));
             let blames_the_work = threat != Threat::LongWork && says("work took longer than its lease");

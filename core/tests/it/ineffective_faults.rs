@@ -1,6 +1,6 @@
 //! Faults that do nothing: a lock that met no fault has withstood none, and the run says so.
 
-use locklab_core::check::{Report, Unstruck, check};
+use locklab_core::check::{Report, check};
 use locklab_core::scenario::Scenario;
 
 use crate::stage;
@@ -49,8 +49,11 @@ fn reasons(faults: &str) -> Vec<String> {
 #[test]
 fn a_fault_whose_moment_never_comes_is_named() {
     let pause = |at: &str| format!(r#"{{ pause = "A", at = "{at}", for = "15s" }}"#);
-    assert_eq!(reasons(&pause("A.renewed")), [r#"fault 1 never struck: "A.renewed" never came"#]);
-    assert_eq!(reasons(&pause("A.acquired #2 + 1s")), [r#"fault 1 never struck: "A.acquired #2 + 1s" never came"#]);
+    assert_eq!(reasons(&pause("A.renewed")), [r#"fault 1 was not injected: "A.renewed" was never reached"#]);
+    assert_eq!(
+        reasons(&pause("A.acquired #2 + 1s")),
+        [r#"fault 1 was not injected: "A.acquired #2 + 1s" was never reached"#]
+    );
     assert_eq!(reasons(&pause("A.acquired")), [""; 0]);
 }
 
@@ -75,9 +78,9 @@ fn who_begins_another_run_can_be_stopped_again() {
 #[test]
 fn a_fault_that_finds_nothing_to_strike_is_named() {
     let twice = r#"{ crash = "A", at = "2s" }, { pause = "A", at = "B.acquired", for = "1s" }"#;
-    assert_eq!(reasons(twice), [r#"fault 2 did nothing: at "B.acquired" there was nothing for it to strike"#]);
+    assert_eq!(reasons(twice), [r#"fault 2 had no effect: it had no target at "B.acquired""#]);
     let no_message = r#"{ lose = "request", of = "A", at = "A.finished" }"#;
-    assert_eq!(reasons(no_message), [r#"fault 1 did nothing: at "A.finished" there was nothing for it to strike"#]);
+    assert_eq!(reasons(no_message), [r#"fault 1 had no effect: it had no target at "A.finished""#]);
 }
 
 #[test]
@@ -85,8 +88,9 @@ fn a_run_without_its_fault_is_as_expected_only_where_the_scenario_says_so() {
     let pause = r#"{ pause = "A", at = "A.renewed", for = "15s" }"#;
     let (report, differences) = played(pause, "");
     assert!(report.broken().next().is_none());
-    assert_eq!(Unstruck::without(&report.unstruck).en, " without fault 1");
-    assert!(report.cause.iter().any(|said| said.en.contains("fault 1 never struck")), "{:?}", report.cause);
+    assert_eq!(report.headline().en, "No violations (fault 1 had no effect)");
+    let explanation = locklab_core::explain::explain(&stage::run(&scenario(pause, ""), "token-lua").history, &report);
+    assert!(explanation.iter().any(|said| said.en.contains("fault 1 was not injected")), "{explanation:?}");
     assert_eq!(differences.len(), 1, "{differences:?}");
     assert!(differences[0].starts_with("fault 1 was expected to strike"), "{differences:?}");
     assert_eq!(played(pause, "unstruck = [1]").1, [""; 0]);

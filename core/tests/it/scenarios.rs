@@ -95,7 +95,7 @@ fn drawing(lock: &str, run: &Run, report: &Report) -> String {
     let mut page = format!("==== {lock} {}\n\n", "=".repeat(WIDTH - 6 - lock.len()));
     writeln!(page, "broken: {}", if broken.is_empty() { "nothing".to_owned() } else { broken.join(", ") })
         .expect("a string takes everything");
-    for sentence in &report.cause {
+    for sentence in &locklab_core::explain::explain(&run.history, report) {
         writeln!(page, "  {}", sentence.en).expect("a string takes everything");
     }
     writeln!(page, "totals: {}\n", totals.collect::<Vec<_>>().join("; ")).expect("a string takes everything");

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use locklab_core::check::{self, Report, Upshot};
+use locklab_core::check::{self, Report, RunVerdict};
 use locklab_core::history::{EndReason, History, What};
 use locklab_core::i18n::Text;
 use locklab_core::replay::{Address, AddressError, Check, ChoicesAddress};
@@ -190,29 +190,29 @@ impl Run {
 
     /// What a broken promise meant for the data, where the resource can tell.
     pub fn consequence(&self) -> Option<Text> {
-        let told = self.report.consequence(&self.history)?;
+        let told = self.report.data_summary(&self.history)?;
         Some(tr!("data {told}", "数据{told}", told))
     }
 
     /// Whether a promise was broken.
     pub fn is_broken(&self) -> bool {
-        self.report.upshot == Upshot::Broken
+        self.report.run_verdict.is_violation()
     }
 
     /// Whether promises were broken and the data was none the worse for it.
     pub fn is_unharmed(&self) -> bool {
-        self.consequence().is_some() && self.report.harm(&self.history).is_empty()
+        self.report.run_verdict == RunVerdict::DataSafe
     }
 
     /// What it amounts to: a sign, and the words.
     pub fn outcome(&self) -> (&'static str, Text) {
-        let upshot = &self.report.upshot;
+        let upshot = &self.report.run_verdict;
         let sign = match upshot {
-            Upshot::Broken => "✕",
-            Upshot::Held { .. } => "✓",
-            Upshot::NeverGot | Upshot::Unknown => "–",
+            RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated => "✕",
+            RunVerdict::NoViolations => "✓",
+            RunVerdict::NotTested | RunVerdict::Unknown => "–",
         };
-        (sign, upshot.said())
+        (sign, self.report.headline())
     }
 }
 

@@ -24,12 +24,13 @@ const ROOMS: [(&str, &[&str]); 20] = [
     ("resource", &["history"]),
     ("worker", &["locks", "servers", "resource"]),
     ("check", &["history"]),
-    ("view", &["check"]),
+    ("explain", &["check"]),
+    ("view", &["explain"]),
     ("lesson", &["check"]),
     ("scenario", &["worker", "check", "reading"]),
     ("sim", &["scenario"]),
     ("explore", &["sim", "check"]),
-    ("compare", &["explore"]),
+    ("compare", &["explore", "explain"]),
     ("game", &["explore"]),
 ];
 

@@ -69,7 +69,8 @@ fn open(witness: &Witness, lock: &Kind, language: Language) -> Result<Opened, Fa
     let scene = lock_file::told_of(Source::built_in(scene.name, scene.text), lock)?;
     let stage = Stage::new(&scene, changes.collect(), &[&lock.name])?;
     let played = stage.play(lock, ChoicesAddress::Defaults, &Ground::Models)?;
-    let cause = played.judged().map_or(Vec::new(), |judged| judged.report.cause.clone());
+    let cause =
+        played.judged().map_or(Vec::new(), |judged| locklab_core::explain::explain(&judged.history, &judged.report));
     let address = played.address().map(|address| address.to_string()).unwrap_or_default();
     Ok(Opened { address, cause, story: report::story(&played, language) })
 }

@@ -125,7 +125,7 @@ fn verdict(played: &Played) -> Text {
     match &played.outcome {
         Outcome::NotApplicable { .. } => tr!("not applicable", "不适用"),
         Outcome::Judged(judged) => {
-            let Text { en, zh } = judged.report.upshot.title();
+            let Text { en, zh } = judged.report.run_verdict.title();
             Text::new(en.to_lowercase(), zh)
         }
     }

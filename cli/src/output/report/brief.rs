@@ -24,7 +24,7 @@ pub fn line(played: &Played, agenda: &Agenda, voice: Voice) -> String {
             let (verdict, colour) = words::verdict(played);
             let broken = words::broken(judged);
             let verdict = verdict.in_language(voice.language);
-            let data = match judged.report.consequence(&judged.history) {
+            let data = match judged.report.data_summary(&judged.history) {
                 Some(data) => tr!(" (data {data})", "（数据{data}）", data),
                 None => Text::default(),
             };

@@ -78,7 +78,7 @@ impl Page {
     /// The properties by verdict: what is broken with what it would have meant to keep it. Those that do not apply are not told.
     fn verdicts(&mut self, judged: &Judged) {
         self.text.push('\n');
-        if let Some(data) = judged.report.consequence(&judged.history) {
+        if let Some(data) = judged.report.data_summary(&judged.history) {
             self.labelled(&tr!("data", "后果"), STRONG, "", &tr!("{data}", "数据{data}", data));
         }
         self.broken(judged);
@@ -132,11 +132,11 @@ impl Page {
 
     /// Why, as a chain of sentences.
     fn cause(&mut self, judged: &Judged) {
-        if judged.report.cause.is_empty() {
+        if locklab_core::explain::explain(&judged.history, &judged.report).is_empty() {
             return;
         }
         self.heading(&tr!("Why", "原因"));
-        for (number, sentence) in (1..).zip(&judged.report.cause) {
+        for (number, sentence) in (1..).zip(&locklab_core::explain::explain(&judged.history, &judged.report)) {
             self.paragraph(&format!("{number:>3}. "), "     ", sentence);
         }
     }

@@ -52,8 +52,10 @@ fn case(played: &Played, language: Language, xml: &mut String) {
                 .map(|difference| difference.in_language(language))
                 .collect();
             if !differences.is_empty() {
-                let cause: Vec<&str> =
-                    judged.report.cause.iter().map(|sentence| sentence.in_language(language)).collect();
+                let cause: Vec<String> = locklab_core::explain::explain(&judged.history, &judged.report)
+                    .iter()
+                    .map(|sentence| sentence.in_language(language).to_owned())
+                    .collect();
                 let (message, cause) = (escaped(&differences.join("; ")), escaped(&cause.join("\n")));
                 let _ = writeln!(xml, "      <failure message=\"{message}\">{cause}</failure>");
             }

@@ -1,6 +1,6 @@
 //! What a run amounts to, in a few words.
 
-use locklab_core::check::{Amount, Property, TotalInfo, Upshot, Verdict};
+use locklab_core::check::{Amount, Property, RunVerdict, TotalInfo, Verdict};
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 
@@ -10,11 +10,9 @@ use crate::runner::{Judged, Outcome, Played};
 /// What a run amounts to: the word that opens its report, and its colour.
 pub fn verdict(played: &Played) -> (Text, anstyle::Style) {
     let Outcome::Judged(judged) = &played.outcome else { return (tr!("NOT APPLICABLE", "不适用"), FAINT) };
-    let upshot = &judged.report.upshot;
-    let (Text { en, zh }, proviso) = (upshot.title(), upshot.proviso());
-    let title = Text::new(en.to_uppercase(), zh);
-    let said = tr!("{title}{proviso}", "{title}{proviso}", title, proviso);
-    (said, if matches!(upshot, Upshot::Held { .. }) { FINE } else { ALARM })
+    let upshot = &judged.report.run_verdict;
+    let said = judged.report.headline();
+    (said, if matches!(upshot, RunVerdict::NoViolations) { FINE } else { ALARM })
 }
 
 /// Whether that was expected, as it follows the verdict; empty where nothing was.

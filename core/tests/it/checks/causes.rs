@@ -11,7 +11,7 @@ use crate::run::{A, B, C, REDIS, Run, gc_pause};
 use crate::stage;
 
 fn tells(history: &History, english: Expect, chinese: Expect) {
-    let cause = check(history).cause;
+    let cause = explanation(history);
     let lines = |of: fn(&locklab_core::i18n::Text) -> &str| {
         cause.iter().map(|text| format!("{}\n", of(text))).collect::<String>()
     };
@@ -350,7 +350,7 @@ fn who_gave_back_another_lock_has_not_made_this_one_free() {
         happens = ["C.finished"]
         "#,
     );
-    let told = check(&stage::run(&scenario, "token-lua").history).cause;
+    let told = explanation(&stage::run(&scenario, "token-lua").history);
     let taken = told.iter().filter(|sentence| sentence.en.starts_with("When ")).map(|sentence| &*sentence.en);
     let taken: Vec<&str> = taken.collect();
     assert_eq!(
@@ -368,7 +368,7 @@ fn every_lost_write_is_told() {
     run.header.promises.exclusion = false;
     run.at(0).enters(A).reads(A).enters(B).reads(B).enters(C).reads(C);
     run.at(1_000).writes(A).at(2_000).writes(B).at(3_000).writes(C);
-    let cause = check(&run.quiet()).cause;
+    let cause = explanation(&run.quiet());
     let told = |text: &str| cause.iter().any(|sentence| sentence.en == text);
     assert!(told("Lost as well: B's write (C wrote over it at 3s)."), "{cause:#?}");
 }
@@ -377,6 +377,10 @@ fn every_lost_write_is_told() {
 fn a_lease_in_another_unit_is_told() {
     let mut run = Run::new();
     run.at(0).acquires(A, Some(10_000_001)).at(1_000).releases(A, 1);
-    let cause = check(&run.quiet()).cause;
+    let cause = explanation(&run.quiet());
     assert!(cause.iter().any(|sentence| sentence.en.contains("a command that counts in seconds")), "{cause:#?}");
+}
+
+fn explanation(history: &History) -> Vec<locklab_core::i18n::Text> {
+    locklab_core::explain::explain(history, &check(history))
 }

@@ -46,7 +46,7 @@ pub fn Detail(properties: &DetailProperties) -> Html {
             }
             if let Some(run) = run {
                 <ol class="cause">
-                    { for run.report.cause.iter().map(|said| html! { <li>{ said.in_language(*language) }</li> }) }
+                    { for locklab_core::explain::explain(&run.history, &run.report).iter().map(|said| html! { <li>{ said.in_language(*language) }</li> }) }
                 </ol>
             }
         </section>

@@ -25,15 +25,15 @@ pub fn Story(properties: &StoryProperties) -> Html {
     let words = words(*language);
     let lesson =
         Some(played.scenario.lesson.in_language(*language)).filter(|lesson| *with_lesson && !lesson.is_empty());
-    if run.report.cause.is_empty() && lesson.is_none() {
+    if locklab_core::explain::explain(&run.history, &run.report).is_empty() && lesson.is_none() {
         return Html::default();
     }
     html! {
         <section class="card story">
-            if !run.report.cause.is_empty() {
+            if !locklab_core::explain::explain(&run.history, &run.report).is_empty() {
                 <h3>{ words.why }</h3>
                 <ol class="cause">
-                    { for run.report.cause.iter().map(|said| html! { <li>{ typeset(said.in_language(*language)) }</li> }) }
+                    { for locklab_core::explain::explain(&run.history, &run.report).iter().map(|said| html! { <li>{ typeset(said.in_language(*language)) }</li> }) }
                 </ol>
             }
             if let Some(lesson) = lesson {

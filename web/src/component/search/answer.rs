@@ -68,7 +68,7 @@ fn told(simplest: &Played, language: Language) -> Html {
         <section class="card story">
             <h3>{ words.simplest_attack }</h3>
             <ol class="cause">
-                { for run.report.cause.iter().map(|said| html! { <li>{ said.in_language(language) }</li> }) }
+                { for locklab_core::explain::explain(&run.history, &run.report).iter().map(|said| html! { <li>{ said.in_language(language) }</li> }) }
             </ol>
             <p class="buttons"><a class="primary open-attack" href={format!("#{}", simplest.address().unwrap_or_default())}>{ words.open_attack }</a></p>
         </section>
