@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use locklab_core::check::{self, Property};
+use locklab_core::check::Property;
 use locklab_core::compare::Threat;
 use locklab_core::i18n::{Language, Text, did_you_mean, nearest};
 use locklab_core::locks::{self, Difference, Kind, Preset};
