@@ -1,4 +1,9 @@
-//! The simulator: a scenario and its choices in, a history out.
+//! A deterministic discrete-event simulator that turns a scenario, a lock and a sequence of choices into a history.
+//!
+//! A [`Plan`] resolves a scenario for one lock. A [`World`] executes the plan: it owns time, the network and faults,
+//! drives clients and servers through a [`Backend`], and emits events to a [`Sink`]. [`run()`] combines these steps.
+//!
+//! For model checking, the `adversary` module injects faults and `state_hash` identifies equivalent states.
 
 mod adversary;
 mod backend;
@@ -20,7 +25,7 @@ mod trigger;
 mod unsupported;
 mod world;
 
-pub use adversary::{Allowance, FaultClass, Habits, Lengths, Placed};
+pub use adversary::{Allowance, FaultClass, Habits, Lengths, POLLING_ROUNDS, Placed, ProfileTruncation};
 pub use backend::{Answer, Call, Change, Delivery, Executed, Instant, Parts};
 pub use lock_spec::{Unplayable, kind};
 pub use model::Model;

@@ -1,4 +1,4 @@
-//! The modelled parts: a simulation's clients and servers.
+//! The simulated backend.
 
 use std::convert::Infallible;
 use std::hash::{Hash, Hasher};
@@ -18,24 +18,23 @@ use crate::time::{LocalTime, Time};
 use crate::wire::{ClientId, NodeId, Records, Reply, RequestId};
 use crate::worker::{Input, Output, Worker};
 
-/// Clients, servers and the resource as models.
+/// A [`Backend`] made of in-memory models of the clients, the servers and the resource.
 #[derive(Educe, Debug)]
 #[educe(Clone)]
 pub struct Model {
     plan: Arc<Plan>,
-    /// Shared with the worlds that a search has cloned, each until it changes.
+    /// Copy-on-write, like the servers and the resource, because a search clones the model for every branch.
     workers: Vec<Arc<Worker<Client>>>,
     servers: Vec<Arc<Service>>,
-    /// Whose stream the replicas apply.
     master: NodeId,
-    /// The master's replication stream since the start, or since the last promotion: `stream[0]` is the effect after `stream_start`.
+    /// The master's replication stream since the last promotion. `stream[0]` is the effect after offset `stream_start`.
     stream: Vec<Effect>,
     stream_start: u64,
     resource: Arc<Resource>,
 }
 
 impl Model {
-    /// The parts of a plan, before anything has happened.
+    /// Creates the models for `plan` in their initial state.
     pub fn new(plan: Arc<Plan>) -> Model {
         let servers = plan.nodes.iter().map(|_| Arc::new(Service::new(&plan))).collect();
         let resource = &plan.header.resource;
@@ -68,35 +67,37 @@ impl Model {
         Arc::make_mut(&mut self.servers[usize::from(node.0)])
     }
 
-    /// The server, if it is a Redis: only a Redis replicates, evicts and caches scripts.
+    /// Returns the server if it is Redis, the only model with replication, eviction and a script cache.
     fn redis(&mut self, node: NodeId) -> Option<&mut Redis> {
         self.server_mut(node).redis()
     }
 
-    /// How many requests a client has made since this one.
+    /// See [`Worker::request_age`].
     pub(super) fn age(&self, client: ClientId, request: RequestId) -> u32 {
         self.workers[usize::from(client.0)].age(request)
     }
 
-    /// Feeds what a client will do into a hasher; its clocks show `now`.
+    /// Hashes a client's state. `now` is the client's local time.
     pub(super) fn remember_worker<H: Hasher>(&self, client: ClientId, now: LocalTime, hasher: &mut H) {
         self.workers[usize::from(client.0)].remember_relative(now, hasher);
     }
 
-    /// Feeds what a server will answer into a hasher, and for the master what its replicas still have to apply.
+    /// Hashes a server's state. For the master, this includes the effects that a replica has yet to apply.
     pub(super) fn remember_server<H: Hasher>(&self, at: Instant<'_>, hasher: &mut H) {
-        self.servers[usize::from(at.node.0)].remember(at, hasher);
-        if self.plan.is_replicated && at.node == self.master {
-            let others = self.servers.iter().enumerate().filter(|(index, _)| *index != usize::from(at.node.0));
-            let least = others.map(|(_, server)| server.offset()).min().unwrap_or(u64::MAX);
-            let pending = (least.saturating_sub(self.stream_start) as usize).min(self.stream.len());
-            for effect in &self.stream[pending..] {
+        // Workers and the resource are hashed by `hash_worker` and `hash_resource`.
+        let Model { plan, workers: _, servers, master, stream, stream_start, resource: _ } = self;
+        servers[usize::from(at.node.0)].remember(at, hasher);
+        if plan.is_replicated && at.node == *master {
+            let others = servers.iter().enumerate().filter(|(index, _)| *index != usize::from(at.node.0));
+            let min_offset = others.map(|(_, server)| server.offset()).min().unwrap_or(u64::MAX);
+            let pending = (min_offset.saturating_sub(*stream_start) as usize).min(stream.len());
+            for effect in &stream[pending..] {
                 effect.remember(at.local(), hasher);
             }
         }
     }
 
-    /// Feeds what the resource will answer into a hasher.
+    /// Hashes the resource's state.
     pub(super) fn remember_resource<H: Hasher>(&self, hasher: &mut H) {
         self.resource.hash(hasher);
     }
@@ -166,7 +167,7 @@ impl Parts for Model {
         }
         match self.server_mut(at.node).act(at, Act::TimeOut(client)).answer {
             Answer::Reply(reply) => Ok(reply),
-            Answer::Replicas { .. } | Answer::Blocked { .. } => unreachable!("a time-out has an answer"),
+            Answer::Replicas { .. } | Answer::Blocked { .. } => unreachable!("a timeout always produces a reply"),
         }
     }
 
@@ -233,7 +234,7 @@ impl Parts for Model {
         if let Some(replica) = self.redis(at.node) {
             replica.load(&image);
         }
-        // Only a master with replicas remembers who has written up to where, which WAIT asks.
+        // The master only tracks the write offsets that WAIT needs while it has a replica attached.
         if let Some(master) = self.redis(master) {
             master.attach(at.node, 0);
         }
@@ -283,7 +284,7 @@ fn delivered(client: ClientId, delivery: redis::Delivery) -> Delivery {
     }
 }
 
-/// What the history keeps of the keys of a Redis that changed.
+/// Converts Redis effects into record changes for the history.
 fn changes(redis: &Redis, at: Instant<'_>, execution: &redis::Execution) -> Vec<Change> {
     let mut changes: Vec<Change> = Vec::new();
     for effect in &execution.effects {
@@ -296,9 +297,10 @@ fn changes(redis: &Redis, at: Instant<'_>, execution: &redis::Execution) -> Vec<
             (_, None) => KeyChange::Deleted,
         };
         let key: Arc<str> = String::from_utf8_lossy(key).into();
-        // Several effects on one key in one command are one change.
+        // Report only the last change to each key.
         changes.retain(|earlier| earlier.key != key);
         changes.push(Change { key, change, record });
     }
     changes
 }
+//@ age request_age, remember_worker hash_worker, remember_server hash_server, remember_resource hash_resource, keep_stream append_to_stream, delivered convert_delivery, player client, execute.answer response, image snapshot

@@ -206,6 +206,12 @@ impl Plan {
             || self.clients.iter().any(asks)
     }
 
+    /// Returns twice the TTL, which outlasts any lease. Unless a search is given a fixed size, this is its longest
+    /// message delay and the size of its large clock step, forwards or backwards.
+    pub fn max_delay_and_clock_step(&self) -> Span {
+        Span(self.params.iter().map(|params| params.ttl.0).max().unwrap_or(0).saturating_mul(2))
+    }
+
     /// The link between two machines.
     pub fn link(&self, from: Machine, to: Machine) -> LinkSetting {
         let named = self.network.links.iter().find(|(a, b, _)| (*a, *b) == (from, to) || (*b, *a) == (from, to));

@@ -1,7 +1,7 @@
-//! One type for every service: what the model keeps for each server of a run.
+//! Dispatches to the server model of each supported service.
 //!
-//! To add a service: implement [`servers::Service`](crate::servers::Service) for its model, add its line to `services!`, and say in
-//! [`Service::new`] which [`Topology`] it is. Everything else follows.
+//! To add a service, implement [`servers::Service`](crate::servers::Service) for its model, add a [`Service`] variant
+//! and map its [`Topology`] in [`Service::new`].
 
 use std::hash::Hasher;
 
@@ -20,74 +20,19 @@ use crate::servers::{Execution, Outcome, Service as _};
 use crate::time::Time;
 use crate::wire::{ClientId, Command, Records, Reply};
 
-macro_rules! services {
-    ($($(#[$doc:meta])* $name:ident($service:ty),)+) => {
-        /// A server of any service. Redis stands apart: the model drives its replication, scripts and memory.
-        #[derive(Clone, Debug)]
-        pub(super) enum Service {
-            /// A redis-server.
-            Redis(Redis),
-            $($(#[$doc])* $name($service),)+
-        }
-
-        impl Service {
-            /// The records that an observer beside the server sees.
-            pub(super) fn records(&self, at: Instant<'_>) -> Records {
-                match self {
-                    Service::Redis(redis) => redis.records(at.clock, at.now),
-                    $(Service::$name(service) => service.records(at.clock, at.now),)+
-                }
-            }
-
-            /// Feeds what the server will answer into a hasher.
-            pub(super) fn remember<H: Hasher>(&self, at: Instant<'_>, hasher: &mut H) {
-                match self {
-                    Service::Redis(redis) => redis.remember(at.local(), hasher),
-                    $(Service::$name(service) => service.remember(at.local(), hasher),)+
-                }
-            }
-
-            /// When time alone changes something that no record shows.
-            pub(super) fn due(&self, at: Instant<'_>) -> Option<Time> {
-                match self {
-                    Service::Redis(_) => None,
-                    $(Service::$name(service) => service.due(at.clock, at.now),)+
-                }
-            }
-
-            /// When what it keeps for clients ends, though no record shows it yet.
-            pub(super) fn lapses(&self, at: Instant<'_>) -> Vec<Time> {
-                match self {
-                    Service::Redis(_) => Vec::new(),
-                    $(Service::$name(service) => service.lapses(at.clock, at.now),)+
-                }
-            }
-
-            fn run(&mut self, at: Instant<'_>, act: Act<'_>) -> Execution {
-                match self {
-                    Service::Redis(_) => unreachable!("the model drives Redis itself"),
-                    $(Service::$name(service) => act.on(service, at),)+
-                }
-            }
-        }
-    };
-}
-
-services! {
-    /// A ZooKeeper ensemble.
+/// The model of one server. Redis is a special case: [`Model`](super::Model) drives it directly.
+#[derive(Clone, Debug)]
+pub(super) enum Service {
+    Redis(Redis),
     ZooKeeper(ZooKeeper),
-    /// An etcd cluster.
     Etcd(Etcd),
-    /// A relational database.
     Database(Database),
-    /// A Kubernetes API server.
     Kubernetes(Kubernetes),
-    /// A Consul cluster.
     Consul(Consul),
 }
 
 impl Service {
-    /// A fresh server of the kind that the plan's topology asks for.
+    /// Creates an empty server for the plan's topology.
     pub(super) fn new(plan: &Plan) -> Service {
         match plan.topology {
             Topology::ZooKeeper => Service::ZooKeeper(ZooKeeper::default()),
@@ -99,7 +44,7 @@ impl Service {
         }
     }
 
-    /// How many effects its replication stream has had; only a Redis has one.
+    /// Returns the replication offset, which is 0 for services other than Redis.
     pub(super) fn offset(&self) -> u64 {
         match self {
             Service::Redis(redis) => redis.offset(),
@@ -107,7 +52,6 @@ impl Service {
         }
     }
 
-    /// The Redis that it is, if it is one.
     pub(super) fn redis(&mut self) -> Option<&mut Redis> {
         match self {
             Service::Redis(redis) => Some(redis),
@@ -115,7 +59,7 @@ impl Service {
         }
     }
 
-    /// Does something with a service that is no Redis, and compares its records before and after.
+    /// Applies `action` to a service other than Redis and detects changes by comparing its records.
     pub(super) fn act(&mut self, at: Instant<'_>, act: Act<'_>) -> Executed {
         let gone = if matches!(act, Act::Expire) { KeyChange::Expired } else { KeyChange::Deleted };
         let before = self.records(at);
@@ -126,24 +70,73 @@ impl Service {
         };
         Executed { answer, changes: changes(&before, self.records(at), gone), deliveries, offset: 0 }
     }
+
+    pub(super) fn records(&self, at: Instant<'_>) -> Records {
+        match self {
+            Service::Redis(service) => service.records(at.clock, at.now),
+            Service::ZooKeeper(service) => service.records(at.clock, at.now),
+            Service::Etcd(service) => service.records(at.clock, at.now),
+            Service::Database(service) => service.records(at.clock, at.now),
+            Service::Kubernetes(service) => service.records(at.clock, at.now),
+            Service::Consul(service) => service.records(at.clock, at.now),
+        }
+    }
+
+    pub(super) fn remember<H: Hasher>(&self, at: Instant<'_>, hasher: &mut H) {
+        match self {
+            Service::Redis(service) => service.remember(at.local(), hasher),
+            Service::ZooKeeper(service) => service.remember(at.local(), hasher),
+            Service::Etcd(service) => service.remember(at.local(), hasher),
+            Service::Database(service) => service.remember(at.local(), hasher),
+            Service::Kubernetes(service) => service.remember(at.local(), hasher),
+            Service::Consul(service) => service.remember(at.local(), hasher),
+        }
+    }
+
+    pub(super) fn due(&self, at: Instant<'_>) -> Option<Time> {
+        match self {
+            Service::Redis(_) => None,
+            Service::ZooKeeper(service) => service.due(at.clock, at.now),
+            Service::Etcd(service) => service.due(at.clock, at.now),
+            Service::Database(service) => service.due(at.clock, at.now),
+            Service::Kubernetes(service) => service.due(at.clock, at.now),
+            Service::Consul(service) => service.due(at.clock, at.now),
+        }
+    }
+
+    pub(super) fn lapses(&self, at: Instant<'_>) -> Vec<Time> {
+        match self {
+            Service::Redis(_) => Vec::new(),
+            Service::ZooKeeper(service) => service.lapses(at.clock, at.now),
+            Service::Etcd(service) => service.lapses(at.clock, at.now),
+            Service::Database(service) => service.lapses(at.clock, at.now),
+            Service::Kubernetes(service) => service.lapses(at.clock, at.now),
+            Service::Consul(service) => service.lapses(at.clock, at.now),
+        }
+    }
+
+    fn run(&mut self, at: Instant<'_>, act: Act<'_>) -> Execution {
+        match self {
+            Service::Redis(_) => unreachable!("the model drives Redis directly"),
+            Service::ZooKeeper(service) => act.on(service, at),
+            Service::Etcd(service) => act.on(service, at),
+            Service::Database(service) => act.on(service, at),
+            Service::Kubernetes(service) => act.on(service, at),
+            Service::Consul(service) => act.on(service, at),
+        }
+    }
 }
 
-/// What can be done with a service.
+/// A call to one of the mutating methods of [`servers::Service`](crate::servers::Service).
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Act<'a> {
-    /// Run a command.
     Execute(Option<ClientId>, &'a Command),
-    /// Answer a command that has blocked for too long.
     TimeOut(ClientId),
-    /// Reset a connection.
     Disconnect(ClientId),
-    /// Cut a connection without a word.
     CutOff(ClientId),
-    /// End what is over.
     Expire,
-    /// Stop.
     Down,
-    /// Start again, with its data or without.
+    /// Restarts the service. The flag is set if it keeps its data.
     Up(bool),
 }
 
@@ -181,3 +174,5 @@ fn changes(before: &Records, after: Records, gone: KeyChange) -> Vec<Change> {
     }));
     changes
 }
+//@ Act Action, Service.act apply, act action, on apply_to, CutOff Partition, silent without_reply, gone removal, lost removed, touched modified, answer response
+//@ remember hash_state, due next_deadline, lapses hidden_expiries

@@ -1,32 +1,33 @@
-//! Which event a fault waits for.
+//! Matches events against fault triggers, and derives a trigger from an event.
+
+use std::collections::VecDeque;
+use std::hash::{Hash, Hasher};
 
 use crate::history::{ClientEvent, Event, LockEvent, Operation, Phase, What};
 use crate::scenario::{Milestone, Trigger};
 use crate::wire::{ClientId, Command};
-use std::collections::VecDeque;
-use std::hash::{Hash, Hasher};
 
-/// A fault that has not struck yet.
+/// A scenario fault that is waiting for its trigger.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Armed {
     /// An index into the plan's faults.
     pub fault: usize,
-    /// How many more times its trigger must come.
+    /// The number of trigger matches left until the fault fires.
     pub left: u32,
 }
 
-/// What triggers need to remember of earlier events: which command a reply answers, and what a client asked the resource.
+/// Matches events against triggers. Tracks in-flight requests, because a reply event does not name its command.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Memory {
     sent: VecDeque<(ClientId, u32, Box<str>)>,
     asked: Vec<(ClientId, u32, Operation)>,
 }
 
-/// The longest memory of unanswered requests; more are never in flight in a scenario that a person can read.
+/// The maximum number of in-flight commands that are tracked. The oldest is dropped first.
 const REMEMBERED: usize = 4_096;
 
 impl Memory {
-    /// Whether `event` is what `trigger` waits for.
+    /// Returns whether `event` matches `trigger`.
     pub fn matches(&self, trigger: &Trigger, event: &Event) -> bool {
         match (trigger, &event.what) {
             (Trigger::Client { client, milestone }, what) => self.reaches(*client, *milestone, what),
@@ -46,7 +47,7 @@ impl Memory {
         }
     }
 
-    /// Keeps what later matches need. Called after the event has been matched.
+    /// Updates the in-flight requests. Call this after matching `event`.
     pub fn keep(&mut self, event: &Event) {
         match &event.what {
             What::Sent { client, request, command, .. } => {
@@ -69,14 +70,16 @@ impl Memory {
         }
     }
 
-    /// Feeds what later matches need into a hasher; `age` tells how long ago a client made a request, `None` where no answer can come any more.
+    /// Hashes the in-flight requests. `age` returns a request's canonical id, or `None` if it can no longer get a
+    /// reply.
     pub fn remember<H: Hasher>(&self, age: impl Fn(ClientId, u32) -> Option<u32>, hasher: &mut H) {
-        for (client, request, name) in &self.sent {
+        let Memory { sent, asked } = self;
+        for (client, request, name) in sent {
             if let Some(age) = age(*client, *request) {
                 (*client, age, name).hash(hasher);
             }
         }
-        for (client, request, operation) in &self.asked {
+        for (client, request, operation) in asked {
             if let Some(age) = age(*client, *request) {
                 (*client, age, *operation).hash(hasher);
             }
@@ -132,7 +135,8 @@ impl Memory {
     }
 }
 
-/// Whether a scenario can name what a client did, apart from what depends on earlier events.
+/// Returns whether a scenario trigger can refer to `event`. The steps that access the resource are handled by the
+/// caller.
 pub(super) fn is_milestone(event: &ClientEvent) -> bool {
     match event {
         ClientEvent::Lock { event, .. } => lock_milestone(event).is_some(),
@@ -144,14 +148,16 @@ pub(super) fn is_milestone(event: &ClientEvent) -> bool {
     }
 }
 
-/// A trigger and an occurrence that name the last nameable one of these events, which are a run's from its start; `None`: nothing names any.
+/// Returns the trigger and occurrence number (from 1) of the last event that a trigger can refer to, if any.
+///
+/// `events` must start at the beginning of the run.
 pub fn moment(events: &[Event]) -> Option<(Trigger, u32)> {
     let trigger = events.iter().rev().find_map(|event| trigger_of(event, events))?;
     let count = occurrences(&trigger, events);
     Some((trigger, count))
 }
 
-/// How often a trigger came in a run's first events.
+/// Counts the matches of `trigger` in `events`, which must start at the beginning of the run.
 pub fn occurrences(trigger: &Trigger, events: &[Event]) -> u32 {
     let mut memory = Memory::default();
     let mut count = 0;
@@ -250,3 +256,4 @@ fn lock_reports(milestone: Milestone, event: &LockEvent) -> bool {
 fn is_named(command: &Command, name: &str) -> bool {
     command.word(0).is_some_and(|word| word.eq_ignore_ascii_case(name))
 }
+//@ Armed ArmedFault, left remaining, Memory TriggerMatcher, memory matcher, Memory.asked resource_requests, remember.asked resource_requests, asked id, REMEMBERED MAX_IN_FLIGHT, keep record, remember hash_state, reaches matches_milestone, reports matches_client_event, lock_reports matches_lock_event, moment last_trigger, who sender, by actor, on server, ran executed, answered is_reply_to, is_named has_name

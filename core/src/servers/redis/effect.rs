@@ -1,11 +1,11 @@
-//! What a command changed: the replication stream.
+//! The replication stream.
 //!
-//! Redis sends a replica what a command *did*, not what was asked: `SET k v PX 500` travels as `SET k v PXAT <instant>`, a deleting
-//! `PEXPIRE k 0` as `DEL k`, a refused `SET NX` not at all, a script as its commands. So lag never prolongs a lease, while a wrong
-//! clock of the replica does. (Redis documentation: "How Redis replication deals with expires on keys".)
+//! Redis replicates the effects of a command: `SET k v PX 500` is sent as `SET k v PXAT <timestamp>`, `PEXPIRE k 0` as
+//! `DEL k`, a script as its writes, and a failed `SET NX` not at all. Replication lag therefore never extends a lease,
+//! but clock skew on the replica can. See "How Redis replication deals with expires on keys" in the Redis
+//! documentation.
 //!
-//! An effect carries the value that the key has afterwards, so that applying it cannot go another way than it went on the master;
-//! shown as text it is the command that Redis sends.
+//! An [`Effect`] carries the key's new value, so a replica cannot diverge from the master by applying it.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -14,44 +14,50 @@ use super::data::{Bytes, Value};
 use crate::time::LocalTime;
 use crate::wire::{ClientId, Command};
 
-/// One change of one server, in the order in which it is replicated.
+/// An entry in the replication stream.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Effect {
-    /// The client whose command it was; `None`: an operator, or the server itself.
+    /// The client that caused the change, or `None` for an operator or the server itself.
     pub by: Option<ClientId>,
-    /// What changed.
+    /// The change.
     pub change: Change,
 }
 
 impl Effect {
-    /// Feeds the effect into a hasher, with expiries relative to what a server's clock shows.
+    /// Hashes the effect with expiries relative to `now`.
     pub(crate) fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        self.by.hash(hasher);
-        match &self.change {
+        let Effect { by, change } = self;
+        by.hash(hasher);
+        match change {
             Change::Set { key, value, expires_at } => (key, value, left(*expires_at, now)).hash(hasher),
             Change::ExpireAt { key, at } => (key, left(Some(*at), now)).hash(hasher),
-            change => change.hash(hasher),
+            // These contain no expiry, so the derived hash is already canonical.
+            Change::Edit { key: _, value: _, command: _ }
+            | Change::Persist { key: _ }
+            | Change::Delete { key: _, cause: _ }
+            | Change::Flush
+            | Change::Publish { channel: _, message: _ } => change.hash(hasher),
         }
     }
 }
 
-/// The microseconds from what a clock shows to an expiry in milliseconds.
+/// Returns the microseconds from `now` until `expires_at`, a wall-clock time in milliseconds.
 pub(super) fn left(expires_at: Option<i64>, now: LocalTime) -> Option<i64> {
     expires_at.map(|at| at.saturating_mul(1_000).saturating_sub(now.wall))
 }
 
-/// Why a key was deleted.
+/// The reason for a key's deletion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Cause {
-    /// A command asked for it.
+    /// A command deleted the key.
     Command,
-    /// Its time was over.
+    /// The key expired.
     Expired,
-    /// The server needed the memory.
+    /// The key was evicted to free memory.
     Evicted,
 }
 
-/// What happened to a key, or to all keys, or on a channel.
+/// A replicated operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Change {
     /// A string was set.
@@ -60,26 +66,26 @@ pub enum Change {
         key: Bytes,
         /// The new value.
         value: Bytes,
-        /// Milliseconds of the wall clock, if it expires.
+        /// The expiry in wall-clock milliseconds, if any.
         expires_at: Option<i64>,
     },
-    /// A value was changed in place; the expiry stays.
+    /// A collection was modified in place, keeping its expiry.
     Edit {
         /// The key.
         key: Bytes,
-        /// The value afterwards; `None`: the last element went, and the key with it.
+        /// The new value, or `None` if the collection became empty and the key was deleted.
         value: Option<Value>,
-        /// The command, which Redis sends as it came.
+        /// The command, which Redis replicates verbatim.
         command: Command,
     },
-    /// The expiry was set, in milliseconds of the wall clock.
+    /// The expiry was set.
     ExpireAt {
         /// The key.
         key: Bytes,
-        /// The last millisecond at which the key is present.
+        /// The last wall-clock millisecond at which the key exists.
         at: i64,
     },
-    /// The expiry was taken away.
+    /// The expiry was removed.
     Persist {
         /// The key.
         key: Bytes,
@@ -88,12 +94,12 @@ pub enum Change {
     Delete {
         /// The key.
         key: Bytes,
-        /// Why.
+        /// The reason.
         cause: Cause,
     },
     /// All keys were deleted.
     Flush,
-    /// A message was published; the keyspace is as before.
+    /// A message was published. The keyspace is unchanged.
     Publish {
         /// The channel.
         channel: Bytes,
@@ -103,7 +109,7 @@ pub enum Change {
 }
 
 impl Change {
-    /// The key that changed; `None` where all did or none did.
+    /// Returns the affected key, or `None` for a flush or a publish.
     pub fn key(&self) -> Option<&Bytes> {
         match self {
             Change::Set { key, .. }
@@ -115,7 +121,7 @@ impl Change {
         }
     }
 
-    /// The command that Redis sends to its replicas.
+    /// Returns the command that Redis sends to its replicas.
     pub fn command(&self) -> Command {
         match self {
             Change::Set { key, value, expires_at: None } => Command::new([b"SET", key.as_slice(), value]),
@@ -132,9 +138,10 @@ impl Change {
     }
 }
 
-/// The command that Redis sends, as redis-cli would take it.
+/// Formats the replicated command in redis-cli syntax.
 impl fmt::Display for Effect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.change.command().fmt(f)
     }
 }
+//@ remember hash_state, left micros_until, Cause DeleteCause

@@ -1,20 +1,18 @@
-//! The model of one redis-server process.
+//! A model of one redis-server process.
 //!
-//! # Idea
+//! [`Redis`] is a pure state machine. [`Redis::execute`] takes a command and the server's local time, and returns the
+//! reply, the effects to replicate and any messages for other clients. It performs no I/O and has no timers: the
+//! simulator decides when commands arrive, when effects reach a replica and when blocking commands time out.
 //!
-//! [`Redis`] is a pure state machine: [`Redis::execute`] takes a command and what *this server's* clock shows, and returns what the
-//! caller gets, what changed, and what others receive. It reads no clock, opens no socket and starts no timer. The world around it
-//! decides when a command arrives, when an effect reaches a replica, and when somebody has waited long enough.
+//! Replies match redis-server 7.0.15, including error messages; the tests run the same commands against a real server.
+//! The semantics that matter most for locks are:
 //!
-//! It answers as redis-server 7.0.15 does, to the letter of its error texts: the same commands are run against the real server in the
-//! tests. What makes or breaks a lock is this:
-//!
-//! - A key is present while `now_ms <= expiry`, by the wall clock of the server that answers, in whole milliseconds rounded down.
-//!   A clock step therefore shortens or stretches every lease.
-//! - An expiry is an absolute instant and travels as such, so a replica judges it by its own clock. A replica hides an expired key but
-//!   deletes it only when its master says so.
-//! - A script and a transaction are one step in which time stands still; an error in the middle undoes nothing.
-//! - A reply of the master promises nothing about its replicas.
+//! - A key exists while `now_ms <= expiry` on the server's wall clock, truncated to milliseconds. A clock step
+//!   therefore shortens or extends every lease.
+//! - Expiries are replicated as absolute timestamps, and a replica evaluates them against its own clock. It hides an
+//!   expired key but only deletes it when the master does.
+//! - Scripts and transactions are atomic and take no time. An error does not roll back earlier writes.
+//! - Replication is asynchronous: a reply from the master does not imply that any replica has the write.
 //!
 //! # Example
 //!
@@ -27,16 +25,19 @@
 //! let at = |millis: i64| LocalTime { wall: millis * 1_000, monotonic: millis * 1_000 };
 //! let lock = Command::new(["SET", "lock", "A-1", "NX", "PX", "100"]);
 //! assert_eq!(redis.execute(at(0), Some(ClientId(0)), &lock).reply(), Some(&Reply::ok()));
-//! // Still there at the hundredth millisecond, gone at the next.
+//! // The key still exists at 100 ms and has expired at 101 ms.
 //! assert_eq!(redis.execute(at(100), Some(ClientId(1)), &lock).reply(), Some(&Reply::Nil));
 //! assert_eq!(redis.execute(at(101), Some(ClientId(1)), &lock).reply(), Some(&Reply::ok()));
 //! ```
 //!
 //! # Limits
 //!
-//! One database; RESP2; no cluster, modules, streams or geo commands. What is random in Redis (RANDOMKEY, SPOP, the order of KEYS and
-//! SMEMBERS) is the order of bytes here. Memory is either enough or full: nobody counts it. Sources: the command pages and the pages on
-//! replication, persistence, transactions, pub/sub and scripting of the Redis documentation, and the recorded replies in the tests.
+//! The model has one database and speaks RESP2. It does not support cluster mode, modules, streams or geo commands.
+//! Where Redis is random or unordered (RANDOMKEY, SPOP, KEYS, SMEMBERS), it uses byte order. Memory usage is not
+//! tracked; a setting marks the server as full.
+//!
+//! Sources: the Redis command reference; its pages on replication, persistence, transactions, pub/sub and scripting;
+//! and the recorded replies in the tests.
 
 mod call;
 mod command_table;
@@ -82,101 +83,109 @@ use keyspace::Keyspace;
 use lists::Waiting;
 use session::{Caller, Sessions};
 
-/// One redis-server process: its keys, scripts, connections and its place in replication.
+/// The state of one redis-server process: keys, scripts, connections and replication role.
 ///
-/// Cheap to clone: values are shared, and keys are copied only when a clone writes. Two servers are equal when they cannot be told apart
-/// by commands; what scripts have been remembered for speed does not count.
+/// Cloning is cheap because the keyspace is copy-on-write. Equality ignores memoized script runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Redis {
     keys: Keyspace,
-    /// How many keys have been created here so far.
+    /// The number of keys created so far.
     created: u64,
-    /// How many effects have been put into the replication stream.
+    /// The replication offset, counted in effects.
     offset: u64,
     role: Role,
     /// The connected replicas and the offset that each has acknowledged.
     replicas: Vec<(NodeId, u64)>,
-    /// The offset after each caller's latest command; kept only while there are replicas, for WAIT.
+    /// The offset after each caller's latest command, for WAIT. Only tracked while replicas are attached.
     written: Vec<(Caller, u64)>,
     sessions: Sessions,
-    /// Who waits for a list, first come first.
+    /// The clients blocked on a list, in arrival order.
     waiting: Vec<Waiting>,
-    /// The script cache: source by SHA-1 in hexadecimal.
+    /// The script cache, from hexadecimal SHA-1 digest to source.
     scripts: Arc<LiteMap<Bytes, Bytes>>,
     settings: Settings,
     scripting: Scripting,
 }
 
 impl Redis {
-    /// An empty master with these settings; scripts run in `scripting`, whose memory may be shared between servers.
+    /// Creates an empty master. Servers created with clones of one `scripting` share memoized script runs.
     pub fn new(settings: Settings, scripting: Scripting) -> Redis {
         Redis { settings, scripting, ..Redis::default() }
     }
 
-    /// Runs one command of a client, or of an operator (`None`), at `now` by this server's own clock.
+    /// Executes a command at the server's local time `now`. `client` is `None` for an operator.
     pub fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
         let mut call = Call::new(self, now, client);
         let outcome = call.process(command.words());
         call.finish(outcome)
     }
 
-    /// The configuration.
+    /// Returns the configuration.
     pub fn settings(&self) -> &Settings {
         &self.settings
     }
 
-    /// The configuration, to change it while the server runs.
+    /// Returns the configuration for modification. Changes take effect immediately.
     pub fn settings_mut(&mut self) -> &mut Settings {
         &mut self.settings
     }
 
-    /// Drops all that the server keeps for a client's connections: its transaction, watched keys, subscriptions and blocked command.
+    /// Drops a client's connection state: its transaction, watched keys, subscriptions and blocked command.
     pub fn disconnect(&mut self, client: ClientId) {
         self.sessions.close(Some(client));
         self.waiting.retain(|waiting| waiting.client != client);
     }
 
-    /// Forgets all scripts, as SCRIPT FLUSH and a restart do: EVALSHA then answers NOSCRIPT.
+    /// Empties the script cache, as SCRIPT FLUSH or a restart does. EVALSHA then fails with NOSCRIPT.
     pub fn flush_scripts(&mut self) {
         self.scripts = Arc::default();
     }
 
-    /// Deletes a key to make room, whatever its expiry, as an eviction policy does. A replica never evicts.
+    /// Evicts a key regardless of its expiry. Does nothing on a replica.
     pub fn evict(&mut self, now: LocalTime, key: &[u8]) -> Execution {
         let mut call = Call::new(self, now, None);
         call.evict(key);
         call.finish(Outcome::Reply(crate::wire::Reply::ok()))
     }
 
-    /// Deletes the keys that are past their expiry, as the active expire cycle does. A replica only hides them.
+    /// Deletes all expired keys, like the active expire cycle. Does nothing on a replica.
     pub fn active_expire(&mut self, now: LocalTime) -> Execution {
         let mut call = Call::new(self, now, None);
         call.expire_all();
         call.finish(Outcome::Reply(crate::wire::Reply::ok()))
     }
-}
 
-impl Redis {
-    /// Feeds what the server will answer into a hasher: expiries relative to what its clock shows, creations and offsets relative to the latest. A value that is
-    /// itself an instant, and a script that reads the clock, stay what they are; settings do too, in a run.
+    /// Hashes the state for a search, with expiries relative to `now` and counters relative to their latest value.
+    ///
+    /// Timestamps stored in values are not normalized.
     pub fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        for (key, entry) in self.keys.iter() {
-            (key, &entry.value, entry.created_by).hash(hasher);
-            effect::left(entry.expires_at, now).hash(hasher);
-            (self.created - entry.created).hash(hasher);
+        let Redis {
+            keys,
+            created: last_created,
+            offset,
+            role,
+            replicas,
+            written,
+            sessions,
+            waiting,
+            scripts,
+            settings: _,  // Assumed constant during a search.
+            scripting: _, // A cache.
+        } = self;
+        for (key, Entry { value, expires_at, created_by, created }) in keys.iter() {
+            (key, value, created_by, effect::left(*expires_at, now), last_created - created).hash(hasher);
         }
         hasher.write_u8(0xff);
-        self.role.hash(hasher);
-        for (replica, acknowledged) in &self.replicas {
-            (replica, self.offset.wrapping_sub(*acknowledged)).hash(hasher);
+        role.hash(hasher);
+        for (replica, acknowledged) in replicas {
+            (replica, offset.wrapping_sub(*acknowledged)).hash(hasher);
         }
-        for (caller, offset) in &self.written {
-            (caller, self.offset.wrapping_sub(*offset)).hash(hasher);
+        for (caller, write_offset) in written {
+            (caller, offset.wrapping_sub(*write_offset)).hash(hasher);
         }
-        self.sessions.hash(hasher);
-        self.waiting.hash(hasher);
-        // Scripts are named by their digest; their sources need not be hashed on every step of a search.
-        self.scripts.len().hash(hasher);
+        sessions.hash(hasher);
+        waiting.hash(hasher);
+        scripts.len().hash(hasher);
     }
 }
 
@@ -203,8 +212,9 @@ impl Hash for Redis {
         written.hash(state);
         sessions.hash(state);
         waiting.hash(state);
-        // Scripts are named by their digest; their sources need not be hashed on every step of a search.
+        // Script sources are too expensive to hash.
         scripts.len().hash(state);
         settings.hash(state);
     }
 }
+//@ remember hash_state, written write_offsets

@@ -1,4 +1,4 @@
-//! What an adversary may let strike, and whom: told to an offer, one by one.
+//! Enumerates the faults that the adversary may inject at a choice point.
 
 use smallvec::SmallVec;
 
@@ -14,9 +14,9 @@ use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// Tells what may strike by the clock before what happens next: only what that could notice.
+    /// Offers the timed faults that could affect the next event. `expiry_first` is set if that event is an expiry.
     pub(in crate::sim) fn harm_before(&self, ends_first: bool, offer: &mut Offer<'_>) {
-        // Hardly ever is one by the clock due already.
+        // Fast path: there is rarely a scheduled fault to conflict with.
         let is_due = self.placed_faults().last().is_some_and(|last| last.by_clock && last.at >= self.now);
         if !is_due {
             return self.harm_by_clock(ends_first, offer);
@@ -44,7 +44,8 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Whether a fault and one that is about to strike by the clock strike the same machine, of which one of them is the end: a scenario takes no such pair.
+    /// Returns whether `kind` and a scheduled fault target the same machine and either of them kills it. Scenarios
+    /// reject such a pair, so the counterexample could not be replayed.
     fn contradicts_due(&self, kind: &FaultKind) -> bool {
         self.queue.iter().any(|(_, _, item)| match item {
             Pending::Strike(index) => self.placed(*index).is_some_and(|due| {
@@ -54,7 +55,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         })
     }
 
-    /// Whether a server has to do with what is about to happen.
+    /// Returns whether the pending event involves `node`.
     fn is_noticed_by(&self, node: NodeId, item: &Pending) -> bool {
         match item {
             Pending::ForClient { item: ForClient::Reply { node: of, .. }, .. }
@@ -67,7 +68,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Whether a server may be asked at the very instant of what is about to happen: who wakes up or hears something sends the next command, and a link may take no time.
+    /// Returns whether the pending event can make a client reach `node` at the same instant, over a zero-latency link.
     fn may_lead_to(&self, node: NodeId, item: &Pending) -> bool {
         let (Pending::ForClient { client, .. } | Pending::Lift(Lift::Restart(client) | Lift::Resume(client))) = item
         else {
@@ -76,13 +77,13 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.plan.link(Machine::Client(*client), Machine::Node(node)).latency == Span::ZERO
     }
 
-    /// Tells what may strike behind an event.
+    /// Offers the faults that may be injected immediately after an event.
     pub(in crate::sim) fn harm_at(&self, point: Point, offer: &mut Offer<'_>) {
         match point {
             Point::Nowhere => {}
             Point::Client(client) => {
                 self.harm_to_client(client, offer);
-                // Where a message takes time, a server may be gone long before it is next asked.
+                // With network latency, a server can fail long before the next request reaches it.
                 self.servers_in_reach().for_each(|node| self.harm_to_node(node, offer));
             }
             Point::Got(client) => self.harm_to_client(client, offer),
@@ -95,7 +96,7 @@ impl<P: Parts, S: Sink> World<P, S> {
             Point::Sent(client) => {
                 self.harm_to_client(client, offer);
                 self.harm_to_message(client, offer);
-                // A clock that jumps here does what it does just before the message arrives.
+                // Skip server clock steps: they are equivalent to a step just before the message arrives.
                 self.servers_in_reach().for_each(|node| self.death_of_node(node, offer));
             }
             Point::Executed(client, node) => {
@@ -146,14 +147,14 @@ impl<P: Parts, S: Sink> World<P, S> {
         message(FaultClass::LostRequest, Leg::Request, Trouble::Lost);
         message(FaultClass::LostReply, Leg::Reply, Trouble::Lost);
         message(FaultClass::Duplicate, Leg::Request, Trouble::Doubled);
-        let by = self.fixed(FaultClass::Delay).unwrap_or(self.far());
+        let by = self.fixed(FaultClass::Delay).unwrap_or(self.plan.max_delay_and_clock_step());
         if self.allows(FaultClass::Delay) && by > Span::ZERO {
             message(FaultClass::Delay, Leg::Request, Trouble::Delayed(by));
             message(FaultClass::Delay, Leg::Reply, Trouble::Delayed(by));
         }
     }
 
-    /// All servers, while anything is left that strikes one.
+    /// Returns all servers, or none if the budget has no server faults left.
     fn servers_in_reach(&self) -> impl Iterator<Item = NodeId> + use<P, S> {
         let strikes = [FaultClass::ClockStep, FaultClass::Failover, FaultClass::Restart, FaultClass::RestartEmpty];
         let count = if strikes.into_iter().any(|class| self.allows(class)) { self.nodes.len() } else { 0 };
@@ -182,24 +183,25 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// The clock steps of a machine: up to just before, at and just after each pending end of a lease, and far in both directions.
+    /// Offers clock steps for `machine`: the maximum step in both directions and, unless the size is fixed, steps to 1
+    /// ms before, exactly at and 1 ms after each pending lease expiry.
     fn steps(&self, machine: Machine, offer: &mut Offer<'_>) {
         if !self.allows(FaultClass::ClockStep) {
             return;
         }
         let is_told = self.adversary.as_ref().is_some_and(|adversary| adversary.wall_clocks_are_told);
         let last = self.last_ending(machine);
-        // Where nobody looks at a wall clock, only a server's records end by it.
+        // If wall-clock values are not observable, a step can only affect the expiry of a server's records.
         if !is_told && last.is_none() {
             return;
         }
         let fixed = self.fixed(FaultClass::ClockStep);
-        let far = fixed.unwrap_or(self.far()).0 as i64;
-        // Past all that ends, each step is like the farthest.
+        let far = fixed.unwrap_or(self.plan.max_delay_and_clock_step()).0 as i64;
+        // In that case, every step beyond the last expiry is equivalent to the maximum step.
         let most = last.filter(|_| !is_told).map_or(i64::MAX, |last| last.since(self.now).0 as i64);
         let mut steps: SmallVec<[i64; 8]> = SmallVec::new();
         let mut add = |by: i64| {
-            // The smallest first.
+            // Keep the steps unique and sorted by magnitude.
             let place = steps.iter().position(|other| (other.unsigned_abs(), *other) >= (by.unsigned_abs(), by));
             if by != 0 && place.is_none_or(|place| steps[place] != by) {
                 steps.insert(place.unwrap_or(steps.len()), by);
@@ -214,7 +216,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         steps.into_iter().for_each(|by| offer(FaultClass::ClockStep, FaultKind::Step { machine, by }));
     }
 
-    /// When the last of a server's records ends that do; `None` for any other machine too.
+    /// Returns the latest record expiry on `machine`, or `None` if there is none or the machine is not a server.
     fn last_ending(&self, machine: Machine) -> Option<Time> {
         let Machine::Node(node) = machine else { return None };
         self.nodes[usize::from(node.0)].records.values().filter_map(|record| record.gone_at).max()
@@ -224,9 +226,5 @@ impl<P: Parts, S: Sink> World<P, S> {
         let leases = self.grants.iter().flat_map(|grants| grants.live().filter_map(|(_, holding)| holding.ends));
         leases.filter(|ends| *ends > self.now)
     }
-
-    /// Longer than any lease, so that whatever is pending is over: twice the time to live.
-    fn far(&self) -> Span {
-        Span(self.plan.params.iter().map(|params| params.ttl.0).max().unwrap_or(0).saturating_mul(2))
-    }
 }
+//@ harm_before offer_timed_faults, harm_by_clock offer_faults_affecting_next, ends_first expiry_first, is_due has_scheduled_fault, happens any_next, noticed predicate, contradicts_due conflicts_with_scheduled, due scheduled, is_noticed_by involves_node, may_lead_to may_reach_immediately, harm_at offer_faults_at, fixed fixed_size, harm_to_client offer_client_faults, harm_to_message offer_message_faults, servers_in_reach faultable_nodes, strikes classes, harm_to_node offer_node_faults, death_of_node offer_node_failures, World.steps offer_clock_steps, is_told is_observable, far max_step, left remaining, last_ending last_record_expiry, endings lease_expiries, ends expiry, of target, place position

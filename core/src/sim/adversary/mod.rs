@@ -1,8 +1,39 @@
-//! The adversary of a search: it may let faults strike at every point where a scenario's fault could, within its allowance.
+//! Fault injection for model checking.
 //!
-//! What it can do is asked of [`Choices`](crate::choices::Choices), so that a search enumerates it and a seed draws it. A fault that lasts is
-//! left open, and at each later instant at which something happens the adversary may end it: just after the instant before, at that instant, or, where
-//! a lease or a record ends then, just before.
+//! In a search, an adversary injects the faults instead of the scenario. Each of its decisions is a *choice point* in
+//! [`Choices`](crate::choices::Choices), which an exhaustive search enumerates and a swarm samples. A "holds" verdict
+//! means that no combination of the choices below violates the property for the given clients and parameters.
+//!
+//! # Faults
+//!
+//! The [`FaultBudget`] limits the number of faults of each [`FaultClass`] in one run. A pause stops the whole process,
+//! a crashed client never restarts, and a partition separates one client from one server. Message delays and clock
+//! steps are limited by [`Plan::max_delay_and_clock_step`](super::Plan::max_delay_and_clock_step).
+//!
+//! # Start times
+//!
+//! A fault can start wherever a scenario could trigger it, so every counterexample can be written as a scenario:
+//!
+//! - immediately after a client milestone, a send, the execution of a command or a reply ([`InjectionPoint`]), or
+//! - just before the next event that it could affect (a *timed* fault).
+//!
+//! # End times
+//!
+//! The duration of a pause, outage, partition or delay is not chosen up front. The fault stays *active*, and whenever
+//! time is about to advance, the adversary either keeps it or ends it at one of these *candidate end times*:
+//!
+//! - 1 µs after the previous event;
+//! - at the next event and, if that is the expiry of a lease or record, also 1 µs before it;
+//! - at the times derived from the [`timing_profile`];
+//! - 1 ms after the last event, if nothing else is scheduled.
+//!
+//! Other end times are not explored. A delayed message always arrives; other faults may last forever unless
+//! [`FaultDurations`] bounds them.
+//!
+//! # Reductions
+//!
+//! [`partial_order`] skips equivalent orders of simultaneous events, and [`polling`] skips end times inside retry
+//! loops.
 
 mod budget;
 mod candidates;
@@ -15,10 +46,11 @@ mod timing_profile;
 pub use budget::{Allowance, FaultClass};
 pub(super) use delay::Late;
 pub use durations::Lengths;
-use durations::Window;
+pub(super) use durations::Window;
 use partial_order::REACH_MESSAGES;
+pub use polling::POLLING_ROUNDS;
 use polling::Rounds;
-pub use timing_profile::Habits;
+pub use timing_profile::{Habits, ProfileTruncation};
 
 use std::sync::Arc;
 
@@ -36,87 +68,86 @@ use crate::scenario::FaultKind;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
-/// A fault that an adversary has placed.
+/// A fault injected by the adversary.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Placed {
-    /// What strikes; its length is still open.
+    /// The fault. Its duration is not filled in; see `ends`.
     pub kind: FaultKind,
-    /// When.
+    /// The start time.
     pub at: Time,
-    /// Whether the clock brings it, before anything else happens then; else it follows an event.
+    /// Whether the fault is scheduled ahead of the other events at its start time, rather than triggered by an event.
     pub by_clock: bool,
-    /// How many events had happened.
+    /// The number of events emitted before the fault was chosen.
     pub seen: u32,
-    /// When it ends; `None`: never, or at once.
+    /// The end time, or `None` if the fault is instantaneous or has not been ended.
     pub ends: Option<Time>,
 }
 
-/// Who places faults, as far as it has come.
+/// The adversary's state within one run.
 #[derive(Clone, Debug)]
 pub(super) struct Adversary {
     pub left: Allowance,
     pub lengths: Lengths,
     pub habits: Habits,
-    /// Whether it may do anything that makes the order of private steps matter.
+    /// Whether the initial budget contains any of [`DELIVERY_FAULTS`], in which case no step is local.
     pub reaches_messages: bool,
     pub placed: Arc<Vec<Placed>>,
-    /// Faults that last and have not ended.
+    /// The faults whose end time has not been chosen yet.
     pub open: SmallVec<[Open; 1]>,
-    /// When something last happened to each client: a pause that begins later does the same. Kept only where pauses have a length.
+    /// The time of each client's last event, which bounds how early an equivalent pause could have started. Empty
+    /// unless pause durations are bounded.
     pub touched: SmallVec<[Time; 4]>,
-    /// What clients have done again and again while a fault lasts.
     pub rounds: Rounds,
-    /// The instant at which something last was taken from the queue.
+    /// The time of the last event taken from the queue.
     pub popped: Option<Time>,
-    /// Whether anybody tells what a wall clock shows.
+    /// Caches [`Plan::wall_clocks_observable`](super::Plan::wall_clocks_observable).
     pub wall_clocks_are_told: bool,
-    /// Whether anything has happened in this step whose place among the events of others can matter.
+    /// Whether the current step has emitted a [visible](partial_order::is_visible) event.
     pub is_heard: bool,
-    /// Who the last step of a search happened to.
+    /// The machine that handled the last search step.
     pub acted: Option<Machine>,
-    /// The client that alone has noticed it.
+    /// The client that handled the last search step, if that step was local.
     pub acted_alone: Option<ClientId>,
 }
 
-/// A fault that lasts.
+/// An injected fault whose end time has not been chosen yet.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Open {
-    /// Which of the placed ones.
+    /// An index into [`Adversary::injected`].
     pub index: u8,
-    /// How it ends.
     pub end: End,
-    /// When it may end; `None`: whenever an adversary likes.
+    /// The allowed end times, or `None` if the duration is unbounded.
     pub window: Option<Window>,
 }
 
-/// How a fault that lasts ends.
+/// The action that ends an active fault.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum End {
-    /// By an event of its own.
+    /// Schedule a recovery event.
     Lift(Lift),
-    /// By this, that a message arrives.
+    /// Deliver a delayed message.
     Arrival(Late),
 }
 
-/// Where a fault may strike that follows an event.
+/// A position, immediately after an event, at which a fault can be injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Point {
-    /// No scenario could name it.
+    /// No scenario trigger matches the event, so no fault is injected.
     Nowhere,
-    /// A client came to a milestone.
+    /// A client reached a milestone.
     Client(ClientId),
-    /// A client is about to ask the resource.
+    /// A client is about to send a request to the resource.
     BeforeAsk(ClientId),
     /// A client's command is about to go on the wire.
     Sent(ClientId),
     /// A client received a reply.
     Got(ClientId),
-    /// A server ran a client's command; its reply is not on the wire yet.
+    /// A server executed a client's command but has not sent the reply yet.
     Executed(ClientId, NodeId),
 }
 
 impl Point {
-    /// The point that follows something that a client did.
+    /// Returns the injection point that follows a client event.
     pub fn of(client: ClientId, event: &ClientEvent) -> Point {
         match event {
             ClientEvent::Step { step } if matches!(step.as_ref(), "read" | "write" | "atomic" | "call") => {
@@ -128,17 +159,17 @@ impl Point {
     }
 }
 
-/// Whoever is told what may strike.
+/// A callback that receives each candidate fault.
 pub(super) type Offer<'a> = dyn FnMut(FaultClass, FaultKind) + 'a;
 
-/// Instants at which a fault may end: mostly two.
+/// Candidate end times for a fault. There are usually two.
 pub(super) type Instants = SmallVec<[Time; 4]>;
 
-/// How long after everything else "past every later event" is.
+/// The offset of the final candidate end time from the last event of a run.
 const PAST: Span = Span::from_millis(1);
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// Lets an adversary place faults from here on, who knows the clients' habits.
+    /// Attaches an adversary that injects faults from now on. Advance the world with [`World::search_step`].
     pub fn beset(&mut self, allowance: Allowance, lengths: Lengths, habits: Habits) {
         self.adversary = Some(Adversary {
             left: allowance,
@@ -160,17 +191,18 @@ impl<P: Parts, S: Sink> World<P, S> {
         });
     }
 
-    /// How many faults an adversary may still place; `None`: there is no adversary.
+    /// Returns the remaining fault budget, or `None` if there is no adversary.
     pub fn allowance_left(&self) -> Option<Allowance> {
         self.adversary.as_ref().map(|adversary| adversary.left)
     }
 
-    /// The faults that an adversary has placed so far.
+    /// Returns the faults that the adversary has injected so far.
     pub fn placed_faults(&self) -> &[Placed] {
         self.adversary.as_ref().map_or(&[], |adversary| &adversary.placed)
     }
 
-    /// Whether the last step of a search happened to the machine whose clock the last fault has set: it could have done so a little later.
+    /// Returns whether the latest fault is a clock step on the machine that handled the last search step. Such a fault
+    /// could also have been injected slightly later.
     pub fn follows_clock_step(&self) -> bool {
         let Some(adversary) = &self.adversary else { return false };
         let stepped = |placed: &Placed| match placed.kind {
@@ -180,12 +212,13 @@ impl<P: Parts, S: Sink> World<P, S> {
         adversary.placed.last().is_some_and(stepped)
     }
 
-    /// Whether anything but the end of a lease or a record has happened at this instant.
+    /// Returns whether any event other than an expiry has been dispatched at the current time.
     pub fn has_begun_instant(&self) -> bool {
         self.adversary.as_ref().is_some_and(|adversary| adversary.popped == Some(self.now))
     }
 
-    /// When the last of all that is pending comes: of what clients do by themselves, too, and of the leases and records that end by themselves.
+    /// Returns the time of the last pending event, including expiries, the end of client work and fault deadlines.
+    /// Returns the current time if nothing is pending.
     pub fn last_pending(&self) -> Time {
         let queued = self.queue.iter().map(|(at, _, _)| at);
         let open = self.adversary.iter().flat_map(|adversary| &adversary.open);
@@ -200,21 +233,22 @@ impl<P: Parts, S: Sink> World<P, S> {
             .unwrap_or(self.now)
     }
 
-    /// Whether a fault lasts that an adversary may end.
+    /// Returns whether any injected fault is still waiting for its end time to be chosen.
     pub fn has_lasting_fault(&self) -> bool {
         self.adversary.as_ref().is_some_and(|adversary| !adversary.open.is_empty())
     }
 
-    /// Whether different machines' events come next at one instant, so that their order is to be chosen.
+    /// Returns whether several machines have an event at the next instant, which makes their order a choice point.
     pub fn is_at_a_fork(&self) -> bool {
         self.queue.simultaneous() > 1
     }
 
-    /// Lets the next thing happen, where the end of a lease or a record is a thing of its own: the step of a search.
+    /// Advances to the next search state. Unlike [`World::step`], this treats an expiry as a step of its own and lets
+    /// the adversary schedule timed faults and end active ones.
     ///
     /// # Errors
     ///
-    /// Whatever goes wrong with the parts.
+    /// Propagates backend errors.
     pub fn stride(&mut self) -> Result<Progress, P::Error> {
         let ending = self.next_ending;
         let queued = self.queue.next_time();
@@ -255,7 +289,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(Progress::Going)
     }
 
-    /// A triggered fault strikes, if there is one; else an adversary may let one strike.
+    /// Lets the adversary inject faults at `point`. Without an adversary, injects the triggered scenario faults.
     pub(super) fn strike_at(&mut self, point: Point) -> Result<(), P::Error> {
         if self.adversary.is_some() { self.tempt_at(point) } else { self.strike_due() }
     }
@@ -269,12 +303,14 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(())
     }
 
-    /// The kind of a fault that an adversary has placed.
+    /// Returns the adversary's fault at `index`, or `None` if there is no adversary.
     pub(super) fn placed(&self, index: usize) -> Option<FaultKind> {
         self.adversary.as_ref().map(|adversary| adversary.placed[index].kind.clone())
     }
 
-    /// Offers the faults that `harm` tells; gives the one that is chosen, if any is. Nearly always none is, so they are only counted first.
+    /// Chooses at most one of the candidate faults and deducts it from the budget.
+    ///
+    /// The usual choice is no fault, so the candidates are counted first instead of being collected.
     fn tempt(&mut self, harm: impl Fn(&Self, &mut Offer<'_>)) -> Option<(FaultClass, FaultKind)> {
         if self.adversary.as_ref().is_none_or(|adversary| adversary.left.is_spent()) {
             return None;
@@ -288,8 +324,8 @@ impl<P: Parts, S: Sink> World<P, S> {
             None => {}
             Some(fewer) => before = fewer,
         });
-        let chosen = chosen.expect("what is chosen is one of those that were counted");
-        let adversary = self.adversary.as_mut().expect("only an adversary is tempted");
+        let chosen = chosen.expect("the chosen index is below the candidate count");
+        let adversary = self.adversary.as_mut().expect("an adversary is attached");
         adversary.left = adversary.left.with(chosen.0, adversary.left.of(chosen.0) - 1);
         Some(chosen)
     }
@@ -305,7 +341,7 @@ impl<P: Parts, S: Sink> World<P, S> {
             _ => None,
         };
         let begins_after = self.begins_after(&placed);
-        let adversary = self.adversary.as_mut().expect("only an adversary places faults");
+        let adversary = self.adversary.as_mut().expect("an adversary is attached");
         if let Some(lift) = lift {
             let soonest = if placed.by_clock { (begins_after + Span(1)).min(placed.at) } else { placed.at };
             let window = adversary.lengths.of(class).map(|(least, most)| {
@@ -318,7 +354,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Arc::make_mut(&mut adversary.placed).push(placed);
     }
 
-    /// The instant after which a fault may have begun to do what it does now: the last thing that its machine noticed.
+    /// Returns the time of the last event that the fault could have affected. Later start times are equivalent.
     fn begins_after(&self, placed: &Placed) -> Time {
         match (&placed.kind, &self.adversary) {
             _ if !placed.by_clock => placed.at,
@@ -329,14 +365,14 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Faults by the clock, and the ends of faults, in the time up to `next`, the first thing then included.
+    /// Chooses the timed faults that start, and the active faults that end, between now and `next` (inclusive).
     fn tempt_before(&mut self, next: Time, ends_first: bool) {
         let late = if ends_first { next - Span(1) } else { next };
         if late > self.now || (!ends_first && late == self.now) {
             while let Some((class, kind)) = self.tempt(|world, offer| world.harm_before(ends_first, offer)) {
                 let index = self.placed_faults().len();
                 let seen = self.seen;
-                // A server that dies may be back by then.
+                // Fail a server 1 µs early, so that it can be back up in time for the next event.
                 let earlier = next - Span(1);
                 let at = if is_death(&kind) && earlier > self.now { earlier } else { late };
                 self.place(class, Placed { kind, at, by_clock: true, seen, ends: None });
@@ -363,14 +399,15 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.tempt_to_lift(&instants, late);
     }
 
-    /// When nothing is left to happen, faults that last may end, or not.
+    /// Chooses whether active faults end after the last scheduled event.
     fn tempt_past(&mut self) {
         let mut instants: Instants = smallvec![self.now + Span(1), self.now + PAST];
         self.add_decisive(Time::NEVER, &mut instants);
         self.tempt_to_lift(&instants, Time::NEVER);
     }
 
-    /// Lets faults that last end: those of any length at these instants, the others within their windows, before `late`.
+    /// Chooses, for each active fault, whether it ends by `latest` and when. A fault with a bounded duration is
+    /// restricted to its window.
     fn tempt_to_lift(&mut self, instants: &[Time], late: Time) {
         let mut place = 0;
         while let Some(open) = self.adversary.as_ref().and_then(|adversary| adversary.open.get(place).copied()) {
@@ -384,7 +421,7 @@ impl<P: Parts, S: Sink> World<P, S> {
                 place += 1;
                 continue;
             };
-            let adversary = self.adversary.as_mut().expect("it has open faults");
+            let adversary = self.adversary.as_mut().expect("active faults imply an adversary");
             adversary.open.remove(place);
             match (open.end, open.window) {
                 (End::Lift(lift), window) => {
@@ -395,21 +432,21 @@ impl<P: Parts, S: Sink> World<P, S> {
                     }
                     self.queue.push(at, Rank::FAULT, Pending::Lift(lift));
                 }
-                (End::Arrival(late), window) => {
+                (End::Arrival(message), window) => {
                     let usual = window.map_or(at, |window| window.soonest);
-                    self.let_arrive(open.index, late, at, at.since(usual));
+                    self.let_arrive(open.index, message, at, at.since(usual));
                 }
             }
         }
     }
 }
 
-/// Whether a server dies of it, and with it every connection.
+/// Returns whether the fault kills a server and therefore all its connections.
 fn is_death(kind: &FaultKind) -> bool {
     matches!(kind, FaultKind::Down { .. } | FaultKind::Failover { .. })
 }
 
-/// Who notices what is about to happen.
+/// Returns the machine that handles a pending event.
 fn touches(item: &Pending) -> Option<Machine> {
     match item {
         Pending::ForClient { client, .. } | Pending::Lift(Lift::Resume(client) | Lift::Restart(client)) => {
@@ -419,3 +456,4 @@ fn touches(item: &Pending) -> Option<Machine> {
         _ => None,
     }
 }
+//@ Placed InjectedFault, by_clock is_timed, seen event_count, left budget, reaches_messages affects_delivery, Adversary.placed injected, World.placed injected_kind, placed fault, open active, Open ActiveFault, touched last_event_at, rounds polls, popped last_dispatch, wall_clocks_are_told wall_clocks_observable, is_heard step_is_visible, acted last_machine, acted_alone local_client, End FaultEnd, Lift Recovery, Point InjectionPoint, Point.of after, Nowhere None, BeforeAsk BeforeResourceRequest, Got Received, Instants EndTimes, instants end_times, PAST AFTER_LAST_EVENT, beset set_adversary, allowance_left remaining_budget, placed_faults injected_faults, has_begun_instant has_dispatched_now, last_pending last_pending_time, has_lasting_fault has_active_fault, is_at_a_fork has_order_choice, stride search_step, ending expiry, ends_first expiry_first, fresh is_new_instant, strike_at inject_at, tempt_at choose_faults_at, tempt choose_fault, harm candidates, before to_skip, World.place record_fault, tempt_to_lift.place position, begins_after start_lower_bound, soonest earliest_start, tempt_before choose_faults_before, late latest, soon earliest, tempt_past choose_final_end_times, tempt_to_lift choose_end_times, begun started, within bounded, must must_end, usual normal_arrival, is_death kills_server, touches target_machine

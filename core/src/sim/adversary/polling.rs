@@ -1,7 +1,9 @@
-//! Rounds: who waits for a lock asks for it again and again, and nothing comes of it.
+//! The polling reduction: skips candidate fault end times inside retry loops.
 //!
-//! Once everyone who is awake has asked often enough, a fault that ends among such questions differs from one that ended earlier in nothing but how long leases
-//! still last. Where that matters an adversary ends a fault by its [`Habits`](super::timing_profile::Habits).
+//! A client that waits for a lock repeats the same request with the same result. Once every active client has polled
+//! [`POLLING_ROUNDS`] times without a significant event, ending a fault one round later only changes the remaining
+//! lease times. From then on, faults end only around expiries and at the times derived from the [timing
+//! profile](super::timing_profile).
 
 use smallvec::SmallVec;
 
@@ -11,35 +13,39 @@ use crate::sim::state::{ForClient, Pending};
 use crate::sim::world::World;
 use crate::wire::ClientId;
 
-/// How often each client has woken up since something new happened while a fault lasts.
+/// The number of timer wake-ups of each client since the last significant event. Counted only during a fault.
 #[derive(Clone, Debug, Default, Hash)]
 pub(in crate::sim) struct Rounds(SmallVec<[u8; 4]>);
 
-/// So many rounds are looked at: the first may have begun before the fault did.
-const ENOUGH: u8 = 2;
+/// The number of polling rounds per client in which a search tries every candidate fault end time.
+///
+/// One is not enough, because the first round may have started before the fault.
+pub const POLLING_ROUNDS: u8 = 2;
 
 impl Rounds {
-    /// A client wakes up.
+    /// Counts a wake-up of `client`.
     pub fn add(&mut self, client: ClientId) {
         let client = usize::from(client.0);
         if self.0.len() <= client {
             self.0.resize(client + 1, 0);
         }
-        self.0[client] = (self.0[client] + 1).min(ENOUGH);
+        self.0[client] = (self.0[client] + 1).min(POLLING_ROUNDS);
     }
 
-    /// Something new has happened.
+    /// Resets all counts.
     pub fn clear(&mut self) {
         self.0.clear();
     }
 
     fn are_enough(&self, client: ClientId) -> bool {
-        self.0.get(usize::from(client.0)) == Some(&ENOUGH)
+        self.0.get(usize::from(client.0)) == Some(&POLLING_ROUNDS)
     }
 }
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// Before something happens: a client may begin another round. What comes for one that is stopped is news to it. Where nobody looks, nobody can say what is news.
+    /// Updates the counts before `item` is dispatched. An event for a paused or crashed client resets them.
+    ///
+    /// The reduction is off if the sink is disabled, since significant events cannot be detected then.
     pub(in crate::sim) fn count_rounds(&mut self, item: &Pending) {
         let Pending::ForClient { client, item, .. } = item else { return };
         let runs = self.runs(*client);
@@ -52,12 +58,12 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Whether a client has asked often enough.
+    /// Returns whether `client` has reached [`POLLING_ROUNDS`].
     pub(in crate::sim) fn asks_again(&self, client: ClientId) -> bool {
         self.adversary.as_ref().is_some_and(|adversary| adversary.rounds.are_enough(client))
     }
 
-    /// Whether everyone who is awake only asks again: the next news is the end of a lease, or of a fault.
+    /// Returns whether all active clients are polling and the next events belong to their retry loops.
     pub(in crate::sim) fn is_going_round(&self) -> bool {
         let mut clients = (0..).map(ClientId).zip(&self.clients);
         clients.all(|(client, state)| self.asks_again(client) || state.is_out_of_play())
@@ -67,3 +73,4 @@ impl<P: Parts, S: Sink> World<P, S> {
             })
     }
 }
+//@ Rounds PollCounts, are_enough reached_limit, count_rounds count_polls, asks_again is_polling, is_going_round all_clients_polling, runs is_running

@@ -1,9 +1,18 @@
-//! What clients are used to: so long each waits by itself, and so much earlier than its service it takes its lease to be over.
+//! Derives candidate fault end times from the clients' timers.
 //!
-//! Where a fault ends while nothing else happens, it still matters when: what a client then waits for comes before or after the end of a lease, or what another client
-//! waits for. So an adversary also ends a fault where that changes, which is a habit earlier.
+//! The end time of a fault matters even between two events. A client that resumes at `t` and then works for 3 s writes
+//! at `t + 3 s`, which may be before or after its lease expires. The outcome changes at `t = expiry - 3 s`, although no
+//! event is scheduled there. The adversary therefore also ends faults 1 µs before and 1 µs after:
+//!
+//! - each lease expiry minus each timer duration or lease margin, and
+//! - each wake-up time of another client minus each timer duration of the affected client.
+//!
+//! This is a heuristic. It misses sums of several durations, timers that only occur after a fault, and anything dropped
+//! from the profile (see [`ProfileTruncation`]).
 
 use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
 
 use super::{Adversary, End, Instants};
 use crate::choices::Choices;
@@ -15,34 +24,58 @@ use crate::sim::{Instant, Model, NotApplicable, Parts, Plan, check_modelled};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
-/// How long clients wait for their next step in a run without faults, and how much earlier than the service they take a lease to be over.
+/// Client timer durations and lease safety margins, measured in a fault-free run.
+///
+/// The search derives candidate fault end times from them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Habits {
+    /// The distinct timer durations of each client.
     waits: Arc<[(ClientId, Span)]>,
+    /// The distinct amounts by which a client considers its lease expired before the server does.
     margins: Arc<[Span]>,
-    /// Whether nothing is left out of what clients do again and again.
-    pub(in crate::sim) is_patient: bool,
+    truncation: ProfileTruncation,
+    pub(super) is_patient: bool,
 }
 
-/// So many steps of the run are looked at.
-const STEPS: usize = 500;
+/// The limits that a timing profile hit. If any is set, the search may miss candidate fault end times.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProfileTruncation {
+    /// The fault-free run had not ended after [`Habits::MAX_STEPS`] steps.
+    pub steps: bool,
+    /// There were more than [`Habits::MAX_TIMINGS`] distinct timer durations, summed over all clients.
+    pub waits: bool,
+    /// There were more than [`Habits::MAX_TIMINGS`] distinct lease margins.
+    pub margins: bool,
+}
 
-/// More habits than any lock and its clients have: later ones are left out.
-const MOST: usize = 16;
+impl ProfileTruncation {
+    /// Returns whether any limit was hit.
+    pub fn any(self) -> bool {
+        self.steps || self.waits || self.margins
+    }
+}
 
 impl Habits {
-    /// The habits of a plan's clients.
+    /// The maximum number of steps of the fault-free run that are measured.
+    pub const MAX_STEPS: usize = 500;
+
+    /// The maximum number of distinct timer durations, and of distinct lease margins. The earliest are kept.
+    pub const MAX_TIMINGS: usize = 16;
+
+    /// Runs `plan` without an adversary and records its timings.
     ///
     /// # Errors
     ///
-    /// [`NotApplicable`] where a client asks a server for what its model does not know.
+    /// Returns [`NotApplicable`] if a client sends a command that the server model does not support.
     pub fn of(plan: &Arc<Plan>) -> Result<Habits, NotApplicable> {
         let parts = Model::new(plan.clone());
         let Ok(mut world) = World::new(plan.clone(), parts, Recorder::default(), Choices::scripted());
         let mut waits = Vec::new();
         let mut known = Vec::new();
-        for _ in 0..STEPS {
+        let mut finished = false;
+        for _ in 0..Self::MAX_STEPS {
             if world.step() != Ok(Progress::Going) {
+                finished = true;
                 break;
             }
             let timers: Vec<(ClientId, Time)> = world.timers().collect();
@@ -53,27 +86,39 @@ impl Habits {
         let events = world.into_sink().events;
         check_modelled(&events)?;
         let margins = margins(&events).filter(|margin| *margin > Span::ZERO);
-        Ok(Habits { waits: first(waits.into_iter()), margins: first(margins), is_patient: false })
+        let (waits, more_waits) = first_distinct(waits.into_iter());
+        let (margins, more_margins) = first_distinct(margins);
+        let truncation = ProfileTruncation { steps: !finished, waits: more_waits, margins: more_margins };
+        Ok(Habits { waits, margins, truncation, is_patient: false })
     }
 
-    /// The same for an adversary that also ends faults among what clients do again and again.
+    /// Returns the limits that were hit during measurement.
+    pub fn truncation(&self) -> ProfileTruncation {
+        self.truncation
+    }
+
+    /// Disables the polling reduction, so that faults may also end at every iteration of a retry loop.
     pub fn patient(self) -> Habits {
         Habits { is_patient: true, ..self }
     }
 }
 
-/// The first different ones.
-fn first<T: PartialEq>(all: impl Iterator<Item = T>) -> Arc<[T]> {
-    let mut first = Vec::new();
-    for habit in all {
-        if first.len() < MOST && !first.contains(&habit) {
-            first.push(habit);
+/// Returns the first [`Habits::MAX_TIMINGS`] distinct values, and whether there were more.
+fn first_distinct<T: PartialEq>(values: impl Iterator<Item = T>) -> (Arc<[T]>, bool) {
+    let mut distinct = Vec::new();
+    for value in values {
+        if distinct.contains(&value) {
+            continue;
         }
+        if distinct.len() == Habits::MAX_TIMINGS {
+            return (distinct.into(), true);
+        }
+        distinct.push(value);
     }
-    first.into()
+    (distinct.into(), false)
 }
 
-/// How much earlier than the service clients took their leases to be over.
+/// Returns, for each acquisition, the server's lease expiry minus the expiry that the client assumes.
 fn margins(events: &[Event]) -> impl Iterator<Item = Span> + '_ {
     let mut ends: Vec<(ClientId, Time)> = Vec::new();
     events.iter().filter_map(move |event| match &event.what {
@@ -97,7 +142,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         })
     }
 
-    /// When clients wake or begin by themselves, but for those that only ask again.
+    /// Returns the scheduled start and wake-up times of clients that are not merely polling.
     fn appointments(&self) -> impl Iterator<Item = (ClientId, Time)> + '_ {
         self.queue.iter().filter_map(|(at, _, item)| match item {
             Pending::ForClient { client, item: ForClient::Timer { .. }, .. } => {
@@ -108,13 +153,13 @@ impl<P: Parts, S: Sink> World<P, S> {
         })
     }
 
-    /// Whether a fault that lasts has stopped a client, or may have: whoever is stopped does by habit what comes next.
+    /// Returns whether an active fault may be delaying `client`. Only a pause of another client is ruled out.
     fn may_be_stopped(&self, client: ClientId) -> bool {
         let open = self.adversary.iter().flat_map(|adversary| &adversary.open);
         open.into_iter().any(|open| !matches!(open.end, End::Lift(Lift::Resume(of)) if of != client))
     }
 
-    /// Adds the instants before `until` from which on a habit leads to just before, or just behind, the end of a lease or what another client waits for.
+    /// Adds the profile-derived candidate end times between now and `until`.
     pub(in crate::sim) fn add_decisive(&self, until: Time, instants: &mut Instants) {
         let is_quiet = until.since(self.now) > Span(3);
         let Some(Adversary { habits, .. }) = self.adversary.as_ref().filter(|_| is_quiet) else { return };
@@ -136,3 +181,35 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::locks;
+    use crate::scenario::Scenario;
+
+    /// Profiles one client that runs a work step for each of these durations.
+    fn truncation(millis: impl Iterator<Item = usize>, runs: u32) -> ProfileTruncation {
+        let steps: Vec<String> = millis.map(|millis| format!("{millis}ms")).collect();
+        let text = format!(
+            r#"
+title = "timers"
+lock.kind = "token-lua"
+client = [{{ name = "A", steps = {steps:?}, runs = {runs} }}]
+expect.happens = ["A.finished"]
+"#
+        );
+        let scenario = Scenario::parse("timers", &text).expect("valid scenario");
+        let plan = Plan::new(&scenario, locks::find("token-lua").expect("built-in lock")).expect("compatible lock");
+        Habits::of(&Arc::new(plan)).expect("supported commands").truncation()
+    }
+
+    #[test]
+    fn truncation_is_reported_only_beyond_a_limit() {
+        assert!(!truncation(1..=Habits::MAX_TIMINGS, 2).any());
+        let complete = ProfileTruncation::default();
+        assert_eq!(truncation(1..=Habits::MAX_TIMINGS + 1, 1), ProfileTruncation { waits: true, ..complete });
+        assert_eq!(truncation(1..=10, 60), ProfileTruncation { steps: true, ..complete });
+    }
+}
+//@ Habits TimingProfile, Habits.of measure, is_patient polling_reduction_disabled, patient without_polling_reduction, habit timing, margins.ends expiries, add_decisive.ends expiry, appointments wake_ups, may_be_stopped may_be_delayed, add_decisive add_profile_end_times, is_quiet has_gap, unseen hidden_expiries, known previous, may_be_stopped.of paused, add_decisive.of other, open active, instants end_times

@@ -1,7 +1,7 @@
-//! Whether worlds that a search takes for one go on alike: each is followed from every way in which it is met, and must come to the same worlds whatever the answers.
+//! Soundness of state hashing: states with the same fingerprint must have the same set of successors.
 //!
-//! A search follows a world only once. So it may overlook something wherever two worlds write the same into its fingerprint and go on otherwise. Nothing of
-//! a search takes part here: every world is met in the order of its steps, and no world is left out.
+//! A search expands each fingerprint only once, so a hash that omits relevant state can hide a violation. These tests
+//! use a plain breadth-first traversal, independent of the real search, that expands a state on every visit.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -16,13 +16,13 @@ use locklab_core::locks;
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::{Habits, Lengths, Model, Plan, Progress, Sink, World};
 
-/// Two clients; what begins with `@` is filled in.
+/// A scenario template. Words that start with `@` are placeholders.
 const TWO: &str = r#"
 title = "two clients"
 @servers
 [lock]
 kind = "@lock"
-ttl = "1s"
+ttl = "@ttl"
 retry = "300ms"
 [resource]
 kind = "register"
@@ -40,13 +40,16 @@ broken = []
 happens = ["A.acquired"]
 "#;
 
-/// So many worlds are followed after one fault, the nearest to the start first.
+/// The state limit per traversal in the test that covers the whole registry.
+const MAX_STATES_EVERY_LOCK: usize = 300;
+
+/// The state limit per traversal for selected locks with one fault.
 const MOST: usize = 1_000;
 
-/// So many after two, the second of which comes late.
+/// The state limit with two faults. The second fault occurs deeper in the state graph.
 const MOST_AFTER_TWO: usize = 3_000;
 
-/// Judges what happens, and keeps nothing else.
+/// A sink that checks properties without recording the history.
 #[derive(Clone)]
 struct Onlooker(Judge);
 
@@ -60,7 +63,7 @@ impl Sink for Onlooker {
 
 type Watched = World<Model, Onlooker>;
 
-/// A world that has been met.
+/// A node of the state graph.
 struct Met {
     fingerprint: u64,
     world: Watched,
@@ -82,7 +85,7 @@ impl Met {
         Met { fingerprint: hasher.finish(), world, is_over }
     }
 
-    /// Every world to which a step leads.
+    /// Returns the states reachable in one step, by fingerprint.
     fn successors(&self) -> BTreeMap<u64, Met> {
         let mut found = BTreeMap::new();
         let mut ways = if self.is_over { Vec::new() } else { vec![Vec::new()] };
@@ -110,64 +113,81 @@ impl Met {
     }
 }
 
-/// How often a world was met that had been followed before, among so many. Panics where it does not go on as it did then.
-fn alike(text: &str, lock: &str, faults: &str, most: usize) -> usize {
-    let scenario = Scenario::parse("two", text).map_err(|errors| errors.render(Language::English));
-    let scenario = scenario.unwrap_or_else(|error| panic!("{error}"));
-    let lock = locks::find(lock).expect("a lock");
-    let plan = Arc::new(Plan { order_is_chosen: true, ..Plan::new(&scenario, lock).expect("they go together") });
-    let onlooker = Onlooker(Judge::start(&plan.header, Property::ALL));
-    let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), onlooker, Choices::enumerated());
-    world.beset(
-        parse_allowance(faults).expect("an allowance"),
-        Lengths::default(),
-        Habits::of(&plan).expect("it is modelled"),
-    );
-    let mut open = VecDeque::from([Met::new(world, false)]);
-    let mut known: BTreeMap<u64, BTreeSet<u64>> = BTreeMap::new();
-    let mut again = 0;
-    while let Some(met) = open.pop_front().filter(|_| known.len() < most) {
-        let successors = met.successors();
-        let led: BTreeSet<u64> = successors.keys().copied().collect();
-        if let Some(before) = known.get(&met.fingerprint) {
-            let at = met.world.now();
-            assert_eq!(*before, led, "at {at}, after {:?}, in {text}", met.world.placed_faults());
-            again += 1;
+/// Explores up to `max_states` states breadth-first and returns the number of revisits whose successors were compared.
+///
+/// Panics if a revisited state has different successors than on its first visit.
+fn compare_merged_states(plan: &Arc<Plan>, faults: &str, max_states: usize) -> usize {
+    let sink = Onlooker(Judge::start(&plan.header, Property::ALL));
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), sink, Choices::enumerated());
+    let budget = parse_allowance(faults).expect("valid fault budget");
+    world.beset(budget, Lengths::default(), Habits::of(plan).expect("supported commands"));
+    let mut frontier = VecDeque::from([Met::new(world, false)]);
+    let mut visited = BTreeMap::new();
+    let mut compared = 0;
+    while let Some(state) = frontier.pop_front().filter(|_| visited.len() < max_states) {
+        let successors = state.successors();
+        let fingerprints: BTreeSet<u64> = successors.keys().copied().collect();
+        let path = (state.world.now(), state.world.placed_faults().to_vec());
+        if let Some((expected, first_path)) = visited.get(&state.fingerprint) {
+            let (lock, link) = (&plan.header.lock, plan.network.default);
+            assert!(
+                *expected == fingerprints,
+                "{lock} with {faults} and {link:?}: merged states diverge\n{first_path:?}\n{path:?}"
+            );
+            compared += usize::from(!fingerprints.is_empty());
             continue;
         }
-        known.insert(met.fingerprint, led);
-        open.extend(successors.into_values());
+        visited.insert(state.fingerprint, (fingerprints, path));
+        frontier.extend(successors.into_values());
     }
-    again
+    compared
 }
 
-fn all_alike(servers: &str, locks: &[&str], faults: &[&str], most: usize) {
+fn plan(servers: &str, lock: &str, latency: &str, starts: &str) -> Arc<Plan> {
+    // Consul rejects session TTLs below 10 s.
+    let ttl = if lock == "consul" { "10s" } else { "1s" };
+    let values = [("@servers", servers), ("@lock", lock), ("@ttl", ttl), ("@latency", latency), ("@starts", starts)];
+    let text = values.iter().fold(TWO.to_owned(), |text, (placeholder, value)| text.replace(placeholder, value));
+    let scenario =
+        Scenario::parse("two", &text).unwrap_or_else(|errors| panic!("{}", errors.render(Language::English)));
+    let plan = Plan::new(&scenario, locks::find(lock).expect("built-in lock")).expect("compatible lock");
+    Arc::new(Plan { order_is_chosen: true, ..plan })
+}
+
+/// Checks each lock under each fault budget, with and without network latency.
+fn assert_sound(servers: &str, locks: &[&str], budgets: &[&str], max_states: usize) {
     for lock in locks {
-        let mut again = 0;
+        let mut compared = 0;
         for (latency, starts) in [("0ms", "0ms"), ("1ms", "2500us")] {
-            let text = TWO.replace("@lock", lock).replace("@servers", servers).replace("@latency", latency);
-            let text = text.replace("@starts", starts);
-            again += faults.iter().map(|faults| alike(&text, lock, faults, most)).sum::<usize>();
+            let plan = plan(servers, lock, latency, starts);
+            compared += budgets.iter().map(|faults| compare_merged_states(&plan, faults, max_states)).sum::<usize>();
         }
-        assert!(again > 100, "{lock}: {again}");
+        assert!(compared > 100, "{lock}: only {compared} merged states were compared");
     }
 }
 
 #[test]
-fn worlds_that_are_taken_for_one_go_on_alike() {
+fn merged_states_are_equivalent_for_every_built_in_lock() {
+    let locks: Vec<&str> = locks::kinds().iter().map(|lock| &*lock.name).collect();
+    assert_sound("", &locks, &["pause=1", "crash=1", "lost-reply=1", "restart-empty=1"], MAX_STATES_EVERY_LOCK);
+}
+
+#[test]
+fn merged_states_are_equivalent_deeper_into_a_run() {
     let faults = ["pause=1", "crash=1", "lost-reply=1", "restart-empty=1", "delay=1"];
-    all_alike("", &["token-lua", "fenced", "watchdog"], &faults, MOST);
+    assert_sound("", &["token-lua", "fenced", "watchdog"], &faults, MOST);
 }
 
 #[test]
-fn worlds_in_which_two_faults_have_struck_go_on_alike() {
-    all_alike("", &["token-lua"], &["pause=1,crash=1", "pause=2"], MOST_AFTER_TWO);
+fn merged_states_are_equivalent_after_two_faults() {
+    assert_sound("", &["token-lua"], &["pause=1,crash=1", "pause=2"], MOST_AFTER_TWO);
 }
 
 #[test]
-fn worlds_of_several_servers_that_are_taken_for_one_go_on_alike() {
+fn merged_states_are_equivalent_with_several_servers() {
     let replicated = "[servers]\nredis = \"replicated\"\nreplicas = 1\nlag = \"5ms\"";
-    all_alike(replicated, &["token-lua", "wait"], &["failover=1", "pause=1"], MOST);
+    assert_sound(replicated, &["token-lua", "wait"], &["failover=1", "pause=1"], MOST);
     let independent = "[servers]\nredis = \"independent\"\nnodes = 3";
-    all_alike(independent, &["redlock", "redlock-py"], &["pause=1", "clock-step=1", "restart-empty=1"], MOST);
+    assert_sound(independent, &["redlock", "redlock-py"], &["pause=1", "clock-step=1", "restart-empty=1"], MOST);
 }
+//@ TWO TWO_CLIENTS, MOST MAX_STATES, MOST_AFTER_TWO MAX_STATES_TWO_FAULTS, Onlooker CheckerSink, Watched CheckedWorld, Met State, met state, is_over is_terminal, judge checker, ways prefixes, way branch, answers prefix, place position, asked choice
