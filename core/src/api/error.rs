@@ -1,0 +1,69 @@
+//! The error type for invalid requests.
+
+use serde::{Deserialize, Serialize};
+
+use crate::i18n::{Language, Text};
+use crate::replay::AddressError;
+use crate::scenario::{FileErrors, SetError};
+use crate::sim::{NotApplicable, Unplayable};
+
+/// The reason that a request was rejected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+pub enum Error {
+    /// A scenario, lock definition or risk model has errors at known source locations.
+    #[error("{}", .0.render(Language::English))]
+    File(FileErrors),
+    /// Another part of the request is invalid.
+    #[error("{}", message.in_language(Language::English))]
+    Invalid {
+        /// A description of the problem.
+        message: Text,
+        /// A suggested fix.
+        hint: Option<Text>,
+    },
+}
+
+impl Error {
+    /// Creates an error without a hint.
+    pub fn new(message: Text) -> Error {
+        Error::Invalid { message, hint: None }
+    }
+
+    /// Sets the hint. Has no effect on file errors, which carry their own hints.
+    pub fn hint(self, hint: Text) -> Error {
+        match self {
+            Error::Invalid { message, .. } => Error::Invalid { message, hint: Some(hint) },
+            Error::File(_) => self,
+        }
+    }
+}
+
+impl From<FileErrors> for Error {
+    fn from(errors: FileErrors) -> Error {
+        Error::File(errors)
+    }
+}
+
+impl From<SetError> for Error {
+    fn from(error: SetError) -> Error {
+        Error::Invalid { message: error.message, hint: error.hint }
+    }
+}
+
+impl From<Unplayable> for Error {
+    fn from(error: Unplayable) -> Error {
+        Error::Invalid { message: error.message, hint: error.hint }
+    }
+}
+
+impl From<NotApplicable> for Error {
+    fn from(error: NotApplicable) -> Error {
+        Error::new(error.why)
+    }
+}
+
+impl From<AddressError> for Error {
+    fn from(error: AddressError) -> Error {
+        Error::new(error.message()).hint(error.hint())
+    }
+}

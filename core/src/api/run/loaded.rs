@@ -1,0 +1,163 @@
+//! Loads a scenario, applies overrides and selects the locks to run.
+
+use super::{Outcome, PreparedRun, RunResult, ScenarioSource, Timing};
+use crate::api::Error;
+use crate::i18n::Text;
+use crate::locks::{self, Kind};
+use crate::replay::{Change, ChoicesAddress};
+use crate::scenario::{self, Expectation, FileErrors, Scenario};
+use crate::sim;
+
+/// A validated scenario that can be run repeatedly with different locks and choices.
+#[derive(Clone, Debug)]
+pub struct LoadedScenario {
+    /// The scenario with the overrides applied.
+    pub scenario: Scenario,
+    /// The original source, without the overrides.
+    pub source: ScenarioSource,
+    /// The overrides, in the order in which they were applied.
+    pub overrides: Vec<Change>,
+    text: String,
+}
+
+impl LoadedScenario {
+    /// Parses a scenario and applies the overrides.
+    ///
+    /// Overridden lock parameters are validated against `lock_names`, or against the scenario's locks if it is empty.
+    ///
+    /// # Errors
+    /// Fails if the scenario is invalid before or after the overrides, or if an override has an unknown key.
+    pub fn new(
+        source: &ScenarioSource,
+        overrides: Vec<Change>,
+        lock_names: &[impl AsRef<str>],
+    ) -> Result<LoadedScenario, Error> {
+        let mut text = source.text.clone();
+        let mut scenario = Scenario::parse(&source.name, &text)
+            .map_err(|errors| FileErrors { name: source.label.clone(), ..errors })?;
+        if !overrides.is_empty() {
+            let settings: Vec<String> =
+                overrides.iter().map(|Change { key, value }| format!("{key}={value}")).collect();
+            for setting in &settings {
+                text = scenario::set(&text, setting)?;
+            }
+            let lock_names: Vec<&str> = lock_names.iter().map(AsRef::as_ref).collect();
+            let label = format!("{} (--set {})", source.label, settings.join(" --set "));
+            scenario = Scenario::parse_for(&source.name, &text, &lock_names)
+                .map_err(|errors| FileErrors { name: label, ..errors })?;
+            for Change { key, .. } in &overrides {
+                reject_unused_parameter(key, &scenario, &lock_names)?;
+            }
+        }
+        Ok(LoadedScenario { scenario, source: source.clone(), overrides, text })
+    }
+
+    /// Reloads the scenario for `lock` with additional overrides.
+    ///
+    /// # Errors
+    /// Fails if an override is invalid.
+    pub fn with_overrides(
+        &self,
+        extra: impl IntoIterator<Item = Change>,
+        lock: &Kind,
+    ) -> Result<LoadedScenario, Error> {
+        LoadedScenario::new(&self.source, self.overrides.iter().cloned().chain(extra).collect(), &[&lock.name])
+    }
+
+    /// Returns the TOML text with the overrides applied.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// Resolves the requested locks and removes duplicates.
+    ///
+    /// If none is requested, returns the locks that have an expectation. If there are no expectations, or `lock.kind`
+    /// is overridden, returns only `lock.kind`.
+    ///
+    /// # Errors
+    /// See [`LoadedScenario::lock`].
+    pub fn locks(&self, requested: &[String]) -> Result<Vec<Kind>, Error> {
+        let names = if requested.is_empty() {
+            self.default_lock_names()
+        } else {
+            requested.iter().map(String::as_str).collect()
+        };
+        let mut resolved: Vec<Kind> = Vec::new();
+        for name in names {
+            let lock = self.lock(name)?;
+            if resolved.iter().all(|other| other.name != lock.name) {
+                resolved.push(lock);
+            }
+        }
+        Ok(resolved)
+    }
+
+    /// Resolves a name to the scenario's custom lock or to a built-in lock.
+    ///
+    /// # Errors
+    /// Fails if the name is unknown or the custom lock fails its trial run.
+    pub fn lock(&self, name: &str) -> Result<Kind, Error> {
+        Ok(sim::kind(&self.scenario, name)?)
+    }
+
+    /// Returns the choices for `seed`, falling back to the scenario's seed and then to the default choices.
+    pub fn choices(&self, seed: Option<u64>) -> ChoicesAddress {
+        seed.or(self.scenario.seed).map_or(ChoicesAddress::Defaults, ChoicesAddress::Seed)
+    }
+
+    /// Simulates a run and checks its history. An incompatible lock gives [`Outcome::NotApplicable`].
+    ///
+    /// # Errors
+    /// Fails if the lock sends a command that is not modeled.
+    pub fn run(&self, lock: &Kind, choices: ChoicesAddress) -> Result<RunResult, Error> {
+        match PreparedRun::new(self, lock, choices) {
+            Ok(prepared) => Ok(prepared.finish(prepared.simulate(sim::MAX_STEPS)?, Timing::Deterministic)),
+            Err(error) => Ok(self.not_applicable(lock, error.why)),
+        }
+    }
+
+    /// Returns the result for a lock that is incompatible with this scenario.
+    pub fn not_applicable(&self, lock: &Kind, reason: Text) -> RunResult {
+        self.result(lock, Outcome::NotApplicable { reason, expected_to_run: self.expectation(lock).is_some() })
+    }
+
+    pub(super) fn result(&self, lock: &Kind, outcome: Outcome) -> RunResult {
+        RunResult {
+            scenario: self.scenario.name.to_string(),
+            title: self.scenario.title.clone(),
+            lesson: self.scenario.lesson.clone(),
+            lock: lock.name.to_string(),
+            outcome,
+        }
+    }
+
+    /// Returns the expectation for `lock`. Expectations describe the scenario as written, so overrides disable them.
+    pub(super) fn expectation(&self, lock: &Kind) -> Option<&Expectation> {
+        let expectation = self.scenario.expectations.iter().find(|expectation| expectation.lock == lock.name);
+        expectation.filter(|_| self.overrides.is_empty())
+    }
+
+    /// Lists the scenario's primary lock first and the others in registry order.
+    fn default_lock_names(&self) -> Vec<&str> {
+        let primary = &*self.scenario.lock.kind;
+        let overridden = self.overrides.iter().any(|Change { key, .. }| key == "kind" || key == "lock.kind");
+        if overridden || self.scenario.expectations.is_empty() {
+            return vec![primary];
+        }
+        let mut names: Vec<&str> = self.scenario.expectations.iter().map(|expectation| &*expectation.lock).collect();
+        names.sort_by_key(|&name| (name != primary, locks::kinds().iter().position(|lock| *lock.name == *name)));
+        names
+    }
+}
+
+/// Rejects an override of a lock parameter that none of the selected locks has, since it would be silently ignored.
+fn reject_unused_parameter(key: &str, scenario: &Scenario, lock_names: &[&str]) -> Result<(), Error> {
+    let name = key.strip_prefix("lock.").unwrap_or(key);
+    let errors: Option<Vec<_>> = lock_names.iter().map(|lock| locks::find(lock).ok()?.parameter(name).err()).collect();
+    match errors.as_deref() {
+        Some([first, ..]) if scenario.lock.extra.contains_key(name) => {
+            Err(Error::Invalid { message: first.message(), hint: first.hint() })
+        }
+        _ => Ok(()),
+    }
+}

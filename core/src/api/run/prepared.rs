@@ -1,0 +1,95 @@
+//! The steps before and after execution, which simulated and live runs share.
+
+use std::sync::Arc;
+
+use super::{CheckedRun, ExpectationResult, LoadedScenario, Outcome, RunResult, Timing};
+use crate::history::History;
+use crate::i18n::Text;
+use crate::locks::Kind;
+use crate::replay::{Address, Check, ChoicesAddress};
+use crate::sim::{self, NotApplicable, Plan};
+
+/// A run that is ready to execute in the simulator or against real servers.
+pub struct PreparedRun<'a> {
+    loaded: &'a LoadedScenario,
+    lock: &'a Kind,
+    choices: ChoicesAddress,
+    plan: Arc<Plan>,
+}
+
+impl<'a> PreparedRun<'a> {
+    /// Builds the execution plan.
+    ///
+    /// # Errors
+    /// Fails if the lock is incompatible with the scenario.
+    pub fn new(loaded: &'a LoadedScenario, lock: &'a Kind, choices: ChoicesAddress) -> Result<Self, NotApplicable> {
+        let mut plan = Plan::new(&loaded.scenario, lock)?;
+        // Recorded choices come from a search, where the order of simultaneous events is a choice point. A replay must
+        // see the same choice points. All other runs order such events as in the scenario file.
+        plan.order_is_chosen = matches!(choices, ChoicesAddress::Taken(_));
+        Ok(PreparedRun { loaded, lock, choices, plan: Arc::new(plan) })
+    }
+
+    /// Returns the execution plan.
+    pub fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
+    /// Simulates the run, stopping after at most `max_steps` steps.
+    ///
+    /// # Errors
+    /// Fails if the lock sends a command that is not modeled.
+    pub fn simulate(&self, max_steps: u64) -> Result<History, NotApplicable> {
+        Ok(sim::simulate(self.plan.clone(), self.choices.choices(), max_steps)?.history)
+    }
+
+    /// Checks the run's history, compares it with the expectation and creates the replay code.
+    pub fn finish(&self, history: History, timing: Timing) -> RunResult {
+        let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
+        run.expectation = self.compare_with_expectation(&run);
+        run.replay_code = Some(Address {
+            scenario: self.loaded.source.reference(),
+            lock: self.lock.name.to_string(),
+            changes: self.loaded.overrides.clone(),
+            choices: self.choices.clone(),
+            check: self.checksum(&run),
+        });
+        self.loaded.result(self.lock, Outcome::Checked(Box::new(run)))
+    }
+
+    /// Returns the result for a run that the backend does not support. This does not count as a failure.
+    pub fn skip(&self, reason: Text) -> RunResult {
+        self.loaded.result(self.lock, Outcome::NotApplicable { reason, expected_to_run: false })
+    }
+
+    fn compare_with_expectation(&self, run: &CheckedRun) -> ExpectationResult {
+        if self.loaded.scenario.expectations.is_empty() {
+            return ExpectationResult::Absent;
+        }
+        let Some(mut expectation) = self.loaded.expectation(self.lock).cloned() else {
+            return ExpectationResult::Skipped;
+        };
+        if run.timing == Timing::WallClock {
+            // Expected metrics are exact values, which real timing cannot reproduce.
+            expectation.totals.clear();
+        }
+        let differences = expectation.compare(&run.report, &run.history).differences;
+        if differences.is_empty() { ExpectationResult::Met } else { ExpectationResult::Unmet(differences) }
+    }
+
+    /// Wall-clock histories never repeat, so their replay codes use the checksum of the equivalent simulation, or a
+    /// constant if the run cannot be simulated.
+    fn checksum(&self, run: &CheckedRun) -> Check {
+        match run.timing {
+            Timing::Deterministic => history_checksum(&run.history),
+            Timing::WallClock => {
+                self.simulate(sim::MAX_STEPS).map_or_else(|_| Check::of(""), |history| history_checksum(&history))
+            }
+        }
+    }
+}
+
+/// Returns the checksum that a replay code stores for a history. It ignores whether the run was simulated or live.
+pub fn history_checksum(history: &History) -> Check {
+    Check::of(history.story_digest().to_string())
+}

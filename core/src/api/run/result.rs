@@ -1,0 +1,164 @@
+//! The result of a run.
+
+use serde::{Deserialize, Serialize};
+
+use super::ReplayWarning;
+use crate::check::{self, Report};
+use crate::explain::explain;
+use crate::history::History;
+use crate::i18n::Text;
+use crate::replay::Address;
+
+/// The result of running one scenario with one lock.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RunResult {
+    /// The scenario's name.
+    pub scenario: String,
+    /// The scenario's title.
+    pub title: Text,
+    /// The scenario's key point. May be empty.
+    pub lesson: Text,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The checked run, or the reason that it was not executed.
+    pub outcome: Outcome,
+}
+
+impl RunResult {
+    /// Checks an imported history. The result has no expectation and no replay code.
+    pub fn from_history(history: History) -> RunResult {
+        RunResult {
+            scenario: history.header.scenario.clone(),
+            title: history.header.title.clone(),
+            lesson: Text::default(),
+            lock: history.header.lock.clone(),
+            outcome: Outcome::Checked(Box::new(CheckedRun::new(history))),
+        }
+    }
+
+    /// Discards the comparison with the scenario's expectation.
+    pub fn without_expectation(mut self) -> RunResult {
+        if let Outcome::Checked(run) = &mut self.outcome {
+            run.expectation = ExpectationResult::Skipped;
+        }
+        self
+    }
+
+    /// Returns the checked run, or `None` if it was not executed.
+    pub fn checked(&self) -> Option<&CheckedRun> {
+        match &self.outcome {
+            Outcome::Checked(run) => Some(run),
+            Outcome::NotApplicable { .. } => None,
+        }
+    }
+
+    /// Returns whether the run met its expectation, or `None` if no expectation applies.
+    pub fn as_expected(&self) -> Option<bool> {
+        match &self.outcome {
+            Outcome::Checked(run) => match run.expectation {
+                ExpectationResult::Absent | ExpectationResult::Skipped => None,
+                ExpectationResult::Met => Some(true),
+                ExpectationResult::Unmet(_) => Some(false),
+            },
+            Outcome::NotApplicable { expected_to_run, .. } => expected_to_run.then_some(false),
+        }
+    }
+
+    /// Returns whether the run passes as a test, or `None` if it neither passes nor fails.
+    ///
+    /// A run passes if it meets its expectation or, in a scenario without `[expect]`, if it has no violation.
+    pub fn passed(&self) -> Option<bool> {
+        match self.checked() {
+            Some(run) if run.expectation == ExpectationResult::Absent => Some(!run.report.run_verdict.is_violation()),
+            _ => self.as_expected(),
+        }
+    }
+
+    /// Returns the replay code, unless the run was imported or not executed.
+    pub fn replay_code(&self) -> Option<&Address> {
+        self.checked()?.replay_code.as_ref()
+    }
+
+    /// Returns a warning if this run's history differs from the one that `original` was created from.
+    pub fn verify_replay(&self, original: &Address) -> Option<ReplayWarning> {
+        (self.replay_code()?.check != original.check).then_some(ReplayWarning::HistoryChanged)
+    }
+}
+
+/// Whether a run was executed.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// The run was executed and its history was checked.
+    Checked(Box<CheckedRun>),
+    /// The scenario cannot run with this lock or on this backend.
+    NotApplicable {
+        /// A description of the incompatibility.
+        reason: Text,
+        /// Whether the scenario requires this run to execute, in which case the run fails.
+        expected_to_run: bool,
+    },
+}
+
+/// A history and the results of checking it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CheckedRun {
+    /// The recorded events.
+    pub history: History,
+    /// The verdicts and metrics.
+    pub report: Report,
+    /// The sentences that explain the cause of the verdict.
+    pub explanation: Vec<Text>,
+    /// The comparison with the scenario's `[expect]` table.
+    pub expectation: ExpectationResult,
+    /// The code that reproduces the run, or `None` for an imported history.
+    pub replay_code: Option<Address>,
+    /// Whether a replay reproduces the timestamps.
+    pub timing: Timing,
+}
+
+impl CheckedRun {
+    /// Checks and explains a history without reference to a scenario.
+    pub fn new(history: History) -> CheckedRun {
+        let report = check::check(&history);
+        CheckedRun {
+            explanation: explain(&history, &report),
+            history,
+            report,
+            expectation: ExpectationResult::Skipped,
+            replay_code: None,
+            timing: Timing::Deterministic,
+        }
+    }
+}
+
+/// The result of comparing a run with the scenario's `[expect]` table.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ExpectationResult {
+    /// The scenario has no `[expect]` table.
+    Absent,
+    /// No expectation applies: the table does not cover this lock, there are overrides, or the history was imported.
+    Skipped,
+    /// The run matches the expectation.
+    Met,
+    /// The run differs from the expectation in the listed ways.
+    Unmet(Vec<Text>),
+}
+
+impl ExpectationResult {
+    /// Returns the differences from the expectation, if any.
+    pub fn differences(&self) -> &[Text] {
+        match self {
+            ExpectationResult::Unmet(differences) => differences,
+            ExpectationResult::Absent | ExpectationResult::Skipped | ExpectationResult::Met => &[],
+        }
+    }
+}
+
+/// The reproducibility of a run's timestamps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Timing {
+    /// The run used a virtual clock and repeats to the microsecond.
+    Deterministic,
+    /// The run used real time, so timestamps vary between repetitions.
+    WallClock,
+}

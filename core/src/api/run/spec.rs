@@ -1,0 +1,158 @@
+//! The inputs of a run.
+
+use serde::{Deserialize, Serialize};
+
+use super::{LoadedScenario, messages};
+use crate::api::Error;
+use crate::i18n::Text;
+use crate::locks::{self, Kind};
+use crate::replay::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
+use crate::scenario::{self, FileErrors, Scenario, library};
+
+/// A complete description of a run. Simulating equal specs gives equal results.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunSpec {
+    /// The scenario, before overrides.
+    pub scenario: ScenarioSource,
+    /// A lock name or alias. Defaults to the scenario's `lock.kind`.
+    pub lock: Option<String>,
+    /// Parameter overrides, applied in order.
+    pub overrides: Vec<Change>,
+    /// The source of nondeterministic choices. Defaults to the scenario's seed, if it has one.
+    pub choices: Option<ChoicesAddress>,
+}
+
+impl RunSpec {
+    /// Creates a spec that runs a scenario as written.
+    pub fn new(scenario: ScenarioSource) -> RunSpec {
+        RunSpec { scenario, lock: None, overrides: Vec::new(), choices: None }
+    }
+
+    /// Reconstructs the spec of a replay code, with a warning if its scenario has been edited since.
+    ///
+    /// `read_file` receives the path of the scenario if it was too large to embed in the code.
+    ///
+    /// # Errors
+    /// Fails if the code names an unknown built-in scenario or if `read_file` fails.
+    pub fn from_replay_code<E: From<Error>>(
+        code: &Address,
+        read_file: impl FnOnce(&str) -> Result<ScenarioSource, E>,
+    ) -> Result<(RunSpec, Option<ReplayWarning>), E> {
+        let (scenario, checksum) = match &code.scenario {
+            ScenarioAddress::BuiltIn { name, check: checksum } => {
+                let source = ScenarioSource::built_in(name).map_err(|error| error.hint(messages::version_hint()))?;
+                (source, Some(*checksum))
+            }
+            ScenarioAddress::Inside { name, text } => (ScenarioSource::new(name, text), None),
+            ScenarioAddress::File { path, check: checksum } => (read_file(path)?, Some(*checksum)),
+        };
+        let changed = checksum.is_some_and(|checksum| checksum != Check::of(&scenario.text));
+        let warning = changed.then(|| ReplayWarning::ScenarioChanged(code.scenario.name().to_owned()));
+        let spec = RunSpec {
+            scenario,
+            lock: Some(code.lock.clone()),
+            overrides: code.changes.clone(),
+            choices: Some(code.choices.clone()),
+        };
+        Ok((spec, warning))
+    }
+
+    /// Parses the scenario, applies the overrides and resolves the lock.
+    ///
+    /// # Errors
+    /// Fails if the scenario, an override or the lock is invalid.
+    pub fn load(&self) -> Result<(LoadedScenario, Kind), Error> {
+        let loaded = LoadedScenario::new(&self.scenario, self.overrides.clone(), self.lock.as_slice())?;
+        let lock = loaded.lock(self.lock.as_deref().unwrap_or(&loaded.scenario.lock.kind))?;
+        Ok((loaded, lock))
+    }
+
+    /// Returns the spec's choices, falling back to those of the scenario.
+    pub fn resolve_choices(&self, loaded: &LoadedScenario) -> ChoicesAddress {
+        self.choices.clone().unwrap_or_else(|| loaded.choices(None))
+    }
+}
+
+/// The unparsed TOML source of a scenario.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScenarioSource {
+    /// The topic and file stem, such as `expiry/gc-pause`.
+    pub name: String,
+    /// The name to show in diagnostics, usually the path that the user typed.
+    pub label: String,
+    /// The TOML text.
+    pub text: String,
+}
+
+impl ScenarioSource {
+    /// Creates a source whose label is its name.
+    pub fn new(name: &str, text: &str) -> ScenarioSource {
+        ScenarioSource { name: name.to_owned(), label: name.to_owned(), text: text.to_owned() }
+    }
+
+    /// Creates a source from the contents of a file.
+    ///
+    /// # Errors
+    /// Fails if `bytes` is not a valid scenario in UTF-8.
+    pub fn from_bytes(name: &str, label: &str, bytes: &[u8]) -> Result<ScenarioSource, Error> {
+        Scenario::parse_bytes(name, bytes).map_err(|errors| FileErrors { name: label.to_owned(), ..errors })?;
+        Ok(ScenarioSource { label: label.to_owned(), ..ScenarioSource::new(name, &String::from_utf8_lossy(bytes)) })
+    }
+
+    /// Looks up a built-in scenario.
+    ///
+    /// # Errors
+    /// Fails if no built-in scenario has this name.
+    pub fn built_in(name: &str) -> Result<ScenarioSource, Error> {
+        let scenario = library::find(name).ok_or_else(|| messages::unknown_scenario(name))?;
+        Ok(ScenarioSource::new(scenario.name, scenario.text))
+    }
+
+    /// Returns whether both the name and the text match a built-in scenario.
+    pub fn is_built_in(&self) -> bool {
+        library::find(&self.name).is_some_and(|scenario| scenario.text == self.text)
+    }
+
+    /// Embeds the definition of a custom lock, so that replay codes include it. Does nothing for a built-in lock.
+    ///
+    /// # Errors
+    /// Fails if the scenario is not valid TOML.
+    pub fn with_lock(self, lock: &Kind) -> Result<ScenarioSource, Error> {
+        if locks::find(&lock.name).is_ok() {
+            return Ok(self);
+        }
+        let text =
+            scenario::with_own_lock(&self.text, lock).map_err(|error| Error::new(Text::same(error.message())))?;
+        Ok(ScenarioSource { text, ..self })
+    }
+
+    /// Returns the reference that identifies this scenario in a replay code.
+    pub fn reference(&self) -> ScenarioAddress {
+        if self.is_built_in() {
+            ScenarioAddress::built_in(&self.name, &self.text)
+        } else {
+            ScenarioAddress::of(&self.name, &self.text)
+        }
+    }
+}
+
+/// A sign that a replay does not reproduce the original run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ReplayWarning {
+    /// The scenario with this name was edited after the replay code was created.
+    ScenarioChanged(String),
+    /// The history does not match the checksum in the replay code.
+    HistoryChanged,
+}
+
+/// Parses overrides of the form `KEY=VALUE`.
+///
+/// # Errors
+/// Fails if a setting contains no `=`.
+pub fn parse_overrides(settings: &[String]) -> Result<Vec<Change>, Error> {
+    let parse = |setting: &String| {
+        let (key, value) = setting.split_once('=').ok_or_else(|| messages::malformed_override(setting))?;
+        Ok(Change { key: key.trim().to_owned(), value: value.trim().to_owned() })
+    };
+    settings.iter().map(parse).collect()
+}
