@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
 
+use serde::{Deserialize, Serialize};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use crate::i18n::{Language, Text, by_likeness, did_you_mean, nearest};
 use crate::tr;
 
 /// One thing that is wrong, at one place of the file.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
     /// The line, from 1.
     pub line: usize,
@@ -33,7 +34,7 @@ pub struct Problem {
 }
 
 /// Everything that is wrong with a scenario file, in the order of its lines; never empty.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileErrors {
     /// The file, as it was named.
     pub name: String,

@@ -20,6 +20,7 @@ pub use error::AddressError;
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::choices::{Choices, Taken};
@@ -36,7 +37,7 @@ pub const MOST_INSIDE: usize = 8 * 1024;
 pub const MOST_TEXT: usize = 256 * 1024;
 
 /// Everything that is needed to play a run again.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Address {
     /// The scenario.
     pub scenario: ScenarioAddress,
@@ -51,7 +52,7 @@ pub struct Address {
 }
 
 /// A parameter that differs from the scenario's: `--set KEY=VALUE`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
     /// Which.
     pub key: String,
@@ -73,7 +74,7 @@ impl fmt::Display for Change {
 }
 
 /// Where the scenario of a run is.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ScenarioAddress {
     /// In every Locklab.
     BuiltIn {
@@ -99,7 +100,7 @@ pub enum ScenarioAddress {
 }
 
 /// How the choices of a run are made.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChoicesAddress {
     /// Every default.
     #[default]
@@ -111,7 +112,7 @@ pub enum ChoicesAddress {
 }
 
 /// The beginning of a SHA-256: enough to tell that something has changed, no proof against a forger.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Check(pub [u8; 6]);
 
 impl Check {
