@@ -4,12 +4,12 @@
 //! thin: both halves are tested natively. Only [`browser`] touches the window, the address bar and what the browser keeps.
 
 pub mod browser;
-mod component;
-pub mod errand;
+mod components;
+pub mod worker;
 mod state;
-mod words;
+mod messages;
 
-pub use component::{App, AppProperties};
+pub use components::{App, AppProperties};
 pub use locklab_core::view::svg::Theme;
 pub use state::{
     Action, Amount, Apart, Asked, BOUND, Blow, Branches, Brought, Chase, Class, Comparison, Cursor, Draft, Entry,
@@ -17,4 +17,4 @@ pub use state::{
     Piece, Played, Reading, Run, Seek, Sheet, Source, Speed, Spot, Spotted, Stage, State, Struck, Study, Survey, TRACK,
     Trouble, Try, Turn, Turned, View, Weigh, Window,
 };
-pub use words::{Words, theme, topic, words};
+pub use messages::{Words, theme, topic, words};

@@ -7,7 +7,7 @@ use serde_json::json;
 use tempfile::TempDir;
 use thirtyfour::{ChromiumLikeCapabilities, DesiredCapabilities, LoggingPrefsLogLevel, WebDriver};
 
-use crate::look::{Look, locale};
+use crate::appearance::{Look, locale};
 use crate::process::Process;
 
 /// What a browser needs to run without a screen, as root, and without asking anything of the network for itself.

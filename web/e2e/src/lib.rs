@@ -5,14 +5,14 @@
 #![cfg(feature = "browser")]
 
 mod browser;
-mod look;
+mod appearance;
 mod page;
 mod process;
 mod server;
 
 pub use browser::{Browser, browse};
 pub use locklab_core::i18n::Language;
-pub use look::{Look, Scheme, Size};
+pub use appearance::{Look, Scheme, Size};
 pub use page::{Page, visit};
 pub use server::{FolderServer, PageServer};
 pub use thirtyfour::{By, WebElement, extensions::query::ElementQueryable};

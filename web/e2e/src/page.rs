@@ -10,7 +10,7 @@ use thirtyfour::extensions::query::ElementQueryable;
 use thirtyfour::{By, WebDriver, WebElement};
 
 use crate::browser::{Browser, browse};
-use crate::look::Look;
+use crate::appearance::Look;
 use crate::server::PageServer;
 
 /// The page, open in a browser, served by `locklab serve`. It lends the browser's driver.

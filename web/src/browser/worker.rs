@@ -9,7 +9,7 @@ use wasm_bindgen::closure::Closure;
 use web_sys::{DedicatedWorkerGlobalScope, Event, MessageEvent, Worker, WorkerOptions};
 
 use super::Ongoing;
-use crate::errand::{Errand, Report};
+use crate::worker::{Errand, Report};
 
 /// The script that loads the module, here as in the page.
 const SCRIPT: &str = "./start.js";

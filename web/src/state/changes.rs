@@ -9,7 +9,7 @@ use locklab_core::sim::FaultClass;
 use locklab_core::tr;
 
 use super::{Piece, Source};
-use crate::words::{fault_class, words};
+use crate::messages::{fault_class, words};
 
 impl Piece {
     /// What was changed, in a few words; `None`: nothing. `scenario` is what it is now.

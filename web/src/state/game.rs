@@ -11,7 +11,7 @@ use locklab_core::sim::{self, FaultClass};
 use locklab_core::time::Span;
 
 use super::{Cursor, Move, Piece, Source, State, View};
-use crate::errand::Report;
+use crate::worker::Report;
 
 /// A game.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -1,40 +1,40 @@
 //! The page's state and the one function that changes it.
 
-mod branches;
+mod undo;
 mod changes;
-mod class;
+mod lessons;
 mod comparison;
 mod cursor;
 mod fault;
 mod game;
-mod hunt;
-mod knob;
-mod listing;
-mod piece;
-mod played;
-mod reading;
-mod sheet;
-mod survey;
-mod toml;
+mod search;
+mod parameter;
+mod highlight_lock;
+mod spec;
+mod run;
+mod import;
+mod matrix;
+mod analysis;
+mod highlight;
 mod view;
-mod window;
+mod viewport;
 
-pub use branches::Branches;
-pub use class::{Class, Loaded, Stage, Study};
+pub use undo::Branches;
+pub use lessons::{Class, Loaded, Stage, Study};
 pub use comparison::{Apart, Comparison};
 pub use cursor::{Cursor, Move, Speed, TRACK};
 pub use fault::{Blow, Hold, Struck, Turn};
 pub use game::{Game, Par, Try};
-pub use hunt::{Chase, Findings, Hunt, Overall, Seek};
-pub use knob::{Amount, Knob};
-pub use piece::{Piece, Source};
-pub use played::{BOUND, Played, Run, Trouble};
-pub use reading::{Brought, LARGEST_FILE, Reading};
-pub use sheet::{Entry, Open, Sheet, Turned};
-pub use survey::{Asked, Finding, MODELS, Survey, Weigh};
-pub use toml::{Word, words_of};
+pub use search::{Chase, Findings, Hunt, Overall, Seek};
+pub use parameter::{Amount, Knob};
+pub use spec::{Piece, Source};
+pub use run::{BOUND, Played, Run, Trouble};
+pub use import::{Brought, LARGEST_FILE, Reading};
+pub use matrix::{Entry, Open, Sheet, Turned};
+pub use analysis::{Asked, Finding, MODELS, Survey, Weigh};
+pub use highlight::{Word, words_of};
 pub use view::View;
-pub use window::{Look, Window};
+pub use viewport::{Look, Window};
 
 use std::rc::Rc;
 

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use locklab_core::time::{Span, Time};
 
 use super::{Cursor, MOST_BESIDE, Move, State};
-use crate::words::view_name;
+use crate::messages::view_name;
 
 /// A view of the page: what stands under the header.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]

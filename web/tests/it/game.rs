@@ -1,10 +1,10 @@
 use locklab_core::game::{LEVELS, Level};
 use locklab_core::i18n::Language;
 use locklab_core::sim::FaultClass;
-use locklab_web::errand::Errand;
+use locklab_web::worker::Errand;
 use locklab_web::{Action, Move, Par, State, Try, View};
 
-use crate::errand::told;
+use crate::worker::told;
 use crate::page;
 
 fn level(name: &str) -> (usize, &'static Level, State) {

@@ -1,20 +1,20 @@
 //! The page's state, and the page rendered natively: what a reader would find in its HTML.
 
-mod address;
-mod change;
+mod replay_code;
+mod editing;
 mod compare;
 mod cursor;
-mod errand;
+mod worker;
 mod fault;
-mod file;
+mod import;
 mod game;
 mod header;
 mod lessons;
 mod run;
 mod search;
-mod sheet;
+mod matrix;
 mod view;
-mod window;
+mod viewport;
 
 use locklab_web::{App, AppProperties, State};
 

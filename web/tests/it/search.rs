@@ -1,10 +1,10 @@
 use locklab_core::check::Property;
 use locklab_core::i18n::Language;
 use locklab_core::sim::FaultClass;
-use locklab_web::errand::{Edges, Effort, Errand, Report};
+use locklab_web::worker::{Edges, Effort, Errand, Report};
 use locklab_web::{Action, Asked, Chase, Finding, Overall, Seek, State, View, Weigh};
 
-use crate::errand::told;
+use crate::worker::told;
 use crate::{page, showing};
 
 fn seek(state: &State, seek: Seek) -> State {
@@ -81,7 +81,7 @@ fn a_search_can_be_cancelled_and_what_its_worker_still_says_is_not_heard() {
 
 #[test]
 fn a_search_whose_memory_is_used_up_is_unknown() {
-    use locklab_web::errand::{Searched, Sought};
+    use locklab_web::worker::{Searched, Sought};
     let state = begun("token-lua", Property::NoStaleWrite);
     let searched = Searched { effort: Effort::default(), answers: vec![(Property::NoStaleWrite, Sought::Unknown)] };
     let state = seek(&state, Seek::Heard(Report::Searched(searched)));

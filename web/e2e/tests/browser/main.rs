@@ -1,14 +1,14 @@
 //! The page in a real browser.
 
-mod access;
-mod change;
-mod file;
+mod accessibility;
+mod editing;
+mod import;
 mod game;
 mod lessons;
 mod matrix;
-mod opening;
-mod pictures;
+mod startup;
+mod screenshots;
 mod run;
 mod search;
-mod speed;
+mod performance;
 mod timeline;
