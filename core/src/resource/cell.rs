@@ -1,4 +1,4 @@
-//! The resource as a server of its own.
+//! The model of a standalone resource server.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::{Ask, changed, initial_text, is_sold_out};
 use crate::history::{Effected, Guard, Operation, Outcome, ResourceKind, Token};
 
-/// One thing that is read and written, such as one order.
+/// An independently versioned value, such as one order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Cell {
     value: Arc<str>,
@@ -24,19 +24,19 @@ pub struct Resource {
 }
 
 impl Resource {
-    /// A resource whose cells all start with `initial` (a register starts empty).
+    /// Creates a resource with at least one cell. Numeric cells start at `initial`, and registers start empty.
     pub fn new(kind: ResourceKind, guard: Guard, initial: i64, cells: usize) -> Resource {
         let cell = Cell { value: initial_text(kind, initial), version: 0, greatest: None, keys: BTreeSet::new() };
         Resource { kind, guard, cells: vec![cell; cells.max(1)] }
     }
 
-    /// Answers a request. `name` is the client's, for a register.
+    /// Executes a request. `name` is the client's name, which a write appends to a register.
     pub fn answer(&mut self, name: &str, ask: &Ask) -> Outcome {
         let (kind, guard) = (self.kind, self.guard);
         let index = usize::from(ask.cell.0).min(self.cells.len() - 1);
         let cell = &mut self.cells[index];
         if ask.operation == Operation::Call {
-            // A third party checks nothing: whatever the guard of our own resource is, the call has its effect.
+            // External calls bypass the guard.
             return cell.accept(cell.version, changed(kind, &cell.value, name, ask.amount));
         }
         if let Some(because) = cell.refusal(guard, ask) {
@@ -57,7 +57,7 @@ impl Resource {
 }
 
 impl Cell {
-    /// Why the guard refuses, if it does.
+    /// Returns the reason if the guard rejects the request.
     fn refusal(&self, guard: Guard, ask: &Ask) -> Option<Arc<str>> {
         let reads = ask.operation == Operation::Read;
         match guard {
@@ -67,7 +67,7 @@ impl Cell {
                 (Some(greatest), Some(token)) if token < greatest => Some(token_text(greatest)),
                 _ => None,
             },
-            // A stamp is kept where the guard is a statement: in a database. See `Statements`.
+            // The timestamp guard only exists in SQL. See `Statements`.
             Guard::Timestamp => None,
             Guard::Version => match &ask.write {
                 Some((base, _)) if *base != self.version => Some(Arc::from(self.version.to_string())),
@@ -79,7 +79,7 @@ impl Cell {
         }
     }
 
-    /// Keeps what the guard will compare with.
+    /// Records the fencing token or idempotency key for later checks.
     fn remember(&mut self, guard: Guard, ask: &Ask) {
         match guard {
             Guard::Fencing => self.greatest = self.greatest.take().max(ask.token.clone()),
@@ -160,3 +160,4 @@ mod tests {
         assert!(refused(&resource.answer("B", &ask(Operation::Atomic, None, None))));
     }
 }
+//@ greatest max_token, answer execute, ask request, because reason, refusal check_guard, reads is_read, remember update_guard, effected result, refused is_rejected, fencing_refuses_a_smaller_token_and_accepts_an_equal_one fencing_rejects_a_smaller_token_and_accepts_an_equal_one, a_version_guard_refuses_a_write_computed_from_an_older_version version_guard_rejects_a_write_based_on_an_old_version, an_atomic_step_never_takes_what_is_not_there atomic_decrement_never_oversells

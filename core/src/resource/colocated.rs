@@ -1,4 +1,4 @@
-//! A resource that lives in the lock's own service.
+//! Resources that are stored in the lock service itself.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use super::{DatabaseHome, RedisHome};
 use crate::history::{CellId, Effect, Phase};
 use crate::wire::{ClientId, Command, Reply, RequestId};
 
-/// Tells what commands do to a resource that lives in the lock's own service.
+/// Derives the effects on a colocated resource from the commands that its server executes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Home {
     /// In Redis.
@@ -15,16 +15,16 @@ pub enum Home {
     Database(DatabaseHome),
 }
 
-/// A command that has been answered, as an observer beside the server sees it.
+/// A completed command with its context.
 #[derive(Clone, Copy, Debug)]
 pub struct Seen<'a> {
-    /// Whose.
+    /// The sender.
     pub client: ClientId,
-    /// Its hold; 0 outside any.
+    /// The number of the sender's current critical section, or 0 outside of one.
     pub hold: u32,
     /// The request.
     pub request: RequestId,
-    /// What it is for.
+    /// The purpose of the command.
     pub phase: Phase,
     /// The cell that the client works on.
     pub cell: CellId,
@@ -35,7 +35,7 @@ pub struct Seen<'a> {
 }
 
 impl Home {
-    /// The commands that fill the cells before the run.
+    /// Returns the commands that initialize the cells before a run.
     pub fn set_up(&self, cells: &[Arc<str>]) -> Vec<Command> {
         match self {
             Home::Redis(home) => home.set_up(cells),
@@ -43,7 +43,7 @@ impl Home {
         }
     }
 
-    /// What an executed command did to the resource.
+    /// Returns the effects of a completed command on the resource.
     pub fn observe(&mut self, seen: Seen<'_>) -> Vec<Effect> {
         match self {
             Home::Redis(home) if seen.phase == Phase::Resource => home.observe(seen).into_iter().collect(),
@@ -52,7 +52,7 @@ impl Home {
         }
     }
 
-    /// A client's connection is gone.
+    /// Discards the uncommitted writes of a disconnected client.
     pub fn forget(&mut self, client: ClientId) {
         match self {
             Home::Redis(_) => {}
@@ -60,3 +60,4 @@ impl Home {
         }
     }
 }
+//@ Home Observer, home observer, Seen ObservedCommand, seen observed, set_up setup_commands, forget on_disconnect

@@ -1,6 +1,7 @@
-//! What a lock protects: cells that are read and written, and the guard that decides what is accepted.
+//! The data that a lock protects: a set of cells, and a guard that can reject requests.
 //!
-//! The resource knows nothing of locks. It sees requests in some order, and that order is the truth: what it accepted happened.
+//! The resource is unaware of locks. The order in which it accepts requests is the ground truth for the data
+//! properties. It is either a standalone server ([`Resource`]) or colocated with the lock service ([`Observer`]).
 
 mod cell;
 mod colocated;

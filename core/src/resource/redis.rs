@@ -1,7 +1,7 @@
-//! A resource that lives in the lock's own Redis, as one string key a cell.
+//! Observes a resource stored in the lock's Redis, with one string key per cell.
 //!
-//! Redis keeps no versions. To judge lost updates, this observer beside the server counts them: it sees every command for the resource in the
-//! order of execution, simulated or live.
+//! Detecting lost updates requires versions, which Redis does not have. The observer assigns them by following every
+//! resource command in execution order, in both simulated and live runs.
 
 use std::sync::Arc;
 
@@ -10,8 +10,9 @@ use super::value::initial_text;
 use crate::history::{CellId, Effect, Effected, Operation, Outcome, ResourceKind};
 use crate::wire::{ClientId, Command, Reply};
 
-/// The Lua script of an atomic step: checks and changes in one go, and answers the new value, or nil when nothing is left.
-/// `KEYS[1]` is the cell, `ARGV` the kind, the client's name and the amount.
+/// The Lua script for an `atomic` step. Returns the new value, or nil if the stock is sold out.
+///
+/// `KEYS[1]` is the cell. `ARGV` holds the resource kind, the client name and the amount.
 pub const SCRIPT: &str = "\
 local value = redis.call('GET', KEYS[1])
 local changed
@@ -26,7 +27,7 @@ redis.call('SET', KEYS[1], changed)
 return changed
 ";
 
-/// Counts the versions of cells that live in Redis.
+/// Tracks the versions of cells stored in Redis.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct RedisHome {
     kind: ResourceKind,
@@ -36,17 +37,17 @@ pub struct RedisHome {
 }
 
 impl RedisHome {
-    /// An observer of that many cells.
+    /// Creates an observer for `cells` cells (at least one).
     pub fn new(kind: ResourceKind, initial: i64, cells: usize) -> RedisHome {
         RedisHome { kind, initial, versions: vec![0; cells.max(1)], read: Vec::new() }
     }
 
-    /// The commands that fill the cells before the run.
+    /// Returns the commands that initialize the cells before a run.
     pub fn set_up(&self, cells: &[Arc<str>]) -> Vec<Command> {
         cells.iter().map(|cell| Command::new(["SET", cell, &initial_text(self.kind, self.initial)])).collect()
     }
 
-    /// What an executed command for the resource did; `None` for a reply that tells of no effect (an error).
+    /// Returns the effect of a resource command, or `None` if it failed.
     pub fn observe(&mut self, seen: Seen<'_>) -> Option<Effect> {
         let Seen { client, hold, request, cell, command, reply, .. } = seen;
         let index = usize::from(cell.0).min(self.versions.len() - 1);
@@ -67,7 +68,7 @@ impl RedisHome {
             ("EVAL", Reply::Nil) => (Operation::Atomic, Outcome::SoldOut),
             _ => return None,
         };
-        // Redis is shown no token: it could not check one.
+        // These commands carry no fencing token, since Redis would not check it.
         Some(Effect { client, hold, request, cell, operation, token: None, outcome })
     }
 
@@ -76,3 +77,4 @@ impl RedisHome {
         Outcome::Accepted(Effected { base, version: self.versions[index], value: Arc::from(value) })
     }
 }
+//@ RedisHome RedisObserver, SCRIPT ATOMIC_SCRIPT, RedisHome.read read_versions, set_up setup_commands, seen observed, of read_cell

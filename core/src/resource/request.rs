@@ -1,4 +1,4 @@
-//! A request to the resource.
+//! Requests to a standalone resource.
 
 use std::sync::Arc;
 
@@ -8,26 +8,27 @@ use crate::wire::{ClientId, RequestId};
 /// A request to the resource.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ask {
-    /// In which hold; 0 outside any.
+    /// The number of the client's current critical section, or 0 outside of one.
     pub hold: u32,
-    /// Which cell.
+    /// The target cell.
     pub cell: CellId,
-    /// What is asked.
+    /// The operation.
     pub operation: Operation,
-    /// What proves the grant.
+    /// The fencing token, if the lock issued one.
     pub token: Option<Token>,
-    /// What was read before a write: the version, and the value that the client made of it. `None`: a write without a read before it.
+    /// For a write that follows a read, the version that was read and the new value.
     pub write: Option<(u32, Arc<str>)>,
-    /// What a ledger adds in an atomic step.
+    /// The amount that an atomic step adds to a ledger.
     pub amount: i64,
-    /// What makes the write unique, for a guard by unique key.
+    /// The key that the unique-key guard uses to reject duplicates.
     pub unique: Arc<str>,
 }
 
 impl Ask {
-    /// What the history keeps of the request and its outcome.
+    /// Builds the history entry for this request and its outcome.
     pub fn effect(&self, client: ClientId, request: RequestId, outcome: Outcome) -> Effect {
         let Ask { hold, cell, operation, ref token, .. } = *self;
         Effect { client, hold, request, cell, operation, token: token.clone(), outcome }
     }
 }
+//@ Ask ResourceRequest, unique idempotency_key

@@ -1,7 +1,7 @@
-//! What is said to a database about a resource that lives there, and what its replies mean.
+//! Generates the SQL for a resource stored in a database, and interprets the replies.
 //!
-//! The table is called like the kind of resource and has a row for each cell. The guard is a part of the statement: whatever it demands stands in
-//! WHERE, so that checking and changing are one step of the database, and a reply of no rows means that it was not so.
+//! The table is named after the resource kind and has one row per cell. The guard is part of the WHERE clause, so the
+//! check and the update are atomic. A statement that matches no row was rejected by the guard.
 
 use std::sync::Arc;
 
@@ -9,36 +9,36 @@ use super::initial_text;
 use crate::history::{Effected, Guard, Operation, Outcome, ResourceKind, Token};
 use crate::wire::{Command, Reply};
 
-/// How a resource in a database is read and written.
+/// Builds the SQL statements for one resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Statements {
-    /// What the resource is.
+    /// The kind of resource.
     pub kind: ResourceKind,
-    /// What guards it.
+    /// The guard on writes.
     pub guard: Guard,
-    /// To what a stamp is shortened on its way back, in milliseconds; at least 1.
+    /// The precision, in milliseconds (at least 1), to which the client truncates a timestamp that it has read.
     pub resolution: u32,
 }
 
-/// What one request is about.
+/// The values that are substituted into a statement.
 #[derive(Clone, Copy, Debug)]
 pub struct Request<'a> {
     /// The cell's name.
     pub cell: &'a str,
-    /// The client's name, which a register keeps.
+    /// The client name, which a write appends to a register.
     pub client: &'a str,
-    /// What a ledger adds.
+    /// The amount to add to a ledger.
     pub amount: i64,
-    /// What makes the write unique.
+    /// The key that the unique-key guard uses to reject duplicates.
     pub unique: &'a str,
-    /// What proves the grant.
+    /// The fencing token, if the lock issued one.
     pub token: Option<&'a Token>,
     /// The client's wall clock in milliseconds.
     pub now: i64,
 }
 
 impl Statements {
-    /// The statements that make the table and its rows before the run.
+    /// Returns the statements that create the table and rows before a run.
     pub fn set_up(self, cells: &[Arc<str>], initial: i64) -> Vec<Command> {
         let table = self.table();
         if self.keeps_keys() {
@@ -58,7 +58,7 @@ impl Statements {
         [create].into_iter().chain(rows).map(|statement| Command::sql(&statement)).collect()
     }
 
-    /// Reads a cell, with its version where the guard asks for it.
+    /// Builds a SELECT for a cell, including its version or timestamp if the guard needs it.
     pub fn read(self, request: Request<'_>) -> Command {
         let (table, id) = (self.table(), request.cell);
         Command::sql(&match self.guard {
@@ -69,7 +69,7 @@ impl Statements {
         })
     }
 
-    /// Stores a computed value; `base` is the version that it was computed from.
+    /// Builds a guarded write of `value`. `base` is the version or timestamp that was read.
     pub fn write(self, request: Request<'_>, base: u32, value: &str) -> Command {
         if self.keeps_keys() {
             return self.insert(request);
@@ -79,7 +79,7 @@ impl Statements {
         Command::sql(&format!("UPDATE {table} SET value = {value}{sets} WHERE id = '{id}'{conditions}"))
     }
 
-    /// Checks and changes in one step.
+    /// Builds a guarded read-modify-write statement.
     pub fn atomic(self, request: Request<'_>) -> Command {
         if self.keeps_keys() {
             return self.insert(request);
@@ -98,7 +98,7 @@ impl Statements {
         ))
     }
 
-    /// What a reply means. The version is the row's own where it has one, else the observer's to count.
+    /// Interprets a reply. The version is 0 unless the reply includes one; the observer tracks the actual versions.
     pub fn outcome(self, operation: Operation, reply: &Reply) -> Outcome {
         let accepted = |value: String, version: i64| {
             let version = u32::try_from(version).unwrap_or(0);
@@ -120,7 +120,7 @@ impl Statements {
         }
     }
 
-    /// Whether the effect is a row of its own, by its unique key.
+    /// Returns whether a write inserts its idempotency key as a new row instead of updating the cell.
     fn keeps_keys(self) -> bool {
         self.guard == Guard::UniqueKey
     }
@@ -142,7 +142,7 @@ impl Statements {
             (Guard::Fencing, Some(Token::Number(token)), _) => {
                 (format!(", fence = {token}"), format!(" AND fence <= {token}"))
             }
-            // Nothing is smaller than no token at all: it is refused.
+            // Without a token, use a condition that never matches.
             (Guard::Fencing, _, _) => (String::new(), " AND fence < 0".into()),
             (Guard::StateMachine, _, _) => (", state = 'done'".into(), " AND state = 'new'".into()),
             (Guard::None | Guard::UniqueKey, _, _) => (String::new(), String::new()),
@@ -162,3 +162,4 @@ impl Statements {
         if self.kind == ResourceKind::Register { format!("'{value}'") } else { value.to_owned() }
     }
 }
+//@ Request StatementParams, request params, unique idempotency_key, set_up setup_commands, first initial_literal, left in_stock, keeps_keys inserts_keys, guarded guard_clauses, sets assignments, changed assignment, seen condition

@@ -1,11 +1,11 @@
-//! How a client changes a value.
+//! The values of each resource kind.
 
 use std::borrow::Cow;
 use std::sync::Arc;
 
 use crate::history::ResourceKind;
 
-/// The value before the first write, as a person reads it.
+/// Returns a cell's value before the first write.
 pub fn initial_text(kind: ResourceKind, initial: i64) -> Arc<str> {
     match kind {
         ResourceKind::Register => Arc::from(""),
@@ -13,11 +13,11 @@ pub fn initial_text(kind: ResourceKind, initial: i64) -> Arc<str> {
     }
 }
 
-/// The longest text that a register keeps, in bytes: older names give way, so that a long run does not grow with the square of its length.
+/// The length in bytes above which a register drops its oldest names. This keeps history size linear in run length.
 const LONGEST: usize = 500;
 
-/// What a client makes of the value that it read: a register gets the client's name appended, stock one less, a ledger its amount more, a job
-/// one run more.
+/// Returns the value after one write. A register appends the client name, stock decreases by one, a ledger adds
+/// `amount`, and a job's run count increases by one.
 pub fn changed(kind: ResourceKind, value: &str, client: &str, amount: i64) -> Arc<str> {
     let number = || value.parse::<i64>().unwrap_or(0);
     match kind {
@@ -29,7 +29,7 @@ pub fn changed(kind: ResourceKind, value: &str, client: &str, amount: i64) -> Ar
     }
 }
 
-/// The newest names of a register, after a sign that there were more.
+/// Replaces the oldest names of an oversized register with an ellipsis.
 fn latest(value: &str) -> Cow<'_, str> {
     let mut ends = value.match_indices(' ').filter(|(end, _)| value.len() - end <= LONGEST);
     match ends.next() {
@@ -38,7 +38,7 @@ fn latest(value: &str) -> Cow<'_, str> {
     }
 }
 
-/// Whether there is nothing left to take.
+/// Returns whether `value` is a stock level of zero or less.
 pub fn is_sold_out(kind: ResourceKind, value: &str) -> bool {
     kind == ResourceKind::Stock && value.parse::<i64>().is_ok_and(|left| left <= 0)
 }
@@ -56,3 +56,4 @@ mod tests {
         assert!(written.len() < 520, "{}", written.len());
     }
 }
+//@ LONGEST MAX_REGISTER_BYTES, changed next_value, latest truncate_register, initial_text initial_value, left remaining

@@ -1,7 +1,7 @@
-//! Models of the services on which locks live.
+//! Models of the lock services.
 //!
-//! A model is one server process as a pure state machine: its own clock's time and a command go in, a reply and the effects to
-//! replicate come out. A server never knows which lock calls it.
+//! Each model is a pure state machine that takes a command and the server's local time, and returns a reply and any
+//! effects to replicate. No model depends on which lock is using it.
 
 pub mod consul;
 pub mod database;
@@ -17,7 +17,10 @@ pub mod zookeeper;
 
 pub use service::{Delivery, Execution, Outcome, Service};
 
-/// Whether an error says that the real server would know an answer, and its model does not.
+/// Returns whether an error reply marks a feature that the real server has but its model lacks.
+///
+/// The marker is part of the reply text because it has to pass through Lua scripts. It is never localized.
 pub fn is_beyond_model(error: &str) -> bool {
     error.contains(" not modelled")
 }
+//@ is_beyond_model is_unsupported_error

@@ -1,93 +1,93 @@
-//! What a service is to the world around it, if its clients see it as one server: etcd, ZooKeeper, Kubernetes, Consul, a database.
+//! The common interface of the etcd, ZooKeeper, Kubernetes, Consul and database models.
 //!
-//! Redis is more than that (replicas, scripts, eviction) and stands beside this contract; a single Redis could keep it too.
+//! Redis has a separate interface, because the simulator also controls its replication, script cache and eviction.
 
 use std::hash::Hasher;
 
 use crate::time::{LocalClock, LocalTime, Span, Time};
 use crate::wire::{ClientId, Command, Records, Reply};
 
-/// A service that its clients see as one server.
+/// A service that appears to its clients as a single server.
 ///
-/// It is a pure state machine, told what its own clock shows. Time alone changes it only where one of its [records](Service::records) has an
-/// end, or where it is [`due`](Service::due): at that instant the world calls [`expire`](Service::expire). What changed, the world sees by
-/// comparing the records.
+/// Implementations are pure state machines. The simulator calls [`expire`](Service::expire) when a
+/// [record](Service::records) expires or the [next deadline](Service::next_deadline) is reached, and detects changes by
+/// comparing the records before and after each call.
 pub trait Service {
-    /// Runs one command of a client, or of an operator (`None`).
+    /// Executes a command. `client` is `None` for an operator.
     fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution;
 
-    /// Ends a client's command that had blocked for as long as it said: its reply.
+    /// Times out a client's blocked command and returns its reply.
     fn time_out(&mut self, now: LocalTime, client: ClientId) -> Reply;
 
-    /// A client's connection is gone, and with it all that lived as long as the connection. Gives what others get because of it.
+    /// Closes a client's connection and releases the state tied to it. Returns the messages for other clients.
     fn disconnect(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery>;
 
-    /// A client's connection is cut and nobody tells the service, which finds out in its own time. Unless the service says otherwise: at once.
+    /// Drops a client's connection without notice. By default, the service detects this immediately.
     fn cut_off(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery> {
         self.disconnect(now, client)
     }
 
-    /// When time alone changes something that no record shows, such as the end of a wait: at that instant the world calls
-    /// [`expire`](Service::expire), too.
+    /// Returns the next deadline that is not a record expiry, such as a lock wait timeout.
     fn due(&self, _clock: &LocalClock, _now: Time) -> Option<Time> {
         None
     }
 
-    /// When what it keeps for clients ends, though no record shows it yet: a lease that no key hangs on.
+    /// Returns the expiries that may not appear in any record yet, such as that of a lease with no keys attached.
     fn lapses(&self, _clock: &LocalClock, _now: Time) -> Vec<Time> {
         Vec::new()
     }
 
-    /// Ends whatever is over by the service's clock. Gives what waiting clients get because of it.
+    /// Processes all expiries and deadlines up to `now`. Returns the messages for waiting clients.
     fn expire(&mut self, now: LocalTime) -> Vec<Delivery>;
 
-    /// The service stops answering: it crashed, or lost its leader. Its connections have been reset.
+    /// Makes the service unavailable after a crash or the loss of its leader. All connections are reset.
     fn down(&mut self, now: LocalTime);
 
-    /// It answers again: a new process, or a new leader; with its data or without.
+    /// Makes the service available again after a restart or leader election, with or without its data.
     fn up(&mut self, now: LocalTime, data_kept: bool);
 
-    /// What an observer beside the service sees at `now`, when the service's clock is `clock`.
+    /// Returns the service's records at global time `now`, given its `clock`.
     fn records(&self, clock: &LocalClock, now: Time) -> Records;
 
-    /// Feeds what the service will answer into a hasher: instants relative to `now`; numbers that clients name or compare, as they are.
+    /// Hashes all state that can affect future replies. Times must be relative to `now`; ids and revisions that clients
+    /// can see must be hashed unchanged.
     fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H);
 }
 
 /// The result of one command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Execution {
-    /// What the caller gets.
+    /// The result for the caller.
     pub outcome: Outcome,
-    /// What other clients get because of it, in order.
+    /// The resulting messages for other clients, in order.
     pub deliveries: Vec<Delivery>,
 }
 
-/// What the caller of a command gets.
+/// The result of a command for its caller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// A reply.
     Reply(Reply),
-    /// No reply yet: it comes as a [`Delivery`] that answers, or at the time-out (`None`: never).
+    /// The command blocks until a [`Delivery`] completes it or it times out.
     Blocked {
-        /// How long the caller waits at most.
+        /// The timeout, or `None` to wait forever.
         timeout: Option<Span>,
     },
 }
 
-/// Something for a client that it did not just ask for.
+/// An asynchronous message from a server to a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delivery {
-    /// To whom.
+    /// The recipient.
     pub client: ClientId,
-    /// What.
+    /// The message.
     pub message: Reply,
-    /// It answers a command that had blocked; else it is a message on a channel or a watch.
+    /// Whether this is the reply to a blocked command, rather than a channel or watch notification.
     pub answers: bool,
 }
 
 impl Execution {
-    /// The reply; `None`: not yet.
+    /// Returns the reply, or `None` if the command is blocked.
     pub fn reply(&self) -> Option<&Reply> {
         match &self.outcome {
             Outcome::Reply(reply) => Some(reply),
@@ -101,3 +101,4 @@ impl From<Reply> for Execution {
         Execution { outcome: Outcome::Reply(reply), deliveries: Vec::new() }
     }
 }
+//@ cut_off partition, due next_deadline, lapses hidden_expiries, down stop, up restart, remember hash_state, answers is_reply

@@ -1,7 +1,8 @@
-//! The seam between the world and what it is made of: models in a simulation, real processes in a live run.
+//! The interface between the world and its clients and servers.
 //!
-//! The world owns time, network, faults and order; the parts own what clients and servers do. A live run on the virtual clock is this very
-//! world with real servers and real client processes behind the seam, which is why the two can be compared to the microsecond.
+//! The world owns time, the network, faults and event order. The backend implements client and server behavior, with
+//! models in a simulation and with real processes in a live run. Both use the same world, so a live run on the virtual
+//! clock can be compared with its simulation to the microsecond.
 
 use std::sync::Arc;
 
@@ -12,132 +13,134 @@ use crate::time::{LocalClock, LocalTime, Span, Time};
 use crate::wire::{ClientId, Command, NodeId, Record, Records, Reply, RequestId};
 use crate::worker::{Input, Output};
 
-/// Clients and servers. Every method may fail where the parts are real (`Error`); models cannot fail.
+/// The clients, servers and resource that a [`World`](super::World) drives.
 pub trait Parts {
-    /// What can go wrong with the parts themselves; never a fault of the scenario.
+    /// An infrastructure failure, as opposed to an injected fault. The simulated backend cannot fail.
     type Error;
 
-    /// Time goes on to an instant. Parts that live in real time wait for it, and tell what time it is then: that instant or later.
+    /// Advances to `now` and returns the time reached. A real-time backend sleeps and may overshoot.
     fn reach(&mut self, now: Time) -> Result<Time, Self::Error> {
         Ok(now)
     }
 
-    /// A client's process begins its `life` (from 1), not yet started; `holds` counts the holds of its earlier lives.
+    /// Creates a client process that waits for [`Input::Start`]. `incarnation` starts at 1, and `holds` is the number
+    /// of critical sections that earlier incarnations entered.
     fn spawn(&mut self, client: ClientId, life: u32, holds: u32) -> Result<(), Self::Error>;
-    /// A client's process dies.
+    /// Kills a client process.
     fn kill(&mut self, client: ClientId) -> Result<(), Self::Error>;
-    /// A client's process stops (true) or goes on (false). The world keeps what comes meanwhile.
+    /// Pauses or resumes a client process. The world buffers its inputs while it is paused.
     fn freeze(&mut self, client: ClientId, frozen: bool) -> Result<(), Self::Error>;
-    /// Gives a client an input, if there is one, and takes its next output.
+    /// Passes an optional input to a client and returns its next output.
     fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, Self::Error>;
 
-    /// When a client is done, by its clock, with what it does by itself: its work, the time until its next run. `None`: it does nothing of the kind, or nobody can say.
+    /// Returns when a client finishes its current work or sleep, in microseconds on its monotonic clock. Returns `None`
+    /// if it is not busy or the backend cannot determine this.
     fn busy_until(&self, _client: ClientId) -> Option<i64> {
         None
     }
 
-    /// A server runs a command.
+    /// Executes a command on a server.
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, Self::Error>;
-    /// The reply to a command that had blocked: for WAIT, `acknowledged` replicas have the write (enough, or the time-out has come);
-    /// for any other its time-out has come.
+    /// Completes a blocked command and returns its reply. For WAIT, `acknowledged` is the number of replicas that have
+    /// the write. For other commands it is `None`, and the command has timed out.
     fn unblock(&mut self, at: Instant<'_>, client: ClientId, acknowledged: Option<u64>) -> Result<Reply, Self::Error>;
-    /// A client's connection to a server is gone, and with it what lived only as long as the connection.
+    /// Closes a client's connection and releases all server state tied to it.
     fn disconnect(&mut self, at: Instant<'_>, client: ClientId) -> Result<Executed, Self::Error>;
-    /// A client's connection to a server is cut, and nobody tells the server.
+    /// Drops a client's connection without notifying the server. Defaults to [`Backend::disconnect`].
     fn cut_off(&mut self, at: Instant<'_>, client: ClientId) -> Result<Executed, Self::Error> {
         self.disconnect(at, client)
     }
-    /// When time alone changes something at a server that no record shows, such as the end of a wait.
+    /// Returns the server's next deadline that is not a record expiry, such as a lock wait timeout.
     fn due(&mut self, _at: Instant<'_>) -> Result<Option<Time>, Self::Error> {
         Ok(None)
     }
-    /// When what a server keeps for clients ends, though no record shows it yet.
+    /// Returns the expiries of leases and sessions that may not appear in any record yet.
     fn lapses(&self, _at: Instant<'_>) -> Vec<Time> {
         Vec::new()
     }
-    /// A server removes what has expired by its own clock.
+    /// Removes everything that has expired according to the server's clock.
     fn expire(&mut self, at: Instant<'_>) -> Result<Executed, Self::Error>;
-    /// All records of a server, after its clock or its data changed as a whole.
+    /// Returns all records of a server. Called after a change that may affect every key, such as a clock step.
     fn records(&mut self, at: Instant<'_>) -> Result<Records, Self::Error>;
 
-    /// A replica applies its master's stream up to an offset.
+    /// Applies the master's replication stream to a replica, up to the given offset.
     fn replicate(&mut self, at: Instant<'_>, master: NodeId, upto: u64) -> Result<Vec<Change>, Self::Error>;
-    /// A replica takes over all that its master has, as a full synchronisation does.
+    /// Performs a full synchronization of a replica from its master.
     fn synchronise(&mut self, at: Instant<'_>, master: NodeId) -> Result<(), Self::Error>;
-    /// A replica becomes the master.
+    /// Promotes a replica to master.
     fn promote(&mut self, at: Instant<'_>) -> Result<(), Self::Error>;
-    /// A server process dies. Gives what its death alone changes of the records: a service that is down may not let a lease end.
+    /// Kills a server and returns the resulting record changes. For example, etcd leases stop expiring.
     fn down(&mut self, at: Instant<'_>) -> Result<Vec<Change>, Self::Error>;
-    /// It starts again, with its data or without.
+    /// Restarts a server with or without its data.
     fn up(&mut self, at: Instant<'_>, data_kept: bool) -> Result<(), Self::Error>;
-    /// A server evicts a key.
+    /// Evicts a key.
     fn evict(&mut self, at: Instant<'_>, key: &str) -> Result<Vec<Change>, Self::Error>;
-    /// A server's script cache is emptied.
+    /// Empties a server's script cache.
     fn flush_scripts(&mut self, at: Instant<'_>) -> Result<(), Self::Error>;
 
-    /// The resource answers.
+    /// Executes a request on the standalone resource.
     fn answer(&mut self, client: ClientId, request: RequestId, ask: &Ask) -> Result<Outcome, Self::Error>;
 }
 
-/// A server at an instant: what its clock shows, and how to read that clock.
+/// The server that a backend call addresses, with its clock and the current time.
 #[derive(Clone, Copy, Debug)]
 pub struct Instant<'a> {
-    /// Which server.
+    /// The server.
     pub node: NodeId,
-    /// True time.
+    /// The global time.
     pub now: Time,
     /// The server's clock.
     pub clock: &'a LocalClock,
 }
 
 impl Instant<'_> {
-    /// What the server's clock shows.
+    /// Reads the server's clock.
     pub fn local(&self) -> LocalTime {
         self.clock.read(self.now)
     }
 }
 
-/// A command on its way into a server.
+/// The arguments of [`Backend::execute`].
 #[derive(Clone, Copy, Debug)]
 pub struct Call<'a> {
-    /// Where and when.
+    /// The server and the time.
     pub at: Instant<'a>,
-    /// From whom; `None`: an operator.
+    /// The sender, or `None` for an operator.
     pub client: Option<ClientId>,
     /// The command.
     pub command: &'a Arc<Command>,
 }
 
-/// What running a command did.
+/// The result of a server operation.
 #[derive(Clone, Debug, Default)]
 pub struct Executed {
-    /// The reply, or what it waits for.
+    /// The response to the caller.
     pub answer: Answer,
     /// The records that changed on this server, in order.
     pub changes: Vec<Change>,
-    /// What other clients get: messages to subscribers, and answers to commands that had blocked.
+    /// Pub/sub messages and replies to commands that this operation unblocked.
     pub deliveries: Vec<Delivery>,
     /// The server's replication offset after the command.
     pub offset: u64,
 }
 
-/// The answer to a command.
+/// A server's immediate response to a command.
 #[derive(Clone, Debug)]
 pub enum Answer {
     /// A reply.
     Reply(Reply),
-    /// WAIT: a reply once so many replicas have reached the offset, or at the time-out (`None`: never).
+    /// WAIT blocks until enough replicas have reached an offset.
     Replicas {
-        /// How many are asked for.
+        /// The required number of replicas.
         count: u64,
-        /// The offset.
+        /// The replication offset that they must reach.
         offset: u64,
-        /// The time-out.
+        /// The timeout, or `None` to wait forever.
         timeout: Option<Span>,
     },
-    /// Another blocking command: a reply by a [`Delivery`], or at the time-out.
+    /// Any other command blocks until a [`Delivery`] completes it.
     Blocked {
-        /// The time-out.
+        /// The timeout, or `None` to wait forever.
         timeout: Option<Span>,
     },
 }
@@ -153,8 +156,10 @@ impl Default for Answer {
 pub struct Change {
     /// The key.
     pub key: Arc<str>,
-    /// How.
+    /// The kind of change.
     pub change: KeyChange,
-    /// The record now; `None`: gone.
+    /// The new record, or `None` if it was removed.
     pub record: Option<Record>,
 }
+//@ Parts Backend, reach advance_to, cut_off partition, due next_deadline, lapses hidden_expiries, Parts.answer execute_on_resource, Executed.answer response, Instant NodeContext, Answer Response, down stop_server, up start_server, synchronise full_sync, Change RecordChange
+//@ life incarnation, ask resource_request, upto up_to

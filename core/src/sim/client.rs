@@ -1,4 +1,4 @@
-//! How the world drives its clients: inputs in, outputs out, timers, stops and resumes.
+//! Drives the clients: inputs, outputs, timers, pauses and crashes.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::wire::{ClientId, Command, NodeId, Reply, RequestId};
 use crate::worker::{Input, Output};
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// Something comes for a client: now if it runs, at its resume if it is stopped, never if it is another life's.
+    /// Delivers an item to a client. Buffers it during a pause, and drops it if that incarnation has crashed.
     pub(super) fn for_client(&mut self, client: ClientId, life: u32, item: ForClient) -> Result<(), P::Error> {
         let state = self.client(client);
         if !state.up || state.life != life {
@@ -50,11 +50,12 @@ impl<P: Parts, S: Sink> World<P, S> {
                 self.emit(|| What::Got { client, node, request, phase, reply: reply.clone() });
                 self.strike_at(Point::Got(client))?;
                 if !self.runs(client) {
-                    // A fault struck between the arrival of the reply and its handling: it is handled at the resume, if there is one.
+                    // A fault hit between the reply's arrival and its handling. Defer the reply until the client
+                    // resumes.
                     self.client(client).backlog.push(ForClient::Arrived { request, reply });
                     return Ok(());
                 }
-                // Its server keeps its latest reply: there is hardly ever one to be had without a copy.
+                // The server's reply cache usually holds a reference, so trying to unwrap the `Arc` is pointless.
                 Input::Reply { request, reply: Reply::clone(&reply) }
             }
             ForClient::Answer { request, outcome } => Input::Answer { request, outcome },
@@ -68,9 +69,9 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.give(client, input)
     }
 
-    /// Gives a client an input and does what it then wants.
+    /// Passes an input to a running client and processes all of its outputs.
     pub(super) fn give(&mut self, client: ClientId, input: Input) -> Result<(), P::Error> {
-        debug_assert!(self.runs(client), "an input is given only to a client that runs");
+        debug_assert!(self.runs(client), "only a running client receives input");
         self.drain(client, Some(input))
     }
 
@@ -80,7 +81,7 @@ impl<P: Parts, S: Sink> World<P, S> {
                 self.client(client).interrupted = true;
                 return Ok(());
             }
-            // Matched where it lies: taken out first, it would be copied at every step.
+            // Matching the `Result` in place avoids the copy of the output that `?` makes on this hot path.
             match self.parts.drive(client, self.local(client), input.take()) {
                 Err(error) => return Err(error),
                 Ok(Output::Send { to, request, phase, code, command }) => {
@@ -126,7 +127,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.client(client).settle(request);
         let Some(node) = node else { return Ok(()) };
         self.emit(|| What::Missed { client, node, request, why: LossReason::TimedOut });
-        // With the connection goes the session, and what it waits for is not for this client any more.
+        // Cancelling a statement closes the connection, which ends the session and its lock waits.
         if self.plan.topology == Topology::Database {
             self.client(client).connected.retain(|connected| *connected != node);
             self.hang_up(client, node)?;
@@ -134,7 +135,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(())
     }
 
-    /// Keeps what the world itself must know of a client: what it is inside of.
+    /// Tracks the client's critical sections and whether it has finished.
     fn note(&mut self, client: ClientId, event: &ClientEvent) {
         let state = self.client(client);
         match event {
@@ -159,7 +160,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         state.timer += 1;
         let (generation, clock) = (state.timer, state.clock);
         if std::mem::replace(&mut state.is_timed, until.is_some()) {
-            // What is outdated would only wake nobody.
+            // Remove the superseded timer.
             self.queue.retain(|item| !is_timer_of(item, client));
         }
         if let Some(until) = until {
@@ -168,19 +169,19 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// When each client that runs is done with what it does by itself.
+    /// Returns the times at which running clients finish their current work or sleep.
     pub(super) fn busy_until(&self) -> impl Iterator<Item = Time> + '_ {
         let running = (0..).map(ClientId).zip(&self.clients).filter(|(client, _)| self.runs(*client));
         running.filter_map(|(client, state)| Some(state.clock.when_monotonic(self.now, self.parts.busy_until(client)?)))
     }
 
-    /// After a change of a client's clock: its timer is due at another true instant.
+    /// Reschedules a client's timer after its clock has changed.
     pub(super) fn reset_timer(&mut self, client: ClientId) {
         let until = self.client(client).wakes.take();
         self.set_timer(client, until);
     }
 
-    /// A client begins its first life, or the next one.
+    /// Starts or restarts a client process.
     pub(super) fn begin(&mut self, client: ClientId) -> Result<(), P::Error> {
         let state = self.client(client);
         if state.up {
@@ -199,7 +200,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.give(client, Input::Start)
     }
 
-    /// A client dies; gives whether it lived.
+    /// Crashes a client. Returns `false` if it was not up.
     pub(super) fn crash(&mut self, client: ClientId, restart: Option<Span>) -> Result<bool, P::Error> {
         if !self.client(client).up {
             return Ok(false);
@@ -225,7 +226,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(true)
     }
 
-    /// A client stops; gives whether it went.
+    /// Pauses a client's process, or only its work `task`. Returns `false` if it is down or already paused.
     pub(super) fn pause(&mut self, client: ClientId, task: bool, length: Option<Span>) -> Result<bool, P::Error> {
         let state = self.client(client);
         if !state.up || state.stopped != Stopped::No {
@@ -244,7 +245,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(true)
     }
 
-    /// A client goes on: first with what it was doing, then with what came meanwhile.
+    /// Resumes a client, which finishes its interrupted step before it handles the buffered inputs.
     pub(super) fn resume(&mut self, client: ClientId) -> Result<(), P::Error> {
         let state = self.client(client);
         let stopped = std::mem::replace(&mut state.stopped, Stopped::No);
@@ -261,13 +262,13 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
         let life = self.client(client).life;
         for item in std::mem::take(&mut self.client(client).backlog) {
-            // Stopped again half way: the rest goes back to the backlog.
+            // If the client is paused again, this buffers the remaining items.
             self.for_client(client, life, item)?;
         }
         Ok(())
     }
 
-    /// Cuts what is on its way between a client and a server or the resource; the client learns of it at once.
+    /// Breaks the connection between a client and `peer`. Drops in-flight messages and fails outstanding requests.
     pub(super) fn sever(&mut self, client: ClientId, far: Machine) -> Result<(), P::Error> {
         let target = match far {
             Machine::Node(node) => Some(node),
@@ -284,7 +285,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         if let Some(node) = target {
             let state = self.client(client);
             let had = state.connected.iter().position(|connected| *connected == node);
-            // Whoever waits for a reply notices at once.
+            // Without an outstanding request, the client only detects the failure on its next command.
             if had.map(|place| state.connected.remove(place)).is_some()
                 && broken.is_empty()
                 && !state.broken.contains(&node)
@@ -304,7 +305,6 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// A request goes to the resource.
     fn ask(&mut self, client: ClientId, request: RequestId, ask: Arc<Ask>) {
         self.client(client).outstanding.push((request, None));
         if self.is_cut(Machine::Client(client), Machine::Resource) {
@@ -317,7 +317,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.arrives(client, arrivals, Pending::Ask { client, life, request, ask });
     }
 
-    /// A request arrives at the resource, which answers.
+    /// Executes a request on the resource and sends the reply.
     pub(super) fn arrive_at_resource(
         &mut self,
         client: ClientId,
@@ -345,7 +345,7 @@ fn is_timer_of(item: &Pending, client: ClientId) -> bool {
     matches!(item, Pending::ForClient { client: of, item: ForClient::Timer { .. }, .. } if *of == client)
 }
 
-/// Whether a pending event is a message on its way between a client and `target` (`None`: the resource).
+/// Returns whether `item` is a message between `client` and `target`, where `None` is the resource.
 fn travels(item: &Pending, client: ClientId, target: Option<NodeId>) -> bool {
     match item {
         Pending::Request { client: from, node, .. } | Pending::HangUp { client: from, node } => {
@@ -368,7 +368,7 @@ fn travels(item: &Pending, client: ClientId, target: Option<NodeId>) -> bool {
     }
 }
 
-/// What a command for a resource in the lock's own service does to it.
+/// Classifies a command for a colocated resource.
 fn operation_of(command: &Command) -> Operation {
     if let Some(operation) = operation_of_statement(command) {
         return operation;
@@ -379,3 +379,5 @@ fn operation_of(command: &Command) -> Operation {
         _ => Operation::Atomic,
     }
 }
+//@ for_client deliver_to_client, notice handle_client_item, give feed_input, asked emit_resource_request, waited id, note track_client_event, inside section, begin start_client, stopped paused, sever break_connection, far peer, broken failed, had connection, World.ask send_to_resource, travels is_in_flight, of owner
+//@ place position, life incarnation, trouble message_fault, ask resource_request, length duration

@@ -1,4 +1,4 @@
-//! How faults strike, and how they end.
+//! Fault injection and recovery.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::time::Span;
 use crate::wire::NodeId;
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// A fault strikes now.
+    /// Injects the fault with this index: the adversary's if there is one, otherwise the scenario's.
     pub(super) fn strike(&mut self, fault: usize) -> Result<(), P::Error> {
         if let Some(kind) = self.placed(fault) {
             return self.do_harm(&kind).map(drop);
@@ -27,7 +27,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(())
     }
 
-    /// Whether a fault would stop a client that has done its work and waits for no other run.
+    /// Returns whether the fault would pause or permanently crash a client that has finished all its runs.
     fn comes_too_late(&self, kind: &FaultKind) -> bool {
         match kind {
             FaultKind::Pause { client, .. } | FaultKind::Crash { client, restart: None } => {
@@ -37,7 +37,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Does what a fault does; gives whether there was anything to strike.
+    /// Applies a fault. Returns `false` if it had no effect, for example because its target was already down.
     pub(super) fn do_harm(&mut self, kind: &FaultKind) -> Result<bool, P::Error> {
         match kind {
             FaultKind::Pause { client, task, length } => return self.pause(*client, *task, *length),
@@ -94,7 +94,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(true)
     }
 
-    /// A fault ends.
+    /// Ends a fault.
     pub(super) fn lift(&mut self, lift: Lift) -> Result<(), P::Error> {
         match lift {
             Lift::Resume(client) => self.resume(client),
@@ -130,7 +130,8 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// The master dies and a replica follows it. What the replica has not applied is lost; from now on its records decide.
+    /// Kills the master and schedules the promotion of a replica, unless the adversary chooses that time. Unreplicated
+    /// writes are lost immediately: the replica's records now determine the lock holder.
     fn fail_over(&mut self, to: NodeId, after: Span) -> Result<(), P::Error> {
         let dead = self.master;
         if self.node(dead).up {
@@ -154,7 +155,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.node(node).slow = by;
     }
 
-    /// Changes a machine's clock, and whatever depends on it: a client's timer, a server's expiries.
+    /// Changes a machine's clock and updates the timers or expiries that depend on it.
     fn set_clock(
         &mut self,
         machine: Machine,
@@ -182,3 +183,5 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 }
+//@ strike inject, comes_too_late targets_finished_client, do_harm apply_fault, World.lift recover, lift_after schedule_recovery, rest quarantine, dead old_master
+//@ parts backend, lift recovery, trouble message_fault, length duration

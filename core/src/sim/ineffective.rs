@@ -1,4 +1,4 @@
-//! Faults of the scenario that did nothing. A run tells them, so that nobody takes a lock that met no fault for one that withstood it.
+//! Reports scenario faults that had no effect, so that a run without the fault is not mistaken for tolerance of it.
 
 use super::Parts;
 use super::sink::Sink;
@@ -8,7 +8,7 @@ use crate::history::What;
 use crate::scenario::{FaultKind, Leg, written_moment};
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// Tells that a fault did nothing; `came`: its moment did, but there was nothing for it to strike.
+    /// Reports an ineffective fault. `triggered` is set if its trigger fired but there was no target to affect.
     pub(super) fn tell_unstruck(&mut self, fault: usize, came: bool) {
         let plan = self.plan.clone();
         self.emit(|| What::Unstruck {
@@ -18,7 +18,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         });
     }
 
-    /// At the end of a run: tells the faults whose moment never came, and those that waited for a message that was never sent.
+    /// At the end of a run, reports the faults that never fired and the message faults that saw no message.
     pub(super) fn tell_what_never_struck(&mut self) {
         let put_off = self.queue.iter().filter_map(|(_, _, item)| match item {
             Pending::Strike(fault) => Some(*fault),
@@ -33,7 +33,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         without_message.into_iter().for_each(|fault| self.tell_unstruck(fault, true));
     }
 
-    /// Whether a fault that has struck is still to do its harm to the next message of its client.
+    /// Returns whether a triggered message fault is still waiting for its client's next message.
     fn waits_for_message(&self, fault: usize) -> bool {
         let (kind, later) = (&self.plan.faults[fault].kind, &self.plan.faults[fault + 1..]);
         let FaultKind::Message { client, leg, trouble } = *kind else { return false };
@@ -42,7 +42,9 @@ impl<P: Parts, S: Sink> World<P, S> {
             Leg::Request => state.request_trouble,
             Leg::Reply => state.reply_trouble,
         };
-        // Of two that are alike it is the later one that still waits.
+        // If two faults are identical, attribute the pending one to the later.
         waiting == Some(trouble) && later.iter().all(|later| later.kind != *kind)
     }
 }
+//@ tell_unstruck report_ineffective, came triggered, tell_what_never_struck report_unfired_faults, put_off scheduled, never unfired
+//@ trouble message_fault

@@ -1,4 +1,4 @@
-//! The lock that a scenario is played with: its own listing, or one that Locklab brings.
+//! Resolves a lock name to the scenario's own lock definition or to a built-in lock.
 
 use std::sync::Arc;
 
@@ -11,22 +11,25 @@ use crate::scenario::Scenario;
 use crate::servers::redis;
 use crate::tr;
 
-/// Why a lock cannot be played with.
+/// An unknown or invalid lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unplayable {
-    /// What is wrong.
+    /// The error message.
     pub message: Text,
-    /// What to do about it.
+    /// A suggested fix.
     pub hint: Option<Text>,
 }
 
-/// How many steps an own listing is tried for: its scripts have all been called by then.
+/// The step limit for the trial run of a custom lock. This is enough to reach all of its scripts.
 const TRIAL: u32 = 20_000;
 
-/// The lock of a name in a scenario. One's own listing is tried first: a script that never ends would stop a real Redis for everybody.
+/// Resolves a lock name in the context of a scenario.
+///
+/// A custom lock is simulated once first, because a script that never terminates would block a real Redis.
 ///
 /// # Errors
-/// No lock has this name, the listing is wrong, or one of its scripts does not come to an end.
+///
+/// Fails if the name is unknown, the lock definition is invalid, or one of its scripts does not terminate.
 pub fn kind(scenario: &Scenario, name: &str) -> Result<Kind, Unplayable> {
     let setting = &scenario.lock;
     match &setting.listing {
@@ -44,7 +47,7 @@ pub fn kind(scenario: &Scenario, name: &str) -> Result<Kind, Unplayable> {
     }
 }
 
-/// From where in its code a lock calls a script that had to be stopped.
+/// Simulates the scenario and returns the call site of the first script that exceeds its budget.
 fn endless_script(scenario: &Scenario, lock: &Kind) -> Option<Code> {
     let plan = Arc::new(Plan::new(scenario, lock).ok()?);
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::scripted());
@@ -67,7 +70,7 @@ fn is_stopped(event: &Event) -> bool {
     matches!(&event.what, What::Executed { reply: Some(reply), .. } if redis::was_killed(reply))
 }
 
-/// From where the lock's code sent a command that was executed.
+/// Returns the location in the lock definition that sent an executed command.
 fn caller(events: &[Event], executed: &Event) -> Option<Code> {
     let What::Executed { client, request, .. } = &executed.what else { return None };
     events.iter().find_map(|event| match &event.what {
@@ -82,15 +85,15 @@ fn endless(lock: &Kind, code: Code) -> Unplayable {
     let call = line_of_code.split("->").next().unwrap_or_default().trim();
     Unplayable {
         message: tr!(
-            "a script of the lock \"{lock}\" does not come to an end: the one that line {line} calls, {call}",
-            "锁 \"{lock}\" 有一段脚本不会结束：第 {line} 行调用的那段，{call}",
+            "lock \"{lock}\": the script called on line {line} does not terminate: {call}",
+            "锁 \"{lock}\"：第 {line} 行调用的脚本不会结束：{call}",
             lock = &*lock.name,
             line = line.to_string(),
             call
         ),
         hint: Some(tr!(
-            "look at its loops: while a script runs, a real Redis answers nobody, until somebody sends SCRIPT KILL",
-            "请检查其中的循环：脚本运行期间，真实的 Redis 不应答任何人，直到有人发出 SCRIPT KILL"
+            "check its loops; a running script blocks all other Redis clients until SCRIPT KILL",
+            "请检查脚本中的循环；脚本运行期间会阻塞 Redis 的所有其他客户端，直到执行 SCRIPT KILL"
         )),
     }
 }
@@ -102,7 +105,7 @@ mod tests {
     fn own(body: &str) -> Result<Kind, Unplayable> {
         let text = format!(
             r#"
-title = "a lock of one's own"
+title = "a custom lock"
 [lock]
 kind = "mine"
 ttl = "10s"
@@ -122,15 +125,21 @@ work = "1s"
 happens = ["A.acquired"]
 "#
         );
-        kind(&Scenario::parse("mine", &text).expect("it is right"), "mine")
+        kind(&Scenario::parse("mine", &text).expect("valid scenario"), "mine")
     }
 
     #[test]
     fn a_script_that_never_ends_is_no_lock() {
-        let refused = own("while redis.call('GET', KEYS[1]) do end").expect_err("it holds its own key");
-        assert!(refused.message.en.ends_with("line 4 calls, EVAL @free 1 {key} {token}"), "{}", refused.message.en);
+        let refused =
+            own("while redis.call('GET', KEYS[1]) do end").expect_err("the key exists, so the loop never ends");
+        assert!(
+            refused.message.en.ends_with("line 4 does not terminate: EVAL @free 1 {key} {token}"),
+            "{}",
+            refused.message.en
+        );
         assert!(own("return redis.call('DEL', KEYS[1])").is_ok());
-        // What is wrong otherwise is an answer like any other.
+        // Other script errors are ordinary replies.
         assert!(own("error('no')").is_ok());
     }
 }
+//@ Unplayable InvalidLock, TRIAL MAX_TRIAL_STEPS, kind resolve_lock, own custom_lock, listing definition, endless_script find_nonterminating_script, stopped killed, is_stopped is_killed_script, caller call_site, endless nontermination_error, refused error, a_script_that_never_ends_is_no_lock nonterminating_script_is_rejected

@@ -304,3 +304,4 @@ fn changes(redis: &Redis, at: Instant<'_>, execution: &redis::Execution) -> Vec<
     changes
 }
 //@ age request_age, remember_worker hash_worker, remember_server hash_server, remember_resource hash_resource, keep_stream append_to_stream, delivered convert_delivery, player client, execute.answer response, image snapshot
+//@ life incarnation, ask resource_request, upto up_to

@@ -1,4 +1,4 @@
-//! The network: routes, delays, losses and cuts.
+//! The simulated network: routing, latency, message faults and partitions.
 
 use super::Parts;
 use super::adversary::Late;
@@ -14,8 +14,8 @@ use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId, RequestId};
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// Which server a client reaches when it asks for `to`: for a master with replicas, whoever is master now, unless the client is cut off
-    /// from it and can still reach the old one.
+    /// Resolves the destination of a request. With replication, node 0 means the current master, unless the client is
+    /// partitioned from it and can still reach the old master.
     pub(super) fn route(&self, client: ClientId, to: NodeId) -> NodeId {
         let asks_master = self.plan.is_replicated && to == NodeId(0);
         if !asks_master || self.master == to {
@@ -26,9 +26,9 @@ impl<P: Parts, S: Sink> World<P, S> {
         if !reaches(self.master) && old_lives && reaches(to) { to } else { self.master }
     }
 
-    /// Puts a command on the wire.
+    /// Sends a command to a server.
     pub(super) fn send(&mut self, client: ClientId, node: NodeId, message: Message) {
-        // The sender may have died at this very send; what it sent goes its way.
+        // The message is still sent if a fault crashed the sender at this injection point.
         let request = message.request;
         if self.client(client).up {
             self.client(client).outstanding.push((request, Some(node)));
@@ -51,14 +51,14 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// A session is one connection, on which nothing overtakes: a statement waits for one before it that is held up. Other services are asked again over
-    /// a new connection.
+    /// Keeps a database connection FIFO: a statement cannot overtake a delayed one. Clients of other services retry on
+    /// a new connection, so their messages may be reordered.
     fn in_order(&self, client: ClientId, node: NodeId, Arrivals { at, again }: Arrivals) -> Arrivals {
         let earliest = self.last_on_session(client, node).unwrap_or(at);
         Arrivals { at: at.max(earliest), again: again.map(|again| again.max(earliest)) }
     }
 
-    /// When the last of what a client has sent over its session arrives; `None` where nothing is on its way, or a service knows no sessions.
+    /// Returns the arrival time of the last in-flight message on a client's database connection, if any.
     fn last_on_session(&self, client: ClientId, node: NodeId) -> Option<Time> {
         if self.plan.topology != Topology::Database {
             return None;
@@ -72,12 +72,12 @@ impl<P: Parts, S: Sink> World<P, S> {
         sent.max()
     }
 
-    /// A client closes its connection. What it has sent before arrives before: a session ends when its server has read that.
+    /// Closes a client's connection. A database processes the in-flight statements before it ends the session.
     pub(super) fn hang_up(&mut self, client: ClientId, node: NodeId) -> Result<(), P::Error> {
         if self.hang_up_behind(client, node) { Ok(()) } else { self.lose_connection(client, node, Ending::Closed) }
     }
 
-    /// The same where something is on its way; gives whether that is so.
+    /// Schedules the close after the connection's in-flight messages. Returns `false` if there are none.
     fn hang_up_behind(&mut self, client: ClientId, node: NodeId) -> bool {
         let last = self.last_on_session(client, node);
         if let Some(at) = last {
@@ -86,8 +86,8 @@ impl<P: Parts, S: Sink> World<P, S> {
         last.is_some()
     }
 
-    /// Whether a client finds out at this command that its connection is gone, and with it its session. Other services' clients connect again and
-    /// go on; a transaction cannot.
+    /// Returns `true` once if the client's database connection broke while idle; otherwise makes sure it is connected.
+    /// Clients of other services reconnect transparently, which a transaction cannot survive.
     fn is_broken(&mut self, client: ClientId, node: NodeId) -> bool {
         if self.plan.topology != Topology::Database {
             return false;
@@ -102,7 +102,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         broken.is_some()
     }
 
-    /// When a message between a client and `far` arrives: once, twice, or `None` when it is lost. `there`: on the way to the server.
+    /// Applies latency and faults to a message between `client` and `peer`. Returns `None` if the message is lost.
     pub(super) fn travel(
         &mut self,
         client: ClientId,
@@ -136,7 +136,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Some(Arrivals { at, again: None })
     }
 
-    /// Puts a message between a client and anybody into the queue, as often as it arrives.
+    /// Enqueues a message once for each arrival time.
     pub(super) fn arrives(&mut self, client: ClientId, arrivals: Arrivals, message: Pending) {
         let rank = Rank::client(client);
         if let Some(again) = arrivals.again {
@@ -162,18 +162,19 @@ impl<P: Parts, S: Sink> World<P, S> {
         link.latency + Span(u64::from(self.choices.choose(ChoiceLabel::Delay, count)))
     }
 
-    /// Something with a probability of `ppm` in a million: the last `ppm` of a million indices, so that 0 is "no".
+    /// Returns `true` with a probability of `ppm` parts per million. The highest indices mean `true`, so that the
+    /// default choice causes no fault.
     fn chance(&mut self, ppm: u32, label: ChoiceLabel) -> bool {
         const MILLION: u32 = 1_000_000;
         self.choices.choose(label, MILLION) >= MILLION - ppm.min(MILLION)
     }
 
-    /// Whether two machines cannot reach each other.
+    /// Returns whether two machines are partitioned. Partitions are symmetric.
     pub(super) fn is_cut(&self, from: Machine, to: Machine) -> bool {
         !self.cuts.is_empty() && self.cuts.iter().any(|cut| *cut == (from, to) || *cut == (to, from))
     }
 
-    /// Cuts a link; gives whether it was whole.
+    /// Partitions two machines. Returns `false` if they were already partitioned.
     pub(super) fn cut(&mut self, from: Machine, to: Machine) -> Result<bool, P::Error> {
         if self.is_cut(from, to) {
             return Ok(false);
@@ -187,7 +188,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(true)
     }
 
-    /// Heals a link; a replica then catches up with its master.
+    /// Heals a partition and lets replicas catch up.
     pub(super) fn heal(&mut self, from: Machine, to: Machine) {
         let before = self.cuts.len();
         self.cuts.retain(|cut| *cut != (from, to) && *cut != (to, from));
@@ -201,8 +202,10 @@ impl<P: Parts, S: Sink> World<P, S> {
     }
 }
 
-/// When a message arrives: once, or twice.
+/// The arrival times of a message and of its duplicate, if any.
 pub(super) struct Arrivals {
     at: Time,
     again: Option<Time>,
 }
+//@ asks_master targets_master, old_lives old_master_is_up, far peer, in_order enforce_fifo, again duplicate_at, last_on_session last_session_arrival, hang_up close_connection, hang_up_behind schedule_close, is_broken detect_broken_connection, travel transmit, there is_request, arrives schedule_arrivals, World.lost drop_message, delay choose_latency, is_cut is_partitioned, cut partition, by sender, why reason
+//@ place position, life incarnation, trouble message_fault

@@ -1,4 +1,4 @@
-//! A scenario made ready for one lock: every name resolved, every default filled in.
+//! Resolves a scenario for one lock, filling in names and defaults.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,99 +19,100 @@ use crate::tr;
 use crate::wire::{ClientId, Command, NodeId};
 use crate::worker::{self, Worker};
 
-/// Tokens set aside for one life of a client: the second life starts at 1001.
+/// The number of owner tokens reserved for each incarnation of a client. The second incarnation starts at 1001.
 const TOKENS_A_LIFE: u32 = 1_000;
 
-/// Why a scenario cannot be told with a lock.
+/// The scenario cannot be run with the given lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NotApplicable {
     /// The reason.
     pub why: Text,
 }
 
-/// A scenario, ready to be played with one lock.
+/// The immutable configuration of a run: a scenario resolved for one lock.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// What opens the history.
+    /// The header of the run's history.
     pub header: Header,
     /// The lock.
     pub kind: Kind,
-    /// Its clients' parameters, by lock.
+    /// The lock parameters, indexed by lock id.
     pub params: Vec<Params>,
-    /// How to read who holds it, by lock.
+    /// The rules that derive the holder from server records, indexed by lock id.
     pub readings: Vec<Reading>,
     /// The clients.
     pub clients: Vec<Player>,
-    /// The clients' names, for readings.
+    /// The client names, which holder rules look for in server records.
     pub names: Vec<Arc<str>>,
-    /// What the servers are.
+    /// The type and arrangement of the servers.
     pub topology: Topology,
     /// The servers.
     pub nodes: Vec<Server>,
     /// Whether the servers are a master and its replicas.
     pub is_replicated: bool,
-    /// How each Redis is configured.
+    /// The configuration of each Redis server.
     pub redis_settings: redis::Settings,
-    /// Where scripts run; all runs of the plan share what it remembers.
+    /// The Lua runtime. All runs of the plan share its memoized results.
     pub scripting: redis::Scripting,
-    /// Whether a restarted server has its data again.
+    /// Whether a restarted server keeps its data by default.
     pub data_kept: bool,
-    /// How long a restarted server stays out of use.
+    /// How long a restarted server rejects clients (Redlock's delayed restart).
     pub delayed_restart: Span,
-    /// Counts the versions of a resource that lives in the lock's own service.
+    /// The initial observer, if the resource is stored in the lock service.
     pub home: Option<Home>,
-    /// How a database is set up.
+    /// The database configuration.
     pub database_settings: database::Settings,
-    /// Commands that an operator runs before the run.
+    /// The commands that create tables and initial values before the run.
     pub set_up: Vec<Arc<Command>>,
     /// The network.
     pub network: NetworkSetting,
     /// The faults.
     pub faults: Vec<Fault>,
-    /// When the run ends at the latest.
+    /// The time limit of the run.
     pub until: Option<Time>,
-    /// Whether the order of simultaneous events is a choice (a search, a seed) or the file's.
+    /// Whether the order of simultaneous events is a choice point. Otherwise it follows the scenario file.
     pub order_is_chosen: bool,
 }
 
-/// A client, ready to be played.
+/// The configuration of one client.
 #[derive(Clone, Debug)]
 pub struct Player {
-    /// When it starts.
+    /// The start time.
     pub starts: Time,
-    /// Its clock at the start.
+    /// The initial clock.
     pub clock: LocalClock,
-    /// The cell it works on.
+    /// The resource cell that the client accesses.
     pub cell: CellId,
-    /// Its steps and reactions.
+    /// The client's steps and error handling.
     pub worker: Arc<worker::Plan>,
-    /// Its process at the beginning of its first life: all worlds share it, each until the client moves.
+    /// The initial state of the first incarnation, shared copy-on-write by all worlds.
     pub newborn: Arc<Worker<Client>>,
 }
 
-/// A server, ready to be played.
+/// The configuration of one server.
 #[derive(Clone, Copy, Debug)]
 pub struct Server {
-    /// Its clock at the start.
+    /// The initial clock.
     pub clock: LocalClock,
-    /// Whether it is a replica.
+    /// Whether the server starts as a replica.
     pub is_replica: bool,
-    /// Its replication lag.
+    /// The replication lag.
     pub lag: Span,
 }
 
 impl Plan {
-    /// Whether anybody wants a lock at all.
+    /// Returns whether any client has a `lock` step.
     pub fn wants_lock(&self) -> bool {
         let steps = self.clients.iter().flat_map(|client| &client.worker.steps);
         steps.into_iter().any(|step| matches!(step, worker::Step::Lock { .. }))
     }
 
-    /// Makes a scenario ready for a lock.
+    /// Resolves `scenario` for a lock.
     ///
     /// # Errors
     ///
-    /// [`NotApplicable`] where a fault names a server that the lock's servers do not have, or a command that it never sends.
+    /// Returns [`NotApplicable`] if the lock rejects the parameters, its servers cannot store the resource, or a fault
+    /// refers to a server or command that the lock does not use.
     pub fn new(scenario: &Scenario, kind: &Kind) -> Result<Plan, NotApplicable> {
         let topology = topology(scenario, kind)?;
         let names = topology.names();
@@ -169,25 +170,25 @@ impl Plan {
         })
     }
 
-    /// Whether there is something for each of these faults to strike.
+    /// Checks that the topology supports every fault class in the budget.
     ///
     /// # Errors
     ///
-    /// [`NotApplicable`]: there is no replica to promote.
+    /// Returns [`NotApplicable`] if the budget includes a failover but there is no replica.
     pub fn admit(&self, faults: Allowance) -> Result<(), NotApplicable> {
         if faults.of(FaultClass::Failover) == 0 || self.is_replicated {
             return Ok(());
         }
         Err(NotApplicable {
             why: tr!(
-                "there is nothing to fail over to: the lock {lock} has no replica here",
-                "没有可以切换过去的目标：锁 {lock} 在这里没有副本",
+                "failover requires a replica, but lock {lock} has none in this scenario",
+                "故障转移需要副本，但锁 {lock} 在此场景中没有副本",
                 lock = self.kind.name
             ),
         })
     }
 
-    /// A worker for one life of a client.
+    /// Returns the initial worker for an incarnation of a client. See [`Backend::spawn`](super::Backend::spawn).
     pub fn worker(&self, client: ClientId, life: u32, holds: u32) -> Arc<Worker<Client>> {
         let player = &self.clients[usize::from(client.0)];
         if (life, holds) == (1, 0) {
@@ -196,8 +197,10 @@ impl Plan {
         Arc::new(worker(&self.kind, &self.params, player.worker.clone(), life, holds))
     }
 
-    /// Whether somebody reads a wall clock to tell it, write it down or compare it with another: then it matters what the clock shows, and not only how time
-    /// passes on it. A Redis by itself only counts by its clock, unless it is asked for it.
+    /// Returns whether absolute wall-clock values may be sent, stored or compared between machines.
+    ///
+    /// Otherwise only elapsed time matters. That is the case for unreplicated Redis, unless a lock or an operator reads
+    /// the clock.
     pub fn wall_clocks_are_told(&self) -> bool {
         let counts = matches!(self.topology, Topology::Single | Topology::Independent { .. });
         let asks = |player: &Player| player.newborn.locks().any(Client::tells_wall_clock);
@@ -212,13 +215,13 @@ impl Plan {
         Span(self.params.iter().map(|params| params.ttl.0).max().unwrap_or(0).saturating_mul(2))
     }
 
-    /// The link between two machines.
+    /// Returns the settings of the link between two machines.
     pub fn link(&self, from: Machine, to: Machine) -> LinkSetting {
         let named = self.network.links.iter().find(|(a, b, _)| (*a, *b) == (from, to) || (*b, *a) == (from, to));
         named.map_or(self.network.default, |(_, _, link)| *link)
     }
 
-    /// The machines whose clocks are wrong from the start, and by how much.
+    /// Returns the machines whose clocks are initially skewed, with the offset in microseconds.
     pub fn wrong_clocks(&self) -> Vec<(Machine, i64)> {
         let clients =
             self.clients.iter().enumerate().map(|(id, client)| (Machine::Client(ClientId(id as u16)), client.clock));
@@ -231,7 +234,7 @@ impl Plan {
     }
 }
 
-/// The scenario's servers, or the lock's own where the scenario names none that can host it.
+/// Returns the scenario's topology if it can host the lock, and otherwise the lock's default.
 fn topology(scenario: &Scenario, kind: &Kind) -> Result<Topology, NotApplicable> {
     let wanted = match kind.needs {
         Needs::Redis => Topology::Single,
@@ -256,7 +259,7 @@ fn topology(scenario: &Scenario, kind: &Kind) -> Result<Topology, NotApplicable>
     Ok(if hosts && !brings_its_own(given, kind) { given.clone() } else { wanted })
 }
 
-/// The resource's home in the lock's own service, if it lives there.
+/// Creates the observer for a colocated resource.
 fn home(scenario: &Scenario, kind: &Kind, topology: &Topology) -> Result<Option<Home>, NotApplicable> {
     let resource = &scenario.resource;
     let cells = resource.cells.len();
@@ -271,8 +274,8 @@ fn home(scenario: &Scenario, kind: &Kind, topology: &Topology) -> Result<Option<
         }
         ResourceHome::Redis | ResourceHome::Database => Err(NotApplicable {
             why: Text::new(
-                "the resource lives in a service that this lock's servers are not",
-                "资源所在的服务，不是这种锁的服务器",
+                "the resource is stored in a service that this lock does not use",
+                "资源存储在该锁未使用的服务中",
             ),
         }),
     }
@@ -296,12 +299,12 @@ fn database_settings(scenario: &Scenario) -> database::Settings {
     database::Settings { access, keep_alive: setting.keep_alive, ..database::Settings::default() }
 }
 
-/// A lock for several nodes on a scenario with a single Redis plays on its own nodes: that is what it is for.
+/// Returns whether a multi-node lock must replace the scenario's single Redis with its default nodes.
 fn brings_its_own(given: &Topology, kind: &Kind) -> bool {
     matches!((given, kind.needs), (Topology::Single, Needs::IndependentRedis { .. }))
 }
 
-/// Faults that this lock's run cannot have.
+/// Rejects faults that cannot occur with this lock and topology.
 fn check_faults(scenario: &Scenario, kind: &Kind, topology: &Topology) -> Result<(), NotApplicable> {
     let nodes = topology.names().len();
     let missing_node = |node: NodeId| usize::from(node.0) >= nodes;
@@ -310,8 +313,8 @@ fn check_faults(scenario: &Scenario, kind: &Kind, topology: &Topology) -> Result
         if needs_redis && !topology.is_redis() {
             return Err(NotApplicable {
                 why: Text::new(
-                    "a fault evicts keys or scripts, which only a Redis does",
-                    "故障要驱逐键或清空脚本缓存，只有 Redis 才会这样",
+                    "key eviction and script flush faults require Redis",
+                    "键驱逐和清空脚本缓存故障仅适用于 Redis",
                 ),
             });
         }
@@ -329,10 +332,7 @@ fn check_faults(scenario: &Scenario, kind: &Kind, topology: &Topology) -> Result
         };
         if machines.iter().any(|machine| matches!(machine, Machine::Node(node) if missing_node(*node))) {
             return Err(NotApplicable {
-                why: Text::new(
-                    "a fault strikes a server that this lock's servers do not have",
-                    "故障所指的服务器，这种锁的部署里没有",
-                ),
+                why: Text::new("a fault targets a server that this lock does not use", "故障指定了该锁未使用的服务器"),
             });
         }
         let named = match &fault.at.trigger {
@@ -346,10 +346,10 @@ fn check_faults(scenario: &Scenario, kind: &Kind, topology: &Topology) -> Result
         {
             return Err(NotApplicable {
                 why: tr!(
-                    "a fault waits for {command}, which the lock {kind} never sends",
-                    "故障要等 {command} 命令，而锁 {kind} 从不发送它",
+                    "a fault is triggered by {command}, which lock {lock} never sends",
+                    "故障由 {command} 命令触发，但锁 {lock} 从不发送该命令",
                     command,
-                    kind = kind.name
+                    lock = kind.name
                 ),
             });
         }
@@ -357,7 +357,7 @@ fn check_faults(scenario: &Scenario, kind: &Kind, topology: &Topology) -> Result
     Ok(())
 }
 
-/// Whether the lock's code mentions a command.
+/// Returns whether the lock's source mentions `command`.
 fn sends(kind: &Kind, command: &str) -> bool {
     let words = kind.code.split(|char: char| !char.is_ascii_alphanumeric() && char != '-' && char != '_');
     let mut words = words.filter(|word| !word.is_empty());
@@ -476,7 +476,7 @@ fn player(scenario: &Scenario, kind: &Kind, client: &ClientSetting, id: usize, p
 }
 
 fn worker(kind: &Kind, params: &[Params], plan: Arc<worker::Plan>, life: u32, holds: u32) -> Worker<Client> {
-    // A process that starts again must not make the tokens of its earlier life again.
+    // A restarted client must not reuse its earlier owner tokens.
     let acquisitions = (life - 1) * TOKENS_A_LIFE;
     let locks = plan.locks.iter().map(|(lock, mode)| {
         let identity = Identity { name: plan.name.clone(), acquisitions, mode: *mode };
@@ -485,3 +485,5 @@ fn worker(kind: &Kind, params: &[Params], plan: Arc<worker::Plan>, life: u32, ho
     let locks = locks.collect();
     Worker::new(plan, locks, holds)
 }
+//@ TOKENS_A_LIFE TOKENS_PER_INCARNATION, why reason, Plan.kind lock, kind spec, readings holder_rules, home resource_observer, set_up setup_commands, Player ClientPlan, player client_plan, newborn initial_worker, Server NodePlan, wants_lock uses_lock, admit check_budget, wall_clocks_are_told wall_clocks_observable, counts is_unreplicated_redis, asks reads_wall_clock, link.named configured, check_faults.named trigger_command, wrong_clocks initial_clock_offsets, wanted default, hosts can_host, brings_its_own needs_more_nodes, sends mentions_command, of owner, ahead offset
+//@ life incarnation

@@ -1,10 +1,10 @@
-//! What is going to happen, in order.
+//! The event queue.
 
 use educe::Educe;
 
 use crate::time::Time;
 
-/// Whose turn it is among simultaneous events: faults, then servers, then clients in file order.
+/// The default order of simultaneous events: faults, then servers, then clients in scenario order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Rank(pub u32);
 
@@ -24,13 +24,13 @@ struct Entry<T> {
     item: T,
 }
 
-/// A queue of events by time, then rank, then the order in which they were put in.
+/// A priority queue ordered by time, then rank, then insertion order.
 ///
-/// A sorted list beats a heap here: a run has a handful of pending events, and nearly all are put in at its far end.
+/// A sorted vector is faster than a heap here: few events are pending, and most new ones are the latest.
 #[derive(Educe, Debug)]
 #[educe(Clone)]
 pub(super) struct Queue<T> {
-    /// The next last, so that it is popped from the end.
+    /// In descending order, so that the next event is popped from the end.
     entries: Vec<Entry<T>>,
 }
 
@@ -47,17 +47,16 @@ impl<T> Queue<T> {
 
     pub fn push(&mut self, at: Time, rank: Rank, item: T) {
         let entry = Entry { at, rank, item };
-        // Before all equal ones in the list: nearer the end is sooner.
+        // Insert before equal keys, which are then popped first.
         let place = self.entries.iter().position(|other| other.key() <= entry.key());
         self.entries.insert(place.unwrap_or(self.entries.len()), entry);
     }
 
-    /// When the next event is. What is held back does not come by itself.
+    /// Returns the time of the next event, ignoring events parked at [`Time::NEVER`].
     pub fn next_time(&self) -> Option<Time> {
         self.entries.last().map(|entry| entry.at).filter(|at| *at != Time::NEVER)
     }
 
-    /// The next event.
     pub fn first(&self) -> Option<&T> {
         self.entries.last().map(|entry| &entry.item)
     }
@@ -66,7 +65,7 @@ impl<T> Queue<T> {
         self.entries.pop().map(|entry| entry.item)
     }
 
-    /// Lets events that are held back (they come at [`Time::NEVER`]) come at an instant, as if that had been clear when they were put in.
+    /// Moves the matching parked events from [`Time::NEVER`] to `at`, ahead of other events with that time and rank.
     pub fn hasten(&mut self, at: Time, is_meant: impl Fn(&T) -> bool) {
         let held = self.entries.iter().take_while(|entry| entry.at == Time::NEVER).count();
         let meant: Vec<Entry<T>> = self.entries.extract_if(..held, |entry| is_meant(&entry.item)).collect();
@@ -76,28 +75,27 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Removes what no longer matters.
     pub fn retain(&mut self, keep: impl Fn(&T) -> bool) {
         self.entries.retain(|entry| keep(&entry.item));
     }
 
-    /// Whether there is an event of a rank at an instant.
+    /// Returns whether an event with this time and rank is pending.
     pub fn has(&self, at: Time, rank: Rank) -> bool {
         self.entries.iter().rev().take_while(|entry| entry.at <= at).any(|entry| entry.key() == (at, rank))
     }
 
-    /// What is going to happen at the next instant at which something does.
+    /// Iterates over the events scheduled at [`Queue::next_time`].
     pub fn at_next_time(&self) -> impl Iterator<Item = &T> {
         let next = self.next_time();
         self.entries.iter().rev().take_while(move |entry| Some(entry.at) == next).map(|entry| &entry.item)
     }
 
-    /// All of it with its time and rank, the next last.
+    /// Iterates over all events, latest first.
     pub fn iter(&self) -> impl Iterator<Item = (Time, Rank, &T)> {
         self.entries.iter().map(|entry| (entry.at, entry.rank, &entry.item))
     }
 
-    /// How many events of different ranks are simultaneous with the next: what a search may put first.
+    /// Counts the distinct ranks at the next instant. These are the alternatives of an ordering choice.
     pub fn simultaneous(&self) -> u32 {
         let Some(next) = self.entries.last() else { return 0 };
         let same = self.entries.iter().rev().take_while(|entry| entry.at == next.at);
@@ -112,7 +110,7 @@ impl<T> Queue<T> {
         count
     }
 
-    /// Takes the first event of the `index`-th rank among the simultaneous ones.
+    /// Removes the first event of the `index`-th distinct rank at the next instant.
     pub fn pop_rank(&mut self, index: u32) -> Option<T> {
         let Entry { at, mut rank, .. } = *self.entries.last()?;
         let (mut place, mut seen) = (self.entries.len() - 1, 0);
@@ -152,13 +150,15 @@ mod tests {
     #[test]
     fn what_is_held_back_comes_when_it_is_let_go_in_its_old_order() {
         let mut queue = Queue::new();
-        queue.push(Time::NEVER, Rank(2), "held");
-        queue.push(Time::NEVER, Rank(2), "behind it");
-        assert_eq!((queue.next_time(), queue.first().copied()), (None, Some("held")));
-        queue.push(Time(5), Rank(2), "since");
+        queue.push(Time::NEVER, Rank(2), "parked");
+        queue.push(Time::NEVER, Rank(2), "parked later");
+        assert_eq!((queue.next_time(), queue.first().copied()), (None, Some("parked")));
+        queue.push(Time(5), Rank(2), "scheduled");
         queue.push(Time(5), Rank(1), "a server");
         queue.hasten(Time(5), |_| true);
         let all: Vec<_> = std::iter::from_fn(|| queue.pop()).collect();
-        assert_eq!(all, ["a server", "held", "behind it", "since"]);
+        assert_eq!(all, ["a server", "parked", "parked later", "scheduled"]);
     }
 }
+//@ first peek, hasten unpark, is_meant predicate, held parked, meant matching, has contains, simultaneous simultaneous_ranks, simultaneous_events_come_by_rank_then_in_the_order_of_their_making simultaneous_events_are_ordered_by_rank_then_insertion, what_is_held_back_comes_when_it_is_let_go_in_its_old_order unparked_events_keep_their_order
+//@ place position

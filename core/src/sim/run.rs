@@ -1,4 +1,4 @@
-//! A run: the pure function from a scenario, a lock and choices to a history.
+//! Runs a scenario to completion. A simulated run is a pure function of the scenario, the lock and the choices.
 
 use std::sync::Arc;
 
@@ -9,37 +9,38 @@ use crate::locks::Kind;
 use crate::scenario::Scenario;
 use crate::time::{Span, Time};
 
-/// The bound on steps: a run that has not ended by then would not end.
+/// The default step limit. A run that reaches it is assumed not to terminate.
 pub const MAX_STEPS: u64 = 200_000;
 
-/// A played scenario.
+/// A completed run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Run {
-    /// What happened.
+    /// The recorded events.
     pub history: History,
-    /// The choices that were not the default: with the scenario and the lock they are the run's address.
+    /// The non-default choices. Together with the scenario and the lock, they reproduce the run.
     pub taken: Vec<Taken>,
-    /// Why it ended.
+    /// The reason the run ended.
     pub end: EndReason,
 }
 
-/// Plays a scenario with a lock on models.
+/// Simulates a scenario with a lock.
 ///
 /// # Errors
 ///
-/// [`NotApplicable`] where the scenario cannot be told with this lock, or the models cannot answer it.
+/// Returns [`NotApplicable`] if the scenario is incompatible with the lock or uses an unsupported command.
 pub fn run(scenario: &Scenario, lock: &Kind, choices: Choices) -> Result<Run, NotApplicable> {
     simulate(Arc::new(Plan::new(scenario, lock)?), choices, MAX_STEPS)
 }
 
-/// Plays a plan on models, at most so many steps.
+/// Simulates a plan for at most `max_steps` steps.
 ///
-/// A run that would not end, since somebody waits for ever, is cut once nothing new has happened for long, as the scenario's `until` would cut it: then it
-/// can be judged. Where somebody is still at work, nobody knows what would have come.
+/// If the run hits the limit while clients are only waiting, it is repeated with a time limit of [`idle_limit`] after
+/// the last significant event, so that it can still be checked. If a client is still working, the outcome is unknown
+/// and the run ends with [`EndReason::Bound`].
 ///
 /// # Errors
 ///
-/// [`NotApplicable`] where the models could not answer what they were asked: nothing can be said of such a run.
+/// Returns [`NotApplicable`] if a client sends a command that the server model does not support.
 pub fn simulate(plan: Arc<Plan>, choices: Choices, most: u64) -> Result<Run, NotApplicable> {
     let play = |plan: Arc<Plan>| {
         let Ok(played) = play(plan.clone(), Model::new(plan), choices.clone(), most);
@@ -55,16 +56,16 @@ pub fn simulate(plan: Arc<Plan>, choices: Choices, most: u64) -> Result<Run, Not
     Ok(run)
 }
 
-/// Plays a plan with any parts, such as real ones.
+/// Runs a plan on any backend for at most [`MAX_STEPS`] steps.
 ///
 /// # Errors
 ///
-/// Whatever goes wrong with the parts.
+/// Propagates backend errors.
 pub fn run_with<P: Parts>(plan: Arc<Plan>, parts: P, choices: Choices) -> Result<Run, P::Error> {
     Ok(play(plan, parts, choices, MAX_STEPS)?.0)
 }
 
-/// A run, and whether somebody is still at work at its end.
+/// Returns the run and whether any client was still working at its end.
 fn play<P: Parts>(plan: Arc<Plan>, parts: P, choices: Choices, most: u64) -> Result<(Run, bool), P::Error> {
     let header = plan.header.clone();
     let mut world = World::new(plan, parts, Recorder::default(), choices)?;
@@ -74,7 +75,7 @@ fn play<P: Parts>(plan: Arc<Plan>, parts: P, choices: Choices, most: u64) -> Res
     Ok((Run { history: History { header, events: world.into_sink().events }, taken, end }, is_busy))
 }
 
-/// The whole second after which a run only repeats itself, with time enough for what is judged by patience; `None`: it does not.
+/// Returns the time of the last significant event plus the idle limit, rounded up to a second, if the run got that far.
 fn settled(history: &History) -> Option<Time> {
     let last = history.events.iter().rev().find(|event| is_news(&event.what))?.at;
     let until = last + patience(history.header.within);
@@ -82,15 +83,18 @@ fn settled(history: &History) -> Option<Time> {
     history.events.last().filter(|end| end.at > until).map(|_| until)
 }
 
-/// How long nothing new may happen until a run is taken to go on so for ever: long enough for what is judged by patience.
+/// Returns the time without a significant event after which a run is assumed to repeat forever. This is twice the
+/// liveness bound `within`, which leaves the liveness checks time to fail.
 pub fn patience(within: Span) -> Span {
     within + within
 }
 
 const SECOND: u64 = 1_000_000;
 
-/// Whether this is more than one more question, or one more renewal, of somebody who goes on for ever: nor is it news that he takes a lock for a moment and gives it back
-/// unheard. Whoever enters, or loses what he had, says so himself.
+/// Returns whether an event represents progress, as opposed to another iteration of a retry or renewal loop.
+///
+/// Grants and releases on the server do not count, since a retrying client may briefly take the lock and roll back.
+/// Entering a critical section or losing the lock produces a client event, which does count.
 pub fn is_news(what: &What) -> bool {
     match what {
         What::Client { event: ClientEvent::Lock { event, .. }, .. } => {
@@ -131,9 +135,9 @@ broken = ["no-deadlock", "progress"]
 
     #[test]
     fn who_waits_for_ever_is_not_waited_for() {
-        let scenario = Scenario::parse("for ever", FOR_EVER).expect("it is right");
-        let lock = locks::find("setnx-expire").expect("it is shipped");
-        let run = run(&scenario, lock, Choices::scripted()).expect("it can be told");
+        let scenario = Scenario::parse("endless-wait", FOR_EVER).expect("valid scenario");
+        let lock = locks::find("setnx-expire").expect("built-in lock");
+        let run = run(&scenario, lock, Choices::scripted()).expect("compatible lock");
         assert_eq!((run.end, run.history.events.last().map(|end| end.at)), (EndReason::Until, Some(Time(61 * SECOND))));
         let broken: Vec<Property> = check::check(&run.history).broken().collect();
         assert_eq!(broken, [Property::NoDeadlock, Property::Progress]);
@@ -164,10 +168,12 @@ happens = ["C.acquired"]
 
     #[test]
     fn who_waits_behind_a_dead_waiter_does_not_ask_all_the_time() {
-        let scenario = Scenario::parse("behind the dead", BEHIND_THE_DEAD).expect("it is right");
-        let lock = locks::find("redisson-fair").expect("it is shipped");
-        let run = run(&scenario, lock, Choices::scripted()).expect("it can be told");
+        let scenario = Scenario::parse("crashed-waiter", BEHIND_THE_DEAD).expect("valid scenario");
+        let lock = locks::find("redisson-fair").expect("built-in lock");
+        let run = run(&scenario, lock, Choices::scripted()).expect("compatible lock");
         assert_eq!(run.end, EndReason::Quiet);
         assert!(run.history.events.len() < 2_000, "{} events", run.history.events.len());
     }
 }
+//@ taken choices, most max_steps, play execute, played result, settled idle_cutoff, patience idle_limit, is_news is_significant, what kind, FOR_EVER CRASH_BEFORE_EXPIRE, BEHIND_THE_DEAD CRASHED_WAITER, broken violated, who_waits_for_ever_is_not_waited_for endless_wait_stops_at_the_idle_limit, who_waits_behind_a_dead_waiter_does_not_ask_all_the_time client_queued_after_a_crashed_waiter_does_not_busy_poll
+//@ parts backend

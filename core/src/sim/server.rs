@@ -1,4 +1,4 @@
-//! How the world drives its servers: commands, records, expiry, replication, commands that block.
+//! Drives the servers: command execution, record tracking, expiry, replication and blocking commands.
 
 use std::sync::Arc;
 
@@ -15,17 +15,17 @@ use crate::resource::Seen;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
 
-/// How a connection ends.
+/// The way a connection ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ending {
-    /// The client's machine closes it: its process has died.
+    /// The client closed it or crashed, and the server is notified.
     Closed,
-    /// The network swallows everything from now on.
+    /// The network drops all traffic, and the server is not notified.
     Cut,
 }
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// A command arrives at a server.
+    /// Handles a command that arrives at a server.
     pub(super) fn arrive(
         &mut self,
         client: ClientId,
@@ -80,7 +80,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.look_ahead(node)
     }
 
-    /// An operator's command, or one of the set-up (which is not reported).
+    /// Executes an operator command. `reported` is `false` for setup commands, which the history omits.
     pub(super) fn operator(&mut self, node: NodeId, command: &Arc<Command>, reported: bool) -> Result<(), P::Error> {
         let executed = self.with_clock(node, |parts, at| parts.execute(Call { at, client: None, command }))?;
         if reported && let Answer::Reply(reply) = executed.answer {
@@ -88,7 +88,7 @@ impl<P: Parts, S: Sink> World<P, S> {
             let (command, phase) = (command.clone(), Phase::Check);
             self.emit(|| What::Executed { client: None, node, request: None, phase, command, reply });
         }
-        // An operator may do anything, FLUSHALL too: look at every key.
+        // An operator command such as FLUSHALL can affect any key.
         self.reread(node, ChangeCause::Command(None))?;
         self.written(node, executed.offset);
         self.deliver(node, executed.deliveries);
@@ -111,7 +111,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Puts a reply on the wire.
+    /// Sends a reply, unless the client has stopped waiting for it.
     pub(super) fn reply(
         &mut self,
         client: ClientId,
@@ -152,17 +152,17 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Takes note of changed records: keys, then whoever holds a lock by them.
+    /// Applies record changes to the world's view of a server, emits them and updates the grants.
     pub(super) fn changed(&mut self, node: NodeId, mut changes: Vec<Change>, cause: ChangeCause) {
         if let ChangeCause::Command(_) = cause {
-            // What had ended when the command came was not removed by it. A real clock may bring that a moment before the world expects it.
+            // Do not attribute lazy expiry to the command. In real time, a key can expire earlier than scheduled.
             let ended = changes.extract_if(.., |change| change.change == KeyChange::Expired).collect();
             self.changed(node, ended, ChangeCause::Expired);
         }
         if changes.is_empty() {
             return;
         }
-        // An observer beside the server sees what is there afterwards, not in which order a script did it.
+        // Use a canonical order, since a live run cannot observe the order of writes within a script.
         changes.sort_by(|one, other| one.key.cmp(&other.key));
         let by = match cause {
             ChangeCause::Command(by) => by,
@@ -178,7 +178,7 @@ impl<P: Parts, S: Sink> World<P, S> {
             let change = match (before, &record) {
                 (None, Some(_)) => KeyChange::Created,
                 (None, None) => continue,
-                // Written over with what was there: to an observer nothing has changed.
+                // Overwriting a record with an identical one is not observable.
                 (Some(before), Some(record)) if before == *record => continue,
                 (Some(_), _) => change,
             };
@@ -187,7 +187,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.observe(node, cause);
     }
 
-    /// All records of a server may be new: after a restart, a promotion, or a change of its clock. `cause` is how those that are gone went.
+    /// Reloads all records of a server after a restart, promotion or clock change. Removals are attributed to `cause`.
     pub(super) fn reread(&mut self, node: NodeId, cause: ChangeCause) -> Result<(), P::Error> {
         let lost = match cause {
             ChangeCause::Command(_) => KeyChange::Deleted,
@@ -213,7 +213,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(())
     }
 
-    /// Looks who holds each lock now.
+    /// Recomputes the holders of every lock from the server records.
     pub(super) fn observe(&mut self, node: NodeId, cause: ChangeCause) {
         let state = self.node(node);
         state.next_gone = state.records.values().filter_map(|record| record.gone_at).min().unwrap_or(Time::NEVER);
@@ -237,7 +237,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.look_for_ending();
     }
 
-    /// Finds out when the next lease or record ends by itself: after each change of either.
+    /// Must be called after every change to a grant or record.
     fn look_for_ending(&mut self) {
         let gone = self.nodes.iter().map(|node| node.next_gone).min().unwrap_or(Time::NEVER);
         let ends = self.grants.iter().filter_map(|grants| grants.next_end()).min().unwrap_or(Time::NEVER);
@@ -250,7 +250,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Lets time pass up to `to`: records and leases end on the way, each at its own instant.
+    /// Advances time to `to`, processing expiries in order. Stops early if an expiry schedules an earlier event.
     pub(super) fn pass(&mut self, mut to: Time) -> Result<(), P::Error> {
         loop {
             let next = self.next_ending;
@@ -259,7 +259,7 @@ impl<P: Parts, S: Sink> World<P, S> {
                 if next > self.now {
                     return Ok(());
                 }
-                // Real time has gone on further than was wanted, over the end of something.
+                // A real-time backend overshot the next expiry.
                 to = self.now;
             }
             self.now = self.parts.reach(self.now.max(next))?;
@@ -274,16 +274,17 @@ impl<P: Parts, S: Sink> World<P, S> {
                     self.expire(NodeId(index as u8))?;
                 }
             }
-            // Whoever waited for what has just ended is answered first.
+            // The expiry may have unblocked a client, whose reply comes first.
             to = self.queue.next_time().map_or(to, |sooner| to.min(sooner).max(self.now));
         }
     }
 
     pub(super) fn expire(&mut self, node: NodeId) -> Result<(), P::Error> {
-        // A server that is down removes nothing; what it kept is over all the same.
+        // A server that is down cannot delete anything. Its expired records are dropped below.
         if self.node(node).up {
             let executed = self.with_clock(node, |parts, at| parts.expire(at))?;
-            // What had no end of its own has been ended by its server: a session, a transaction. A real server says when at the latest.
+            // A record without an expiry was ended by the server, with its session or transaction. For real servers,
+            // the expiry is an upper bound.
             let records = &self.node(node).records;
             let timed = |change: &Change| {
                 let record = records.get(change.key.as_ref());
@@ -295,7 +296,7 @@ impl<P: Parts, S: Sink> World<P, S> {
             self.written(node, executed.offset);
             self.deliver(node, executed.deliveries);
         }
-        // Whatever the server still shows, it is gone for whoever asks: never wait for the same instant twice.
+        // Drop overdue records even if the server still has them, or the same expiry would be scheduled forever.
         let now = self.now;
         let state = self.node(node);
         let overdue: Vec<Arc<str>> = state
@@ -309,7 +310,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.look_ahead(node)
     }
 
-    /// Puts into the queue when time alone changes something at a server that no record shows.
+    /// Schedules the server's [next deadline](Backend::next_deadline), replacing the previous one.
     pub(super) fn look_ahead(&mut self, node: NodeId) -> Result<(), P::Error> {
         let due = self.with_clock(node, |parts, at| parts.due(at))?.filter(|_| self.nodes[usize::from(node.0)].up);
         if due == self.node(node).due {
@@ -323,7 +324,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(())
     }
 
-    /// A master's stream has grown: its replicas apply it after their lag.
+    /// Records a server's replication offset and, on the master, replicates any new writes.
     fn written(&mut self, node: NodeId, offset: u64) {
         let state = self.node(node);
         if offset == state.offset {
@@ -335,7 +336,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Sends each reachable replica what it has not been sent yet.
+    /// Schedules the unsent part of the replication stream for each reachable replica, after its lag.
     pub(super) fn stream(&mut self) {
         let (master, upto) = (self.master, self.node(self.master).offset);
         for index in 0..self.nodes.len() {
@@ -352,7 +353,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// A replica applies its master's stream; whoever waits for it may go on.
+    /// Applies the stream on a replica and completes the WAIT commands that this satisfies.
     pub(super) fn replicate(&mut self, replica: NodeId, boot: u32, upto: u64) -> Result<(), P::Error> {
         let master = self.master;
         let cut = self.is_cut(Machine::Node(master), Machine::Node(replica));
@@ -362,7 +363,7 @@ impl<P: Parts, S: Sink> World<P, S> {
             return Ok(());
         }
         if cut || !master_up {
-            // What was on its way is lost with the link; after the heal it is sent again.
+            // The data in flight is lost. It is sent again when the partition heals.
             state.asked = state.applied;
             return Ok(());
         }
@@ -374,7 +375,7 @@ impl<P: Parts, S: Sink> World<P, S> {
 
     fn block(&mut self, node: NodeId, blocked: Blocked, timeout: Option<Span>) {
         if let Some(timeout) = timeout {
-            // A server compares whole milliseconds and waits until more than the time-out has passed.
+            // Servers compare whole milliseconds and time out only once the timeout is exceeded.
             let state = self.node(node);
             let clock = state.clock;
             let due = (clock.read(self.now).monotonic.div_euclid(1_000) + timeout.as_millis() as i64 + 1) * 1_000;
@@ -385,7 +386,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.node(node).blocked.push(blocked);
     }
 
-    /// Answers those who wait for replicas and have enough.
+    /// Completes the WAIT commands that have enough acknowledgements.
     fn acknowledge(&mut self, node: NodeId) -> Result<(), P::Error> {
         let mut place = 0;
         while place < self.node(node).blocked.len() {
@@ -435,8 +436,8 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.unblock(node, blocked)
     }
 
-    /// A client's connection to a server is gone: the server forgets what it waited for and its subscriptions, and whatever lived only as
-    /// long as the connection ends, as if the client had ended it; unless the service itself has still to find out.
+    /// Handles a lost connection on the server side. Blocked commands, subscriptions and session state are released,
+    /// although a service may take time to detect a partition.
     pub(super) fn lose_connection(&mut self, client: ClientId, node: NodeId, ending: Ending) -> Result<(), P::Error> {
         self.node(node).blocked.retain(|blocked| blocked.client != client);
         if let Some(home) = &mut self.home {
@@ -455,7 +456,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.look_ahead(node)
     }
 
-    /// A server dies: its connections are reset. What it will not remember is gone from now on.
+    /// Kills a server and resets its connections. Unless its data is kept, its records vanish immediately.
     pub(super) fn take_down(&mut self, node: NodeId, data_kept: bool) -> Result<(), P::Error> {
         self.emit(|| What::Fault(FaultEvent::Down { node }));
         self.node(node).up = false;
@@ -476,7 +477,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(())
     }
 
-    /// A server is back.
+    /// Restarts a server that is down.
     pub(super) fn bring_up(&mut self, node: NodeId, data_kept: bool) -> Result<(), P::Error> {
         if self.node(node).up {
             return Ok(());
@@ -491,8 +492,8 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.synchronise(node)
     }
 
-    /// A replica that has just come, or the replicas of a master that has just come, take over all that the master has: a full
-    /// synchronisation. What they had beyond that is gone.
+    /// Performs a full synchronization of `node`, or of all replicas if it is the master. Replicas lose any data that
+    /// the master lacks.
     fn synchronise(&mut self, node: NodeId) -> Result<(), P::Error> {
         let master = self.master;
         if !self.plan.is_replicated || !self.nodes[usize::from(master.0)].up {
@@ -514,7 +515,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(())
     }
 
-    /// A replica becomes the master that clients find; gives whether it could.
+    /// Promotes a replica and routes clients to it. Returns `false` if the node is down or not a replica.
     pub(super) fn promote(&mut self, node: NodeId) -> Result<bool, P::Error> {
         if !self.node(node).up || !self.node(node).is_replica {
             return Ok(false);
@@ -542,10 +543,10 @@ mod tests {
 
     #[test]
     fn a_command_that_finds_a_lease_over_has_not_removed_it() {
-        let text = library::find("expiry/gc-pause").expect("it is shipped").text;
-        let scenario = Scenario::parse("a lease", text).expect("it is right");
-        let lock = crate::locks::find("token-lua").expect("it is shipped");
-        let plan = Arc::new(Plan::new(&scenario, lock).expect("it can be told"));
+        let text = library::find("expiry/gc-pause").expect("built-in scenario").text;
+        let scenario = Scenario::parse("a lease", text).expect("valid scenario");
+        let lock = crate::locks::find("token-lua").expect("built-in lock");
+        let plan = Arc::new(Plan::new(&scenario, lock).expect("compatible lock"));
         let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::scripted());
         while world.grants[0].live().count() == 0 {
             let Ok(_) = world.step();
@@ -561,3 +562,5 @@ mod tests {
         assert_eq!(ended, [(GrantEnd::Expired, None)]);
     }
 }
+//@ Ending DisconnectKind, ending kind, Cut Partitioned, arrive handle_request, served delay_elapsed, answer response, operator execute_as_operator, resource_changed observe_resource, home observer, World.reply send_reply, waits is_outstanding, waited id, answers is_reply, changed apply_changes, reread reload_records, lost removal, observe update_grants, boards records, reading rule, look_for_ending update_next_expiry, gone record_expiry, look_for_ending.ends lease_expiry, granted emit_grant_events, pass advance_to, timed has_expiry, look_ahead schedule_deadline, due deadline, of owner, written update_offset, stream schedule_replication, cut is_partitioned, acknowledge complete_waits, World.acknowledged count_acks, blocked_too_long time_out_blocked, lose_connection handle_disconnect, take_down stop_server, bring_up start_server, synchronise full_sync, over expired, one a, other b, a_command_that_finds_a_lease_over_has_not_removed_it lazy_expiry_is_not_attributed_to_the_command
+//@ place position, life incarnation, parts backend, trouble message_fault, upto up_to

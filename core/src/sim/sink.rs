@@ -1,17 +1,17 @@
-//! Where a world's events go.
+//! Consumers of simulation events.
 
 use crate::history::Event;
 
-/// Takes events in the order in which they take effect.
+/// Receives events in the order in which they take effect.
 pub trait Sink {
-    /// False where nobody looks: the world then does not even make the events (unless a fault waits for one).
+    /// Whether the sink uses events. If not, the world only constructs them while a fault trigger needs them.
     const LOOKS: bool;
 
-    /// Takes one event.
+    /// Handles one event.
     fn take(&mut self, event: Event);
 }
 
-/// Keeps every event.
+/// A sink that records every event.
 #[derive(Clone, Debug, Default)]
 pub struct Recorder {
     /// The events so far.
@@ -26,7 +26,7 @@ impl Sink for Recorder {
     }
 }
 
-/// Looks at nothing.
+/// A sink that discards all events.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Nobody;
 
@@ -35,3 +35,4 @@ impl Sink for Nobody {
 
     fn take(&mut self, _event: Event) {}
 }
+//@ LOOKS ENABLED, take on_event, Nobody NullSink

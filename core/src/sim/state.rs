@@ -1,4 +1,4 @@
-//! What the world knows of each client and each server.
+//! Pending events, and the world's bookkeeping for each client and server.
 
 use std::sync::Arc;
 
@@ -9,33 +9,34 @@ use crate::resource::Ask;
 use crate::time::{LocalClock, Span, Time};
 use crate::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId, SharedRecords};
 
-/// Something that is going to happen.
+/// A scheduled event.
 #[derive(Clone, Debug)]
 pub(super) enum Pending {
-    /// For one life of one client.
+    /// An input for one incarnation of a client.
     ForClient { client: ClientId, life: u32, item: ForClient },
-    /// A command arrives at one start (`boot`) of one server. `served`: its slow server has taken its time.
+    /// A command arrives at a server, unless the server has restarted since `boot`. `delay_elapsed` is set once a slow
+    /// server's extra delay has been applied.
     Request { client: ClientId, life: u32, node: NodeId, boot: u32, message: Message, served: bool },
-    /// A client's connection closes, behind what was sent over it.
+    /// A client's connection closes after its in-flight messages.
     HangUp { client: ClientId, node: NodeId },
     /// A request arrives at the resource.
     Ask { client: ClientId, life: u32, request: RequestId, ask: Arc<Ask> },
     /// A replica applies its master's stream.
     Replicate { replica: NodeId, boot: u32, upto: u64 },
-    /// Time alone changes something at a server.
+    /// A server reaches its [next deadline](super::Backend::next_deadline).
     Due(NodeId),
-    /// The time-out of a command that blocks.
+    /// A blocked command times out.
     BlockedTooLong { node: NodeId, client: ClientId, request: RequestId },
-    /// A fault strikes: an index into the plan's faults.
+    /// A fault is injected. Indexes the adversary's faults if there is an adversary, otherwise the plan's.
     Strike(usize),
     /// A fault ends.
     Lift(Lift),
 }
 
 const _: () =
-    assert!(size_of::<Pending>() <= 48, "pending events are moved at every step: what is large and rare is shared");
+    assert!(size_of::<Pending>() <= 48, "pending events are moved on every step; put large payloads in an Arc");
 
-/// What a client is going to notice. A paused client notices it at the resume.
+/// An input on its way to a client.
 #[derive(Clone, Debug)]
 pub(super) enum ForClient {
     Timer {
@@ -58,14 +59,14 @@ pub(super) enum ForClient {
     Disconnected {
         request: RequestId,
     },
-    /// A reply that had arrived, but had not been handled when the client was stopped.
+    /// A reply whose arrival was already reported when the client was paused.
     Arrived {
         request: RequestId,
         reply: Arc<Reply>,
     },
 }
 
-/// A command on its way.
+/// An in-flight command.
 #[derive(Clone, Debug)]
 pub(super) struct Message {
     pub request: RequestId,
@@ -77,8 +78,12 @@ pub(super) struct Message {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Lift {
     Resume(ClientId),
+    /// Also used for a client's first start.
     Restart(ClientId),
-    Up { node: NodeId, data_kept: bool },
+    Up {
+        node: NodeId,
+        data_kept: bool,
+    },
     InUse(NodeId),
     Promote(NodeId),
     Heal(Machine, Machine),
@@ -86,45 +91,47 @@ pub(super) enum Lift {
     Slow(NodeId),
 }
 
-/// How far a client is stopped.
+/// The part of a client that is paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Stopped {
     No,
-    /// Its work only.
+    /// Only the application's work. Background tasks such as a watchdog keep running.
     Task,
-    /// Its whole process.
+    /// The whole process.
     Process,
 }
 
-/// A client, as the world sees it.
+/// The world's bookkeeping for one client.
 #[derive(Clone, Debug)]
 pub(super) struct ClientState {
     pub clock: LocalClock,
-    /// Counts its lives from 1; 0 before its first.
+    /// The number of times the process has started.
     pub life: u32,
     pub up: bool,
     pub stopped: Stopped,
-    /// It was stopped while being drained: the drain goes on at the resume.
+    /// Whether a pause interrupted the processing of outputs, which must continue on resume.
     pub interrupted: bool,
-    /// What has come for it while it was stopped.
+    /// The inputs that arrived during a pause.
     pub backlog: Vec<ForClient>,
-    /// Requests without an answer yet, and whom they were sent to (`None`: the resource).
+    /// The requests awaiting a reply, with their destination (`None` for the resource).
     pub outstanding: SmallVec<[(RequestId, Option<NodeId>); 2]>,
-    /// Its pending timer: later ones outdate earlier ones.
+    /// Timers of an older generation are ignored.
     pub timer: u32,
+    /// The timer's deadline, in microseconds on the client's monotonic clock.
     pub wakes: Option<i64>,
-    /// Whether one of its timers may stand in the queue, if only one that its death has outdated.
+    /// Whether the queue may contain a timer for this client, possibly from an earlier incarnation.
     pub is_timed: bool,
-    /// The databases that it has a connection to, and those whose connection it has lost without having noticed: its next statement fails.
+    /// The open database connections.
     pub connected: Vec<NodeId>,
+    /// The database connections that broke while idle. The next statement on each fails.
     pub broken: Vec<NodeId>,
-    /// It has done its work.
+    /// Whether the client has finished its current run.
     pub finished: bool,
-    /// The holds that it is inside of.
+    /// The critical sections that the client is in, as lock id and hold number.
     pub inside: SmallVec<[(LockId, u32); 2]>,
-    /// How many holds it has had in all its lives.
+    /// The number of critical sections entered by all incarnations.
     pub holds: u32,
-    /// What happens to its next request, and to the next reply to it.
+    /// The faults to apply to the client's next request and next reply.
     pub request_trouble: Option<Trouble>,
     pub reply_trouble: Option<Trouble>,
 }
@@ -152,24 +159,24 @@ impl ClientState {
         }
     }
 
-    /// Whether it has done its work and waits for no other run.
+    /// Returns whether the client has finished and has no further run scheduled.
     pub fn is_done(&self) -> bool {
         self.finished && self.wakes.is_none()
     }
 
-    /// Whether it does nothing by itself any more: it is stopped, dead or done.
+    /// Returns whether the client is paused, crashed or done.
     pub fn is_out_of_play(&self) -> bool {
         self.stopped == Stopped::Process || self.is_done() || (!self.up && self.life > 0)
     }
 
-    /// Forgets a request; false if it is not waited for.
+    /// Removes an outstanding request. Returns `false` if it was not outstanding.
     pub fn settle(&mut self, request: RequestId) -> bool {
         let place = self.outstanding.iter().position(|(waited, _)| *waited == request);
         place.map(|place| self.outstanding.swap_remove(place)).is_some()
     }
 }
 
-/// A client that waits for the end of a command that blocks.
+/// A command that is blocked on a server.
 #[derive(Clone, Debug)]
 pub(super) struct Blocked {
     pub client: ClientId,
@@ -177,21 +184,21 @@ pub(super) struct Blocked {
     pub request: RequestId,
     pub phase: Phase,
     pub command: Arc<Command>,
-    /// For WAIT: how many replicas must have reached which offset.
+    /// For WAIT, the required replica count and offset.
     pub replicas: Option<(u64, u64)>,
 }
 
-/// A server, as the world sees it.
+/// The world's bookkeeping for one server.
 #[derive(Clone, Debug)]
 pub(super) struct NodeState {
     pub clock: LocalClock,
     pub up: bool,
-    /// Up, but kept out of use after a restart.
+    /// Whether the server is up but rejects clients because of a delayed restart.
     pub resting: bool,
-    /// Counts its starts.
+    /// The number of restarts.
     pub boot: u32,
     pub slow: Span,
-    /// A replica: how far it has applied its master's stream, and how far it has been asked to.
+    /// For a replica, the replication offsets that it has applied and that it has been sent.
     pub applied: u64,
     pub asked: u64,
     pub lag: Span,
@@ -199,13 +206,13 @@ pub(super) struct NodeState {
     pub offset: u64,
     pub is_replica: bool,
     pub blocked: Vec<Blocked>,
-    /// Its latest reply, shared with an equal one that follows: whoever asks for a lock that is held hears what the one before heard.
+    /// Reused for identical replies, which are common while clients poll a held lock.
     pub answered: Arc<Reply>,
-    /// What an observer beside it sees.
+    /// The server's records as last observed.
     pub records: Arc<SharedRecords>,
-    /// The first instant at which one of the records is gone.
+    /// The earliest expiry among the records.
     pub next_gone: Time,
-    /// When time alone changes something else there.
+    /// The time of the scheduled [`Pending::ServerDeadline`].
     pub due: Option<Time>,
 }
 
@@ -230,7 +237,7 @@ impl NodeState {
         }
     }
 
-    /// A reply, shared with the one before if they are equal.
+    /// Wraps a reply in an `Arc`, reusing the previous allocation if the reply is the same.
     pub fn share(&mut self, reply: Reply) -> Arc<Reply> {
         if *self.answered != reply {
             self.answered = Arc::new(reply);
@@ -238,8 +245,10 @@ impl NodeState {
         self.answered.clone()
     }
 
-    /// Whether clients can use it.
+    /// Returns whether the server accepts client requests.
     pub fn serves(&self) -> bool {
         self.up && !self.resting
     }
 }
+//@ Pending.ForClient Client, ForClient ClientItem, served delay_elapsed, HangUp CloseConnection, Ask ResourceRequest, Due ServerDeadline, BlockedTooLong BlockTimeout, Strike Inject, Lift Recovery, Answer ResourceReply, Arrived DeferredReply, InUse EndQuarantine, Drift EndDrift, Slow EndSlowdown, Stopped Paused, stopped paused, timer timer_generation, wakes wake_at, is_timed has_queued_timer, inside critical_sections, is_out_of_play is_inactive, settle complete_request, waited id, resting quarantined, applied applied_offset, asked sent_offset, answered last_reply, next_gone next_expiry, due deadline, share intern_reply, serves is_available
+//@ place position, life incarnation, request_trouble request_fault, reply_trouble reply_fault, ask resource_request, upto up_to

@@ -285,3 +285,4 @@ impl<S: Sink> World<Model, S> {
     }
 }
 //@ remember hash_state, remember_all_but_allowance hash_state_without_budget, remember_allowance hash_budget, remember_allowance.left budget, World.left micros_until, left remaining, remember_client hash_client, remember_node hash_node, remember_clock hash_clock, remember_pending hash_pending, remember_item hash_client_item, is_of_this_life is_current_incarnation, is_told is_observable, serves same_boot, stream master_offset, touched last_event_at, deciding authority, cuts partitions, home observer, memory matcher, open active, rounds polls, popped last_dispatch, stopped paused, inside critical_sections, resting quarantined, applied applied_offset, asked sent_offset, unique idempotency_key
+//@ life incarnation, parts backend, lengths durations, habits profile, lift recovery, request_trouble request_fault, reply_trouble reply_fault, ask resource_request, upto up_to

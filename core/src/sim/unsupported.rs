@@ -1,4 +1,4 @@
-//! What a lock asks of a server that the server's model cannot answer: nothing can be said of such a run.
+//! Detects runs that use a feature which the server models lack. Such a run gets no verdict.
 
 use super::NotApplicable;
 use crate::history::{Event, What};
@@ -6,11 +6,11 @@ use crate::servers;
 use crate::tr;
 use crate::wire::Reply;
 
-/// Whether the models could answer whatever was asked of them.
+/// Checks that the server models supported every executed command.
 ///
 /// # Errors
 ///
-/// [`NotApplicable`] with the first thing that they could not.
+/// Returns [`NotApplicable`] for the first unsupported command.
 pub(crate) fn check_modelled(events: &[Event]) -> Result<(), NotApplicable> {
     let replies = events.iter().filter_map(|event| match &event.what {
         What::Executed { command, reply: Some(reply), .. } => Some((command, reply)),
@@ -21,11 +21,11 @@ pub(crate) fn check_modelled(events: &[Event]) -> Result<(), NotApplicable> {
             && servers::is_beyond_model(error)
         {
             let verb = command.words().first().map(|verb| String::from_utf8_lossy(verb)).unwrap_or_default();
-            // A script's error goes on with where it happened.
+            // Strip the source location from script errors.
             let gap = error.split(" script: ").next().unwrap_or_default();
             let why = tr!(
-                "the simulator cannot answer {verb}: {gap}. Real servers can: --live",
-                "模拟器无法回答 {verb}：{gap}。可以用 --live 在真实的服务器上运行",
+                "the simulator cannot execute {verb}: {gap}. Use --live to run on real servers",
+                "模拟器无法执行 {verb}：{gap}。请使用 --live 在真实服务器上运行",
                 verb = &*verb,
                 gap
             );
@@ -54,13 +54,14 @@ release:
 script take:
     return redis.call('SET', KEYS[1], cjson.encode({ARGV[1]}), 'NX', 'PX', ARGV[2])
 ";
-        let lock = Kind::from_listing("mine", listing).expect("a listing");
-        let text = library::find("expiry/gc-pause").expect("it is built in").text;
-        let scenario = Scenario::parse("expiry/gc-pause", text).expect("it is right");
-        let plan = Arc::new(Plan::new(&scenario, &lock).expect("they go together"));
+        let lock = Kind::from_listing("mine", listing).expect("valid lock definition");
+        let text = library::find("expiry/gc-pause").expect("built-in scenario").text;
+        let scenario = Scenario::parse("expiry/gc-pause", text).expect("valid scenario");
+        let plan = Arc::new(Plan::new(&scenario, &lock).expect("compatible lock"));
         let refused = sim::simulate(plan, Choices::scripted(), 1_000).expect_err("the model has no cjson");
-        let expected =
-            "the simulator cannot answer EVAL: ERR the library 'cjson' is not modelled. Real servers can: --live";
+        let expected = "the simulator cannot execute EVAL: ERR the library 'cjson' is not modelled. \
+             Use --live to run on real servers";
         assert_eq!(refused.why.en, expected);
     }
 }
+//@ check_modelled check_supported, gap reason, listing definition, refused error, a_script_that_uses_what_is_not_modelled_is_not_judged unsupported_lua_library_gives_no_verdict

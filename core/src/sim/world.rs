@@ -1,4 +1,4 @@
-//! The world: time, network, faults and order.
+//! The simulation state and its event loop.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::scenario::Trigger;
 use crate::time::{LocalTime, Time};
 use crate::wire::{ClientId, NodeId};
 
-/// A scenario being played: `P` its clients and servers, `S` whoever looks at what happens.
+/// A run in progress, with backend `P` and event sink `S`.
 #[derive(Educe, Debug)]
 #[educe(Clone)]
 pub struct World<P, S> {
@@ -33,37 +33,41 @@ pub struct World<P, S> {
     pub(super) queue: Queue<Pending>,
     pub(super) clients: Vec<ClientState>,
     pub(super) nodes: Vec<NodeState>,
-    /// The server that clients find when they ask for the master.
+    /// The master that clients are routed to.
     pub(super) master: NodeId,
-    /// The server whose records decide who holds a lock: the master, or after its death the one that will follow it.
+    /// The server whose records determine the lock holder: the master or, during a failover, its successor.
     pub(super) deciding: NodeId,
     pub(super) cuts: Vec<(Machine, Machine)>,
     pub(super) grants: SmallVec<[GrantTracker; 1]>,
-    /// When the next lease or record ends by itself.
+    /// The earliest expiry of any lease or record.
     pub(super) next_ending: Time,
     pub(super) home: Option<Home>,
     pub(super) armed: Vec<Armed>,
     pub(super) memory: Memory,
-    /// Faults whose trigger has just come: they strike at the next safe place, before anything else happens.
+    /// The faults triggered by the latest events. They are injected at the next safe point in the current step.
     pub(super) struck: Vec<usize>,
     pub(super) commands: u64,
-    /// How many events there have been.
+    /// The number of events emitted so far.
     pub(super) seen: u32,
-    /// Who places faults in a search; `None`: the faults are the plan's.
+    /// `None` if the faults come from the plan.
     pub(super) adversary: Option<Adversary>,
 }
 
-/// Whether a world goes on.
+/// The status of a run after a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
-    /// Something happened; there may be more.
+    /// There may be more events.
     Going,
-    /// It is over.
+    /// The run has ended.
     Over(EndReason),
 }
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// A world at its start, before anything has happened.
+    /// Creates a world at time zero and executes the plan's setup commands.
+    ///
+    /// # Errors
+    ///
+    /// Propagates backend errors.
     pub fn new(plan: Arc<Plan>, parts: P, sink: S, choices: Choices) -> Result<World<P, S>, P::Error> {
         let clients = plan.clients.iter().map(|client| ClientState::new(client.clock)).collect();
         let nodes = plan.nodes.iter().map(|node| NodeState::new(node.clock, node.is_replica, node.lag)).collect();
@@ -97,7 +101,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(world)
     }
 
-    /// Puts the first events into the queue: faults by the clock, and the clients' starts.
+    /// Executes the setup commands and schedules the timed faults and client starts.
     fn set_up(&mut self) -> Result<(), P::Error> {
         let plan = self.plan.clone();
         for (machine, error) in plan.wrong_clocks() {
@@ -118,20 +122,24 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(())
     }
 
-    /// Lets the next thing happen.
+    /// Advances time to the next event and dispatches it.
+    ///
+    /// # Errors
+    ///
+    /// Propagates backend errors.
     pub fn step(&mut self) -> Result<Progress, P::Error> {
         let Some(next) = self.queue.next_time().or_else(|| self.ending_before_who_waits()) else {
             return Ok(Progress::Over(EndReason::Quiet));
         };
         let until = self.plan.until.filter(|until| next > *until);
         self.pass(until.unwrap_or(next))?;
-        // A lease that ended on the way may have set something going that happens in time.
+        // An expiry may have scheduled a new event before the time limit.
         if let Some(until) = until
             && self.queue.next_time().is_none_or(|next| next > until)
         {
             return Ok(Progress::Over(EndReason::Until));
         }
-        // What was next may have been the end of a lease, which has come on the way.
+        // If the next event was an expiry, advancing time has already processed it.
         if self.queue.next_time().is_none_or(|next| next > self.now) {
             return Ok(Progress::Going);
         }
@@ -141,13 +149,18 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(Progress::Going)
     }
 
-    /// The next end of a lease or a record while a client still waits for something, with nothing else left to happen: how long a lock is free and wanted shows only behind it.
+    /// Returns the next expiry if any client is still active. A run with an empty queue continues until then, so that
+    /// the history shows a client waiting for a lock that has become free.
     fn ending_before_who_waits(&self) -> Option<Time> {
         let any_waits = self.clients.iter().any(|client| !client.is_out_of_play());
         (any_waits && self.next_ending != Time::NEVER).then_some(self.next_ending)
     }
 
-    /// Plays to the end, at most `bound` steps.
+    /// Runs until the end or for `max_steps` steps, then emits the end event.
+    ///
+    /// # Errors
+    ///
+    /// Propagates backend errors.
     pub fn play(&mut self, bound: u64) -> Result<EndReason, P::Error> {
         for _ in 0..bound {
             if let Progress::Over(reason) = self.step()? {
@@ -161,42 +174,42 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(EndReason::Bound)
     }
 
-    /// How many commands servers have run for clients.
+    /// Returns the number of client commands that the servers have executed.
     pub fn commands(&self) -> u64 {
         self.commands
     }
 
-    /// The choices made so far.
+    /// Returns the choices made so far.
     pub fn choices(&self) -> &Choices {
         &self.choices
     }
 
-    /// The choices, for whoever makes them.
+    /// Returns the choice source, so that a search can set the next choices.
     pub fn choices_mut(&mut self) -> &mut Choices {
         &mut self.choices
     }
 
-    /// Whoever looks.
+    /// Returns the event sink.
     pub fn sink(&self) -> &S {
         &self.sink
     }
 
-    /// Whoever looks, to be told something by its owner.
+    /// Returns the event sink mutably.
     pub fn sink_mut(&mut self) -> &mut S {
         &mut self.sink
     }
 
-    /// True time.
+    /// Returns the global time, which clock faults do not affect.
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// Gives back whoever looked.
+    /// Consumes the world and returns its event sink.
     pub fn into_sink(self) -> S {
         self.sink
     }
 
-    /// The next event: where several are simultaneous and a choice is wanted, whichever is chosen.
+    /// Removes the next event from the queue. The order of simultaneous events may be a choice point.
     pub(super) fn pop(&mut self) -> Pending {
         let popped = if self.plan.order_is_chosen {
             let count = self.queue.simultaneous();
@@ -208,7 +221,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         } else {
             self.queue.pop()
         };
-        popped.expect("a queue with a next time has a next event")
+        popped.expect("the queue is not empty")
     }
 
     pub(super) fn happen(&mut self, item: Pending) -> Result<(), P::Error> {
@@ -230,7 +243,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Reports an event to whoever looks, and to the faults that wait for one.
+    /// Passes an event to the sink and the fault triggers. The event is only constructed if either needs it.
     pub(super) fn emit(&mut self, what: impl FnOnce() -> What) {
         self.seen += 1;
         if !S::LOOKS && self.armed.is_empty() {
@@ -266,7 +279,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.memory.keep(event);
     }
 
-    /// Strikes what has been triggered, or puts it off by its `plus`.
+    /// Injects the triggered faults, or schedules those whose trigger has an offset.
     #[inline]
     pub(super) fn strike_due(&mut self) -> Result<(), P::Error> {
         if self.struck.is_empty() { Ok(()) } else { self.strike_struck() }
@@ -286,12 +299,12 @@ impl<P: Parts, S: Sink> World<P, S> {
         Ok(())
     }
 
-    /// What a client's clocks show now.
+    /// Reads a client's clock.
     pub(super) fn local(&self, client: ClientId) -> LocalTime {
         self.clients[usize::from(client.0)].clock.read(self.now)
     }
 
-    /// Whether a client's process takes part at all now.
+    /// Returns whether a client's process is up and not paused.
     pub(super) fn runs(&self, client: ClientId) -> bool {
         let state = &self.clients[usize::from(client.0)];
         state.up && state.stopped != Stopped::Process
@@ -305,7 +318,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         &mut self.nodes[usize::from(node.0)]
     }
 
-    /// A server's clock at the present instant, for the parts. Takes a copy of the clock, so that the parts can be borrowed beside it.
+    /// Calls the backend with the context for `node`.
     pub(super) fn with_clock<T>(&mut self, node: NodeId, act: impl FnOnce(&mut P, Instant<'_>) -> T) -> T {
         let clock = self.nodes[usize::from(node.0)].clock;
         act(&mut self.parts, Instant { node, now: self.now, clock: &clock })
@@ -316,3 +329,5 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.queue.push(at, Rank::client(client), Pending::ForClient { client, life, item });
     }
 }
+//@ deciding authority, cuts partitions, next_ending next_expiry, home observer, memory matcher, struck triggered, commands command_count, seen event_count, Going Running, Over Finished, ending_before_who_waits next_expiry_if_active, any_waits any_active, play run_to_end, bound max_steps, happen dispatch, what make_event, arm match_triggers, strike_due inject_triggered, strike_struck drain_triggered, plus offset, local local_time, runs is_running, with_clock with_backend, act call, later schedule_for_client
+//@ life incarnation, parts backend, lift recovery, ask resource_request, upto up_to

@@ -1,4 +1,4 @@
-//! What a worker is told, and what it wants. The contract is that of [`crate::locks::LockClient`], one floor up.
+//! A worker's inputs and outputs. They follow the same contract as those of [`crate::locks::LockClient`].
 
 use std::sync::Arc;
 
@@ -7,87 +7,89 @@ use crate::history::{ClientEvent, Code, Outcome, Phase};
 use crate::resource::Ask;
 use crate::wire::{Command, NodeId, Reply, RequestId};
 
-/// What a worker is told.
+/// An input to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Input {
-    /// Begin the steps, from the first (again after a crash and restart).
+    /// Start from the first step. Also sent after a restart.
     Start,
-    /// A server answered.
+    /// A server replied.
     Reply {
-        /// What it answers.
+        /// The request id.
         request: RequestId,
-        /// The answer.
+        /// The reply.
         reply: Reply,
     },
-    /// The resource answered.
+    /// The standalone resource replied.
     Answer {
-        /// What it answers.
+        /// The request id.
         request: RequestId,
-        /// The answer.
+        /// The result of the request.
         outcome: Outcome,
     },
     /// A server pushed a message.
     Push {
-        /// Which server.
+        /// The sender.
         from: NodeId,
         /// The message.
         message: Reply,
     },
-    /// A request cannot be answered: the connection is refused or reset.
+    /// A request failed because its connection was refused or reset.
     Disconnected {
-        /// Which request.
+        /// The request id.
         request: RequestId,
     },
-    /// The work stops while the process goes on (a pause of one task), or goes on again.
+    /// Suspend (`true`) or resume (`false`) the steps. Lock clients and their watchdogs keep running.
     Suspend(bool),
-    /// The instant of the last [`Output::Wait`] has come.
+    /// The deadline of the last [`Output::Wait`] has been reached.
     Timer,
-    /// The answer to [`Output::Choose`].
+    /// The result of an [`Output::Choose`].
     Chosen(u32),
 }
 
-const _: () = assert!(size_of::<Output>() <= 56, "outputs are moved at every step: what is large and rare is shared");
+const _: () = assert!(size_of::<Output>() <= 56, "outputs are moved on every step; put large payloads in an Arc");
 
-/// What a worker wants.
+/// An action that a worker requests from its driver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Output {
     /// Send this command to a server.
     Send {
-        /// To whom.
+        /// The destination.
         to: NodeId,
-        /// Its number.
+        /// The request id.
         request: RequestId,
-        /// What it is for.
+        /// The purpose of the command.
         phase: Phase,
-        /// The line of the listing that sends it.
+        /// The location in the lock definition that sends the command.
         code: Option<Code>,
         /// The command.
         command: Arc<Command>,
     },
-    /// Ask the resource.
+    /// Send a request to the standalone resource.
     Ask {
-        /// Its number.
+        /// The request id.
         request: RequestId,
-        /// What is asked.
+        /// The request.
         ask: Arc<Ask>,
     },
-    /// The answer to this request is no longer wanted: drop its connection.
+    /// Abandon a request and close its connection.
     Cancel {
-        /// Which request.
+        /// The request id.
         request: RequestId,
     },
-    /// This happened.
+    /// Record an event in the history.
     Event(ClientEvent),
-    /// Pick an index below `count`; answered at once by [`Input::Chosen`].
+    /// Choose an index below `count`. The next input must be [`Input::Chosen`].
     Choose {
-        /// What is chosen.
+        /// The kind of choice.
         label: ChoiceLabel,
-        /// How many there are, at least 1.
+        /// The number of alternatives, at least 1.
         count: u32,
     },
-    /// Nothing more to do until an input comes, or until the local monotonic clock shows `until`.
+    /// Wait for the next input, or until the deadline.
     Wait {
-        /// The local monotonic instant in microseconds.
+        /// The deadline, in microseconds on the client's monotonic clock.
         until: Option<i64>,
     },
 }
+//@ Answer ResourceReply, Ask ResourceRequest
+//@ ask resource_request

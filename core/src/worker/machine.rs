@@ -1,4 +1,4 @@
-//! The machine that takes a client through its steps.
+//! The worker state machine.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,24 +10,24 @@ use crate::locks::{self, LockClient};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Reply, RequestId};
 
-/// What the worker is doing.
+/// The worker's progress within the current step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Doing {
-    /// Nothing: not started, or done.
+    /// Not started, or finished.
     Idle,
-    /// The next step is due.
+    /// Ready to emit the event that announces the next step.
     Ready,
-    /// The next step has been announced and is due.
+    /// Ready to execute the announced step. A fault can be injected in between.
     Announced,
-    /// Waiting for a lock client to acquire, release or look.
+    /// Waiting for a lock client to acquire, release or check the lock.
     Lock { slot: usize },
-    /// Waiting until a local monotonic instant: work, a delay before a retry, the next run.
+    /// Waiting for a local monotonic time: the end of work, of a retry delay or of the interval between runs.
     Until { at: i64, then: Then },
-    /// Waiting for the resource, at most until `deadline`.
+    /// Waiting for the resource to reply.
     Asking { request: RequestId, deadline: Option<i64> },
 }
 
-/// What follows a wait.
+/// The action that follows a sleep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Then {
     NextStep,
@@ -35,36 +35,40 @@ pub(super) enum Then {
     NextRun,
 }
 
-/// A client at work. Generic over its lock client, so that both can be tested apart.
+/// Executes a client's steps using lock clients of type `L`.
 ///
-/// Contract: that of [`LockClient`], with one addition: `poll` is given the local time too, since a pause may lie between two outputs and
-/// the next step begins after it.
+/// The contract is that of [`LockClient`], except that `poll` also takes the local time. The client may be paused
+/// between two outputs, and the next step then starts after the pause.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Worker<L> {
     pub(super) plan: Arc<Plan>,
     pub(super) slots: Vec<Slot<L>>,
     pub(super) doing: Doing,
-    /// Leaving out the remaining steps, as after a failure: only unlocking what is held.
+    /// Whether the worker is skipping the remaining steps and only releasing its locks.
     pub(super) stopping: bool,
-    /// The work is suspended while the process goes on.
+    /// See [`Input::Suspend`].
     pub(super) suspended: bool,
     pub(super) position: usize,
     pub(super) run: u32,
     pub(super) run_started: i64,
     pub(super) holds: u32,
-    /// How many writes of this run have been refused.
+    /// The number of rejected writes in this run.
     pub(super) rejected: u32,
-    /// What was read last: version and value.
+    /// The version and value from the last read.
     pub(super) read: Option<(u32, Arc<str>)>,
     pub(super) next_request: u32,
     pub(super) outputs: VecDeque<Output>,
-    /// Which slot asked for a choice.
+    /// The slot that is waiting for [`Input::Chosen`].
     pub(super) choosing: Option<usize>,
 }
 
 impl<L: LockClient> Worker<L> {
-    /// A worker that waits for [`Input::Start`]. `locks` has one client for each of the plan's slots, at most 15; `holds` counts the holds of
-    /// earlier lives of this client.
+    /// Creates a worker that waits for [`Input::Start`]. `holds` is the number of critical sections that earlier
+    /// incarnations of this client entered.
+    ///
+    /// # Panics
+    ///
+    /// Panics unless `locks` has one client for each lock in the plan, and at most 15.
     pub fn new(plan: Arc<Plan>, locks: Vec<L>, holds: u32) -> Worker<L> {
         assert_eq!(plan.locks.len(), locks.len(), "a worker has one lock client for each slot");
         assert!(locks.len() <= OWN, "a worker has at most 15 locks");
@@ -88,12 +92,12 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// The lock clients, by slot.
+    /// Iterates over the lock clients in slot order.
     pub fn locks(&self) -> impl Iterator<Item = &L> {
         self.slots.iter().map(|slot| &slot.client)
     }
 
-    /// Takes one input at the client's own local time.
+    /// Handles one input at the client's local time.
     pub fn handle(&mut self, now: LocalTime, input: Input) {
         match input {
             Input::Start => self.start_run(now),
@@ -124,13 +128,13 @@ impl<L: LockClient> Worker<L> {
                 self.timer(now);
             }
             Input::Chosen(index) => {
-                let slot = self.choosing.take().expect("a choice is answered only after it was asked for");
+                let slot = self.choosing.take().expect("Input::Chosen follows Output::Choose");
                 self.tell(slot, now, locks::Input::Chosen(index));
             }
         }
     }
 
-    /// Gives the next output.
+    /// Returns the next output.
     pub fn poll(&mut self, now: LocalTime) -> Output {
         loop {
             if let Some(output) = self.outputs.pop_front() {
@@ -150,7 +154,7 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// Takes one output of a lock client; `None` when it had nothing for the outside. What it reports comes before what the worker makes of it.
+    /// Polls a lock client, returning `None` once it waits. A lock event precedes the worker events that it causes.
     fn drain(&mut self, slot: usize, now: LocalTime) -> Option<Output> {
         match self.slots[slot].client.poll() {
             locks::Output::Send { to, request, phase, code, command } => {
@@ -213,7 +217,7 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// Whoever goes on without the lock acts as its holder all the same.
+    /// A client that fails open enters the critical section without the lock.
     fn refused(&mut self, slot: usize) {
         if self.plan.when_refused == Reaction::GoOn && self.slots[slot].inside.is_none() {
             self.enter(slot);
@@ -243,7 +247,7 @@ impl<L: LockClient> Worker<L> {
         self.outputs.push_back(Output::Event(ClientEvent::Left { lock, hold, why }));
     }
 
-    /// Begins the next step: first announces it, then, at the next call, does it.
+    /// Announces the next step, or executes it if it has been announced.
     fn advance(&mut self, now: LocalTime) {
         if self.stopping {
             return self.unlock_or_finish(now);
@@ -263,7 +267,7 @@ impl<L: LockClient> Worker<L> {
             Step::Unlock { slot } if self.slots[usize::from(slot)].inside.is_some() => {
                 self.release(usize::from(slot), now)
             }
-            // Without the lock (it was lost, or refused and the client went on) there is nothing to give back.
+            // The lock was lost or never acquired, so there is nothing to release.
             Step::Unlock { .. } => self.next_step(),
             Step::Work(span) => {
                 self.doing = Doing::Until { at: now.monotonic.saturating_add(span.0 as i64), then: Then::NextStep };
@@ -290,7 +294,7 @@ impl<L: LockClient> Worker<L> {
         self.tell(slot, now, locks::Input::Release);
     }
 
-    /// After a failure: gives back what is held, the last first, then finishes.
+    /// While aborting, releases the held locks in reverse slot order and then finishes.
     fn unlock_or_finish(&mut self, now: LocalTime) {
         match self.slots.iter().rposition(|slot| slot.inside.is_some()) {
             Some(slot) => self.release(slot, now),
@@ -311,7 +315,7 @@ impl<L: LockClient> Worker<L> {
     }
 
     fn start_run(&mut self, now: LocalTime) {
-        // A scheduled job's runs keep their beat even where one of them starts late.
+        // Periodic runs follow a fixed-rate schedule, even after a late start.
         let due = self.run_started.saturating_add(self.plan.every.0 as i64);
         let on_beat = self.run > 0 && self.plan.every > Span::ZERO;
         self.run_started = if on_beat { due } else { now.monotonic };
@@ -338,7 +342,7 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// Does what the plan says for a failed step.
+    /// Applies the configured reaction to a failed step.
     pub(super) fn react(&mut self, reaction: Reaction, now: LocalTime) {
         self.doing = Doing::Ready;
         match reaction {
@@ -351,7 +355,7 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// Goes back to the last read before the present step; without one the step itself is repeated.
+    /// Rewinds to the most recent `read` step, or repeats the current step if there is none.
     pub(super) fn rewind_to_read(&mut self) {
         let before = &self.plan.steps[..=self.position];
         self.position = before.iter().rposition(|step| *step == Step::Read).unwrap_or(self.position);
@@ -376,7 +380,7 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// When it is done with what it does by itself.
+    /// Returns when the current work or sleep ends, in microseconds on the client's monotonic clock.
     pub fn busy_until(&self) -> Option<i64> {
         match self.doing {
             Doing::Until { at, .. } if !self.suspended => Some(at),
@@ -397,20 +401,19 @@ impl<L: LockClient> Worker<L> {
         self.slots[slot].drained = false;
     }
 
-    /// What the client is inside of, which it shows to the resource: its innermost hold and its token.
+    /// Returns the hold number (0 if none) and fencing token of the innermost critical section.
     pub(super) fn proof(&self) -> (u32, Option<crate::history::Token>) {
         let inside = self.slots.iter().rev().find(|slot| slot.inside.is_some());
-        // Whoever lost its lock or never had it still shows what it last got.
+        // Outside a critical section, the client still sends the last token that it received.
         let shown = inside.or_else(|| self.slots.iter().rev().find(|slot| slot.token.is_some()));
         shown.map_or((0, None), |slot| (slot.inside.unwrap_or(0), slot.token.clone()))
     }
 
-    /// How far the run is: its number, from 1.
+    /// Returns the number of the current run, starting at 1.
     pub(super) fn run(&self) -> u32 {
         self.run
     }
 
-    /// The step that is being done.
     pub(super) fn step(&self) -> Step {
         self.plan.steps[self.position]
     }
@@ -420,3 +423,5 @@ impl<L: LockClient> Worker<L> {
         self.answered(request, outcome);
     }
 }
+//@ Doing State, doing state, Lock AwaitingLock, Until Sleeping, Asking AwaitingResource, Then AfterSleep, stopping aborting, stop abort, read last_read, lock_reported on_lock_event, waited_for is_awaited, refused on_acquire_failed, why reason, on_beat is_periodic, timer on_timer, own worker_deadline, tell forward_to_lock, proof hold_and_token, inside innermost, shown source, Worker.step current_step, service_answered on_colocated_reply
+//@ most max

@@ -1,4 +1,6 @@
-//! The application: a client's steps on top of its lock clients. The same code runs simulated and live.
+//! The application side of a client: executes the scenario's steps using one or more lock clients.
+//!
+//! [`Worker`] is a sans-IO state machine, so simulated and live runs use the same code.
 
 mod io;
 mod machine;

@@ -1,4 +1,4 @@
-//! What one client is made with.
+//! Worker configuration.
 
 use std::sync::Arc;
 
@@ -8,51 +8,51 @@ use crate::resource::Statements;
 use crate::time::Span;
 use crate::wire::{LockId, NodeId};
 
-/// A client's part of the scenario, as its worker needs it.
+/// The scenario settings that one worker needs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Plan {
-    /// Its name, which a register keeps.
+    /// The client name, which a write appends to a register.
     pub name: Arc<str>,
-    /// Its steps.
+    /// The steps of one run.
     pub steps: Vec<Step>,
-    /// Its steps as the scenario writes them, for the history.
+    /// The steps in scenario syntax, for the history.
     pub labels: Vec<Arc<str>>,
-    /// How often it does them.
+    /// The number of times to run the steps.
     pub runs: u32,
-    /// The time from one start to the next; zero: at once.
+    /// The interval between run starts. Zero runs them back to back.
     pub every: Span,
-    /// The locks by slot, and whether its holds there exclude all others.
+    /// The lock id and mode of each slot.
     pub locks: Vec<(LockId, Mode)>,
-    /// How long it waits for a lock.
+    /// The acquire timeout, or `None` to wait forever.
     pub wait: Option<Span>,
-    /// The pause before a step is tried again.
+    /// The delay before a failed step is retried.
     pub retry: Span,
-    /// How long it waits for the resource.
+    /// The timeout for resource requests, or `None` to wait forever.
     pub timeout: Option<Span>,
-    /// The cell it works on, and the cell's name.
+    /// The id and name of the resource cell to access.
     pub cell: (CellId, Arc<str>),
-    /// What the resource is.
+    /// The kind of resource.
     pub kind: ResourceKind,
-    /// What it adds to a ledger.
+    /// The amount that a write adds to a ledger.
     pub amount: i64,
-    /// Where the resource lives.
+    /// The location of the resource.
     pub home: Home,
-    /// When it does not get the lock.
+    /// The reaction to a failed acquire.
     pub when_refused: Reaction,
-    /// When it learns that the lock is lost.
+    /// The reaction to detecting that the lock is lost.
     pub when_lost: Reaction,
-    /// When the resource refuses.
+    /// The reaction to a request that the resource rejects.
     pub when_rejected: Reaction,
-    /// How many refused writes it tries again at most, the first try counted; `None`: any number.
+    /// The maximum number of attempts at a rejected write, including the first. `None` is unlimited.
     pub attempts: Option<u32>,
-    /// When the resource does not answer.
+    /// The reaction to a resource request that times out or is disconnected.
     pub when_unanswered: Reaction,
 }
 
-/// Where the resource lives.
+/// The location of the protected resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Home {
-    /// On a server of its own.
+    /// On a separate server.
     Own,
     /// In the lock's Redis.
     Redis(NodeId),
@@ -60,14 +60,15 @@ pub enum Home {
     Database(NodeId, Statements),
 }
 
-/// What a client does when something goes against it.
+/// A client's reaction to a failure.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reaction {
-    /// It leaves out the rest of its steps (and gives back what it holds).
+    /// Skip the remaining steps and release any held locks.
     #[default]
     Stop,
-    /// It goes on as if nothing had happened.
+    /// Ignore the failure and continue with the next step.
     GoOn,
-    /// It tries again: the step that failed, or for a refused write from the last read before it.
+    /// Retry the failed step. A rejected write is retried from the preceding read.
     Retry,
 }
+//@ Home ResourceLocation, home location, Own Standalone, GoOn Continue

@@ -1,4 +1,4 @@
-//! How a worker asks the resource, and what it makes of the answer.
+//! Builds a worker's resource requests and handles the replies.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::time::LocalTime;
 use crate::wire::{Command, Reply, RequestId};
 
 impl<L: LockClient> Worker<L> {
-    /// Asks the resource for a step that needs it.
+    /// Sends the request for a `read`, `write`, `atomic` or `call` step.
     pub(super) fn ask(&mut self, step: Step, now: LocalTime) {
         let write = match step {
             Step::Write => self.computed(),
@@ -42,7 +42,7 @@ impl<L: LockClient> Worker<L> {
         });
     }
 
-    /// What this client makes of the value that it read.
+    /// Returns the version that was last read and the new value computed from it.
     fn computed(&self) -> Option<(u32, Arc<str>)> {
         let (base, value) = self.read.as_ref()?;
         Some((*base, changed(self.plan.kind, value, &self.plan.name, self.plan.amount)))
@@ -54,9 +54,8 @@ impl<L: LockClient> Worker<L> {
         Ask { hold, cell: self.plan.cell.0, operation: operation(step), token, write, amount: self.plan.amount, unique }
     }
 
-    /// What makes a write unique.
     fn unique(&self) -> Arc<str> {
-        // A job is the same whoever does it; anything else is this client's own doing.
+        // All clients share the key for a run of a job. Other writes have a key per client.
         let what = match self.plan.kind {
             ResourceKind::Job => &self.plan.cell.1,
             _ => &self.plan.name,
@@ -105,7 +104,7 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// What a service's reply means for a step on a resource that lives there.
+    /// Interprets a reply from a colocated resource.
     pub(super) fn outcome(&self, reply: &Reply) -> Outcome {
         let step = self.step();
         match self.plan.home {
@@ -114,7 +113,7 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// Takes the resource's answer; one that is no longer waited for is ignored.
+    /// Handles the result of a resource request, unless the request has been abandoned.
     pub(super) fn answered(&mut self, request: RequestId, outcome: Outcome) {
         if !matches!(self.doing, Doing::Asking { request: waited, .. } if waited == request) {
             return;
@@ -158,7 +157,7 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// The answer will not come.
+    /// Handles a resource request that timed out or was disconnected.
     pub(super) fn unanswered(&mut self, now: LocalTime, request: RequestId) {
         if !matches!(self.doing, Doing::Asking { request: waited, .. } if waited == request) {
             return;
@@ -168,7 +167,6 @@ impl<L: LockClient> Worker<L> {
     }
 }
 
-/// What a step asks of the resource.
 fn operation(step: Step) -> Operation {
     match step {
         Step::Read => Operation::Read,
@@ -190,3 +188,5 @@ fn redis_outcome(step: Step, reply: &Reply) -> Outcome {
         }
     }
 }
+//@ ask send_resource_request, computed pending_write, Worker.request build_request, unique idempotency_key, what prefix, Worker.outcome parse_outcome, answered on_resource_reply, waited pending, remember update_last_read, effected result, unanswered on_resource_failure
+//@ most max

@@ -1,24 +1,23 @@
-//! One lock of a worker: its client, and what the worker knows of it.
+//! Per-lock worker state, and the request ids that multiplex several lock clients.
 
 use crate::history::{Mode, Token};
 use crate::locks::LockRequest;
 use crate::wire::{LockId, RequestId};
 
-/// What the worker knows of one of its locks.
+/// One of a worker's locks.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Slot<L> {
     pub lock: LockId,
-    /// Whether its holds exclude all others.
     pub mode: Mode,
     pub client: L,
-    /// The hold that it is inside of; `None`: outside.
+    /// The number of the current critical section, or `None` outside of one.
     pub inside: Option<u32>,
-    /// It is inside although it was refused: nothing is to be given back.
+    /// Whether the worker entered after a failed acquire, and so has nothing to release.
     pub without_lock: bool,
-    /// How often it has entered without leaving.
+    /// The reentrancy depth.
     pub depth: u32,
     pub token: Option<Token>,
-    /// The client has been drained since its last input, and wants a timer then.
+    /// Whether the lock client has returned `Wait` since its last input. `until` is the deadline of that wait.
     pub drained: bool,
     pub until: Option<i64>,
 }
@@ -32,15 +31,16 @@ impl<L> Slot<L> {
 
 const SLOT_SHIFT: u32 = 28;
 
-/// The worker's number for a request of the lock in `slot`; its own requests are numbered with slot 15.
+/// Combines a slot (top 4 bits) and a lock client's request number into a request id.
 pub(super) fn request_id(slot: usize, request: LockRequest) -> RequestId {
     RequestId(((slot as u32) << SLOT_SHIFT) | (request.0 & ((1 << SLOT_SHIFT) - 1)))
 }
 
-/// The slot and the lock client's number of a request; slot 15 is the worker itself.
+/// The inverse of [`request_id`].
 pub(super) fn split_request(request: RequestId) -> (usize, LockRequest) {
     ((request.0 >> SLOT_SHIFT) as usize, LockRequest(request.0 & ((1 << SLOT_SHIFT) - 1)))
 }
 
-/// The slot that stands for the worker's own requests.
+/// The slot number reserved for resource requests.
 pub(super) const OWN: usize = 15;
+//@ inside hold, OWN RESOURCE_SLOT

@@ -1,36 +1,36 @@
-//! One step of a client, as the scenario writes it.
+//! The steps that a scenario can give a client.
 
 use std::fmt;
 
 use crate::time::Span;
 
-/// One step of a client. `slot` counts the client's locks from 0; most have only one.
+/// One step of a client. Most clients have a single lock, in slot 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Step {
-    /// `lock`: wait for the lock (or enter it once more); without it the remaining steps are skipped.
+    /// `lock`: acquires or re-enters the lock. By default, a failure skips the remaining steps.
     Lock {
-        /// Which lock.
+        /// An index into the client's locks.
         slot: u8,
     },
-    /// `unlock`: give it back.
+    /// `unlock`: releases the lock.
     Unlock {
-        /// Which lock.
+        /// An index into the client's locks.
         slot: u8,
     },
-    /// `check`: ask the lock's service whether the lock is still held; stop if it is not.
+    /// `check`: queries the lock service and aborts if the client no longer holds the lock.
     Check {
-        /// Which lock.
+        /// An index into the client's locks.
         slot: u8,
     },
-    /// `read`: read the resource.
+    /// `read`: reads the resource.
     Read,
-    /// `3s`: compute for so long.
+    /// A duration such as `3s`: works for that long.
     Work(Span),
-    /// `write`: store what was read, changed by this client.
+    /// `write`: writes a new value computed from the last read.
     Write,
-    /// `atomic`: check and change in one atomic step at the resource, without a read.
+    /// `atomic`: performs an atomic read-modify-write on the resource.
     Atomic,
-    /// `call`: call a third party that cannot check anything.
+    /// `call`: causes a side effect in an external system that has no guard.
     Call,
 }
 
@@ -52,3 +52,4 @@ impl fmt::Display for Step {
         }
     }
 }
+//@ word name

@@ -1,4 +1,4 @@
-//! A client that goes on without the lock acts as its holder, and has nothing to give back.
+//! A client that fails open enters the critical section without the lock and sends no release.
 
 use locklab_core::check::{Property, Report, Verdict, check, happened};
 use locklab_core::history::History;
@@ -6,7 +6,7 @@ use locklab_core::time::Span;
 
 use crate::stage;
 
-/// A works for 3 s; B comes at 1 s, does not wait, and does these steps.
+/// Runs a scenario in which A holds the lock for 3 s, while B starts `steps` at 1 s and never waits for the lock.
 fn played(steps: &str) -> (History, Report) {
     let text = format!(
         r#"
@@ -36,7 +36,7 @@ fn who_goes_on_without_the_lock_is_inside_without_a_lease() {
     let (history, report) = played(r#""lock", "1s", "unlock", "1s""#);
     assert_eq!(report.totals.overlap, Span::from_secs(1));
     assert_eq!(report.totals.overrun, Span::from_secs(1));
-    assert_eq!((report.totals.grants, report.totals.false_success), (1, 0), "nobody told B that it had the lock");
+    assert_eq!((report.totals.grants, report.totals.false_success), (1, 0), "B's acquire never reported success");
     assert_eq!(happened(&history, "B.release-executed"), Ok(false));
     assert_eq!(happened(&history, "B.finished"), Ok(true));
 }
@@ -55,3 +55,4 @@ fn who_is_refused_twice_is_inside_once() {
     let (_, report) = played(r#""lock", "500ms", "lock", "500ms", "unlock", "1s", "unlock""#);
     assert_eq!(report.totals.overlap, Span::from_secs(1));
 }
+//@ played run_steps, who_goes_on_without_the_lock_is_inside_without_a_lease failing_open_enters_the_critical_section_without_a_lease, who_gets_the_lock_in_the_end_gives_it_back_once lock_acquired_after_failing_open_is_released_once, who_is_refused_twice_is_inside_once failing_open_twice_enters_the_critical_section_once

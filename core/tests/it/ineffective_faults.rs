@@ -1,11 +1,11 @@
-//! Faults that do nothing: a lock that met no fault has withstood none, and the run says so.
+//! Faults that have no effect must be reported, since the run does not show that the lock tolerates them.
 
 use locklab_core::check::{Report, check};
 use locklab_core::scenario::Scenario;
 
 use crate::stage;
 
-/// Two clients, one after the other, and these faults.
+/// Builds a two-client scenario with the given faults and extra expectations.
 fn scenario(faults: &str, expected: &str) -> Scenario {
     let text = format!(
         r#"
@@ -33,7 +33,7 @@ fn scenario(faults: &str, expected: &str) -> Scenario {
     stage::scenario("fault", &text)
 }
 
-/// What is said of the run, and how it differs from what is expected.
+/// Returns the run's report and its differences from the expectations.
 fn played(faults: &str, expected: &str) -> (Report, Vec<String>) {
     let scenario = scenario(faults, expected);
     let run = stage::run(&scenario, "token-lua");
@@ -98,3 +98,4 @@ fn a_run_without_its_fault_is_as_expected_only_where_the_scenario_says_so() {
     let strikes = r#"{ pause = "A", at = "A.acquired", for = "1s" }"#;
     assert_eq!(played(strikes, "unstruck = [1]").1, ["fault 1 was expected to do nothing, and struck"]);
 }
+//@ played run_with_faults, unstruck fault, said sentence, again text, twice pause_after_crash, strikes effective, a_fault_whose_moment_never_comes_is_named untriggered_fault_is_reported, who_begins_another_run_can_be_stopped_again client_can_be_paused_in_its_second_run, a_fault_that_finds_nothing_to_strike_is_named fault_without_a_target_is_reported, a_run_without_its_fault_is_as_expected_only_where_the_scenario_says_so ineffective_fault_fails_the_run_unless_expected

@@ -1,4 +1,4 @@
-//! What the model of Redis does beyond single replies: expiry, replication, restarts, blocking, what an observer sees.
+//! Stateful behavior of the Redis model: expiry, replication, restarts, blocking commands and records.
 
 use locklab_core::servers::redis::{
     Blocked, Cause, Change, Delivery, Execution, Kept, Link, Outcome, Redis, ScriptBudget, Scripting, Settings,
@@ -13,7 +13,7 @@ fn at(millis: i64) -> LocalTime {
     LocalTime { wall: millis * 1_000, monotonic: millis * 1_000 }
 }
 
-/// Runs a line of words at a millisecond of the server's clock.
+/// Executes a space-separated command at `millis` on the server's clock.
 fn run(redis: &mut Redis, millis: i64, client: ClientId, line: &str) -> Execution {
     redis.execute(at(millis), Some(client), &Command::new(line.split(' ')))
 }
@@ -29,7 +29,7 @@ fn stream(execution: &Execution) -> Vec<String> {
     execution.effects.iter().map(ToString::to_string).collect()
 }
 
-/// Applies what happened on the master, in order, at the replica's own time.
+/// Applies the master's effects at `millis` on the replica's clock.
 fn apply(replica: &mut Redis, millis: i64, execution: &Execution) {
     for effect in &execution.effects {
         replica.apply(at(millis), effect);
@@ -50,7 +50,7 @@ fn a_key_is_present_at_its_expiry_and_gone_a_millisecond_later() {
     assert_eq!(reply(&mut redis, 100, B, "PTTL lock"), "(integer) 0");
     assert_eq!(reply(&mut redis, 100, B, "SET lock B NX PX 100"), "(nil)");
     assert_eq!(reply(&mut redis, 101, B, "SET lock B NX PX 100"), "OK");
-    // But an expiry that is set to now deletes at once.
+    // However, setting the expiry to the current time deletes the key immediately.
     assert_eq!(reply(&mut redis, 150, B, "PEXPIREAT lock 150"), "(integer) 1");
     assert_eq!(reply(&mut redis, 150, B, "EXISTS lock"), "(integer) 0");
 }
@@ -93,7 +93,7 @@ fn a_failover_loses_what_was_not_replicated() {
     replica.promote();
     assert_eq!(reply(&mut replica, 2, B, "SET lock B NX PX 30000"), "OK");
     assert_eq!(reply(&mut replica, 2, B, "GET other"), "\"1\"");
-    // The old master comes back as a replica and takes over what the new one has.
+    // The old master rejoins as a replica and synchronizes from the new one.
     master.replicate_from(NodeId(1));
     assert_eq!(reply(&mut master, 3, A, "GET lock"), "\"A\"");
     master.load(&replica.image());
@@ -109,7 +109,7 @@ fn wait_counts_the_replicas_that_have_what_the_caller_wrote() {
     let waiting = run(&mut master, 0, A, "WAIT 2 100");
     let expected = Blocked::Wait { replicas: 2, timeout: Some(Span::from_millis(100)), offset: 1 };
     assert_eq!(waiting.outcome, Outcome::Blocked(expected));
-    // Who has written nothing waits for nothing.
+    // WAIT returns immediately for a client that has not written.
     assert_eq!(reply(&mut master, 0, B, "WAIT 2 100"), "(integer) 2");
     master.acknowledge(NodeId(1), 1);
     assert_eq!(master.acknowledged(1), 1);
@@ -151,7 +151,7 @@ fn what_a_restart_keeps_is_what_the_disk_had() {
     let (yes, no) = ("(integer) 1", "(integer) 0");
     assert_eq!(after(Kept::Nothing, 10), [no, no]);
     assert_eq!(after(Kept::Everything, 10), [yes, yes]);
-    assert_eq!(after(Kept::Everything, 5_001), [yes, no], "time goes on while the server is down");
+    assert_eq!(after(Kept::Everything, 5_001), [yes, no], "keys expire while the server is down");
     assert_eq!(after(Kept::Image(snapshot), 10), [yes, no]);
     redis.restart(Kept::Everything);
     let digest = "63143b6f8007b98c53ca2149822777b3566f9241";
@@ -174,7 +174,7 @@ fn an_observer_sees_who_created_a_key_and_when_it_will_be_gone() {
     clock.step(60_000_000);
     run(&mut redis, 60_000, A, "SET lock A NX PX 1000");
     run(&mut redis, 60_000, B, "SET lock B XX KEEPTTL");
-    let record = redis.record(&clock, Time(500), b"lock").expect("the key is shown");
+    let record = redis.record(&clock, Time(500), b"lock").expect("the key exists");
     assert_eq!(record.value, RecordValue::Text("B".into()));
     assert_eq!((record.created_by, record.created), (Some(A), 1));
     assert_eq!(record.gone_at, Some(Time(1_001_000)));
@@ -231,10 +231,11 @@ fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     assert!(eval(loops).contains("Script killed"));
     assert_eq!(eval("return redis.call('get', 'n')"), first);
     assert!(eval("pcall(function() while true do end end) return 1").contains("Script killed"));
-    // What a command costs is not counted in instructions.
+    // Commands have a separate limit.
     assert!(eval("for n = 1, 1001 do redis.call('set', n, n) end").contains("Script killed"));
     assert_eq!(eval("for n = 1, 1000 do redis.call('set', n, n) end return 1"), "(integer) 1");
     assert!(eval("local t = {} while true do t[#t + 1] = string.rep('x', 10000) end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s..s..s..s..s..s..s end").contains("not enough memory"));
 }
+//@ kept persisted, warm replicated, a_key_is_present_at_its_expiry_and_gone_a_millisecond_later key_expires_one_millisecond_after_its_expiry_time, the_stream_carries_absolute_instants_and_nothing_of_a_refused_command replication_uses_absolute_expiries_and_omits_failed_writes, a_replica_hides_an_expired_key_by_its_own_clock_and_keeps_it_until_its_master_deletes_it replica_hides_expired_keys_without_deleting_them, a_failover_loses_what_was_not_replicated failover_loses_unreplicated_writes, wait_counts_the_replicas_that_have_what_the_caller_wrote wait_counts_replicas_that_acknowledged_the_callers_writes, a_blocked_pop_is_answered_by_the_first_push_in_the_order_of_waiting blocked_pops_are_served_in_arrival_order, what_a_restart_keeps_is_what_the_disk_had restart_keeps_only_persisted_data, an_evicted_key_is_gone_whatever_its_expiry eviction_ignores_the_ttl, an_observer_sees_who_created_a_key_and_when_it_will_be_gone records_include_creator_and_expiry, a_client_that_disconnects_leaves_no_transaction_and_no_subscription disconnect_drops_transaction_and_subscriptions, a_subscribed_client_goes_on_sending_commands_on_its_other_connection subscriber_can_send_commands_on_a_separate_connection, a_script_has_no_time_of_its_own_and_leaves_nothing_behind scripts_are_isolated_and_deterministic

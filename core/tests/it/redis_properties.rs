@@ -1,11 +1,11 @@
-//! Properties of the model of Redis over random commands.
+//! Property tests of the Redis model with random command sequences.
 
 use locklab_core::servers::redis::{Link, Redis, ScriptBudget, Scripting, Settings};
 use locklab_core::time::{LocalClock, LocalTime, Time};
 use locklab_core::wire::{ClientId, Command, NodeId};
 use proptest::prelude::*;
 
-/// Scripts that read, write, branch on values, read the clock, fail half way.
+/// Scripts that read, write, branch on values, read the clock or fail partway through.
 const SCRIPTS: &[&str] = &[
     "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) else return 0 end",
     "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('pexpire',KEYS[1],ARGV[2]) else return 0 end",
@@ -18,14 +18,14 @@ const SCRIPTS: &[&str] = &[
     "local n = redis.call('exists',KEYS[1]) for i = 0, n do redis.call('rpush','log',i) end return n",
 ];
 
-/// One command of one client, and the milliseconds that pass before it.
+/// Generates a delay in milliseconds, a client and a command.
 fn step() -> impl Strategy<Value = (u8, ClientId, Command)> {
     let key = prop::sample::select(vec!["a", "b"]);
     let value = prop::sample::select(vec!["1", "A", "B"]);
     let millis = prop::sample::select(vec!["5", "30", "100", "0"]);
     let kind = 0..20_usize;
-    (0..40_u8, 0..2_u16, kind, key, value, millis).prop_map(|(passed, client, kind, key, value, millis)| {
-        let words: Vec<&str> = match kind {
+    (0..40_u8, 0..2_u16, kind, key, value, millis).prop_map(|(elapsed, client, kind, key, value, millis)| {
+        let args: Vec<&str> = match kind {
             0 | 1 => vec!["SET", key, value, "NX", "PX", millis],
             2 => vec!["SET", key, value],
             3 => vec!["DEL", key],
@@ -45,7 +45,7 @@ fn step() -> impl Strategy<Value = (u8, ClientId, Command)> {
                 vec!["EVAL", SCRIPTS[(kind * 3 + value.len() + millis.len()) % SCRIPTS.len()], "1", key, value, millis]
             }
         };
-        (passed, ClientId(client), Command::new(words))
+        (elapsed, ClientId(client), Command::new(args))
     })
 }
 
@@ -57,33 +57,33 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn remembered_scripts_do_what_interpreted_ones_do(steps in prop::collection::vec(step(), 1..40)) {
+    fn memoized_scripts_match_interpreted_scripts(steps in prop::collection::vec(step(), 1..40)) {
         let budget = ScriptBudget::default();
         let shared = Scripting::new(budget);
         let mut now = 0;
         let mut interpreted = Redis::new(Settings::default(), Scripting::without_memory(budget));
-        // The second of these runs along what the first one left behind.
-        let mut remembered = [0, 1].map(|_| Redis::new(Settings::default(), shared.clone()));
-        for (passed, client, command) in &steps {
-            now += i64::from(*passed);
+        // The second server hits the cache entries that the first one creates.
+        let mut memoized = [0, 1].map(|_| Redis::new(Settings::default(), shared.clone()));
+        for (elapsed, client, command) in &steps {
+            now += i64::from(*elapsed);
             let expected = interpreted.execute(at(now), Some(*client), command);
-            for redis in &mut remembered {
+            for redis in &mut memoized {
                 prop_assert_eq!(&redis.execute(at(now), Some(*client), command), &expected, "{}", command);
             }
         }
-        prop_assert!(remembered[0] == interpreted && remembered[1] == interpreted);
+        prop_assert!(memoized[0] == interpreted && memoized[1] == interpreted);
     }
 
     #[test]
-    fn a_replica_that_has_the_whole_stream_shows_what_its_master_shows(steps in prop::collection::vec(step(), 1..60)) {
+    fn caught_up_replica_matches_its_master(steps in prop::collection::vec(step(), 1..60)) {
         let scripting = Scripting::default();
         let mut master = Redis::new(Settings::default(), scripting.clone());
         let mut replica = Redis::new(Settings::default(), scripting);
         replica.replicate_from(NodeId(0));
         replica.set_link(Link::Up);
         let (clock, mut now) = (LocalClock::default(), 0);
-        for (passed, client, command) in &steps {
-            now += i64::from(*passed);
+        for (elapsed, client, command) in &steps {
+            now += i64::from(*elapsed);
             for effect in master.execute(at(now), Some(*client), command).effects {
                 replica.apply(at(now), &effect);
             }
@@ -94,18 +94,21 @@ proptest! {
     }
 
     #[test]
-    fn a_clone_lives_its_own_life(before in prop::collection::vec(step(), 0..20), after in prop::collection::vec(step(), 1..10)) {
+    fn clones_are_independent(
+        before in prop::collection::vec(step(), 0..20),
+        after in prop::collection::vec(step(), 1..10),
+    ) {
         let mut redis = Redis::default();
         let mut now = 0;
-        for (passed, client, command) in &before {
-            now += i64::from(*passed);
+        for (elapsed, client, command) in &before {
+            now += i64::from(*elapsed);
             redis.execute(at(now), Some(*client), command);
         }
-        let (kept, mut other) = (redis.clone(), redis.clone());
-        for (passed, client, command) in &after {
-            now += i64::from(*passed);
+        let (original, mut other) = (redis.clone(), redis.clone());
+        for (elapsed, client, command) in &after {
+            now += i64::from(*elapsed);
             other.execute(at(now), Some(*client), command);
         }
-        prop_assert!(redis == kept);
+        prop_assert!(redis == original);
     }
 }

@@ -1,5 +1,7 @@
-//! The model of Redis against 557 recorded replies of redis-server 7.0.15 (`data/redis-replies.jsonl`, RESP2, a line break written as
-//! `⏎`). Each group starts with an empty server; its rows run in order on one connection.
+//! Compares the Redis model with 557 replies recorded from redis-server 7.0.15.
+//!
+//! `data/redis-replies.jsonl` stores RESP2 with `⏎` for each line break. Each group starts with an empty server and
+//! runs its rows in order on one connection.
 
 use locklab_core::servers::redis::{
     Blocked, Delivery, Link, Memory, Outcome, Redis, Scripting, Settings, StaleReads, Subscriptions,
@@ -10,27 +12,27 @@ use locklab_core::wire::{ClientId, Command, NodeId, Reply};
 const A: Option<ClientId> = Some(ClientId(0));
 const B: Option<ClientId> = Some(ClientId(1));
 
-/// Rows that the model does not answer as recorded, each with the reason.
+/// Known differences from the recording, as group, row indices and reason.
 const NOT_MODELLED: &[(&str, &[usize], &str)] = &[
-    ("DEL UNLINK EXISTS TYPE", &[21], "the order of KEYS is that of a hash table, in the model that of bytes"),
+    ("DEL UNLINK EXISTS TYPE", &[21], "KEYS uses hash table order in Redis and byte order in the model"),
     ("SCRIPT", &[40], "cjson"),
-    ("SCRIPT", &[42], "the random numbers of scripts go on from one script to the next, in the model each starts anew"),
+    ("SCRIPT", &[42], "the model reseeds math.random for each script"),
     ("WAIT ROLE etc", &[9], "the model has one database"),
-    ("WAIT ROLE etc", &[24], "the number of all commands of that version"),
+    ("WAIT ROLE etc", &[24], "the total command count of this Redis version"),
     ("unknown/arity", &[11], "LCS, which no lock needs"),
     ("unknown/arity", &[13], "help texts"),
     ("ACL", &[1, 2], "users and their permissions"),
     (
         "LUA",
         &[56, 157, 158, 168, 170, 173, 174, 175, 176, 177, 178, 179, 182, 184, 186, 221, 236, 237],
-        "how the interpreter words an error of Lua's own library or syntax",
+        "the wording of Lua library and syntax errors",
     ),
 ];
 
 struct Row {
     group: String,
     index: usize,
-    /// The command's words, or one line of prose for what needs more than one connection.
+    /// The command's arguments, or a description if the case needs several connections.
     command: Result<Vec<String>, String>,
     is_volatile: bool,
     reply: String,
@@ -39,7 +41,7 @@ struct Row {
 fn recording() -> Vec<Row> {
     let rows = include_str!("data/redis-replies.jsonl").lines().map(|line| {
         let row: serde_json::Value = serde_json::from_str(line).expect("every line is JSON");
-        let text = |value: &serde_json::Value| value.as_str().expect("a text").to_string();
+        let text = |value: &serde_json::Value| value.as_str().expect("a string").to_string();
         Row {
             group: text(&row["group"]),
             index: row["i"].as_u64().expect("a number") as usize,
@@ -54,7 +56,7 @@ fn recording() -> Vec<Row> {
     rows.collect()
 }
 
-/// A reply as RESP2 writes it, line breaks as `⏎`, without the last one.
+/// Encodes a reply as RESP2, with `⏎` for line breaks and no trailing one.
 fn resp(reply: &Reply) -> String {
     match reply {
         Reply::Status(text) => format!("+{text}"),
@@ -74,26 +76,26 @@ fn resp(reply: &Reply) -> String {
     }
 }
 
-/// The instant of the recording: nothing in it waits.
+/// The time of the recording. No recorded case depends on time passing.
 const NOW: LocalTime = LocalTime { wall: 1_796_035_864_000_000, monotonic: 0 };
 
 fn run(redis: &mut Redis, client: Option<ClientId>, words: &[&str]) -> String {
     resp(&reply(redis, client, words))
 }
 
-/// Runs a command; one that blocks runs into its time-out.
+/// Executes a command. A blocking command times out immediately.
 fn reply(redis: &mut Redis, client: Option<ClientId>, words: &[&str]) -> Reply {
     match redis.execute(NOW, client, &Command::new(words)).outcome {
         Outcome::Reply(reply) => reply,
         Outcome::Subscribed(replies) => replies[0].clone(),
         Outcome::Blocked(Blocked::Wait { offset, .. }) => Reply::Integer(redis.acknowledged(offset) as i64),
         Outcome::Blocked(Blocked::List { .. }) => {
-            redis.time_out(client.expect("only clients block")).expect("the client waits")
+            redis.time_out(client.expect("only clients block")).expect("the client is blocked")
         }
     }
 }
 
-/// The server in which a group starts.
+/// Creates the initial server for a group.
 fn server(group: &str) -> Redis {
     let mut redis = Redis::new(
         Settings { subscriptions: Subscriptions::SameConnection, ..Settings::default() },
@@ -123,7 +125,7 @@ fn every_recorded_command_is_answered_as_redis_answered_it() {
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         let answer = run(&mut redis, A, &words);
         if NOT_MODELLED.iter().any(|(name, rows, _)| *name == group && rows.contains(&row.index)) {
-            assert_ne!(answer, row.reply, "{group} {}: it is modelled after all", row.index);
+            assert_ne!(answer, row.reply, "{group} {}: now matches, so remove it from NOT_MODELLED", row.index);
             continue;
         }
         compared += 1;
@@ -133,10 +135,10 @@ fn every_recorded_command_is_answered_as_redis_answered_it() {
         }
     }
     assert!(differences.is_empty(), "{} of {compared} differ:\n{}", differences.len(), differences.join("\n"));
-    assert!(compared > 450, "the recording was read: {compared}");
+    assert!(compared > 450, "only {compared} rows were compared");
 }
 
-/// The recorded replies to the rows of one group that are told in prose, by their number.
+/// Returns a function that looks up a group's recorded replies by row index.
 fn told(group: &str) -> impl Fn(usize) -> String {
     let rows: Vec<Row> = recording().into_iter().filter(|row| row.group == group).collect();
     move |index| rows.iter().find(|row| row.index == index).expect("the row is recorded").reply.clone()
@@ -202,7 +204,7 @@ fn a_replica_answers_as_recorded() {
     ] {
         assert_eq!(run(&mut replica, A, &words), recorded(index), "{words:?}");
     }
-    // Offsets count effects here and bytes there.
+    // The model counts offsets in effects, and Redis in bytes.
     let without_offset = |text: &str| text.rsplit_once(':').map(|(before, _)| before.to_string());
     assert_eq!(without_offset(&run(&mut replica, A, &["ROLE"])), without_offset(&recorded(9)));
     replica.set_link(Link::Down);
@@ -230,6 +232,8 @@ fn an_endless_script_ends_as_if_an_operator_had_killed_it() {
     let recorded = told("BUSY");
     let mut redis = server("BUSY");
     let answer = run(&mut redis, A, &["EVAL", "while true do end", "0"]);
-    // The engine does not tell the line at which it stopped.
+    // The model omits the line at which the script was killed.
     assert!(answer.starts_with("-ERR Script killed") && recorded(3).starts_with(&answer), "{answer}");
 }
+//@ told recorded_replies, answer actual, every_recorded_command_is_answered_as_redis_answered_it replies_match_the_recording, a_watched_key_that_was_set_or_ran_out_makes_exec_answer_nil_as_recorded exec_returns_nil_if_a_watched_key_changed_or_expired, a_subscriber_hears_what_is_published_and_can_do_little_else_as_recorded subscriber_replies_match_the_recording, a_replica_answers_as_recorded replica_replies_match_the_recording, a_master_with_too_few_replicas_refuses_writes_as_recorded master_with_too_few_replicas_rejects_writes, an_endless_script_ends_as_if_an_operator_had_killed_it infinite_script_returns_the_script_kill_error
+//@ words args

@@ -1,4 +1,4 @@
-//! Hand-made histories: what a test says happened, in milliseconds.
+//! Builds histories by hand for checker tests. All times are in milliseconds.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ pub const C: ClientId = ClientId(2);
 pub const LOCK: LockId = LockId(0);
 pub const REDIS: NodeId = NodeId(0);
 
-/// A history in the making.
+/// Appends events to a history without running the simulator.
 #[derive(Clone)]
 pub struct Run {
     pub header: Header,
@@ -28,12 +28,12 @@ pub struct Run {
     requests: u32,
     version: u32,
     value: String,
-    /// What each client has read: the version and the value.
+    /// The version and value that each client last read.
     read: [(u32, String); 3],
 }
 
 impl Run {
-    /// Clients A, B and C, one server, one lock with a lease of 10 s, one unguarded register.
+    /// Starts a history with clients A, B and C, one server, one lock with a 10 s TTL and an unguarded register.
     pub fn new() -> Run {
         let client = |name: &str| ClientInfo { name: name.into(), cell: None };
         let header = Header {
@@ -70,7 +70,7 @@ impl Run {
         }
     }
 
-    /// The next events happen at this millisecond.
+    /// Sets the time of the following events.
     pub fn at(&mut self, millis: u64) -> &mut Run {
         self.now = Time::START + Span::from_millis(millis);
         self
@@ -97,7 +97,7 @@ impl Run {
         self.lock(client, LockEvent::Acquiring)
     }
 
-    /// The service grants a lease that ends at a millisecond; `None`: never.
+    /// The service grants a lease with an optional expiry time.
     pub fn granted(&mut self, client: ClientId, ends: Option<u64>) -> &mut Run {
         self.grants += 1;
         let ends = ends.map(|millis| Time::START + Span::from_millis(millis));
@@ -108,7 +108,7 @@ impl Run {
         })
     }
 
-    /// The client is told "acquired" and enters.
+    /// The client's acquire succeeds and it enters the critical section.
     pub fn enters(&mut self, client: ClientId) -> &mut Run {
         self.enters_with(client, None)
     }
@@ -120,7 +120,7 @@ impl Run {
         self.client(client, ClientEvent::Entered { lock: LOCK, hold, mode: Mode::Exclusive })
     }
 
-    /// Waits, is granted and enters, all at once.
+    /// The client requests the lock, is granted it and enters the critical section.
     pub fn acquires(&mut self, client: ClientId, ends: Option<u64>) -> &mut Run {
         self.waits(client).granted(client, ends).enters(client)
     }
@@ -143,20 +143,20 @@ impl Run {
         self.client(client, ClientEvent::Left { lock: LOCK, hold, why })
     }
 
-    /// Leaves and gives back a grant that is still its own.
+    /// The client leaves the critical section and releases its own grant.
     pub fn releases(&mut self, client: ClientId, grant: u32) -> &mut Run {
         self.leaves(client, LeaveReason::Releasing).ends(grant, GrantEnd::Removed, Some(client));
         self.lock(client, LockEvent::Released).client(client, ClientEvent::Finished { done: true })
     }
 
-    /// Leaves and deletes another's grant.
+    /// The client leaves the critical section and releases another client's grant.
     pub fn releases_by(&mut self, client: ClientId, grant: u32) -> &mut Run {
         self.leaves(client, LeaveReason::Releasing);
         self.executes(client, Phase::Release, REDIS).ends(grant, GrantEnd::Removed, Some(client));
         self.lock(client, LockEvent::Released).client(client, ClientEvent::Finished { done: true })
     }
 
-    /// A server runs a command of a client.
+    /// A server executes a client's command.
     pub fn executes(&mut self, client: ClientId, phase: Phase, node: NodeId) -> &mut Run {
         let (command, request) = (Arc::new(Command::new(["PING"])), Some(RequestId(0)));
         self.what(What::Executed { client: Some(client), node, request, phase, command, reply: None })
@@ -166,7 +166,7 @@ impl Run {
         self.executes(client, Phase::Acquire, node)
     }
 
-    /// Leaves, and finds that there is nothing of its own to give back.
+    /// The client leaves the critical section, and its release fails because it is no longer the holder.
     pub fn releases_nothing(&mut self, client: ClientId) -> &mut Run {
         self.leaves(client, LeaveReason::Releasing);
         self.lock(client, LockEvent::ReleaseFailed { why: Refusal::NotHolder });
@@ -222,7 +222,7 @@ impl Run {
         self.fault(FaultEvent::Cut { from: Machine::Client(client), to: Machine::Node(REDIS) })
     }
 
-    /// Everybody so far came as a reader.
+    /// Changes all grants and critical sections so far to shared mode.
     pub fn shared(&mut self) -> &mut Run {
         for event in &mut self.events {
             match &mut event.what {
@@ -234,7 +234,7 @@ impl Run {
         self
     }
 
-    /// The run is over.
+    /// Appends the end event and returns the history.
     pub fn end(&mut self, why: EndReason) -> History {
         self.what(What::End(why));
         History { header: self.header.clone(), events: self.events.clone() }
@@ -245,7 +245,7 @@ impl Run {
     }
 }
 
-/// A (lease 10 s) stops for 15 s; B acquires meanwhile, writes and leaves; A writes when it wakes.
+/// A is paused for 15 s with a 10 s lease. B acquires, writes and releases; then A resumes and makes a stale write.
 pub fn gc_pause() -> Run {
     let mut run = Run::new();
     run.at(0).acquires(A, Some(10_001)).reads(A);
@@ -257,3 +257,4 @@ pub fn gc_pause() -> Run {
     run.at(17_000).resumes(A).writes(A).releases_nothing(A);
     run
 }
+//@ Run HistoryBuilder, Run.what event, what kind, read last_read, enters_with enters_with_token, Run.ends grant_ends, ends expiry, why reason, because reason, moves changes_expiry, releases_by releases_foreign, executed executes_acquire, releases_nothing fails_to_release, write_refused write_rejected, write_refused_with write_rejected_with_token, effected result, cut partitioned, quiet finish

@@ -1,6 +1,6 @@
-//! One command while it runs: the server, the instant, the caller, and what has happened so far.
+//! The execution context of one command.
 //!
-//! All changes of the keyspace go through here, so that none can miss the replication stream or a watcher.
+//! Commands modify the keyspace through [`Call`], so that every change is replicated and invalidates WATCH.
 
 use super::data::{Bytes, Entry, Value};
 use super::effect::{Cause, Change, Effect};
@@ -12,24 +12,23 @@ use super::{Redis, Role};
 use crate::time::LocalTime;
 use crate::wire::{ClientId, Command, Reply};
 
-/// The words of a command.
+/// The arguments of a command. As in Redis's `argv`, the first is the command name.
 pub(super) type Words<'a> = &'a [Bytes];
 
-/// What a command answers.
 pub(super) type Answer = Result<Reply, Refusal>;
 
-/// From where a command is called.
+/// The origin of a command. Only direct commands can block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Context {
-    /// By a client.
+    /// Sent by a client.
     Direct,
-    /// By EXEC: it cannot block.
+    /// Run by EXEC.
     Transaction,
-    /// By a script: it cannot block.
+    /// Called by a script.
     Script,
 }
 
-/// A command while it runs. Time stands still in it.
+/// A command in progress. The clock does not advance during a call.
 pub(super) struct Call<'a> {
     pub(super) redis: &'a mut Redis,
     pub(super) now: LocalTime,
@@ -54,7 +53,7 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// Serves those who wait for a list, and hands over what happened.
+    /// Serves clients blocked on lists and returns the result of the call.
     pub(super) fn finish(mut self, outcome: Outcome) -> Execution {
         if !self.redis.waiting.is_empty() {
             self.serve_waiting();
@@ -65,7 +64,7 @@ impl<'a> Call<'a> {
         Execution { outcome, effects: self.effects, deliveries: self.deliveries }
     }
 
-    /// Remembers up to where this caller has seen the stream, for its WAIT.
+    /// Records the replication offset that the caller's next WAIT must wait for.
     fn note_written(&mut self) {
         let (caller, offset) = (self.caller, self.redis.offset);
         match self.redis.written.binary_search_by_key(&caller, |(owner, _)| *owner) {
@@ -74,7 +73,7 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// Finds a key. A master deletes it if it is past its expiry; a replica only hides it.
+    /// Looks up a key with lazy expiry: a master deletes an expired key, while a replica only hides it.
     pub(super) fn locate(&mut self, key: &[u8]) -> Slot {
         let slot = self.redis.keys.find(key);
         let Slot::Taken(index) = slot else { return slot };
@@ -87,13 +86,13 @@ impl<'a> Call<'a> {
         Slot::Free(index)
     }
 
-    /// What a key holds, if it is there.
+    /// Returns the entry at `key`, unless it is missing or expired.
     pub(super) fn entry(&mut self, key: &[u8]) -> Option<&Entry> {
         let index = self.locate(key).taken()?;
         Some(self.redis.keys.entry(index))
     }
 
-    /// The string at a key; refused if the key holds something else.
+    /// Returns the string at `key`. Fails with WRONGTYPE for other types.
     pub(super) fn text(&mut self, key: &[u8]) -> Result<Option<Bytes>, Refusal> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(None),
@@ -117,7 +116,7 @@ impl<'a> Call<'a> {
         self.record(Change::Set { key, value: text, expires_at });
     }
 
-    /// Keeps a changed collection, or deletes the key if nothing is left in it. The expiry stays.
+    /// Stores a modified collection and keeps its expiry. Deletes the key if the collection is empty.
     pub(super) fn keep(&mut self, slot: Slot, key: &Bytes, value: Value, words: Words<'_>) {
         let command: Command = words.iter().cloned().collect();
         let (key, value) = match slot {
@@ -140,7 +139,7 @@ impl<'a> Call<'a> {
         key
     }
 
-    /// Sets or removes the expiry of a key that is there.
+    /// Sets or removes the expiry of an existing key.
     pub(super) fn set_expiry(&mut self, index: usize, expires_at: Option<i64>) {
         self.redis.keys.entry_mut(index).expires_at = expires_at;
         let key = self.redis.keys.key(index).clone();
@@ -150,7 +149,7 @@ impl<'a> Call<'a> {
         });
     }
 
-    /// Deletes a key that is there.
+    /// Deletes an existing key.
     pub(super) fn remove(&mut self, index: usize, cause: Cause) -> Entry {
         let (key, entry) = self.redis.keys.remove(index);
         self.record(Change::Delete { key, cause });
@@ -176,7 +175,7 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// Puts a change into the replication stream and tells those who watch the key.
+    /// Appends a change to the replication stream and invalidates watches on its key.
     pub(super) fn record(&mut self, change: Change) {
         if !self.redis.sessions.is_empty() {
             match &change {
@@ -197,3 +196,5 @@ impl<'a> Call<'a> {
         self.effects.push(Effect { by, change });
     }
 }
+//@ Words Args, Answer CommandResult, note_written record_write_offset, locate lookup, keep store, is_there exists
+//@ words args

@@ -283,3 +283,4 @@ mod tests {
     }
 }
 //@ grows denies_oom, is_barred_from_scripts is_noscript, takes accepts_arity, Subcommand SubcommandError, WrongCount WrongArity, the_table_is_in_order_and_finds_every_name_in_any_case table_is_sorted_and_lookup_ignores_case
+//@ least min, words args, word arg

@@ -1,4 +1,4 @@
-//! What a key holds.
+//! Redis value types.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
@@ -13,12 +13,12 @@ use crate::wire::ClientId;
 pub struct Score(u64);
 
 impl Score {
-    /// A score; `None` for NaN.
+    /// Creates a score, or returns `None` for NaN.
     pub fn new(value: f64) -> Option<Score> {
         (!value.is_nan()).then_some(Score(value.to_bits()))
     }
 
-    /// The number.
+    /// Returns the score as a float.
     pub fn value(self) -> f64 {
         f64::from_bits(self.0)
     }
@@ -36,12 +36,12 @@ impl fmt::Debug for Score {
     }
 }
 
-/// A value. Collections are never empty: a command that takes the last element deletes the key.
+/// A value. Stored collections are never empty: removing the last element deletes the key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Value {
     /// A string.
     Text(Bytes),
-    /// A hash: fields and values in the order of their creation.
+    /// A hash, with its fields in insertion order.
     Hash(Arc<Vec<(Bytes, Bytes)>>),
     /// A list.
     List(Arc<VecDeque<Bytes>>),
@@ -52,7 +52,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// The name that TYPE answers.
+    /// Returns the name that TYPE reports.
     pub fn type_name(&self) -> &'static str {
         match self {
             Value::Text(_) => "string",
@@ -74,22 +74,23 @@ impl Value {
     }
 }
 
-/// A key's value, its expiry, and who created it.
+/// A key's value and metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry {
     /// The value.
     pub value: Value,
-    /// The last millisecond of this server's wall clock at which the key is present; `None`: it does not expire.
+    /// The last millisecond on the server's wall clock at which the key exists, or `None` if it never expires.
     pub expires_at: Option<i64>,
-    /// The client whose command created the key, which was absent before; `None`: an operator or the set-up.
+    /// The client that created the key, or `None` for an operator. Overwriting the key does not change this.
     pub created_by: Option<ClientId>,
-    /// Counts creations on this server.
+    /// The key's creation sequence number on this server.
     pub created: u64,
 }
 
 impl Entry {
-    /// Whether the key is past its expiry at `now` milliseconds: it is still present at the expiry itself.
+    /// Returns whether the key has expired at `now`, in wall-clock milliseconds. It still exists at `expires_at`.
     pub fn is_expired(&self, now: i64) -> bool {
         self.expires_at.is_some_and(|expiry| now > expiry)
     }
 }
+//@ Sorted SortedSet

@@ -1,7 +1,7 @@
-//! The way of a command through the server: from its words to its outcome.
+//! Command validation and dispatch.
 //!
-//! The order of the checks is Redis': arity before permissions, permissions before state, state before queueing. What is refused while
-//! a transaction is being queued makes its EXEC refuse too.
+//! Checks run in the same order as in Redis: arity, authentication, server state, then queueing. A command that is
+//! rejected after MULTI also makes EXEC fail.
 
 use super::call::{Answer, Call, Context, Words};
 use super::command_table::{Spec, Subcommand, Verb, check_subcommand};
@@ -14,7 +14,7 @@ use super::{Link, Role};
 use crate::wire::{Command, Reply};
 
 impl Call<'_> {
-    /// Runs, queues or refuses one command of the caller.
+    /// Executes, queues or rejects a command.
     pub(super) fn process(&mut self, words: Words<'_>) -> Outcome {
         match self.admit(words) {
             Err(refusal) => {
@@ -39,7 +39,7 @@ impl Call<'_> {
         }
     }
 
-    /// Finds the command and checks that it may run now.
+    /// Looks up the command and checks that it is allowed in the current state.
     fn admit(&mut self, words: Words<'_>) -> Result<&'static Spec, Refusal> {
         let spec = look_up(words)?;
         if self.redis.settings.password.is_some()
@@ -76,7 +76,7 @@ impl Call<'_> {
         Ok(spec)
     }
 
-    /// Refuses a write that cannot be saved, on a master with too few replicas, and on a replica.
+    /// Rejects writes if snapshots are failing, the server is a replica, or too few replicas are connected.
     pub(super) fn check_write(&self) -> Result<(), Refusal> {
         let Settings { snapshots, min_replicas_to_write, .. } = self.redis.settings;
         if snapshots == Snapshots::Failing {
@@ -90,7 +90,7 @@ impl Call<'_> {
         }
     }
 
-    /// Whether the command writes, and whether it may need memory. EXEC does what its queue does.
+    /// Returns the command's `write` and `denyoom` flags. EXEC inherits them from the queued commands.
     fn what_it_does(&self, spec: &Spec) -> (bool, bool) {
         if spec.verb != Verb::Exec {
             return (spec.flags.writes(), spec.flags.grows());
@@ -101,7 +101,7 @@ impl Call<'_> {
         specs.fold((false, false), |(writes, grows), spec| (writes || spec.flags.writes(), grows || spec.flags.grows()))
     }
 
-    /// Runs a command that has been admitted.
+    /// Executes a validated command.
     pub(super) fn run(&mut self, spec: &Spec, words: Words<'_>) -> Result<Outcome, Refusal> {
         match spec.verb {
             Verb::Blpop | Verb::Brpop => self.blocking_pop(spec.verb, words),
@@ -112,7 +112,7 @@ impl Call<'_> {
         }
     }
 
-    /// Runs a command that always answers at once with one reply.
+    /// Executes a command that always returns a single reply immediately.
     pub(super) fn answer(&mut self, spec: &Spec, words: Words<'_>) -> Answer {
         let verb = spec.verb;
         match verb {
@@ -213,11 +213,11 @@ impl Call<'_> {
             | Verb::Subscribe
             | Verb::Psubscribe
             | Verb::Unsubscribe
-            | Verb::Punsubscribe => unreachable!("`run` keeps the commands whose outcome is more than a reply"),
+            | Verb::Punsubscribe => unreachable!("`run` handles blocking and subscription commands"),
         }
     }
 
-    /// The caller's session, if it differs from a fresh connection's.
+    /// Returns the caller's session, or `None` if the connection is in its default state.
     pub(super) fn session(&self) -> Option<&Session> {
         self.redis.sessions.find(self.caller)
     }
@@ -231,7 +231,7 @@ impl Call<'_> {
     }
 }
 
-/// Finds the command that these words name and checks their number.
+/// Looks up a command and checks its arity.
 pub(super) fn look_up(words: Words<'_>) -> Result<&'static Spec, Refusal> {
     let Some(spec) = words.first().and_then(|name| Spec::find(name)) else { return Err(unknown_command(words)) };
     if spec.flags.is_container() && words.len() > 1 {
@@ -253,7 +253,7 @@ pub(super) fn look_up(words: Words<'_>) -> Result<&'static Spec, Refusal> {
     Ok(spec)
 }
 
-/// Redis quotes the name and the beginnings of the arguments, up to 128 bytes of each.
+/// Builds the unknown-command error. Redis truncates the name and the argument list to 128 bytes each.
 fn unknown_command(words: Words<'_>) -> Refusal {
     let shown = |word: &[u8], most: usize| Bytes::from(&word[..word.len().min(most)]).text();
     let name = words.first().map(|name| shown(name, 128)).unwrap_or_default();
@@ -264,12 +264,14 @@ fn unknown_command(words: Words<'_>) -> Refusal {
         }
         arguments += &format!("'{}' ", shown(word, 128 - arguments.len()));
     }
-    // A reply is one line.
+    // RESP errors cannot contain line breaks.
     let text = format!("ERR unknown command '{name}', with args beginning with: {arguments}");
     text.replace(['\r', '\n'], " ").into()
 }
 
-/// Whether MULTI queues the command; the others run at once.
+/// Returns whether the command is queued after MULTI rather than executed immediately.
 fn is_queued(verb: Verb) -> bool {
     !matches!(verb, Verb::Exec | Verb::Discard | Verb::Multi | Verb::Watch | Verb::Quit | Verb::Reset)
 }
+//@ admit validate, what_it_does effective_flags, grows denies_oom, answer run_simple, shown truncate, arguments quoted
+//@ most max, words args, word arg, refusal error

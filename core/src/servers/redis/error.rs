@@ -1,10 +1,10 @@
-//! Why a command is refused: Redis' error texts.
+//! Redis error replies.
 
 use std::borrow::Cow;
 
 use crate::wire::Reply;
 
-/// An error reply. Its first word is the code.
+/// An error reply. The first word is the error code, such as `ERR` or `WRONGTYPE`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Refusal(pub(super) Cow<'static, str>);
 
@@ -34,12 +34,12 @@ impl Refusal {
         Refusal(Cow::Borrowed("WRONGPASS invalid username-password pair or user is disabled."));
     pub(super) const NO_SCRIPT: Refusal = Refusal(Cow::Borrowed("NOSCRIPT No matching script. Please use EVAL."));
 
-    /// The number of words does not fit the command, named in lower case.
+    /// Builds the arity error for a lower-case command name.
     pub(super) fn wrong_count(name: &str) -> Refusal {
         Refusal(format!("ERR wrong number of arguments for '{name}' command").into())
     }
 
-    /// The expiry is not positive, or too far away.
+    /// Builds the error for an expiry that is not positive or overflows.
     pub(super) fn invalid_expiry(name: &str) -> Refusal {
         Refusal(format!("ERR invalid expire time in '{name}' command").into())
     }
@@ -60,3 +60,4 @@ impl From<String> for Refusal {
         Refusal(Cow::Owned(text))
     }
 }
+//@ Refusal CommandError, wrong_count wrong_arity, reply into_reply

@@ -1,6 +1,6 @@
-//! Expiry: EXPIRE and its family, TTL and its family, PERSIST.
+//! The EXPIRE and TTL command families, and PERSIST.
 //!
-//! An expiry is an absolute instant of this server's wall clock. One that is not in the future deletes the key at once.
+//! An expiry is an absolute time on the server's wall clock. Setting one that is not in the future deletes the key.
 
 use super::call::{Answer, Call, Words};
 use super::command_table::Verb;
@@ -9,7 +9,7 @@ use super::error::Refusal;
 use super::number;
 use crate::wire::Reply;
 
-/// The conditions of an EXPIRE.
+/// The NX, XX, GT and LT options of EXPIRE.
 #[derive(Default)]
 struct Conditions {
     if_none: bool,
@@ -41,7 +41,7 @@ impl Conditions {
         Ok(conditions)
     }
 
-    /// Whether `at` may replace the expiry `old`. No expiry counts as the end of time.
+    /// Returns whether `at` may replace the expiry `old`. A key without an expiry has an infinite TTL.
     fn allow(&self, old: Option<i64>, at: i64) -> bool {
         !(self.if_none && old.is_some()
             || self.if_some && old.is_none()
@@ -99,3 +99,5 @@ impl Call<'_> {
         }
     }
 }
+//@ left remaining, since base
+//@ words args, word arg

@@ -1,4 +1,4 @@
-//! Hashes: the fields of reentrant locks.
+//! Hash commands, which reentrant locks use for their hold counts.
 
 use std::sync::Arc;
 
@@ -11,12 +11,11 @@ use crate::wire::Reply;
 
 type Fields = Arc<Vec<(Bytes, Bytes)>>;
 
-/// The value of a field.
 fn value_of<'a>(fields: &'a Fields, field: &[u8]) -> Option<&'a Bytes> {
     fields.iter().find(|(name, _)| name.as_slice() == field).map(|(_, value)| value)
 }
 
-/// Sets a field and tells whether it is new.
+/// Sets a field and returns whether it is new.
 fn put(fields: &mut Fields, field: &[u8], value: Bytes) -> bool {
     let fields = Arc::make_mut(fields);
     match fields.iter_mut().find(|(name, _)| name.as_slice() == field) {
@@ -32,7 +31,7 @@ fn put(fields: &mut Fields, field: &[u8], value: Bytes) -> bool {
 }
 
 impl Call<'_> {
-    /// The hash at a key, empty if the key is absent.
+    /// Returns the hash at `key`, or an empty one if the key is missing.
     fn hash(&mut self, key: &[u8]) -> Result<Fields, Refusal> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Fields::default()),
@@ -89,7 +88,7 @@ impl Call<'_> {
         Ok(Reply::Array(items.flatten().map(|item| Reply::bulk(&**item)).collect()))
     }
 
-    /// All fields in one step, as Redis does for a small hash.
+    /// Returns all fields in one iteration, as Redis does for small hashes.
     pub(super) fn hscan(&mut self, words: Words<'_>) -> Answer {
         let cursor = std::str::from_utf8(&words[2]).ok().and_then(|cursor| cursor.parse::<u64>().ok());
         if cursor.is_none() {
@@ -163,3 +162,5 @@ impl Call<'_> {
         Ok(Reply::bulk(sum.to_string()))
     }
 }
+//@ keep_hash store_hash
+//@ words args

@@ -1,4 +1,4 @@
-//! Keys of any type: DEL, EXISTS, RENAME, COPY, KEYS, OBJECT, FLUSHALL.
+//! Generic key commands such as DEL, EXISTS, RENAME, COPY, KEYS, OBJECT and FLUSHALL.
 
 use super::call::{Answer, Call, Words};
 use super::command_table::Verb;
@@ -41,13 +41,13 @@ impl Call<'_> {
         Ok(self.present_keys().first().map_or(Reply::Nil, |key| Reply::bulk(&**key)))
     }
 
-    /// The keys that are not past their expiry; a master deletes those that are.
+    /// Returns the unexpired keys. A master deletes the expired ones.
     fn present_keys(&mut self) -> Vec<Bytes> {
         let all: Vec<Bytes> = self.redis.keys.iter().map(|(key, _)| key.clone()).collect();
         all.into_iter().filter(|key| self.locate(key).taken().is_some()).collect()
     }
 
-    /// The new name gets value and expiry of the old one; what it held before is gone.
+    /// Moves a key's value and expiry. RENAME overwrites the destination, while RENAMENX does not.
     pub(super) fn rename(&mut self, verb: Verb, words: Words<'_>) -> Answer {
         let Some(index) = self.locate(&words[1]).taken() else { return Err(Refusal::NO_SUCH_KEY) };
         let only_if_free = verb == Verb::Renamenx;
@@ -96,7 +96,7 @@ impl Call<'_> {
         Ok(Reply::Integer(1))
     }
 
-    /// Creates an absent key with a value of any type.
+    /// Stores a value of any type at a key that does not exist.
     fn put(&mut self, key: &Bytes, value: Value, expires_at: Option<i64>, words: Words<'_>) {
         let slot = self.locate(key);
         match value {
@@ -134,7 +134,7 @@ impl Call<'_> {
     }
 }
 
-/// How Redis 7.0 stores a value; small collections only.
+/// Returns the OBJECT ENCODING of Redis 7.0, assuming that collections are small.
 fn encoding(value: &Value) -> &'static str {
     match value {
         Value::Text(text) if number::integer(text).is_some() => "int",
@@ -147,7 +147,7 @@ fn encoding(value: &Value) -> &'static str {
     }
 }
 
-/// Whether a glob pattern matches: `*`, `?`, `[a-z]`, `[^a]`, and a backslash before a literal character.
+/// Matches a glob pattern with `*`, `?`, `[a-z]`, `[^a]` and backslash escapes.
 pub(super) fn glob(pattern: &[u8], text: &[u8]) -> bool {
     match pattern {
         [] => text.is_empty(),
@@ -164,7 +164,7 @@ pub(super) fn glob(pattern: &[u8], text: &[u8]) -> bool {
     }
 }
 
-/// Whether a character class matches, and the pattern after it. An unclosed class ends with the pattern.
+/// Matches a character class and returns the rest of the pattern. An unclosed class extends to the end.
 fn class(pattern: &[u8], byte: u8) -> (bool, &[u8]) {
     let (negated, mut rest) = match pattern {
         [b'^', rest @ ..] => (true, rest),
@@ -212,3 +212,4 @@ mod tests {
         }
     }
 }
+//@ words args, word arg

@@ -1,19 +1,18 @@
 //! The keys of one server.
 //!
-//! A lock needs a handful of keys, and the search clones whole worlds: a sorted vector behind an `Arc` clones for the price of a
-//! counter, is found by bisection, and is copied only when a clone writes.
+//! Locks use few keys and a search clones the server often, so the keyspace is a copy-on-write sorted vector.
 
 use std::sync::Arc;
 
 use super::data::{Bytes, Entry};
 
-/// The keys and what they hold, in order of their bytes. Expiry is not its business.
+/// The entries, sorted by key. Callers are responsible for checking expiry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Keyspace {
     entries: Arc<Vec<(Bytes, Entry)>>,
 }
 
-/// Where a key is, or where it would be.
+/// The result of a key lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Slot {
     /// The key is at this index.
@@ -23,7 +22,7 @@ pub(super) enum Slot {
 }
 
 impl Slot {
-    /// The index of a key that is there.
+    /// Returns the index if the key exists.
     pub(super) fn taken(self) -> Option<usize> {
         match self {
             Slot::Taken(index) => Some(index),
@@ -68,3 +67,4 @@ impl Keyspace {
         Arc::make_mut(&mut self.entries).remove(index)
     }
 }
+//@ Taken Occupied, Free Vacant, taken occupied

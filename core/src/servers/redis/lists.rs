@@ -1,4 +1,4 @@
-//! Lists: the queues and signals of fair and blocking locks.
+//! List commands, which fair and blocking locks use for queues and wake-up signals.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -53,7 +53,7 @@ impl End {
     }
 }
 
-/// A client that waits for an element of one of several lists.
+/// A client blocked in BLPOP or BRPOP.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Waiting {
     pub(super) client: ClientId,
@@ -61,7 +61,7 @@ pub(super) struct Waiting {
     end: End,
 }
 
-/// The part of a list from `start` to `end`, both included and counted from the end if negative; empty if they do not overlap it.
+/// Converts inclusive Redis indices to a range clamped to `length`. Negative indices count from the end.
 pub(super) fn range(start: i64, end: i64, length: usize) -> std::ops::Range<usize> {
     let length = length as i64;
     let place = |index: i64| if index < 0 { index.saturating_add(length) } else { index };
@@ -70,7 +70,7 @@ pub(super) fn range(start: i64, end: i64, length: usize) -> std::ops::Range<usiz
 }
 
 impl Call<'_> {
-    /// The list at a key, empty if the key is absent.
+    /// Returns the list at `key`, or an empty one if the key is missing.
     fn list(&mut self, key: &[u8]) -> Result<Items, Refusal> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Items::default()),
@@ -245,7 +245,7 @@ impl Call<'_> {
         Ok(Reply::bulk(&*item))
     }
 
-    /// Takes from the first list that has something, or makes the client wait. Operators, transactions and scripts never wait.
+    /// Pops from the first non-empty list or blocks the client. Operators, transactions and scripts never block.
     pub(super) fn blocking_pop(&mut self, verb: Verb, words: Words<'_>) -> Result<Outcome, Refusal> {
         let end = if verb == Verb::Blpop { End::Left } else { End::Right };
         let (timeout, keys) = words[1..].split_last().expect("the arity was checked");
@@ -275,7 +275,7 @@ impl Call<'_> {
         Ok(item)
     }
 
-    /// After a command: whoever waited longest for a list that now has elements gets one.
+    /// Serves blocked clients, in arrival order, from the lists that this call modified.
     pub(super) fn serve_waiting(&mut self) {
         let pushed: Vec<Bytes> = self.effects.iter().filter_map(|effect| created_list(&effect.change)).collect();
         for key in pushed {
@@ -305,7 +305,7 @@ fn place(index: i64, length: usize) -> Option<usize> {
     usize::try_from(place).ok().filter(|place| *place < length)
 }
 
-/// Seconds with a fraction; 0 means for ever.
+/// Parses a timeout in fractional seconds, where 0 means no timeout.
 fn blocking_timeout(word: &[u8]) -> Result<Option<Span>, Refusal> {
     let seconds = number::double(word).ok_or("ERR timeout is not a float or out of range")?;
     if seconds < 0.0 {
@@ -317,3 +317,5 @@ fn blocking_timeout(word: &[u8]) -> Result<Option<Span>, Refusal> {
     }
     Ok((millis > 0.0).then(|| Span(millis as u64 * 1_000)))
 }
+//@ Waiting BlockedPop, take pop, add push, keep_list store_list, doomed to_remove, take_one pop_one, serve_waiting serve_blocked_clients, created_list modified_list_key, popped pop_reply, place absolute_index, most limit
+//@ words args, word arg

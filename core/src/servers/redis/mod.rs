@@ -185,6 +185,8 @@ impl Redis {
         }
         sessions.hash(hasher);
         waiting.hash(hasher);
+        // An approximation: only EVALSHA and SCRIPT EXISTS can distinguish caches of equal size, and no built-in lock
+        // uses either.
         scripts.len().hash(hasher);
     }
 }

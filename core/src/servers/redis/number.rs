@@ -1,6 +1,6 @@
-//! Numbers as Redis reads and prints them.
+//! Redis-compatible number parsing and formatting.
 
-/// An integer as Redis accepts it: an optional minus sign and digits, no leading zero, blank or plus sign.
+/// Parses an integer as strictly as Redis: no leading zeros, whitespace or plus sign.
 pub(super) fn integer(word: &[u8]) -> Option<i64> {
     let (negative, digits) = match word {
         [b'-', digits @ ..] => (true, digits),
@@ -16,20 +16,20 @@ pub(super) fn integer(word: &[u8]) -> Option<i64> {
         if !digit.is_ascii_digit() {
             return None;
         }
-        // Counted downwards, because the least number has no positive counterpart.
+        // Accumulate negatively, because `i64::MIN` has no positive counterpart.
         value = value.checked_mul(10)?.checked_sub(i64::from(digit - b'0'))?;
     }
     if negative { Some(value) } else { value.checked_neg() }
 }
 
-/// A double as `strtod` reads it, without blanks; `None` for NaN and for anything that is not wholly a number.
+/// Parses a double like `strtod`, but rejects NaN, whitespace and trailing characters.
 pub(super) fn double(word: &[u8]) -> Option<f64> {
     let text = std::str::from_utf8(word).ok()?;
     let value: f64 = text.parse().ok()?;
     (!value.is_nan()).then_some(value)
 }
 
-/// A double with 17 significant digits, as Redis 7 prints scores (C's `%.17g`).
+/// Formats a double as Redis 7.0 formats scores (C's `%.17g`).
 pub(super) fn print_double(value: f64) -> String {
     if value.is_infinite() {
         return if value > 0.0 { "inf" } else { "-inf" }.into();
@@ -37,7 +37,7 @@ pub(super) fn print_double(value: f64) -> String {
     general(value, 17)
 }
 
-/// C's `%.{digits}g`: the shorter of plain and scientific form, without trailing zeros.
+/// Formats a double like C's `%.{digits}g`.
 pub(super) fn general(value: f64, digits: usize) -> String {
     if value == 0.0 {
         return if value.is_sign_negative() { "-0" } else { "0" }.into();
@@ -57,15 +57,15 @@ fn trim_zeros(text: &str) -> &str {
     if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { text }
 }
 
-/// Whether a word is a float that Redis reads but cannot add.
+/// Returns whether the argument parses as an infinite float.
 pub(super) fn is_infinite(word: &[u8]) -> bool {
     double(word).is_some_and(f64::is_infinite)
 }
 
-/// A decimal number with 17 places, in which INCRBYFLOAT adds.
+/// A fixed-point number with 17 decimal places, for INCRBYFLOAT.
 ///
-/// Redis adds in the 80-bit floats of x86 and prints 17 places, which for numbers of up to 18 significant digits is exactly decimal
-/// addition. Larger ones differ from it in the last digits.
+/// Redis adds 80-bit x86 floats and prints 17 places. That matches decimal addition for up to 18 significant digits;
+/// longer numbers differ in the last digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Decimal(i128);
 
@@ -73,7 +73,7 @@ impl Decimal {
     const PLACES: u32 = 17;
     const ONE: i128 = 10_i128.pow(Self::PLACES);
 
-    /// Reads a decimal number with an optional fraction and exponent; `None` if it is none or beyond about 10^20.
+    /// Parses a number with an optional fraction and exponent. Returns `None` if it is invalid or above about 10^20.
     pub(super) fn parse(word: &[u8]) -> Option<Decimal> {
         let text = std::str::from_utf8(word).ok()?;
         let (number, exponent) = match text.split_once(['e', 'E']) {
@@ -108,7 +108,7 @@ impl Decimal {
         Some(Decimal(if negative { -value } else { value }))
     }
 
-    /// The sum, unless it is out of range.
+    /// Returns the sum, or `None` on overflow.
     pub(super) fn plus(self, other: Decimal) -> Option<Decimal> {
         self.0.checked_add(other.0).map(Decimal)
     }
@@ -178,3 +178,5 @@ mod tests {
         assert_eq!(Decimal::parse(b"1.x"), None);
     }
 }
+//@ integer parse_integer, double parse_double, print_double format_double, general format_general, plus checked_add, place shift, integers_are_read_as_strictly_as_redis_reads_them integer_parsing_is_as_strict_as_redis
+//@ word arg

@@ -1,4 +1,4 @@
-//! What an observer beside the server sees, without asking it: the records from which a lock's reading tells the holder.
+//! Side-effect-free access to the keyspace. The simulator derives lock holders from these records.
 
 use super::Redis;
 use super::data::{Bytes, Entry, Value};
@@ -7,19 +7,19 @@ use crate::time::{LocalClock, Time};
 use crate::wire::{Record, RecordValue, Records};
 
 impl Redis {
-    /// The keys that the server shows at `now`, when its clock is `clock`.
+    /// Returns the unexpired keys at global time `now`, given the server's `clock`.
     pub fn records(&self, clock: &LocalClock, now: Time) -> Records {
         let shown = self.keys.iter().filter_map(|(key, entry)| Some((key.text(), record(entry, clock, now)?)));
         shown.collect()
     }
 
-    /// One key as [`Redis::records`] shows it; `None` if the server does not show it.
+    /// Returns one of the [`Redis::records`], or `None` if the key is missing or expired.
     pub fn record(&self, clock: &LocalClock, now: Time, key: &[u8]) -> Option<Record> {
         let index = self.keys.find(key).taken()?;
         record(self.keys.entry(index), clock, now)
     }
 
-    /// What a key holds, expired or not.
+    /// Returns the entry at `key`, even if it has expired.
     pub fn entry(&self, key: &[u8]) -> Option<&Entry> {
         match self.keys.find(key) {
             Slot::Taken(index) => Some(self.keys.entry(index)),
@@ -27,7 +27,7 @@ impl Redis {
         }
     }
 
-    /// The least expiry of all keys, in milliseconds of this server's wall clock: when the next key vanishes if nothing else happens.
+    /// Returns the earliest expiry of any key, in milliseconds on the server's wall clock.
     pub fn next_expiry(&self) -> Option<i64> {
         self.keys.iter().filter_map(|(_, entry)| entry.expires_at).min()
     }
@@ -45,9 +45,9 @@ fn record(entry: &Entry, clock: &LocalClock, now: Time) -> Option<Record> {
     })
 }
 
-/// The first true instant at which a key with this expiry is no longer shown: the start of the millisecond after it.
+/// Returns the global time at which a key disappears: the start of the millisecond after its expiry.
 fn gone_at(expiry: i64, clock: &LocalClock, now: Time) -> Time {
-    /// A clock that shows more than this is beyond any run: some 146,000 years.
+    /// About 146,000 years. Later expiries are treated as never.
     const BEYOND: i64 = i64::MAX / 2;
     match expiry.checked_add(1).and_then(|millis| millis.checked_mul(1_000)) {
         Some(wall) if wall < BEYOND => clock.when_wall(now, wall),
@@ -66,3 +66,4 @@ fn shown(value: &Value) -> RecordValue {
         Value::Sorted(members) => RecordValue::List(members.iter().map(|(_, member)| member.text()).collect()),
     }
 }
+//@ records.shown visible, shown record_value, gone_at global_expiry, BEYOND MAX_WALL_MICROS

@@ -1,4 +1,4 @@
-//! What running a command gives back to the world.
+//! The results of executing a command.
 
 use super::data::Bytes;
 use super::effect::Effect;
@@ -8,21 +8,21 @@ use crate::wire::{ClientId, Reply};
 /// The result of one command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Execution {
-    /// What the caller gets.
+    /// The result for the caller.
     pub outcome: Outcome,
-    /// What changed on this server and must be replicated, in order; all of it at once, as one MULTI/EXEC.
+    /// The changes to replicate, in order. A replica applies them atomically.
     pub effects: Vec<Effect>,
-    /// What other clients get because of it, in order.
+    /// The resulting messages for other clients, in order.
     pub deliveries: Vec<(ClientId, Delivery)>,
 }
 
 impl Execution {
-    /// The keys that changed, in order; a key may occur more than once. A flush of all keys names none.
+    /// Iterates over the changed keys in order, with repeats. A flush contributes no keys.
     pub fn changed_keys(&self) -> impl Iterator<Item = &Bytes> {
         self.effects.iter().filter_map(|effect| effect.change.key())
     }
 
-    /// The reply, if there is one already.
+    /// Returns the first reply, or `None` if the command is blocked.
     pub fn reply(&self) -> Option<&Reply> {
         match &self.outcome {
             Outcome::Reply(reply) => Some(reply),
@@ -32,42 +32,43 @@ impl Execution {
     }
 }
 
-/// What the caller of a command gets.
+/// The result of a command for its caller.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome {
     /// A reply.
     Reply(Reply),
     /// One confirmation for each channel that was subscribed or unsubscribed; at least one.
     Subscribed(Vec<Reply>),
-    /// No reply yet: the caller waits.
+    /// The command is blocked.
     Blocked(Blocked),
 }
 
-/// What a blocked caller waits for.
+/// The condition that a blocked command is waiting for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Blocked {
-    /// WAIT: that `replicas` replicas acknowledge `offset`. The world knows when; the reply is their number then, or at the time-out.
+    /// WAIT. The simulator replies with the number of acknowledgements once there are enough, or on timeout.
     Wait {
-        /// How many replicas are asked for.
+        /// The required number of replicas.
         replicas: u64,
-        /// How long; `None`: for ever.
+        /// The timeout, or `None` to wait forever.
         timeout: Option<Span>,
         /// The replication offset that they must have reached.
         offset: u64,
     },
-    /// BLPOP, BRPOP: an element of a list. It comes as a [`Delivery::Answer`] of whoever pushes; at the time-out the world calls
+    /// BLPOP or BRPOP. A later push produces a [`Delivery::Reply`]. On timeout, the simulator calls
     /// [`Redis::time_out`](super::Redis::time_out).
     List {
-        /// How long; `None`: for ever.
+        /// The timeout, or `None` to wait forever.
         timeout: Option<Span>,
     },
 }
 
-/// What a client receives without having just asked.
+/// An asynchronous message to a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Delivery {
-    /// A message on a channel to which it subscribes.
+    /// A pub/sub message.
     Message(Reply),
-    /// The answer to a command that had blocked.
+    /// The reply to a blocked command.
     Answer(Reply),
 }
+//@ Answer Reply

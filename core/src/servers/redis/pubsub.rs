@@ -1,6 +1,6 @@
-//! Publish and subscribe: the wake-up calls of locks.
+//! Pub/sub commands, which locks use to wake up waiting clients.
 //!
-//! A message reaches who subscribes at that instant, at most once, and nobody else ever.
+//! Delivery is at most once, and only to clients that are subscribed when the message is published.
 
 use super::call::{Answer, Call, Words};
 use super::command_table::Verb;
@@ -15,14 +15,14 @@ use crate::wire::Reply;
 impl Call<'_> {
     pub(super) fn publish(&mut self, verb: Verb, words: Words<'_>) -> Answer {
         let (channel, message) = (&words[1], &words[2]);
-        // Sharded channels have no subscribers here: the model is no cluster.
+        // Cluster mode is not supported, so shard channels have no subscribers.
         let receivers = if verb == Verb::Publish { self.deliver(channel, message) } else { 0 };
         let (channel, message) = (channel.clone(), message.clone());
         self.record(Change::Publish { channel, message });
         Ok(Reply::Integer(receivers))
     }
 
-    /// Sends a message to all subscribers and counts the copies.
+    /// Delivers a message and returns the number of matching subscriptions.
     pub(super) fn deliver(&mut self, channel: &[u8], message: &[u8]) -> i64 {
         let mut copies = 0;
         for (caller, session) in self.redis.sessions.iter() {
@@ -59,7 +59,7 @@ impl Call<'_> {
         Ok(Outcome::Subscribed(confirmations))
     }
 
-    /// Ends the named subscriptions, or all of the kind.
+    /// Unsubscribes from the given channels or patterns, or from all if none are given.
     pub(super) fn unsubscribe(&mut self, verb: Verb, words: Words<'_>) -> Result<Outcome, Refusal> {
         let (kind, is_pattern) = match verb {
             Verb::Unsubscribe => ("unsubscribe", false),
@@ -119,3 +119,5 @@ fn confirmation(kind: &str, name: Option<&[u8]>, session: &Session) -> Reply {
     let name = name.map_or(Reply::Nil, Reply::bulk);
     Reply::Array(vec![Reply::bulk(kind), name, Reply::Integer(session.subscriptions() as i64)])
 }
+//@ doomed to_remove, wanted matching, copies receivers
+//@ words args, word arg

@@ -1,7 +1,7 @@
-//! Master and replica, failover, restart.
+//! Replication, failover and restart.
 //!
-//! A master counts its effects; a replica applies them in order and acknowledges how far it is. The world carries both, with whatever
-//! delay or loss it likes. Nothing here makes a write wait for a replica: only WAIT does, and only for those that are connected.
+//! A master numbers its effects, and a replica applies them in order and acknowledges its offset. The simulator
+//! transports both and may delay or drop them. Only WAIT blocks on replication, and it counts only connected replicas.
 
 use super::Redis;
 use super::call::{Answer, Call, Context, Words};
@@ -14,19 +14,19 @@ use super::outcome::{Blocked, Delivery, Outcome};
 use crate::time::{LocalTime, Span};
 use crate::wire::{ClientId, NodeId, Reply};
 
-/// The place of a server in replication.
+/// A server's replication role.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Role {
-    /// It accepts writes.
+    /// Accepts writes.
     #[default]
     Master,
-    /// It copies a master and refuses writes.
+    /// Replicates a master and rejects writes.
     Replica {
-        /// The master's host, as REPLICAOF was given it.
+        /// The master's host, as passed to REPLICAOF.
         host: Bytes,
         /// The master's port.
         port: u16,
-        /// Whether it is connected to the master.
+        /// The state of the connection to the master.
         link: Link,
     },
 }
@@ -34,47 +34,47 @@ pub enum Role {
 /// The connection of a replica to its master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Link {
-    /// Effects arrive.
+    /// Connected.
     Up,
-    /// They do not.
+    /// Disconnected.
     Down,
 }
 
-/// The keys of a server at one instant: a snapshot, an append-only file up to some write, or what a full synchronisation sends.
+/// A point-in-time copy of the keyspace. Models an RDB file, a prefix of the AOF or a full synchronization.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Image {
     keys: Keyspace,
     offset: u64,
 }
 
-/// What a server finds on its disk when it starts again.
+/// The data that survives a restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Kept {
-    /// Nothing: no persistence was configured.
+    /// No data, because persistence is disabled.
     Nothing,
-    /// All that it had: an append-only file, and no power loss.
+    /// All data, as with an AOF and no power loss.
     Everything,
-    /// What it had at an earlier instant: a snapshot, or an append-only file whose tail was lost with the power.
+    /// An earlier state, as with an RDB file or an AOF that lost its tail in a power failure.
     Image(Image),
 }
 
 impl Redis {
-    /// The place in replication.
+    /// Returns the replication role.
     pub fn role(&self) -> &Role {
         &self.role
     }
 
-    /// How many effects this server has put into, or taken from, the replication stream.
+    /// Returns the replication offset, counted in effects rather than bytes.
     pub fn offset(&self) -> u64 {
         self.offset
     }
 
-    /// The keys as they are now, to be kept for [`Redis::restart`] or sent to a replica. Costs no more than a counter.
+    /// Takes a constant-time snapshot for [`Redis::restart`] or [`Redis::load`].
     pub fn image(&self) -> Image {
         Image { keys: self.keys.clone(), offset: self.offset }
     }
 
-    /// Starts the process again. Connections, subscriptions, transactions and the script cache are gone; time has gone on for the keys.
+    /// Restarts the server, dropping all connection state and the script cache. Downtime counts against key TTLs.
     pub fn restart(&mut self, kept: Kept) {
         match kept {
             Kept::Nothing => self.load(&Image { keys: Keyspace::default(), offset: self.offset }),
@@ -91,26 +91,26 @@ impl Redis {
         }
     }
 
-    /// Becomes a master, as REPLICAOF NO ONE does. It keeps the keys that it has.
+    /// Becomes a master and keeps the current keys, like REPLICAOF NO ONE.
     pub fn promote(&mut self) {
         self.role = Role::Master;
     }
 
-    /// Becomes a replica of `node`, not yet connected to it. It keeps its keys until the first synchronisation.
+    /// Becomes a disconnected replica of `node`. The current keys remain until the first synchronization.
     pub fn replicate_from(&mut self, node: NodeId) {
         self.role = Role::Replica { host: Bytes::from(HOST.as_bytes()), port: port_of(node), link: Link::Down };
         self.replicas.clear();
         self.written.clear();
     }
 
-    /// Connects a replica to its master, or cuts it off. A master has no such link.
+    /// Sets the state of a replica's link to its master. Does nothing on a master.
     pub fn set_link(&mut self, new: Link) {
         if let Role::Replica { link, .. } = &mut self.role {
             *link = new;
         }
     }
 
-    /// Replaces all keys by a master's, as a full synchronisation does.
+    /// Replaces the keyspace with a snapshot, as a full synchronization does.
     pub fn load(&mut self, image: &Image) {
         self.keys = image.keys.clone();
         self.offset = image.offset;
@@ -118,7 +118,7 @@ impl Redis {
         self.sessions.touch(None, false);
     }
 
-    /// Applies one effect of the master. Returns what subscribers of this replica receive.
+    /// Applies an effect from the master and returns the messages for this replica's subscribers.
     pub fn apply(&mut self, now: LocalTime, effect: &Effect) -> Vec<(ClientId, Delivery)> {
         self.offset += 1;
         match &effect.change {
@@ -163,26 +163,26 @@ impl Redis {
         }
     }
 
-    /// Counts a replica as connected, with nothing acknowledged beyond `offset`.
+    /// Registers a connected replica that has acknowledged `offset`.
     pub fn attach(&mut self, replica: NodeId, offset: u64) {
         self.detach(replica);
         self.replicas.push((replica, offset));
         self.replicas.sort_unstable();
     }
 
-    /// No longer counts a replica as connected.
+    /// Unregisters a replica.
     pub fn detach(&mut self, replica: NodeId) {
         self.replicas.retain(|(node, _)| *node != replica);
     }
 
-    /// Notes that a connected replica has applied all effects up to `offset`.
+    /// Records that a connected replica has applied all effects up to `offset`.
     pub fn acknowledge(&mut self, replica: NodeId, offset: u64) {
         if let Some((_, acknowledged)) = self.replicas.iter_mut().find(|(node, _)| *node == replica) {
             *acknowledged = (*acknowledged).max(offset);
         }
     }
 
-    /// How many connected replicas have acknowledged `offset`: what WAIT answers.
+    /// Returns the number of connected replicas that have acknowledged `offset`, which is the reply to WAIT.
     pub fn acknowledged(&self, offset: u64) -> u64 {
         self.replicas.iter().filter(|(_, acknowledged)| *acknowledged >= offset).count() as u64
     }
@@ -190,13 +190,13 @@ impl Redis {
 
 const HOST: &str = "127.0.0.1";
 
-/// The port that the model gives to a node.
+/// Returns a node's simulated port.
 fn port_of(node: NodeId) -> u16 {
     6379 + u16::from(node.0)
 }
 
 impl Call<'_> {
-    /// Answers at once if enough replicas have acknowledged the caller's writes; else the world answers for the server.
+    /// Replies immediately if enough replicas have acknowledged the caller's writes, and blocks otherwise.
     pub(super) fn wait(&mut self, words: Words<'_>) -> Result<Outcome, Refusal> {
         if matches!(self.redis.role, Role::Replica { .. }) {
             return Err("ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured \
@@ -244,7 +244,7 @@ impl Call<'_> {
                     let (port, offset) = (port_of(*node).to_string(), offset.to_string());
                     Reply::Array(vec![Reply::bulk(HOST), Reply::bulk(port), Reply::bulk(offset)])
                 });
-                // A server without replicas keeps no stream.
+                // Redis has no replication backlog without replicas.
                 let offset = if redis.replicas.is_empty() { 0 } else { redis.offset };
                 vec![Reply::bulk("master"), Reply::Integer(offset as i64), Reply::Array(replicas.collect())]
             }
@@ -259,3 +259,5 @@ impl Call<'_> {
         }))
     }
 }
+//@ Image Snapshot, image snapshot, Kept Persisted, kept persisted, is_there exists, wanted required, old old_host, same old_port
+//@ words args

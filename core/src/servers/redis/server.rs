@@ -1,4 +1,4 @@
-//! Commands about the server and the connection: PING, TIME, AUTH, CLIENT, CONFIG, INFO.
+//! Server and connection commands such as PING, TIME, AUTH, CLIENT, CONFIG and INFO.
 
 use super::call::{Answer, Call, Words};
 use super::data::Bytes;
@@ -12,7 +12,7 @@ use crate::wire::Reply;
 const VERSION: &str = "7.0.15";
 
 impl Redis {
-    /// Ends a client's BLPOP or BRPOP whose time is over: the reply that it gets, if it was still waiting.
+    /// Times out a client's BLPOP or BRPOP. Returns the reply, or `None` if the client was not blocked.
     pub fn time_out(&mut self, client: crate::wire::ClientId) -> Option<Reply> {
         let before = self.waiting.len();
         self.waiting.retain(|waiting| waiting.client != client);
@@ -114,7 +114,7 @@ impl Call<'_> {
         }
     }
 
-    /// The parameters that the model knows, with their values.
+    /// Returns the supported configuration parameters and their values.
     fn configuration(&self) -> Vec<(&'static str, String)> {
         let settings = &self.redis.settings;
         let memory = if settings.memory == Memory::Full { "1" } else { "0" };
@@ -137,7 +137,7 @@ impl Call<'_> {
             |reason: &str| format!("ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}").into();
         match name.as_str() {
             "maxmemory" => {
-                /// A process needs about this much before it holds a single key.
+                /// The approximate memory usage of an empty server.
                 const EMPTY_PROCESS: u64 = 1_000_000;
                 let bytes = std::str::from_utf8(value).ok().and_then(|value| value.parse::<u64>().ok());
                 let bytes = bytes.ok_or_else(|| failed("argument must be a memory value"))?;
@@ -163,7 +163,7 @@ impl Call<'_> {
 
     pub(super) fn debug(&mut self, words: Words<'_>) -> Answer {
         if words[1].eq_ignore_ascii_case(b"SLEEP") && words.len() == 3 {
-            // How long a command takes is the world's business.
+            // Commands take no time in the model; the simulator adds any delay.
             return Ok(Reply::ok());
         }
         let subcommand = words[1].text();
@@ -241,3 +241,5 @@ impl Call<'_> {
         Ok(Reply::Status("RESET".into()))
     }
 }
+//@ EMPTY_PROCESS BASELINE_BYTES, auth.wanted expected, info.wanted is_requested
+//@ least min, words args, word arg

@@ -1,11 +1,11 @@
-//! What a server keeps for each connection.
+//! Per-connection state.
 //!
-//! Only what differs from a fresh connection is kept: most clients of most runs have no session at all.
+//! A session is only stored while it differs from the default, so most clients have none.
 
 use super::data::Bytes;
 use crate::wire::{ClientId, Command};
 
-/// Who sends a command: a client of the scenario, or an operator.
+/// The sender of a command: a client, or `None` for an operator.
 pub(super) type Caller = Option<ClientId>;
 
 /// The state of one caller's connection.
@@ -13,7 +13,7 @@ pub(super) type Caller = Option<ClientId>;
 pub(super) struct Session {
     pub(super) transaction: Option<Transaction>,
     pub(super) watched: Vec<Watched>,
-    /// A watched key was touched: the next EXEC fails.
+    /// Whether a watched key was modified, which makes the next EXEC fail.
     pub(super) lost_watch: bool,
     pub(super) channels: Vec<Bytes>,
     pub(super) patterns: Vec<Bytes>,
@@ -26,7 +26,7 @@ impl Session {
         self.channels.len() + self.patterns.len()
     }
 
-    /// Ends a transaction and forgets the watched keys, as EXEC, DISCARD and UNWATCH do.
+    /// Clears all watches, as EXEC, DISCARD and UNWATCH do.
     pub(super) fn unwatch(&mut self) {
         self.watched.clear();
         self.lost_watch = false;
@@ -37,7 +37,7 @@ impl Session {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Transaction {
     pub(super) queue: Vec<Command>,
-    /// A command could not be queued: EXEC will refuse.
+    /// Whether a command failed to queue, which makes EXEC fail.
     pub(super) is_aborted: bool,
 }
 
@@ -45,11 +45,11 @@ pub(super) struct Transaction {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Watched {
     pub(super) key: Bytes,
-    /// It was past its expiry already when it was watched, so its expiry is no change.
+    /// Whether the key had already expired at WATCH, so that deleting it is not a modification.
     pub(super) was_expired: bool,
 }
 
-/// All sessions, in order of their callers.
+/// All sessions, sorted by caller.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Sessions(Vec<(Caller, Session)>);
 
@@ -62,7 +62,7 @@ impl Sessions {
         self.0.iter_mut().find(|(owner, _)| *owner == caller).map(|(_, session)| session)
     }
 
-    /// The caller's session, created if it has none.
+    /// Returns the caller's session, creating it if necessary.
     pub(super) fn open(&mut self, caller: Caller) -> &mut Session {
         let index = match self.0.binary_search_by_key(&caller, |(owner, _)| *owner) {
             Ok(index) => index,
@@ -74,7 +74,7 @@ impl Sessions {
         &mut self.0[index].1
     }
 
-    /// Drops the caller's session if it says no more than a fresh connection's would.
+    /// Removes the caller's session if it is in the default state.
     pub(super) fn tidy(&mut self, caller: Caller) {
         self.0.retain(|(owner, session)| *owner != caller || *session != Session::default());
     }
@@ -95,10 +95,10 @@ impl Sessions {
         self.0.iter().map(|(caller, session)| (*caller, session))
     }
 
-    /// Marks the transactions of all who watch `key` as lost; `None`: any watched key. `is_there`: the key exists after the change.
+    /// Invalidates the watches on `key`, or on all keys if it is `None`. `exists` is the key's state after the change.
     ///
-    /// A key that was past its expiry when it was watched is not compared (Redis' `touchWatchedKey`): its deletion is no change, and until it
-    /// has been deleted neither is anything else.
+    /// Following Redis's `touchWatchedKey`, a key that had already expired at WATCH is ignored up to and including its
+    /// deletion.
     pub(super) fn touch(&mut self, key: Option<&Bytes>, is_there: bool) {
         for (_, session) in &mut self.0 {
             for watched in session.watched.iter_mut().filter(|watched| key.is_none_or(|key| watched.key == *key)) {
@@ -111,3 +111,4 @@ impl Sessions {
         }
     }
 }
+//@ lost_watch watch_failed, Watched WatchedKey, tidy remove_if_default, is_there exists

@@ -1,4 +1,4 @@
-//! Sets.
+//! Set commands.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::wire::Reply;
 type Members = Arc<BTreeSet<Bytes>>;
 
 impl Call<'_> {
-    /// The set at a key, empty if the key is absent.
+    /// Returns the set at `key`, or an empty one if the key is missing.
     fn members(&mut self, key: &[u8]) -> Result<Members, Refusal> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Members::default()),
@@ -67,7 +67,7 @@ impl Call<'_> {
         Ok(Reply::Array(in_order(&members).into_iter().map(|member| Reply::bulk(&**member)).collect()))
     }
 
-    /// Takes or shows members; Redis picks them at random, the model in order.
+    /// Implements SPOP and SRANDMEMBER. The model picks members in order instead of at random.
     pub(super) fn spop(&mut self, verb: Verb, words: Words<'_>) -> Answer {
         let pops = verb == Verb::Spop;
         let count = match words {
@@ -83,7 +83,7 @@ impl Call<'_> {
         let wanted = count.unwrap_or(1);
         let picked: Vec<Bytes> = match usize::try_from(wanted) {
             Ok(most) => ordered.into_iter().take(most).collect(),
-            // A negative count asks for that many, with repetitions.
+            // A negative count allows repeated members.
             Err(_) if ordered.is_empty() => Vec::new(),
             Err(_) if wanted < -1_000_000 => return Err("ERR value is out of range".into()),
             Err(_) => ordered.iter().cycle().take(wanted.unsigned_abs() as usize).cloned().collect(),
@@ -101,7 +101,7 @@ impl Call<'_> {
     }
 }
 
-/// Integers in their order if all are integers (Redis' intset), else in the order of bytes.
+/// Sorts members numerically if they are all integers (like an intset), and bytewise otherwise.
 fn in_order(members: &BTreeSet<Bytes>) -> Vec<&Bytes> {
     let mut ordered: Vec<&Bytes> = members.iter().collect();
     if members.iter().all(|member| number::integer(member).is_some()) {
@@ -109,3 +109,5 @@ fn in_order(members: &BTreeSet<Bytes>) -> Vec<&Bytes> {
     }
     ordered
 }
+//@ keep_set store_set, in_order sorted_members, wanted requested
+//@ most max, words args, word arg

@@ -1,17 +1,17 @@
-//! The configuration of one server, as far as it decides what a lock sees.
+//! The server settings that can affect a lock.
 
 use super::data::Bytes;
 
-/// What the server is configured to do, and what state its memory and disk are in.
+/// A server's configuration and the condition of its memory and disk.
 ///
-/// The default is a fresh redis-server: enough memory, a disk that works, no password.
+/// The default matches a new redis-server: free memory, a working disk and no password.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Settings {
     /// Whether `maxmemory` is reached.
     pub memory: Memory,
-    /// Whether the last background save worked.
+    /// Whether the last background save succeeded.
     pub snapshots: Snapshots,
-    /// `min-replicas-to-write`: with fewer connected replicas every write is refused.
+    /// `min-replicas-to-write`: writes are rejected while fewer replicas are connected.
     pub min_replicas_to_write: u8,
     /// `replica-serve-stale-data`.
     pub stale_reads: StaleReads,
@@ -21,42 +21,43 @@ pub struct Settings {
     pub subscriptions: Subscriptions,
 }
 
-/// How full the memory is.
+/// Memory usage relative to `maxmemory`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Memory {
-    /// There is room.
+    /// Below the limit.
     #[default]
     Enough,
-    /// `maxmemory` is reached and the policy is `noeviction`: what needs memory is refused with OOM; deletes and expiries work.
+    /// At the limit with the `noeviction` policy. Commands that allocate fail with OOM; deletes and expiry still work.
     Full,
 }
 
 /// Whether snapshots can be written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Snapshots {
-    /// Yes, or none are configured.
+    /// Snapshots succeed or are disabled.
     #[default]
     Working,
-    /// The last one failed and `stop-writes-on-bgsave-error` is on: every write is refused with MISCONF.
+    /// The last snapshot failed and `stop-writes-on-bgsave-error` is set, so writes fail with MISCONF.
     Failing,
 }
 
-/// What a replica answers while it has no link to its master.
+/// A replica's behavior while its master link is down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum StaleReads {
-    /// What it has (`yes`, the default).
+    /// Serve possibly stale data (`yes`, the default).
     #[default]
     Served,
-    /// MASTERDOWN (`no`).
+    /// Fail with MASTERDOWN (`no`).
     Refused,
 }
 
-/// Where a client's subscriptions live.
+/// The connection that a client uses for subscriptions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Subscriptions {
-    /// On a connection of their own, as client libraries keep them.
+    /// A dedicated connection, as in most client libraries.
     #[default]
     OwnConnection,
-    /// On the one connection that the client has: with RESP2 it can then do nothing else while it is subscribed.
+    /// The command connection. In RESP2, this rules out most other commands while subscribed.
     SameConnection,
 }
+//@ OwnConnection DedicatedConnection, Refused Rejected

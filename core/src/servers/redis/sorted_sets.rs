@@ -1,4 +1,4 @@
-//! Sorted sets: the waiting lists and deadlines of fair locks and semaphores.
+//! Sorted set commands, which fair locks and semaphores use for wait queues and deadlines.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -43,7 +43,7 @@ impl Bound {
             [b'(', number @ ..] => (true, number),
             number => (false, number),
         };
-        // C's `strtod` skips blanks and reads nothing as 0.
+        // C's `strtod` skips leading whitespace and parses an empty string as 0.
         let number = number.trim_ascii_start();
         let score = if number.is_empty() { Some(0.0) } else { number::double(number) };
         let score = score.ok_or("ERR min or max is not a float")?;
@@ -51,7 +51,7 @@ impl Bound {
     }
 }
 
-/// The index range of the scores between two bounds.
+/// Returns the index range of the members whose scores lie between two bounds.
 fn between(members: &Members, low: &Bound, high: &Bound) -> std::ops::Range<usize> {
     let below = |score: f64| score < low.score || (low.is_open && score == low.score);
     let within = |score: f64| score < high.score || (!high.is_open && score == high.score);
@@ -60,7 +60,7 @@ fn between(members: &Members, low: &Bound, high: &Bound) -> std::ops::Range<usiz
     start..end.max(start)
 }
 
-/// What ZADD was asked for beside the scores.
+/// The NX, XX, GT, LT, CH and INCR options of ZADD.
 #[derive(Default)]
 struct Options {
     only_new: bool,
@@ -72,7 +72,7 @@ struct Options {
 }
 
 impl Options {
-    /// Reads the leading options and returns the rest.
+    /// Parses the leading options and returns the remaining arguments.
     fn parse<'a>(words: Words<'a>) -> (Options, Words<'a>) {
         let mut options = Options::default();
         for (index, word) in words.iter().enumerate() {
@@ -102,7 +102,7 @@ impl Options {
         Ok(())
     }
 
-    /// The score that the member gets; `None`: it stays as it is, because an option forbids the change.
+    /// Returns the member's new score, or `None` if an option prevents the update.
     fn decide(&self, old: Option<Score>, given: f64) -> Result<Option<Score>, Refusal> {
         let Some(old) = old.map(Score::value) else {
             return Ok(if self.only_old { None } else { Score::new(given) });
@@ -118,7 +118,7 @@ impl Options {
 }
 
 impl Call<'_> {
-    /// The sorted set at a key, empty if the key is absent.
+    /// Returns the sorted set at `key`, or an empty one if the key is missing.
     fn sorted(&mut self, key: &[u8]) -> Result<Members, Refusal> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Members::default()),
@@ -246,7 +246,7 @@ impl Call<'_> {
             let members = self.sorted(&words[1])?;
             let part = range(start, end, members.len());
             let part = if reversed { members.len() - part.end..members.len() - part.start } else { part };
-            // An empty part has no mirror image.
+            // The reversed indices are only meaningful for a non-empty range.
             if range(start, end, members.len()).is_empty() { Vec::new() } else { members[part].to_vec() }
         };
         if reversed {
@@ -300,9 +300,11 @@ impl Call<'_> {
     }
 }
 
-/// Members, each followed by its score if asked for.
+/// Builds a flat array of members, optionally interleaved with their scores.
 fn flat(members: impl Iterator<Item = (Score, Bytes)>, with_scores: bool) -> Reply {
     let items = members
         .flat_map(|(score, name)| [Some(Reply::bulk(&*name)), with_scores.then(|| Reply::bulk(score.to_string()))]);
     Reply::Array(items.flatten().collect())
 }
+//@ only_old only_existing, adds increments, decide new_score, is_barred is_skipped, is_open is_exclusive, sorted sorted_set, keep_sorted store_sorted_set, doomed to_remove, flat members_reply
+//@ most max, words args, word arg, refusal error

@@ -1,6 +1,6 @@
-//! Strings: SET and its family, counters.
+//! String and counter commands.
 //!
-//! SET replaces value and expiry, whatever the key held; APPEND, INCR and SETRANGE keep the expiry.
+//! SET replaces both the value, of any type, and the expiry. APPEND, INCR and SETRANGE keep the expiry.
 
 use super::call::{Answer, Call, Words};
 use super::command_table::Verb;
@@ -11,7 +11,7 @@ use super::keyspace::Slot;
 use super::number::{self, Decimal};
 use crate::wire::Reply;
 
-/// The longest string that SETRANGE and APPEND make, in bytes: `proto-max-bulk-len` at its least, so that a run's memory is bounded.
+/// The size limit for SETRANGE and APPEND. Using the smallest valid `proto-max-bulk-len` bounds a run's memory.
 const LONGEST: i64 = 1_024 * 1_024;
 
 /// The condition of a SET.
@@ -22,14 +22,14 @@ enum Condition {
     IfPresent,
 }
 
-/// What happens to the expiry.
+/// The expiry option of SET or GETEX.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Expiry<'a> {
-    /// It goes (SET) or stays (GETEX).
+    /// SET removes the expiry, and GETEX keeps it.
     Default,
     Keep,
     Persist,
-    /// A number in seconds or milliseconds, from now or since the epoch.
+    /// EX, PX, EXAT or PXAT with its unparsed argument.
     Given(&'a [u8], Unit, From),
 }
 
@@ -51,7 +51,7 @@ struct Options<'a> {
     returns_old: bool,
 }
 
-/// Reads the options of SET or GETEX. The same option may come twice, contradicting ones may not.
+/// Parses the options of SET or GETEX. Options may be repeated but must not conflict.
 fn options<'a>(words: Words<'a>, verb: Verb) -> Result<Options<'a>, Refusal> {
     let mut options = Options { condition: Condition::Always, expiry: Expiry::Default, returns_old: false };
     let is_set = verb == Verb::Set;
@@ -120,7 +120,7 @@ impl Call<'_> {
         Ok(old.unwrap_or_else(Reply::ok))
     }
 
-    /// The instant in milliseconds that an expiry means; it must be positive and before the end of time.
+    /// Converts an expiry argument to wall-clock milliseconds. Fails if it is not positive or overflows.
     fn instant(&self, number: &[u8], unit: Unit, from: From, name: &str) -> Result<i64, Refusal> {
         let number = number::integer(number).ok_or(Refusal::NOT_INTEGER)?;
         let millis = match unit {
@@ -132,7 +132,7 @@ impl Call<'_> {
             From::Now => millis.and_then(|millis| millis.checked_add(self.now_ms)),
         };
         match instant {
-            // A clock that was stepped back behind the epoch still counts from itself.
+            // A relative expiry stays valid even if the clock was stepped back to before the epoch.
             Some(instant) if number > 0 && (instant > 0 || from == From::Now) => Ok(instant),
             _ => Err(Refusal::invalid_expiry(name)),
         }
@@ -314,3 +314,5 @@ fn or_nil(text: Option<Bytes>) -> Reply {
 fn check_length(length: i64) -> Result<(), Refusal> {
     if length > LONGEST { Err("ERR string exceeds maximum allowed size (proto-max-bulk-len)".into()) } else { Ok(()) }
 }
+//@ LONGEST MAX_STRING_BYTES, From Origin, from origin, Given Explicit, fits is_compatible, earlier previous_unit, since previous_origin, stands_against condition_failed, Call.instant parse_expiry
+//@ words args, word arg

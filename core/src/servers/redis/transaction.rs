@@ -1,7 +1,7 @@
-//! MULTI, EXEC, DISCARD, WATCH.
+//! Transactions: MULTI, EXEC, DISCARD and WATCH.
 //!
-//! EXEC runs the queue as one step. An error in the middle undoes nothing. A watched key that was touched, or whose time ran out,
-//! makes EXEC answer nil.
+//! EXEC runs the queued commands atomically and does not roll back on errors. It returns nil if a watched key was
+//! modified or has expired.
 
 use super::call::{Answer, Call, Context, Words};
 use super::dispatch::look_up;
@@ -60,10 +60,10 @@ impl Call<'_> {
         self.context = Context::Transaction;
         let mut replies = Vec::with_capacity(transaction.queue.len());
         for command in &transaction.queue {
-            let spec = look_up(command.words()).expect("only complete commands are queued");
+            let spec = look_up(command.words()).expect("queued commands were validated");
             replies.push(match self.run(spec, command.words()) {
                 Ok(Outcome::Reply(reply)) => reply,
-                // The further confirmations follow the transaction's reply on the connection.
+                // Redis sends any further confirmations after the EXEC reply.
                 Ok(Outcome::Subscribed(confirmations)) => confirmations.into_iter().next().unwrap_or(Reply::Nil),
                 Ok(Outcome::Blocked(_)) => unreachable!("nothing blocks in a transaction"),
                 Err(refusal) => refusal.reply(),
@@ -90,3 +90,5 @@ impl Call<'_> {
         Some(transaction)
     }
 }
+//@ lost_watch watch_failed, has_lost_watch has_failed_watch
+//@ words args, refusal error

@@ -1,15 +1,15 @@
-//! What a search may do to a run: how many faults of each class.
+//! Fault classes and the fault budget of a search.
 
-/// A kind of fault that a search can place.
+/// A kind of fault that a search can inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum FaultClass {
-    /// A client's process stops for a while.
+    /// A client process is paused.
     Pause,
-    /// A client dies for good.
+    /// A client crashes and does not restart.
     Crash,
     /// A machine's wall clock jumps.
     ClockStep,
-    /// The master dies, and a replica follows it.
+    /// The master crashes and a replica is promoted.
     Failover,
     /// A request is lost.
     LostRequest,
@@ -17,18 +17,18 @@ pub enum FaultClass {
     LostReply,
     /// A request arrives twice.
     Duplicate,
-    /// A request or a reply comes late.
+    /// A request or a reply is delayed.
     Delay,
-    /// A server dies, and comes back with its data.
+    /// A server crashes and restarts with its data.
     Restart,
-    /// A server dies, and comes back empty.
+    /// A server crashes and restarts without its data.
     RestartEmpty,
-    /// A client and a server cannot reach each other for a while.
+    /// A client is partitioned from one server.
     Partition,
 }
 
 impl FaultClass {
-    /// Every class with its name, in the order in which a search tries them.
+    /// Every class with its name, in declaration order.
     pub const ALL: [(&'static str, FaultClass); 11] = [
         ("pause", FaultClass::Pause),
         ("crash", FaultClass::Crash),
@@ -43,39 +43,39 @@ impl FaultClass {
         ("partition", FaultClass::Partition),
     ];
 
-    /// Its canonical name, such as `clock-step`.
+    /// Returns the name used on the command line, such as `clock-step`.
     pub fn name(self) -> &'static str {
         FaultClass::ALL[self as usize].0
     }
 
-    /// The class of a name.
+    /// Looks up a class by its name.
     pub fn from_name(name: &str) -> Option<FaultClass> {
         FaultClass::ALL.iter().find(|(known, _)| *known == name).map(|(_, class)| *class)
     }
 }
 
-/// How many faults of each class may strike.
+/// The maximum number of faults of each class in one run. The default allows none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Allowance([u8; FaultClass::ALL.len()]);
 
 impl Allowance {
-    /// How many of one class.
+    /// Returns the number of allowed faults of `class`.
     pub fn of(&self, class: FaultClass) -> u8 {
         self.0[class as usize]
     }
 
-    /// The same allowance with so many of one class.
+    /// Sets the number of allowed faults of `class`.
     pub fn with(mut self, class: FaultClass, count: u8) -> Allowance {
         self.0[class as usize] = count;
         self
     }
 
-    /// The classes of which there are any, with their counts.
+    /// Iterates over the classes with a non-zero count.
     pub fn each(&self) -> impl Iterator<Item = (FaultClass, u8)> + '_ {
         FaultClass::ALL.iter().map(|(_, class)| (*class, self.of(*class))).filter(|(_, count)| *count > 0)
     }
 
-    /// The allowances that have at least as much of each class as this one and no more than `most`, but for this one itself.
+    /// Iterates over every other budget whose count for each class lies between this budget's and `max`'s.
     pub fn richer(self, most: Allowance) -> impl Iterator<Item = Allowance> {
         let ways = move |class: usize| usize::from(most.0[class].saturating_sub(self.0[class])) + 1;
         let count: usize = (0..self.0.len()).map(ways).product();
@@ -89,8 +89,10 @@ impl Allowance {
         })
     }
 
-    /// Whether there is none of any class.
+    /// Returns whether the budget allows no faults.
     pub fn is_spent(&self) -> bool {
         self.0.iter().all(|count| *count == 0)
     }
 }
+//@ Allowance FaultBudget, of count, each iter, Allowance.richer supersets, richer.richer superset, ways radix, way combination, is_spent is_empty
+//@ most max

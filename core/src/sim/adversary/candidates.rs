@@ -228,3 +228,4 @@ impl<P: Parts, S: Sink> World<P, S> {
     }
 }
 //@ harm_before offer_timed_faults, harm_by_clock offer_faults_affecting_next, ends_first expiry_first, is_due has_scheduled_fault, happens any_next, noticed predicate, contradicts_due conflicts_with_scheduled, due scheduled, is_noticed_by involves_node, may_lead_to may_reach_immediately, harm_at offer_faults_at, fixed fixed_size, harm_to_client offer_client_faults, harm_to_message offer_message_faults, servers_in_reach faultable_nodes, strikes classes, harm_to_node offer_node_faults, death_of_node offer_node_failures, World.steps offer_clock_steps, is_told is_observable, far max_step, left remaining, last_ending last_record_expiry, endings lease_expiries, ends expiry, of target, place position
+//@ most max, trouble message_fault, length duration

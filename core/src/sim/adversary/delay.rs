@@ -1,6 +1,6 @@
-//! Late messages: an adversary holds one back, and lets it go when it likes, as long as it is no later than a fault says.
+//! Message delays whose duration is chosen by the adversary.
 //!
-//! What is held back stands in the queue for [`Time::NEVER`].
+//! A delayed message is parked in the queue at [`Time::NEVER`] until the adversary chooses its arrival time.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::sim::world::World;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, RequestId};
 
-/// A request that is held back, or the reply to it.
+/// Identifies a delayed request, or the delayed reply to that request.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::sim) struct Late {
     pub client: ClientId,
@@ -24,7 +24,10 @@ pub(in crate::sim) struct Late {
 }
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// When a message arrives that comes `by` later than `usual`: an adversary without fixed lengths leaves that open. `there`: on the way to the server.
+    /// Returns the arrival time of a message that is delayed `by` a span.
+    ///
+    /// If the adversary injected the delay and its size is not fixed, `by` is only an upper bound. The fault then
+    /// becomes active and the result is [`Time::NEVER`].
     pub(in crate::sim) fn come_late(&mut self, late: Late, there: bool, usual: Time, by: Span) -> Time {
         let leg = if there { Leg::Request } else { Leg::Reply };
         let kind = FaultKind::Message { client: late.client, leg, trouble: Trouble::Delayed(by) };
@@ -36,7 +39,9 @@ impl<P: Parts, S: Sink> World<P, S> {
         Time::NEVER
     }
 
-    /// A message that was held back arrives at an instant, `by` later than usual. On a session, what waits behind it comes right after, up to the next that is held back itself.
+    /// Schedules a parked message to arrive `at` the given time, and records the resulting delay in its fault.
+    ///
+    /// Database connections are FIFO, so this also releases the messages queued after it, up to the next delayed one.
     pub(in crate::sim) fn let_arrive(&mut self, placed: u8, late: Late, at: Time, by: Span) {
         let Some(adversary) = &mut self.adversary else { return };
         if let FaultKind::Message { trouble, .. } = &mut Arc::make_mut(&mut adversary.placed)[usize::from(placed)].kind
@@ -65,3 +70,5 @@ impl<P: Parts, S: Sink> World<P, S> {
         });
     }
 }
+//@ Late DelayedMessage, late delayed, come_late delay_message, there is_request, usual normal_arrival, come_late.placed fault, let_arrive.placed fault_index, let_arrive deliver_delayed, open active, waits is_queued_after, is_meant is_released
+//@ trouble message_fault

@@ -1,52 +1,54 @@
-//! Faults of a fixed length, or one out of a range: an adversary then chooses where they strike, and nothing else.
+//! Optional bounds on fault durations.
 //!
-//! A client notices nothing between two things that happen to it. So a pause that begins anywhere between them does the same as any other, but for its end:
-//! it is placed once, with the window of instants in which it may end, and where it ends decides where it began.
+//! Pauses that start between the same two events of a client differ only in when they end. The adversary therefore
+//! injects one such pause with an [`EndWindow`], and computes the start time once it has chosen the end time.
 
 use super::budget::FaultClass;
 use crate::time::{Span, Time};
 
-/// How long a fault of each class lasts, how far a clock steps, how late a message comes; a class without a length is as long as an adversary likes.
+/// Bounds on the size of each fault class: a duration, a clock step or a message delay.
+///
+/// The adversary chooses the size for classes without a bound, which is the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Lengths([Option<(Span, Span)>; FaultClass::ALL.len()]);
 
 impl Lengths {
-    /// The length of a class, from and to; `None`: any.
+    /// Returns the inclusive `(min, max)` bounds for `class`, if any.
     pub fn of(&self, class: FaultClass) -> Option<(Span, Span)> {
         self.0[class as usize]
     }
 
-    /// The same lengths with this one for a class.
+    /// Sets a fixed size for `class`.
     pub fn with(self, class: FaultClass, length: Span) -> Lengths {
         self.between(class, length, length)
     }
 
-    /// The same lengths with a range for a class. Only for one that lasts; how far a clock steps and how late a message comes is always the longest.
+    /// Sets an inclusive range for `class`. Clock steps and message delays always use `max`.
     pub fn between(mut self, class: FaultClass, least: Span, most: Span) -> Lengths {
         self.0[class as usize] = Some((least.min(most), most));
         self
     }
 
-    /// The classes with a length, with the longest of each.
+    /// Iterates over the bounded classes with their maximum size.
     pub fn each(&self) -> impl Iterator<Item = (FaultClass, Span)> + '_ {
         FaultClass::ALL.iter().filter_map(|(_, class)| Some((*class, self.of(*class)?.1)))
     }
 }
 
-/// The instants at which a fault with a length may end, both included.
+/// The inclusive range of end times for a fault with a bounded duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::sim) struct Window {
-    /// As if it had struck as soon as possible.
+    /// The earliest end time.
     pub from: Time,
-    /// As if it had struck as late as possible.
+    /// The latest end time.
     pub to: Time,
-    /// The earliest instant at which it may have begun.
+    /// The earliest equivalent start time.
     pub soonest: Time,
 }
 
 impl Window {
-    /// The ends worth trying after `now` and up to `late`, before the next thing happens: the first, the last, and whichever of `others` lie between; and
-    /// whether it must be one of them.
+    /// Returns the candidate end times after `now` and up to `latest`: the first and last allowed times, and any
+    /// `others` between them. The flag is set if the window closes by `latest`, so that one of them must be chosen.
     pub fn ends(self, now: Time, late: Time, others: &[Time]) -> (Vec<Time>, bool) {
         if self.to <= now {
             return (vec![now], true);
@@ -78,3 +80,5 @@ mod tests {
         assert_eq!(window.ends(Time(20), Time(90), &[]), (vec![Time(20)], true));
     }
 }
+//@ Lengths FaultDurations, of bounds, between with_range, each iter, Window EndWindow, soonest earliest_start, ends candidates, late latest, a_window_is_tried_at_both_ends_of_each_stretch_and_left_at_its_own candidates_cover_both_ends_of_each_gap_until_the_window_closes
+//@ most max, least min, length duration

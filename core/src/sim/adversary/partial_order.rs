@@ -1,12 +1,16 @@
-//! Independence: what a client does by itself may come before or after whatever others do at its instant.
+//! Partial-order reduction for simultaneous events.
 //!
-//! A client that wakes, gets a reply, or sends its next request shows the others nothing: its message is on its way until a server runs it, and messages of different clients are taken in any
-//! order. Nothing that another machine does at that instant looks at the client, nor could it take the reply away. So every order of such a *private* step and the steps of others leads to the
-//! same world, and a search tries one of them. Where the step comes by default, nothing else is tried before it. Where it does not, it is put forward only together with what the client does next
-//! that others notice.
+//! A step is *local* if a client only wakes up, receives a reply or sends a request, and emits no event that is
+//! *visible* to the property checkers. No other machine reads the client's state, and the new request has no effect
+//! until a server executes it, which is a separate choice point. A local step therefore commutes with the steps of
+//! other machines at the same instant, and the search explores only one of those orders:
 //!
-//! Nor is it tried to let something come before an adversary's stop of a client, or its end. Behind something of another machine the stop is the same; behind something of the client's own
-//! it is a stop that comes later, which is tried by itself, unless it has a fixed length.
+//! - If the local step is first in the default order, no other step is tried before it.
+//! - Otherwise it is moved forward only together with the client's next visible step.
+//!
+//! The search also tries no other event before a scheduled pause, resume or crash. Events of other machines commute
+//! with it, and handling one of the client's own events first is equivalent to a later fault, which is explored
+//! separately. The exceptions are pauses with a bounded duration, and crashes that affect other clients.
 
 use super::budget::FaultClass;
 use crate::choices::ChoiceLabel;
@@ -19,25 +23,25 @@ use crate::sim::state::{Lift, NodeState, Pending};
 use crate::sim::world::World;
 use crate::wire::ClientId;
 
-/// A step to come that may be private.
+/// A step that may turn out to be local once it has run.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::sim) struct Candidate {
     client: ClientId,
-    /// How many questions had been asked before.
+    /// The number of choice points before the step.
     asked: usize,
 }
 
-/// Faults that decide whether a message goes through, so that it matters what comes first, or that are as long as what waits for its turn.
+/// The fault classes that affect message delivery. With any of them, the order of sends matters and no step is local.
 pub(in crate::sim) const REACH_MESSAGES: [FaultClass; 5] =
     [FaultClass::Restart, FaultClass::RestartEmpty, FaultClass::Failover, FaultClass::Partition, FaultClass::Delay];
 
 impl<P: Parts, S: Sink> World<P, S> {
-    /// Whether only one client has noticed the last step of a search.
+    /// Returns whether the last search step was local, so that it commutes with the steps of other machines.
     pub fn is_private(&self) -> bool {
         self.acted_alone().is_some()
     }
 
-    /// Whether more comes at this instant for or from the client that alone has noticed the last step of a search.
+    /// Returns whether the last search step was local and its client has another event at this instant.
     pub fn has_more_of_the_same(&self) -> bool {
         self.acted_alone().is_some_and(|client| self.queue.has(self.now, Rank::client(client)))
     }
@@ -46,7 +50,7 @@ impl<P: Parts, S: Sink> World<P, S> {
         self.adversary.as_ref().and_then(|adversary| adversary.acted_alone)
     }
 
-    /// Whether the next thing is that an adversary stops a client or lets it go on, and that nobody else notices.
+    /// Returns whether the next event is a pause, resume or crash that needs no ordering choice.
     pub(in crate::sim) fn is_one_clients_affair_next(&self) -> bool {
         let Some(adversary) = &self.adversary else { return false };
         let is_of_any_length = adversary.lengths.of(FaultClass::Pause).is_none();
@@ -61,25 +65,25 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    /// Whether the end of a client's connection is felt by others: with it ends a session that holds locks, or a place in a queue.
+    /// Returns whether a disconnect of `client` could release session locks or a position in a wait queue.
     fn is_missed(&self, client: ClientId) -> bool {
         let waits = |node: &NodeState| node.blocked.iter().any(|blocked| blocked.client == client);
         self.plan.topology == Topology::Database || self.nodes.iter().any(waits)
     }
 
-    /// The step to come, if it may be private.
+    /// Starts tracking the step that dispatches `item`, or returns `None` if it cannot be local.
     pub(in crate::sim) fn candidate(&mut self, item: &Pending) -> Option<Candidate> {
         let Pending::ForClient { client, .. } = item else { return None };
         let adversary = self.adversary.as_mut()?;
         if adversary.reaches_messages || !self.plan.faults.is_empty() || self.plan.topology == Topology::Database {
             return None;
         }
-        // Where nobody looks, nobody can say that nothing was heard.
+        // A disabled sink suppresses events, so assume that the step is visible.
         adversary.is_heard = !S::LOOKS;
         Some(Candidate { client: *client, asked: self.choices.asked().len() })
     }
 
-    /// Takes note of whether the step that was taken was private: it told nothing that others are judged by, and left nothing open but faults.
+    /// Records whether the finished step was local: it emitted no visible event and made only fault choices.
     pub(in crate::sim) fn note_private(&mut self, candidate: Option<Candidate>) {
         let Some(adversary) = &mut self.adversary else { return };
         let is_private = |candidate: &Candidate| {
@@ -90,7 +94,7 @@ impl<P: Parts, S: Sink> World<P, S> {
     }
 }
 
-/// Whether the place of an event among those of others at its instant can matter to whoever judges.
+/// Returns whether an event's order relative to simultaneous events can affect a property checker.
 pub(in crate::sim) fn is_heard(what: &What) -> bool {
     let is_own = |event: &ClientEvent| {
         matches!(event, ClientEvent::Step { .. } | ClientEvent::Asked { .. } | ClientEvent::Answered { .. })
@@ -101,3 +105,4 @@ pub(in crate::sim) fn is_heard(what: &What) -> bool {
         _ => true,
     }
 }
+//@ Candidate LocalCandidate, Candidate.asked choice_count, asked choice, REACH_MESSAGES DELIVERY_FAULTS, World.is_private last_step_was_local, note_private.is_private is_local, has_more_of_the_same local_client_has_next_event, acted_alone local_client, is_one_clients_affair_next next_is_local_fault, is_of_any_length is_unbounded, is_missed disconnect_affects_others, World.candidate local_candidate, note_private classify_step, is_heard is_visible, is_own is_internal, what kind

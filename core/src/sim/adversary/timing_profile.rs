@@ -213,3 +213,4 @@ expect.happens = ["A.finished"]
     }
 }
 //@ Habits TimingProfile, Habits.of measure, is_patient polling_reduction_disabled, patient without_polling_reduction, habit timing, margins.ends expiries, add_decisive.ends expiry, appointments wake_ups, may_be_stopped may_be_delayed, add_decisive add_profile_end_times, is_quiet has_gap, unseen hidden_expiries, known previous, may_be_stopped.of paused, add_decisive.of other, open active, instants end_times
+//@ parts backend, habits profile

@@ -1,14 +1,14 @@
-//! Values between Lua and Redis, as the scripting page of the Redis documentation lists them for RESP2.
+//! Conversions between Lua values and RESP2, following "Data type conversion" in the Redis Lua API reference.
 
 use omnilua::{Lua, Table, Value};
 
 use crate::servers::redis::number;
 use crate::wire::{Bytes, Reply};
 
-/// How deeply a result may be nested.
+/// The maximum nesting depth of a script result.
 const DEEPEST: usize = 100;
 
-/// A reply as Lua sees it: nil is `false`, a status `{ok = ...}`, an error `{err = ...}`.
+/// Converts a reply to Lua. Nil becomes `false`, a status `{ok = ...}` and an error `{err = ...}`.
 pub(super) fn value_of(lua: &Lua, reply: &Reply) -> omnilua::Result<Value> {
     Ok(match reply {
         Reply::Integer(number) => Value::Number(*number as f64),
@@ -26,14 +26,14 @@ pub(super) fn value_of(lua: &Lua, reply: &Reply) -> omnilua::Result<Value> {
     })
 }
 
-/// A table with one text in one field, such as a status.
+/// Creates a table with a single string field.
 pub(super) fn single_field(lua: &Lua, field: &str, text: &str) -> omnilua::Result<Value> {
     let table = lua.create_table()?;
     table.raw_set(field, lua.create_string(text)?)?;
     Ok(Value::Table(table))
 }
 
-/// An array of strings.
+/// Creates an array of strings.
 pub(super) fn array_of(lua: &Lua, words: &[Bytes]) -> omnilua::Result<Table> {
     let table = lua.create_table()?;
     for (index, word) in words.iter().enumerate() {
@@ -42,7 +42,7 @@ pub(super) fn array_of(lua: &Lua, words: &[Bytes]) -> omnilua::Result<Table> {
     Ok(table)
 }
 
-/// What a script returned, as a reply: numbers lose their fraction, an array ends at its first nil.
+/// Converts a script result to a reply. Numbers are truncated, and an array ends at its first nil.
 pub(super) fn reply_of(value: &Value, depth: usize) -> omnilua::Result<Reply> {
     if depth > DEEPEST {
         return Ok(Reply::Error("ERR reached lua stack limit".into()));
@@ -71,18 +71,18 @@ pub(super) fn reply_of(value: &Value, depth: usize) -> omnilua::Result<Reply> {
     })
 }
 
-/// The number without its fraction; what no 64-bit integer can hold becomes the least one, as the processors do it on which Redis runs.
+/// Truncates like a C cast on x86-64, where out-of-range values become `i64::MIN`.
 fn whole(number: f64) -> i64 {
     const BEYOND: f64 = i64::MAX as f64;
     if (-BEYOND..BEYOND).contains(&number) { number as i64 } else { i64::MIN }
 }
 
-/// A reply's line cannot contain a line break.
+/// Replaces line breaks, which status and error replies cannot contain.
 fn one_line(text: &[u8]) -> String {
     String::from_utf8_lossy(text).replace(['\r', '\n'], " ")
 }
 
-/// A word of a command; `None` if the value is neither a string nor a number.
+/// Converts a string or number to a command argument. Returns `None` for other types.
 pub(super) fn word_of(value: &Value) -> omnilua::Result<Option<Bytes>> {
     Ok(match value {
         Value::String(text) => Some(text.as_bytes()?.into()),
@@ -92,10 +92,12 @@ pub(super) fn word_of(value: &Value) -> omnilua::Result<Option<Bytes>> {
     })
 }
 
-/// A number as C's `%.17g` prints it.
+/// Formats a number like C's `%.17g`.
 pub(super) fn print_number(number: f64) -> String {
     if number.is_nan() {
         return if number.is_sign_negative() { "-nan" } else { "nan" }.into();
     }
     number::print_double(number)
 }
+//@ DEEPEST MAX_DEPTH, value_of reply_to_lua, array_of string_array, reply_of lua_to_reply, whole truncate, BEYOND LIMIT, word_of lua_to_arg, print_number format_number
+//@ words args, word arg

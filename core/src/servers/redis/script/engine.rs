@@ -1,8 +1,7 @@
-//! Lua: runs one script in an interpreter of its own.
+//! Runs a script in a sandboxed Lua 5.1 interpreter.
 //!
-//! A script is a pure function from its keys, its arguments and the replies of its commands to the next command, and at last to a
-//! result. The interpreter is made for one run and dropped after it, so nothing can survive a call. Instructions and memory are bounded
-//! and counted, not timed: a script that exceeds its budget does so at the same instruction everywhere.
+//! Each call gets a new interpreter, so a script is a pure function of its keys, arguments and command replies. The
+//! limits count instructions and bytes rather than time, so a script is stopped at the same point on every platform.
 
 use std::cell::RefCell;
 use std::sync::OnceLock;
@@ -13,68 +12,68 @@ use super::convert::{array_of, reply_of, value_of, word_of};
 use super::libraries;
 use crate::wire::{Bytes, Reply};
 
-/// How much a script may do before it is stopped.
+/// The resource limits for one script call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ScriptBudget {
-    /// Instructions of the Lua machine.
+    /// The maximum number of Lua VM instructions.
     pub instructions: u64,
-    /// Bytes of memory.
+    /// The maximum memory usage in bytes.
     pub memory: usize,
 }
 
-/// Five million instructions, far more than a lock needs and well under a second; 64 MiB.
+/// Allows 64 MiB and five million instructions, which take well under a second and far exceed any lock's needs.
 impl Default for ScriptBudget {
     fn default() -> ScriptBudget {
         ScriptBudget { instructions: 5_000_000, memory: 64 << 20 }
     }
 }
 
-/// What a script is run for: its commands go to the host.
+/// Executes the commands that a script calls.
 pub(super) trait Host {
     /// Runs one command and returns its reply, which may be an error.
     fn run(&mut self, words: Vec<Bytes>) -> Reply;
 }
 
-/// A run's words: the script with its keys and arguments.
+/// A script with its keys and arguments.
 pub(super) struct Program<'a> {
     pub(super) source: &'a [u8],
     pub(super) keys: &'a [Bytes],
     pub(super) arguments: &'a [Bytes],
 }
 
-/// How a run ended.
+/// The result of running a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Ending {
-    /// With this reply.
+    /// The script returned a value.
     Reply(Reply),
-    /// With an error: the text, its code first, and the line if it is known.
+    /// The script raised an error.
     Failed {
-        /// The code and the text.
+        /// The error message, starting with its code.
         error: String,
-        /// The line of the script.
+        /// The line in the script, if known.
         line: Option<i64>,
     },
-    /// It could not be compiled; the text says why.
+    /// The script failed to compile, with this message.
     Malformed(String),
 }
 
-/// What a real server says of a script that an operator has stopped.
+/// The error that Redis returns after SCRIPT KILL.
 pub(super) const KILLED: &str = "ERR Script killed by user with SCRIPT KILL...";
 
-/// Whether this is the reply to a script that had to be stopped, since it did not come to an end.
+/// Returns whether `reply` comes from a script that exceeded its instruction or command limit.
 pub fn was_killed(reply: &Reply) -> bool {
     matches!(reply, Reply::Error(error) if error.starts_with(KILLED))
 }
 
 const PRELUDE: &str = include_str!("prelude.lua");
 
-/// The prelude, compiled once: to read it takes longer than to run most scripts.
+/// Returns the prelude's bytecode. It is cached because compiling it takes longer than running most scripts.
 fn prelude() -> &'static [u8] {
     static COMPILED: OnceLock<Vec<u8>> = OnceLock::new();
     COMPILED.get_or_init(|| {
         let lua = Lua::new_versioned(LuaVersion::V51);
         let compiled = lua.load(PRELUDE).set_name("=prelude").into_function().and_then(|prelude| prelude.dump(false));
-        compiled.expect("the prelude is right")
+        compiled.expect("the prelude compiles")
     })
 }
 
@@ -87,7 +86,7 @@ pub(super) fn compile(source: &[u8]) -> Result<(), String> {
     }
 }
 
-/// Runs a script to its end.
+/// Runs a script to completion.
 pub(super) fn run(program: &Program<'_>, budget: ScriptBudget, host: &mut dyn Host) -> Ending {
     let lua = Lua::new_versioned(LuaVersion::V51);
     match run_in(&lua, program, budget, host) {
@@ -134,7 +133,7 @@ fn run_in(lua: &Lua, program: &Program<'_>, budget: ScriptBudget, host: &mut dyn
     outcome.map_err(|error| (error, sandbox.tripped()))
 }
 
-/// Runs one command of the script. What cannot be sent to the host fails here.
+/// Implements `redis.pcall`: validates the arguments and executes the command.
 fn call(lua: &Lua, host: &RefCell<&mut dyn Host>, words: Variadic<Value>) -> omnilua::Result<Value> {
     let words = words.into_vec();
     if words.is_empty() {
@@ -148,19 +147,19 @@ fn call(lua: &Lua, host: &RefCell<&mut dyn Host>, words: Variadic<Value>) -> omn
     value_of(lua, &reply)
 }
 
-/// The error table that a failed command returns.
+/// Returns `value` as a table if it is an error reply.
 fn failure_of(value: &Value) -> Option<&Table> {
     let Value::Table(table) = value else { return None };
     matches!(table.raw_get("err"), Ok(Value::String(_))).then_some(table)
 }
 
-/// An error whose value is this table.
+/// Creates a Lua error whose value is the given table.
 fn raise(lua: &Lua, failure: &Table) -> omnilua::Error {
     let raised = lua.globals().get::<_, Function>("error").and_then(|error| error.call::<_, Value>((failure, 0)));
     raised.expect_err("`error` never returns")
 }
 
-/// Reads what the prelude returned.
+/// Parses the prelude's return values.
 fn ending_of(results: Vec<Value>) -> omnilua::Result<Ending> {
     let mut results = results.into_iter();
     let kind = match results.next() {
@@ -191,7 +190,7 @@ fn text(value: &Value) -> omnilua::Result<String> {
     }
 }
 
-/// A real server would answer BUSY until an operator kills the script; here the budget is the operator.
+/// Formats an interpreter error. Real Redis replies BUSY until SCRIPT KILL; the instruction limit simulates that kill.
 fn stopped_text(error: &str, stopped: Option<TripReason>) -> String {
     match stopped {
         Some(TripReason::Instructions) => KILLED.into(),
@@ -199,3 +198,5 @@ fn stopped_text(error: &str, stopped: Option<TripReason>) -> String {
         None => format!("ERR {error}"),
     }
 }
+//@ Ending ScriptResult, ending result, Malformed CompileError, Stopped SandboxError, stopped trip_reason, failure_of as_error_table, ending_of parse_result, stopped_text error_message
+//@ least min, words args

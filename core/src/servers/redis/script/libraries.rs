@@ -1,4 +1,4 @@
-//! What Redis adds to Lua: the `redis` table, and functions that must be the same on every platform.
+//! The Lua libraries that Redis provides, and deterministic replacements for parts of `math`.
 
 use std::cell::Cell;
 
@@ -7,14 +7,14 @@ use omnilua::{Lua, LuaError, Table, Value, Variadic};
 use super::convert::single_field;
 use crate::wire::script_digest;
 
-/// The functions of `math` that are computed differently by different platforms. A run must not depend on them.
+/// The `math` functions that are disabled because their results vary between platforms.
 const TRANSCENDENTAL: &[&str] =
     &["acos", "asin", "atan", "atan2", "cos", "cosh", "exp", "log", "log10", "pow", "sin", "sinh", "tan", "tanh"];
 
-/// Libraries of Redis that no lock needs; whoever calls them is told so.
+/// Libraries that no built-in lock needs. Accessing one raises a "not modelled" error.
 const NOT_MODELLED: &[&str] = &["bit", "cjson", "cmsgpack", "coroutine", "struct"];
 
-/// What the prelude gets: `libraries` to add, and `mathematics` to replace.
+/// Builds the prelude's argument, with the `libraries` to add and the `mathematics` overrides.
 pub(super) fn functions(lua: &Lua) -> omnilua::Result<Table> {
     let libraries = lua.create_table()?;
     for name in NOT_MODELLED {
@@ -43,7 +43,7 @@ pub(super) fn functions(lua: &Lua) -> omnilua::Result<Table> {
     Ok(functions)
 }
 
-/// The `redis` table, except for `call` and `pcall`.
+/// Builds the `redis` table, except for `call` and `pcall`.
 pub(super) fn redis(lua: &Lua) -> omnilua::Result<Table> {
     let redis = lua.create_table()?;
     for (name, value) in [
@@ -95,14 +95,14 @@ fn single_text(
     }
 }
 
-/// An error table; a text of one word is no code and gets `ERR` before it.
+/// Implements `redis.error_reply`. A single-word message gets the default code `ERR`.
 fn error_table(lua: &Lua, text: &str) -> omnilua::Result<Value> {
     let text = text.strip_prefix('-').unwrap_or(text).trim_end_matches(['\r', '\n']);
     let code = if text.contains(' ') { "" } else { "ERR " };
     single_field(lua, "err", &format!("{code}{text}"))
 }
 
-/// `math.random` with the generator of C's `drand48`, which Redis brings along; every script starts at its beginning.
+/// Adds `math.random` and `math.randomseed` using Redis's `drand48` generator. Each script starts with the same seed.
 fn add_random(lua: &Lua, mathematics: &Table) -> omnilua::Result<()> {
     const START: u64 = 0x1234_abcd_330e;
     const LOW: u64 = 0x330e;
@@ -130,3 +130,4 @@ fn add_random(lua: &Lua, mathematics: &Table) -> omnilua::Result<()> {
     };
     mathematics.set("randomseed", lua.create_function(seed)?)
 }
+//@ behaviour metatable, refuse unsupported, mathematics math, single_text with_string_arg, START DEFAULT_SEED, LOW SEED_LOW_BITS, MOST RAND_MAX, share fraction

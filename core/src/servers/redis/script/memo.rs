@@ -1,11 +1,11 @@
-//! What scripts did before, so that they need not be interpreted again.
+//! Memoizes script runs to avoid starting a Lua interpreter.
 //!
-//! A script is a pure function: given its keys and arguments, its first command is fixed; given the replies so far, so is the next
-//! command, and at last the result. A [`Path`] is that function as far as it has been seen: a tree whose nodes are commands and whose
-//! branches are replies. A remembered run still executes every command on the server, in order, and compares the reply; only
-//! the interpreter is skipped. So it cannot differ from a fresh run, even if the script reads the clock. Where a reply is new, the
-//! interpreter runs the script, is told the replies that were already given, and goes on from there. Strings are kept as
-//! [`Piece`]s: for a script that only compares them, one run stands for all that differ in names.
+//! Scripts are deterministic: the keys, arguments and replies so far determine the next command or the result. A
+//! [`Trace`] stores the observed runs as a tree whose nodes are commands and whose edges are replies.
+//!
+//! A cache hit still executes every command on the server and follows the actual reply, so it matches an interpreted
+//! run even if the script reads the clock. On an unseen reply, the interpreter starts from the beginning and is fed the
+//! replies already received. Strings are stored as [`Term`]s, so that one trace can cover many owner tokens.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -13,25 +13,25 @@ use std::collections::btree_map::Entry;
 use super::pattern::{EndShape, Piece, Shape};
 use crate::servers::redis::data::Bytes;
 
-/// How many nodes are kept before everything is forgotten.
+/// The node count at which the cache is cleared.
 const MOST_NODES: usize = 50_000;
 
-/// How many different replies of one command are kept.
+/// The maximum number of distinct replies stored for one command.
 const MOST_BRANCHES: usize = 4_096;
 
-/// What is known of one script with one pattern of keys and arguments, from some reply on.
+/// The known continuations of a script run.
 #[derive(Debug)]
 pub(super) enum Path {
-    /// It ends so.
+    /// The script ends with this result.
     End(EndShape),
-    /// It runs this command, and goes on as its reply says.
+    /// The script executes a command and branches on its reply.
     Command { words: Vec<Piece>, branches: BTreeMap<Shape, Path> },
 }
 
 /// One command of a run and its reply.
 pub(super) type Step = (Vec<Piece>, Shape);
 
-/// All remembered runs: by the script's digest, then by the words that it was given, from the number of keys on.
+/// The traces, keyed by script digest and then by the EVAL arguments from `numkeys` onwards.
 #[derive(Debug, Default)]
 pub(super) struct Memo {
     paths: BTreeMap<Bytes, BTreeMap<Vec<Piece>, Path>>,
@@ -39,12 +39,12 @@ pub(super) struct Memo {
 }
 
 impl Memo {
-    /// What is known of this script with these words.
+    /// Returns the trace for a script and its arguments.
     pub(super) fn find(&self, digest: &Bytes, words: &[Piece]) -> Option<&Path> {
         self.paths.get(digest)?.get(words)
     }
 
-    /// Remembers a whole run.
+    /// Stores a complete run.
     pub(super) fn learn(&mut self, digest: &Bytes, words: Vec<Piece>, steps: Vec<Step>, ending: EndShape) {
         if self.nodes >= MOST_NODES {
             *self = Memo::default();
@@ -66,7 +66,7 @@ fn path_of(steps: Vec<Step>, ending: EndShape) -> Path {
     })
 }
 
-/// Adds a run to what is known, and returns the number of new nodes.
+/// Merges a run into a trace and returns the number of new nodes.
 fn extend(path: &mut Path, steps: Vec<Step>, ending: EndShape) -> usize {
     let mut steps = steps.into_iter();
     let Path::Command { branches, .. } = path else { return 0 };
@@ -82,3 +82,5 @@ fn extend(path: &mut Path, steps: Vec<Step>, ending: EndShape) -> usize {
     branches.insert(reply, path_of(steps, ending));
     nodes
 }
+//@ MOST_NODES MAX_NODES, MOST_BRANCHES MAX_BRANCHES, Path Trace, path trace, paths traces, learn insert, ending result, path_of linear_trace, place entry, known entry
+//@ words args

@@ -1,4 +1,4 @@
-//! EVAL, EVALSHA, SCRIPT: Lua that runs as one step.
+//! Lua scripting: EVAL, EVALSHA and SCRIPT.
 
 mod convert;
 mod engine;
@@ -24,24 +24,23 @@ use engine::Ending;
 use memo::Memo;
 use run::{Rules, Run};
 
-/// The place where scripts run and are remembered. Clones share what they remember, which makes runs faster and never different.
+/// The Lua runtime: resource limits and a memoization cache. Clones share the cache, which never affects results.
 #[derive(Clone, Debug)]
 pub struct Scripting {
     budget: ScriptBudget,
-    /// `None`: every run is interpreted.
+    /// `None` disables memoization.
     library: Option<Arc<Mutex<Library>>>,
 }
 
-/// What has been computed before.
 #[derive(Debug, Default)]
 struct Library {
     digests: BTreeMap<Bytes, Bytes>,
-    /// The literals of the scripts that only compare, by digest.
+    /// The result of [`pattern::literals`] for each script digest.
     literals: BTreeMap<Bytes, Option<Vec<Bytes>>>,
     memo: Memo,
 }
 
-/// How many scripts' digests are kept before they are forgotten: a script per acquisition would fill the memory.
+/// The size at which per-script caches are cleared, in case a lock generates a new script for each acquisition.
 const MOST_DIGESTS: usize = 1_000;
 
 impl Default for Scripting {
@@ -50,7 +49,7 @@ impl Default for Scripting {
     }
 }
 
-/// All are equal: where scripts run makes no server another.
+/// Always equal, because the runtime is not part of a server's state.
 impl PartialEq for Scripting {
     fn eq(&self, _: &Scripting) -> bool {
         true
@@ -60,22 +59,22 @@ impl PartialEq for Scripting {
 impl Eq for Scripting {}
 
 impl Scripting {
-    /// Scripts with this budget.
+    /// Creates a runtime with memoization.
     pub fn new(budget: ScriptBudget) -> Scripting {
         Scripting { budget, ..Scripting::default() }
     }
 
-    /// Scripts that are interpreted each time, to check the remembered runs against.
+    /// Creates a runtime that interprets every call. Tests use it as the reference for memoization.
     pub fn without_memory(budget: ScriptBudget) -> Scripting {
         Scripting { budget, library: None }
     }
 
     fn library(&self) -> Option<MutexGuard<'_, Library>> {
-        // A panic elsewhere cannot leave half a run in it: runs are added whole.
+        // Poisoning is harmless because only complete runs are inserted.
         self.library.as_ref().map(|library| library.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// The SHA-1 of a script in hexadecimal.
+    /// Returns the script's SHA-1 digest in hexadecimal.
     fn digest(&self, source: &[u8]) -> Bytes {
         let Some(mut library) = self.library() else { return script_digest(source).into() };
         if let Some(digest) = library.digests.get(source) {
@@ -90,12 +89,12 @@ impl Scripting {
     }
 }
 
-/// What the first line of a script says about it, if it is `#!lua flags=...`.
+/// A script's optional `#!lua flags=...` line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Header<'a> {
-    /// The script without that line, which still counts as a line.
+    /// The source after the shebang. It keeps the newline to preserve line numbers.
     body: &'a [u8],
-    /// There is such a line: the script is refused as a whole, not at its first write.
+    /// Whether there is a shebang. If so, write checks happen before the script starts instead of at its first write.
     is_declared: bool,
     no_writes: bool,
     allow_oom: bool,
@@ -173,7 +172,7 @@ impl Call<'_> {
         Ok(reply)
     }
 
-    /// Refuses a script as a whole that says what it does and may not do it now.
+    /// Checks a script's declared flags against the server state.
     fn check_declared(&self, header: &Header<'_>, is_read_only: bool) -> Result<(), Refusal> {
         if !header.no_writes {
             if is_read_only {
@@ -221,3 +220,5 @@ impl Call<'_> {
 fn malformed(problem: &str) -> Refusal {
     format!("ERR Error compiling script (new function): {problem}").into()
 }
+//@ Library Cache, library cache, MOST_DIGESTS MAX_CACHED_SCRIPTS, without_memory without_memoization, Header Shebang, header shebang, is_declared is_present, check_declared check_flags, place location, malformed compile_error, problem message
+//@ words args, word arg

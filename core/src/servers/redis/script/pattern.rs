@@ -1,55 +1,54 @@
-//! Runs of a script that differ only in names.
+//! Symbolic strings for script memoization.
 //!
-//! Most lock scripts only compare strings and pass them on: "if the value is my token, delete the key". What such a script does depends on
-//! which of its strings are equal, not on what they are, so a run with token `A-1` tells all about a run with token `A-2`. For these
-//! scripts, and for no others, what is remembered is kept in symbols: the script's own literals first, then its keys and arguments, then
-//! what came back, each string once. A string that is there already is the same symbol, so the pattern of symbols *is* the
-//! pattern of equalities.
+//! Most lock scripts only compare strings and pass them on, as in "delete the key if its value is my token". Such a
+//! script depends only on which strings are equal, so a run with token `A-1` predicts a run with token `A-2`. Its
+//! strings are replaced by symbols, numbered by first occurrence: literals, then keys and arguments, then replies.
+//! Equal strings get the same symbol. All other scripts are memoized with concrete strings.
 //!
-//! A script counts as one that only compares if a look at its words finds nothing else: `redis.call`, `redis.pcall`, `KEYS[n]`, `ARGV[n]`, its own
-//! locals, plain literals, `==`, `~=`, `and`, `or`, `not`, `if`, `return`. No loop, no arithmetic, no order, no concatenation, no library.
+//! A conservative token scan decides whether a script is *equality-only*. It allows `redis.call`, `redis.pcall`,
+//! `KEYS[n]`, `ARGV[n]`, locals, plain literals, `==`, `~=`, `and`, `or`, `not`, `if` and `return`. It rejects loops,
+//! arithmetic, ordering comparisons, concatenation and library calls.
 
 use super::engine::Ending;
 use crate::wire::{Bytes, Reply};
 
-/// A string of a run: a symbol, or just what it is.
+/// A symbolic or concrete string.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Piece {
-    /// Whatever string this symbol stands for in the run at hand.
+    /// An index into the current run's [`Symbols`].
     Symbol(u16),
-    /// This string.
     Fixed(Bytes),
 }
 
-/// A reply in pieces.
+/// A reply whose strings and integers are [`Term`]s.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Shape {
     Integer(Piece),
     Bulk(Piece),
     Array(Vec<Shape>),
-    /// A status, an error, nothing: told apart by what they are.
+    /// A status, error or nil reply, which is always concrete.
     Plain(Reply),
 }
 
-/// The end of a run in pieces.
+/// A script result whose reply is symbolic.
 #[derive(Clone, Debug)]
 pub(super) enum EndShape {
     Reply(Shape),
     Other(Ending),
 }
 
-/// The strings of one run, by symbol.
+/// The symbol table of one run.
 #[derive(Debug, Default)]
 pub(super) struct Symbols {
     strings: Vec<Bytes>,
-    /// The script looks into its strings: none of them is a mere symbol.
+    /// Set if the script is not equality-only, in which case every term is concrete.
     looks_inside: bool,
 }
 
 impl Symbols {
-    /// For a script with these literals; `None`: it does more than compare.
+    /// Creates a table from the result of [`literals`].
     pub(super) fn new(literals: Option<&[Bytes]>) -> Symbols {
-        /// Most runs have no more keys, arguments and replies.
+        /// Enough for the keys, arguments and replies of most runs.
         const FEW: usize = 6;
         let known = literals.unwrap_or_default();
         let mut strings = Vec::with_capacity(known.len() + FEW);
@@ -57,12 +56,12 @@ impl Symbols {
         Symbols { strings, looks_inside: literals.is_none() }
     }
 
-    /// The piece of a string that the run is given; a new one becomes the next symbol.
+    /// Converts a key or argument to a term, allocating a symbol if the string is new.
     pub(super) fn given(&mut self, string: &Bytes) -> Piece {
         self.symbol(string, || string.clone())
     }
 
-    /// The piece of a string that the script itself sends: one that it was given, else one that it always makes.
+    /// Converts a string produced by the script. One that has no symbol must be a constant.
     pub(super) fn sent(&self, string: &[u8]) -> Piece {
         match self.find(string) {
             Some(symbol) if !self.looks_inside => Piece::Symbol(symbol),
@@ -70,7 +69,7 @@ impl Symbols {
         }
     }
 
-    /// The shape of a reply that the run received; its new strings become symbols.
+    /// Converts a command's reply, allocating symbols for new strings.
     pub(super) fn received(&mut self, reply: &Reply) -> Shape {
         match reply {
             Reply::Integer(number) => {
@@ -83,7 +82,7 @@ impl Symbols {
         }
     }
 
-    /// The shape of what the script returns.
+    /// Converts the script's result.
     pub(super) fn ended(&self, ending: &Ending) -> EndShape {
         match ending {
             Ending::Reply(reply) => EndShape::Reply(self.returned(reply)),
@@ -100,7 +99,7 @@ impl Symbols {
         }
     }
 
-    /// A piece as the string that it stands for here.
+    /// Returns the value of a term in this run.
     pub(super) fn string<'a>(&'a self, piece: &'a Piece) -> &'a Bytes {
         match piece {
             Piece::Symbol(symbol) => &self.strings[usize::from(*symbol)],
@@ -108,7 +107,7 @@ impl Symbols {
         }
     }
 
-    /// The end of a run as it is here.
+    /// Returns the value of a symbolic result in this run.
     pub(super) fn ending(&self, shape: &EndShape) -> Ending {
         match shape {
             EndShape::Reply(shape) => Ending::Reply(self.reply(shape)),
@@ -120,7 +119,7 @@ impl Symbols {
         match shape {
             Shape::Integer(piece) => {
                 let digits = std::str::from_utf8(self.string(piece)).ok().and_then(|digits| digits.parse().ok());
-                Reply::Integer(digits.expect("the symbol of an integer is its digits"))
+                Reply::Integer(digits.expect("an integer term resolves to digits"))
             }
             Shape::Bulk(piece) => Reply::Bulk(self.string(piece).to_vec()),
             Shape::Array(items) => Reply::Array(items.iter().map(|item| self.reply(item)).collect()),
@@ -133,7 +132,7 @@ impl Symbols {
     }
 
     fn symbol(&mut self, string: &[u8], own: impl FnOnce() -> Bytes) -> Piece {
-        // Beyond any lock's script; from there on a run is only equal to itself.
+        // Far more than any lock script needs. Further strings stay concrete.
         const MOST_SYMBOLS: usize = 1_000;
         if self.looks_inside || self.strings.len() >= MOST_SYMBOLS {
             return Piece::Fixed(own());
@@ -145,7 +144,7 @@ impl Symbols {
     }
 }
 
-/// The literals of a script that only compares strings and passes them on; `None` for any other.
+/// Returns the script's literals if it is equality-only, and `None` otherwise.
 pub(super) fn literals(source: &[u8]) -> Option<Vec<Bytes>> {
     let source = std::str::from_utf8(source).ok()?;
     let tokens = tokens(source)?;
@@ -168,7 +167,7 @@ pub(super) fn literals(source: &[u8]) -> Option<Vec<Bytes>> {
             },
             Token::Sign("[") if !matches!(before, Some(Token::Name("KEYS" | "ARGV"))) => return None,
             Token::Sign(".") if before != Some(&Token::Name("redis")) => return None,
-            // A call of anything but redis.call, or a table as an argument, is not looked into.
+            // Calls through a local variable are not analyzed.
             Token::Sign("(") if matches!(before, Some(Token::Name(name)) if locals.contains(name)) => return None,
             Token::Sign(_) => {}
         }
@@ -179,12 +178,12 @@ pub(super) fn literals(source: &[u8]) -> Option<Vec<Bytes>> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Token<'a> {
     Name(&'a str),
-    /// A string without its quotes, or a whole number.
+    /// A string without its quotes, or an integer.
     Literal(&'a str),
     Sign(&'static str),
 }
 
-/// The tokens of a script; `None` at the first that a comparing script has no use for.
+/// Tokenizes a script. Returns `None` on any token that an equality-only script cannot contain.
 fn tokens(source: &str) -> Option<Vec<Token<'_>>> {
     const SIGNS: [&str; 10] = ["==", "~=", "=", "(", ")", "[", "]", ",", ";", "."];
     let mut tokens: Vec<Token> = Vec::new();
@@ -202,7 +201,7 @@ fn tokens(source: &str) -> Option<Vec<Token<'_>>> {
         } else if first.is_ascii_digit() {
             let length = rest.find(|char: char| !char.is_ascii_alphanumeric() && char != '.').unwrap_or(rest.len());
             let digits = &rest[..length];
-            // Only numbers that Lua prints as they are written.
+            // Accept only numbers that Lua formats exactly as written.
             if digits.len() > 15
                 || digits.contains(|char: char| !char.is_ascii_digit())
                 || (digits.starts_with('0') && length > 1)
@@ -268,16 +267,14 @@ mod tests {
 
     #[test]
     fn equal_strings_are_one_symbol_and_a_literal_is_known_from_an_argument() {
-        let literals = literals(b"return redis.call('SET', KEYS[1], 30)").expect("it only compares");
+        let literals = literals(b"return redis.call('SET', KEYS[1], 30)").expect("the script is equality-only");
         let mut symbols = Symbols::new(Some(&literals));
         assert_eq!(symbols.given(&"lock".into()), Piece::Symbol(3));
-        assert_eq!(
-            symbols.given(&"30".into()),
-            Piece::Symbol(2),
-            "the literal 30 and the argument 30 cannot be told apart"
-        );
+        assert_eq!(symbols.given(&"30".into()), Piece::Symbol(2), "an argument equal to a literal shares its symbol");
         assert_eq!(symbols.given(&"lock".into()), Piece::Symbol(3));
         assert_eq!(symbols.received(&Reply::Integer(30)), Shape::Integer(Piece::Symbol(2)));
         assert_eq!(symbols.received(&Reply::Bulk(b"30".to_vec())), Shape::Bulk(Piece::Symbol(2)));
     }
 }
+//@ Piece Term, piece term, Fixed Concrete, Shape SymbolicReply, shape symbolic, EndShape SymbolicResult, Symbols.looks_inside is_concrete, looks_inside source, FEW EXTRA_CAPACITY, given intern, sent lookup, received intern_reply, ended lookup_result, returned lookup_reply, Symbols.string resolve, Symbols.ending resolve_result, ending result, Symbols.reply resolve_reply, Symbols.symbol intern_with, own to_owned, MOST_SYMBOLS MAX_SYMBOLS, Sign Punct, SIGNS PUNCTUATION, sign punct, before previous, compares is_equality_only, a_script_that_only_compares_is_told_from_one_that_looks_inside detects_equality_only_scripts, equal_strings_are_one_symbol_and_a_literal_is_known_from_an_argument equal_strings_share_a_symbol
+//@ place position

@@ -1,5 +1,5 @@
--- Runs one script the way Redis does: libraries that cannot be changed, globals that must exist, errors that know their line.
--- Called with what the host gives: libraries, the script, KEYS and ARGV. Returns what it did ("done", "failed", "malformed") and its result.
+-- Runs a script as Redis does: read-only libraries, no undefined globals, and line numbers in errors. The host passes
+-- the libraries, source, KEYS and ARGV. Returns a status ("done", "failed" or "malformed") and the result.
 
 local host = ...
 local error, type, tostring, setmetatable, rawget = error, type, tostring, setmetatable, rawget
@@ -29,10 +29,10 @@ for name, value in pairs(host.mathematics) do
   math[name] = value
 end
 
--- So many functions of the host, at most, stand between an error and the script.
-local DEEPEST = 16
+-- The maximum stack depth searched for the script's frame.
+local MAX_DEPTH = 16
 
--- A failed redis.call is a table inside the engine and its text for the script.
+-- A failed redis.call raises a table, but the script's pcall must return only its message.
 local function caught(succeeded, ...)
   local failure = ...
   if not succeeded and type(failure) == "table" and type(rawget(failure, "err")) == "string" then
@@ -70,7 +70,7 @@ environment = setmetatable({}, {
 })
 content._G = environment
 
--- The name of a table or a function is its address, which is another one in each run.
+-- Tables and functions format as their address, which is not deterministic.
 content.tostring = function(...)
   local text, kind = tostring(...), type((...))
   if (kind == "table" or kind == "function" or kind == "thread") and match(text, "^" .. kind .. ": ") then
@@ -79,7 +79,7 @@ content.tostring = function(...)
   return text
 end
 
--- C reads these as numbers too.
+-- C's strtod also accepts these.
 local special = { inf = math.huge, infinity = math.huge, nan = host.nan }
 content.tonumber = function(...)
   local number = tonumber(...)
@@ -92,19 +92,19 @@ content.tonumber = function(...)
   return value and (sign == "-" and -value or value)
 end
 
--- The line at which the function of a level stands, if it is one of the script: an error that is raised for it begins with that.
+-- Returns the current line at a stack level, if it is in the script. Parses the position prefix that `error` adds.
 local function line_at(level)
   local _, place = pcall(error, "", level + 2)
   return tonumber(match(place, "^user_script:(%d+):"))
 end
 
--- The line that failed is that of the innermost function of the script.
+-- Attaches the line of the innermost script frame to an error.
 local function with_line(failure)
   if type(failure) ~= "table" then
     failure = { err = "ERR " .. tostring(failure) }
   end
   local line
-  for level = 2, DEEPEST do
+  for level = 2, MAX_DEPTH do
     line = line or line_at(level)
   end
   local text = rawget(failure, "err")

@@ -1,4 +1,4 @@
-//! One run of a script on a server: what its commands may do, and what comes back.
+//! Runs a script against a server, from the memoization cache where possible.
 
 use super::engine::{self, Ending, Host, KILLED, Program};
 use super::memo::Path;
@@ -13,22 +13,22 @@ use crate::servers::redis::outcome::Outcome;
 use crate::servers::redis::settings::Memory;
 use crate::wire::Reply;
 
-/// What a script's commands may do.
+/// The permissions and counters of a running script.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Rules {
     pub(super) may_write: bool,
     pub(super) may_grow_when_full: bool,
-    /// It has changed something: from then on no lack of memory stops it half way.
+    /// After its first write, a script is no longer subject to OOM errors.
     has_written: bool,
-    /// How many commands it has run.
+    /// The number of commands executed so far.
     commands: u32,
 }
 
-/// More commands than any lock's script runs. A script that wants more is stopped, as by an operator: what a command costs is not counted in instructions.
+/// The number of commands after which a script is killed. The instruction limit does not cover the cost of commands.
 const MOST_COMMANDS: u32 = 1_000;
 
 impl Rules {
-    /// The rules for a script with this header, called by EVAL or by EVAL_RO.
+    /// Derives the permissions from the shebang. `is_read_only` is set for EVAL_RO and EVALSHA_RO.
     pub(super) fn new(header: &Header<'_>, is_read_only: bool) -> Rules {
         Rules {
             may_write: !is_read_only && !header.no_writes,
@@ -43,14 +43,14 @@ impl Rules {
 pub(super) struct Run<'a> {
     pub(super) digest: &'a Bytes,
     pub(super) body: &'a [u8],
-    /// The number of keys, the keys, the arguments: what tells runs of one script apart.
+    /// The EVAL arguments from `numkeys` onwards.
     pub(super) words: Words<'a>,
     pub(super) keys: usize,
     pub(super) rules: Rules,
 }
 
 impl Call<'_> {
-    /// Runs a script to its end, as far as possible along remembered paths.
+    /// Runs a script to completion.
     pub(super) fn run_script(&mut self, mut run: Run<'_>) -> Ending {
         let outside = std::mem::replace(&mut self.context, Context::Script);
         let scripting = self.redis.scripting.clone();
@@ -69,7 +69,7 @@ impl Call<'_> {
         }
         let known = literals.entry(run.digest.clone()).or_insert_with(|| pattern::literals(run.body));
         let mut symbols = Symbols::new(known.as_deref());
-        // The number of keys comes first: it is told apart as it is.
+        // `numkeys` determines how the other arguments are split, so it must stay concrete.
         let keys = Piece::Fixed(run.words[0].clone());
         let pieces: Vec<Piece> =
             std::iter::once(keys).chain(run.words[1..].iter().map(|word| symbols.given(word))).collect();
@@ -96,7 +96,7 @@ impl Call<'_> {
         ending
     }
 
-    /// Interprets a script whose first commands have already been given their replies.
+    /// Interprets a script. Its first commands have already been executed and get their results from `replies`.
     fn interpret(&mut self, scripting: &Scripting, run: &mut Run<'_>, given: Vec<Reply>) -> (Vec<Command>, Ending) {
         let (keys, arguments) = run.words[1..].split_at(run.keys);
         let program = Program { source: run.body, keys, arguments };
@@ -111,7 +111,7 @@ impl Call<'_> {
             Err(refusal) => refusal.reply(),
             Ok(spec) => match self.run(spec, words) {
                 Ok(Outcome::Reply(reply)) => reply,
-                Ok(_) => unreachable!("what blocks or subscribes is barred from scripts"),
+                Ok(_) => unreachable!("blocking and subscription commands are flagged noscript"),
                 Err(refusal) => refusal.reply(),
             },
         }
@@ -152,7 +152,7 @@ impl Call<'_> {
 /// One command of a run, and its reply.
 type Command = (Vec<Bytes>, Reply);
 
-/// Runs a script's commands on the server and writes them down.
+/// Executes a script's commands and records them for memoization.
 struct Recorder<'a, 'b> {
     call: &'a mut Call<'b>,
     rules: &'a mut Rules,
@@ -170,3 +170,5 @@ impl Host for Recorder<'_, '_> {
         reply
     }
 }
+//@ Rules ScriptState, rules state, may_grow_when_full allow_oom, MOST_COMMANDS MAX_COMMANDS, header shebang, outside outer_context, ending result, library cache, recall run_memoized, pieces terms, given replies, path trace, shape symbolic, admit_from_script validate_script_command
+//@ words args, word arg, refusal error
