@@ -1,4 +1,4 @@
-# Everything that must hold, on a bare Debian: the same command as on any machine.
+# Runs every test suite on a plain Debian image.
 name: ci
 on:
   push:

@@ -1,5 +1,4 @@
-# Publishes the page as a static site. Every address in it is relative, so it works under any path:
-# turn on "Pages, Source: GitHub Actions" in the repository's settings, and that is all.
+# Publishes the web page. To enable it, set "Pages > Source" to "GitHub Actions" in the repository settings.
 name: pages
 on:
   push:
@@ -19,8 +18,6 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
-      - run: rustup target add wasm32-unknown-unknown
-      - run: rustup component add rust-src
       - run: cargo --locked xtask web
       - uses: actions/upload-pages-artifact@v3
         with:

@@ -1,62 +1,52 @@
-//! The commands and flags of `cargo xtask`.
+//! The command line of `cargo xtask`.
+
+use std::path::PathBuf;
 
 xflags::xflags! {
-    /// Everything around the code: set-up, tests, the page, benchmarks.
+    /// Development tasks for Locklab.
     cmd xtask {
-        /// Install what the tests need (on Debian, as root), or say what to install.
-        cmd setup {}
-
-        /// Run everything that must hold; installs what is missing first.
+        /// Run the tests. By default only the `quick` suite runs, which needs just Rust and a C compiler.
         cmd test {
-            /// Only these sections, or the tests of these packages: `--only tidy,core`.
-            optional --only names: String
+            /// The suites to run: quick, lint, peers, live, browser.
+            repeated suite: String
+            /// Run every suite. As root on Debian this installs missing servers and the browser.
+            optional --all
+            /// Leave out a suite.
+            repeated --skip suite: String
         }
 
-        /// Check the project's own lints: imports, lengths, pairs of files, translations.
+        /// Run the project's own lints: module layering, file length, links and translations.
         cmd tidy {}
 
-        /// Accept the present drawings: rewrite the expected timelines. Read the difference before you commit it.
+        /// Update the golden files and the command output quoted in the docs.
         cmd bless {}
 
-        /// Write what `locklab compare` finds into the README and the docs. Read the difference before you commit it.
-        cmd matrix {}
+        /// Build the web page into `web/dist`.
+        cmd web {}
 
-        /// Measure simulator and search, and write the figures into docs/performance.md and docs/zh/performance.md. Takes about three minutes, on a
-        /// machine that has nothing else to do.
-        cmd performance {}
-
-        /// Take the pictures of the README and the docs anew, in a real browser. Look at them before you commit them.
-        cmd pictures {}
-
-        /// Build the page into `web/dist`, for `locklab serve` or any static server.
-        cmd web {
-            /// Compile quickly instead of small: for work on the page.
-            optional --quick
+        /// Build the web page and serve it on localhost.
+        cmd serve {
+            /// The TCP port to listen on.
+            optional --port port: u16
         }
 
-        /// Put `locklab` among your programs, compiled for what it does: its search is half as quick again as after `cargo install`. Takes about ten
-        /// minutes.
-        cmd install {}
+        /// Retake the screenshots in `docs/pictures`.
+        cmd screenshots {}
 
-        /// Throw random and mutated inputs at every parser.
+        /// Fuzz the parsers for longer than the tests do.
         cmd fuzz {
-            /// How long each target runs, in seconds; 60 unless said.
-            optional --seconds seconds: u64
-            /// Only this target.
-            optional --target name: String
-            /// The seed of the first input; 0 unless said.
-            optional --seed seed: u64
+            /// One of scenario, lock_definition, replay_code, redis_commands, history (default: all).
+            optional target: String
+            /// The number of inputs per target (default: 100000).
+            optional --iterations count: u64
         }
 
-        /// Measure: `simulator` (Redis commands a second, beside turmoil), `search` (states a second, beside stateright; what a search costs as the
-        /// work grows), `web` (the page in a real browser).
+        /// Run a benchmark on the ordinary release build.
         cmd bench {
-            /// What is measured; nothing said, the simulator.
-            optional what: String
-            /// Write the figures to this file too, as JSON.
+            /// `simulator`, `search`, `web`, or `docs` to run the first two and update docs/performance.md.
+            required name: String
+            /// Also write the results of `simulator` or `search` to this file as JSON.
             optional --json file: PathBuf
         }
     }
 }
-
-use std::path::PathBuf;

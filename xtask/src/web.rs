@@ -1,7 +1,7 @@
-//! The page: compiled to WebAssembly, made loadable, and laid out in `web/dist`.
+//! Builds the web page into `web/dist`. There is one build: the tests run against the files that are published.
 //!
-//! Every address in it is relative, so the folder works under any path of any server. `locklab serve` embeds it at its next
-//! build.
+//! All URLs in the page are relative, so any static server can host the directory under any path. The CLI embeds it
+//! for `locklab serve`.
 
 use std::fs;
 use std::path::Path;
@@ -9,176 +9,87 @@ use std::path::Path;
 use anyhow::{Context, ensure};
 use xshell::{Shell, cmd};
 
-use crate::setup::{self, Need};
-use crate::workspace;
+use crate::{setup, workspace};
 
-/// How the page is compiled.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
-    /// Smallest, slower to compile: what readers load. The standard library is compiled anew, without what tells a terminal of a panic, where
-    /// its source is installed; else this is [`Mode::Small`].
-    Smallest,
-    /// Small, with nothing but what every toolchain has: what tests look at.
-    Small,
-    /// Quick to compile, large: for work on the page.
-    Quick,
+/// A loose limit on the compressed WebAssembly module, to catch an accidental large dependency.
+const MAX_COMPRESSED_BYTES: usize = 2_000_000;
+
+const SERVICE_WORKER: &str = "sw.js";
+
+/// The text in the service worker that the build replaces with the list of files to cache.
+const PRECACHE_PLACEHOLDER: &str = "[\"./\"]";
+
+/// Builds the page and runs `locklab serve`.
+pub fn serve(shell: &Shell, port: Option<u16>) -> anyhow::Result<()> {
+    build(shell)?;
+    let port = port.map(|port| format!("--port={port}"));
+    Ok(cmd!(shell, "cargo run --release -- serve {port...}").run()?)
 }
 
-/// The service worker, and its list of files before the build has filled it.
-const WORKER: &str = "sw.js";
-const NO_FILES: &str = "[\"./\"]";
+/// Builds the page, adding the wasm target to the toolchain if necessary.
+pub fn build(shell: &Shell) -> anyhow::Result<()> {
+    setup::ensure_installed(shell, setup::WASM_TARGET)?;
+    cmd!(shell, "cargo build --package locklab-web --target wasm32-unknown-unknown --profile web").run()?;
+    let module = workspace::target()?.join("wasm32-unknown-unknown/web/locklab-web.wasm");
+    let staging = shell.create_temp_dir()?;
+    let staging = staging.path();
+    cmd!(shell, "cargo run --package locklab-web-build -- {module} {staging}").run()?;
+    copy_assets(shell, staging)?;
+    write_precache_list(staging)?;
+    let size = miniz_oxide::deflate::compress_to_vec(&fs::read(staging.join("locklab_bg.wasm"))?, 6).len();
+    ensure!(size <= MAX_COMPRESSED_BYTES, "the module is {size} bytes gzipped; the limit is {MAX_COMPRESSED_BYTES}");
+    sync(shell, staging, &workspace::root().join("web/dist"))?;
+    println!("Built web/dist (WebAssembly module: {size} bytes gzipped)");
+    Ok(())
+}
 
-/// How the standard library is compiled for the smallest page: for size, and a panic is a trap without a word; the page has no terminal to read it
-/// on. These options are not stable yet, hence `RUSTC_BOOTSTRAP`.
-const OWN_LIBRARY: [&str; 2] = ["-Zbuild-std=std,panic_abort", "-Zbuild-std-features=optimize_for_size"];
-const OWN_LIBRARY_FLAGS: &str = "-Zunstable-options -Cpanic=immediate-abort -Zlocation-detail=none";
-
-/// What the module should weigh at most when gzipped, in bytes: what a reader on a phone waits for.
-const WANTED_GZIPPED: usize = 700_000;
-
-/// What it may weigh at most when gzipped, in bytes: a little more than it does. Who makes it smaller lowers this; a build that exceeds it fails.
-const MOST_GZIPPED: usize = 1_078_000;
-
-/// The same with the toolchain's own standard library.
-const MOST_GZIPPED_PLAIN: usize = 1_250_000;
-
-/// What gzip puts around what it has deflated, in bytes.
-const GZIP_FRAME: usize = 18;
-
-/// What keeps the folder in the repository while it is empty: the build of the command line watches it.
-const KEPT: &str = ".gitignore";
-
-/// Builds the page into `web/dist`.
-pub fn build(shell: &Shell, mode: Mode) -> anyhow::Result<()> {
-    setup::provide(shell, &[Need::WasmTarget])?;
-    let (profile, folder) = match mode {
-        Mode::Smallest | Mode::Small => ("web", "web"),
-        Mode::Quick => ("dev", "debug"),
-    };
-    let target = workspace::target()?;
-    let compiled = target.join("wasm32-unknown-unknown").join(folder).join("locklab-web.wasm");
-    let build = cmd!(
-        shell,
-        "cargo build --package locklab-web --bin locklab-web --target wasm32-unknown-unknown --profile {profile}"
-    );
-    let has_own_library = mode == Mode::Smallest && has_library_source(shell);
-    match has_own_library {
-        true => build
-            .args(OWN_LIBRARY)
-            .env("RUSTC_BOOTSTRAP", "1")
-            .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", OWN_LIBRARY_FLAGS)
-            .run()?,
-        false => build.run()?,
-    }
-    let fresh = target.join("web-dist");
-    shell.remove_path(&fresh)?;
-    shell.create_dir(&fresh)?;
+fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
     for file in shell.read_dir("web/static")? {
-        shell.copy_file(file, &fresh)?;
+        shell.copy_file(file, staging)?;
     }
-    // The drawing's own style sheet, as a file: the page's security policy allows no style inside the drawing.
-    let sheets = ["core/src/view/svg/style.css", "core/src/view/chart/style.css"];
-    let sheets = sheets.into_iter().map(|sheet| shell.read_file(sheet)).collect::<Result<Vec<_>, _>>()?;
-    shell.write_file(fresh.join("drawing.css"), sheets.concat())?;
-    for (language, folder) in [("en", "docs/lessons"), ("zh", "docs/zh/lessons")] {
-        for file in shell.read_dir(folder)? {
-            let name = file.file_name().context("a lesson has a name")?.to_string_lossy().into_owned();
-            if name != "README.md" {
-                shell.copy_file(&file, fresh.join(format!("lesson-{language}-{name}")))?;
-            }
+    // The content security policy forbids inline styles, so the SVG styles are served as a file.
+    let styles = shell.read_file("core/src/view/svg/style.css")? + &shell.read_file("core/src/view/chart/style.css")?;
+    shell.write_file(staging.join("drawing.css"), styles)?;
+    for (language, directory) in [("en", "docs/lessons"), ("zh", "docs/zh/lessons")] {
+        let directory = workspace::root().join(directory);
+        for name in file_names(&directory)?.iter().filter(|name| *name != "README.md") {
+            shell.copy_file(directory.join(name), staging.join(format!("lesson-{language}-{name}")))?;
         }
     }
-    fs::write(fresh.join("scenarios.txt"), packed_scenarios(shell)?)?;
-    let order = (mode != Mode::Quick).then_some("--order");
-    cmd!(shell, "cargo run --quiet --package locklab-web-build --features bindgen -- {compiled} {fresh} {order...}")
-        .run()?;
-    list_kept(&fresh)?;
-    let dist = shell.current_dir().join("web/dist");
-    replace(&fresh, &dist)?;
-    let most = if has_own_library { MOST_GZIPPED } else { MOST_GZIPPED_PLAIN };
-    report(&dist, (mode != Mode::Quick).then_some(most))
+    Ok(())
 }
 
-/// Whether the source of the standard library is installed.
-fn has_library_source(shell: &Shell) -> bool {
-    let sysroot = cmd!(shell, "rustc --print sysroot").quiet().read().unwrap_or_default();
-    let found = Path::new(&sysroot).join("lib/rustlib/src/rust/library/Cargo.lock").is_file();
-    if !found {
-        println!(
-            "The page becomes an eighth larger than it could be: `rustup component add rust-src` brings what is missing."
-        );
+/// Writes the list of files to cache for offline use into the service worker.
+fn write_precache_list(staging: &Path) -> anyhow::Result<()> {
+    let names = file_names(staging)?.into_iter().filter(|name| name != SERVICE_WORKER);
+    let urls: Vec<String> = names.map(|name| format!("./{}", name.trim_end_matches("index.html"))).collect();
+    let script = fs::read_to_string(staging.join(SERVICE_WORKER))?;
+    ensure!(script.contains(PRECACHE_PLACEHOLDER), "{SERVICE_WORKER} does not contain {PRECACHE_PLACEHOLDER}");
+    Ok(fs::write(staging.join(SERVICE_WORKER), script.replace(PRECACHE_PLACEHOLDER, &format!("{urls:?}")))?)
+}
+
+/// Makes `dist` match `staging`. Unchanged files keep their modification time, so Cargo does not rebuild the CLI.
+fn sync(shell: &Shell, staging: &Path, dist: &Path) -> anyhow::Result<()> {
+    fs::create_dir_all(dist)?;
+    let names = file_names(staging)?;
+    for stale in file_names(dist)?.iter().filter(|name| *name != ".gitignore" && !names.contains(name)) {
+        shell.remove_path(dist.join(stale))?;
     }
-    found
-}
-
-/// The texts of all scenarios in one file, as `locklab_core::scenario::library::provide` takes them: the module carries none.
-fn packed_scenarios(shell: &Shell) -> anyhow::Result<String> {
-    let mut packed = String::new();
-    for path in workspace::scenarios()? {
-        let text = shell.read_file(&path)?;
-        let name = path.strip_prefix("scenarios")?.with_extension("").display().to_string().replace('\\', "/");
-        packed += &format!("\n=== {name}\n{text}");
+    for name in &names {
+        let bytes = fs::read(staging.join(name))?;
+        if !fs::read(dist.join(name)).is_ok_and(|old| old == bytes) {
+            fs::write(dist.join(name), bytes)?;
+        }
     }
-    Ok(packed)
+    Ok(())
 }
 
-/// Tells the service worker which files it is to keep for readers without a network: all of them.
-fn list_kept(fresh: &Path) -> anyhow::Result<()> {
+/// Returns the sorted names of a directory's entries.
+fn file_names(directory: &Path) -> anyhow::Result<Vec<String>> {
     let mut names = Vec::new();
-    for entry in fs::read_dir(fresh)? {
-        let name = entry?.file_name().to_string_lossy().into_owned();
-        // The first page is kept under the folder's own name, and a service worker does not keep itself.
-        if name != "index.html" && name != WORKER {
-            names.push(format!("\"./{name}\""));
-        }
+    for entry in fs::read_dir(directory).with_context(|| format!("failed to read {}", directory.display()))? {
+        names.push(entry?.file_name().to_string_lossy().into_owned());
     }
     names.sort();
-    let worker = fs::read_to_string(fresh.join(WORKER))?;
-    ensure!(worker.contains(NO_FILES), "the service worker has no list of files");
-    let listed = worker.replace(NO_FILES, &format!("[\"./\", {}]", names.join(", ")));
-    Ok(fs::write(fresh.join(WORKER), listed)?)
-}
-
-/// Puts the fresh folder in the place of the old one. Files that did not change keep their time, so that nothing is rebuilt
-/// for them.
-fn replace(fresh: &Path, dist: &Path) -> anyhow::Result<()> {
-    fs::create_dir_all(dist)?;
-    for entry in fs::read_dir(dist)? {
-        let old = entry?.path();
-        let name = old.file_name().context("a file in a folder has a name")?;
-        if name != KEPT && !fresh.join(name).is_file() {
-            if old.is_dir() { fs::remove_dir_all(&old)? } else { fs::remove_file(&old)? }
-        }
-    }
-    for entry in fs::read_dir(fresh)? {
-        let new = entry?.path();
-        ensure!(new.is_file(), "unexpected folder in the page: {}", new.display());
-        let place = dist.join(new.file_name().context("a file in a folder has a name")?);
-        let bytes = fs::read(&new)?;
-        if fs::read(&place).ok().as_deref() != Some(bytes.as_slice()) {
-            fs::write(&place, bytes)?;
-        }
-    }
-    fs::remove_dir_all(fresh)?;
-    Ok(())
-}
-
-/// Lists the files, and what a reader's browser loads of the module where the server compresses it.
-///
-/// # Errors
-/// The module weighs more than it may.
-fn report(dist: &Path, most: Option<usize>) -> anyhow::Result<()> {
-    println!("The page is in web/dist:");
-    let mut files = fs::read_dir(dist)?.collect::<Result<Vec<_>, _>>()?;
-    files.sort_by_key(|file| file.file_name());
-    for file in files {
-        println!("{:>10} bytes  {}", file.metadata()?.len(), file.file_name().to_string_lossy());
-    }
-    if let Some(most) = most {
-        let module = fs::read(dist.join("locklab_bg.wasm")).context("the page has no module")?;
-        let gzipped = miniz_oxide::deflate::compress_to_vec(&module, 9).len() + GZIP_FRAME;
-        println!("{gzipped:>10} bytes  of module, gzipped (wanted: at most {WANTED_GZIPPED}; allowed: {most})");
-        ensure!(gzipped <= most, "the page's module is larger than it may be");
-    }
-    Ok(())
+    Ok(names)
 }

@@ -6,6 +6,7 @@ mod checks;
 mod compare;
 mod explore;
 mod fail_open;
+mod fuzz;
 mod game;
 mod history_lines;
 mod ineffective_faults;

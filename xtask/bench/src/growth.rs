@@ -1,7 +1,6 @@
-//! What a search costs as the work grows: more clients, more faults, more nodes.
+//! Measures how the search scales with the number of clients, faults and nodes.
 //!
-//! Everything is searched, for a property that holds, within a budget for each cell. Of a search that does not end within it is told how far it came. Whatever is larger than such a one
-//! has a smaller budget: it would not end either, and only shows how far that gets it.
+//! Each configuration is searched exhaustively for a property that holds, within a time limit.
 
 use locklab_core::check::Property;
 use locklab_core::explore::{Cost, Progress};
@@ -10,13 +9,13 @@ use serde::Serialize;
 use crate::search::Question;
 use crate::stopwatch::Stopwatch;
 
-/// The most seconds for a cell.
+/// The time limit per configuration, in seconds.
 pub const BUDGET: f64 = 20.0;
 
-/// The most seconds for a cell that is larger than one which did not end.
+/// The time limit, in seconds, once a smaller configuration has already timed out.
 pub const LARGER: f64 = 2.0;
 
-/// The most bytes for a cell.
+/// The memory limit per configuration, in bytes.
 const MEMORY: usize = 3 << 30;
 
 /// The numbers of clients.
@@ -25,36 +24,34 @@ pub const CLIENTS: [u32; 4] = [2, 3, 4, 5];
 /// One, two and three faults.
 pub const FAULTS: [&str; 3] = ["pause=1", "pause=1,crash=1", "pause=2,crash=1"];
 
-/// The numbers of nodes: one is a plain lock on one Redis, several are Redlock's.
+/// The numbers of Redis nodes. One node uses `token-lua`; more use `redlock`.
 pub const NODES: [u32; 4] = [1, 3, 5, 7];
 
-/// What one search came to.
+/// The result for one configuration.
 #[derive(Clone, Debug, Serialize)]
 pub struct Cell {
-    /// How many clients.
     pub clients: u32,
-    /// Which faults.
+    /// The fault budget.
     pub faults: &'static str,
-    /// How many nodes.
     pub nodes: u32,
-    /// How many different states were met.
+    /// The number of distinct states explored.
     pub states: u64,
-    /// Seconds on one core.
+    /// CPU time.
     pub seconds: f64,
-    /// The most bytes that it took.
+    /// Peak memory use.
     pub bytes: usize,
-    /// Whether everything was searched.
+    /// Whether the search finished within the limits.
     pub is_over: bool,
-    /// Everything simpler was searched: with fewer faults, or with so many and fewer choices of order.
+    /// All runs with fewer faults, or as many faults and fewer choices, were explored.
     pub reached: Reached,
 }
 
-/// How far a search came.
+/// The depth that a search reached.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Reached {
-    /// With so many faults.
+    /// The number of injected faults.
     pub faults: u32,
-    /// And so many choices of order that are not the default.
+    /// The number of non-default scheduling choices.
     pub choices: u32,
 }
 
@@ -70,7 +67,7 @@ pub fn measure() -> anyhow::Result<Vec<Cell>> {
     for nodes in NODES {
         for clients in CLIENTS {
             for (place, faults) in FAULTS.into_iter().enumerate() {
-                // One node and several have locks of their own, which are not compared.
+                // Compare only configurations that use the same lock.
                 let is_smaller = |cell: &&Cell| {
                     (cell.nodes == 1) == (nodes == 1)
                         && (cell.nodes <= nodes && cell.clients <= clients)
@@ -99,7 +96,7 @@ fn cell(clients: u32, faults: &'static str, nodes: u32, budget: f64) -> anyhow::
     Ok(Cell { clients, faults, nodes, states, seconds, bytes, is_over, reached })
 }
 
-/// Clients that start one after another and work for as long; they ask for the lock once a second.
+/// Returns the lock name and a scenario whose clients start one second apart and retry once a second.
 fn scenario(clients: u32, nodes: u32) -> (&'static str, String) {
     let (lock, servers) = match nodes {
         1 => ("token-lua", "redis = \"single\"".to_owned()),
@@ -125,3 +122,4 @@ mod tests {
         Ok(())
     }
 }
+//@ BUDGET TIME_LIMIT, LARGER REDUCED_TIME_LIMIT, MEMORY MEMORY_LIMIT, is_over is_complete, Reached Depth, place index, is_hopeless will_time_out, question case, a_cell_tells_how_far_it_came an_incomplete_search_reports_its_progress

@@ -1,11 +1,11 @@
-//! What all this was measured on.
+//! Describes the machine that runs the benchmarks.
 
 use std::fmt;
 use std::fs;
 
 use serde::Serialize;
 
-/// A machine.
+/// The hardware and operating system.
 #[derive(Clone, Debug, Serialize)]
 pub struct Machine {
     processor: String,
@@ -15,7 +15,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// This one, as far as it tells.
+    /// Detects the current machine. The CPU model and memory size are available only on Linux.
     pub fn this() -> Machine {
         let read = |file: &str| fs::read_to_string(file).unwrap_or_default();
         let field = |text: &str, name: &str| {
@@ -32,7 +32,7 @@ impl Machine {
         }
     }
 
-    /// How many cores.
+    /// Returns the number of available cores.
     pub fn cores(&self) -> usize {
         self.cores
     }
@@ -43,3 +43,4 @@ impl fmt::Display for Machine {
         write!(out, "{}, {} cores, {} GB, {}", self.processor, self.cores, self.memory_gb, self.system)
     }
 }
+//@ this detect

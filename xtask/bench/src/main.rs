@@ -1,11 +1,12 @@
-//! How quick Locklab is: the simulator beside turmoil, the search beside stateright, what a search costs as the work grows.
+//! Benchmarks the simulator against turmoil and the search against stateright.
 //!
-//! `locklab-bench [simulator|search] [--json FILE] [--docs FOLDER]`: with `--docs` everything is measured, and written into `performance.md` and `zh/performance.md`.
+//! Usage: `locklab-bench [simulator|search] [--json FILE] [--docs FOLDER]`. `--docs` runs both benchmarks and updates
+//! `performance.md` and `zh/performance.md` in that folder.
 
-mod attacks;
+mod counterexamples;
 mod growth;
 mod machine;
-mod page;
+mod markdown;
 mod sample;
 mod search;
 mod simulator;
@@ -19,17 +20,17 @@ use serde::Serialize;
 
 use machine::Machine;
 
-/// The one that `locklab` has. All that is measured has it.
+/// The allocator that the CLI uses. It applies to the peers too.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// The figures of the search. The format of `--json`, version 1.
+/// The results of the search benchmark, as written by `--json`.
 #[derive(Clone, Debug, Serialize)]
 pub struct SearchFigures {
     version: u32,
     machine: Machine,
     search: search::Figures,
-    attacks: Vec<attacks::Attack>,
+    counterexamples: Vec<counterexamples::Attack>,
     sample: sample::Sample,
     growth: Vec<growth::Cell>,
 }
@@ -40,7 +41,7 @@ impl SearchFigures {
         Ok(SearchFigures {
             version: 1,
             search: search::measure()?,
-            attacks: attacks::measure()?,
+            counterexamples: counterexamples::measure()?,
             sample: sample::measure(machine.cores())?,
             growth: growth::measure()?,
             machine,
@@ -48,7 +49,7 @@ impl SearchFigures {
     }
 }
 
-/// What was typed.
+/// The command-line arguments.
 #[derive(Default)]
 struct Arguments {
     part: Option<String>,
@@ -60,7 +61,7 @@ fn main() -> anyhow::Result<()> {
     let Arguments { part, json, docs } = Arguments::read()?;
     if let Some(docs) = docs {
         let (simulator, search) = (simulator::measure()?, SearchFigures::measure()?);
-        return page::write(&docs, &simulator, &search);
+        return markdown::write(&docs, &simulator, &search);
     }
     match part.as_deref() {
         None | Some("simulator") => {
@@ -70,17 +71,10 @@ fn main() -> anyhow::Result<()> {
         }
         Some("search") => {
             let figures = SearchFigures::measure()?;
-            print!("{}", page::text(&figures));
+            print!("{}", markdown::text(&figures));
             save(json, &figures)
         }
-        // What a build that counts does: everything that is compared, so that all gain alike.
-        Some("training") => {
-            simulator::measure()?;
-            search::measure()?;
-            attacks::measure()?;
-            Ok(())
-        }
-        Some(other) => bail!("nothing called \"{other}\" is measured here; there are simulator and search"),
+        Some(other) => bail!("unknown benchmark `{other}`; expected simulator or search"),
     }
 }
 
@@ -92,7 +86,7 @@ impl Arguments {
             match argument.as_str() {
                 "--json" => read.json = Some(arguments.next().context("--json needs a file")?.into()),
                 "--docs" => read.docs = Some(arguments.next().context("--docs needs a folder")?.into()),
-                flag if flag.starts_with('-') => bail!("unknown flag {flag}; there are --json FILE and --docs FOLDER"),
+                flag if flag.starts_with('-') => bail!("unknown flag {flag}; expected --json FILE or --docs FOLDER"),
                 _ => read.part = Some(argument),
             }
         }
@@ -105,3 +99,4 @@ fn save(file: Option<PathBuf>, figures: &impl Serialize) -> anyhow::Result<()> {
     let text = serde_json::to_string_pretty(figures)? + "\n";
     fs::write(&file, text).with_context(|| format!("cannot write {}", file.display()))
 }
+//@ SearchFigures SearchResults, figures results, part benchmark, Arguments.read parse, read.read parsed

@@ -1,4 +1,4 @@
-//! How long a million seeded runs take: the sample of a risk, on every core.
+//! Measures the sampling throughput of `locklab risk` on all cores.
 
 use anyhow::{Context, anyhow, ensure};
 use locklab_core::check::Property;
@@ -10,28 +10,25 @@ use serde::Serialize;
 
 use crate::stopwatch::Stopwatch;
 
-/// How many runs.
 const RUNS: u64 = 1_000_000;
 
-/// The model that docs/risk.md begins with.
+/// The example fault model from docs/risk.md.
 const MODEL: &str = include_str!("../../../docs/models/java-service.toml");
 
-/// What it came to.
+/// The result of the sampling benchmark.
 #[derive(Clone, Debug, Serialize)]
 pub struct Sample {
-    /// How many runs.
     pub runs: u64,
-    /// On so many cores.
     pub cores: usize,
-    /// Seconds on the wall.
+    /// Wall-clock time.
     pub seconds: f64,
 }
 
-/// Measures.
+/// Samples [`RUNS`] runs on `cores` threads.
 pub fn measure(cores: usize) -> anyhow::Result<Sample> {
     let found = library::find("expiry/gc-pause").context("a built-in scenario")?;
-    let scenario = Scenario::parse(found.name, found.text).ok().context("it is right")?;
-    let lock = locks::find("token-lua").ok().context("the lock is one of the shipped ones")?;
+    let scenario = Scenario::parse(found.name, found.text).ok().context("invalid scenario")?;
+    let lock = locks::find("unknown lock").ok().context("the lock is one of the shipped ones")?;
     let model = Model::parse("model", MODEL, |log| Err(Text::same(log)))?;
     let stopwatch = Stopwatch::start();
     let risk = Risk::new(&scenario, lock, model, &[Property::MutualExclusion], 1);
@@ -46,6 +43,7 @@ pub fn measure(cores: usize) -> anyhow::Result<Sample> {
             .collect();
         workers.into_iter().map(|worker| worker.join().expect("a run does not panic")).sum()
     });
-    ensure!(played == RUNS, "{played} runs of {RUNS} were played");
+    ensure!(played == RUNS, "only {played} of {RUNS} runs completed");
     Ok(Sample { runs: RUNS, cores, seconds: stopwatch.wall_seconds() })
 }
+//@ played completed, share runs_per_core

@@ -1,11 +1,10 @@
-//! How long something takes.
+//! CPU and wall-clock timing.
 
 use std::time::{Duration, Instant};
 
 use rustix::time::{ClockId, clock_gettime};
 
-/// Measures the time that this program has had on a core, all its threads together: unlike the time on the wall, it does not depend on what else the
-/// machine does.
+/// Measures process CPU time across all threads, which depends less on background load than wall-clock time does.
 #[derive(Clone, Copy, Debug)]
 pub struct Stopwatch {
     processor: Duration,
@@ -13,17 +12,17 @@ pub struct Stopwatch {
 }
 
 impl Stopwatch {
-    /// Begins.
+    /// Starts timing.
     pub fn start() -> Stopwatch {
         Stopwatch { processor: processor_time(), wall: Instant::now() }
     }
 
-    /// Seconds on a core so far.
+    /// Returns the elapsed CPU time in seconds.
     pub fn seconds(&self) -> f64 {
         (processor_time() - self.processor).as_secs_f64()
     }
 
-    /// Seconds on the wall so far.
+    /// Returns the elapsed wall-clock time in seconds.
     pub fn wall_seconds(&self) -> f64 {
         self.wall.elapsed().as_secs_f64()
     }
@@ -33,3 +32,4 @@ fn processor_time() -> Duration {
     let time = clock_gettime(ClockId::ProcessCPUTime);
     Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
+//@ processor cpu, processor_time cpu_time

@@ -1,50 +1,38 @@
-//! What the tests need beside Rust, and how it gets here.
+//! Installs the tools and servers that a task requires.
 //!
-//! On Debian, as root, what is missing is installed. Everywhere else nothing is touched: the missing things are named, with
-//! the commands that install them.
+//! Toolchain components are added with rustup. System packages are installed only when running as root on Debian;
+//! elsewhere the error lists the missing packages.
 
 mod debian;
-mod need;
+mod requirement;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, ensure};
 use xshell::{Shell, cmd};
 
-pub use need::{Need, profile_tools};
+pub use requirement::{BROWSER, LINTERS, SERVERS, WASM_TARGET};
+use requirement::{Requirement, Source};
 
-/// Brings what is missing, or says how.
-pub fn provide(shell: &Shell, needs: &[Need]) -> anyhow::Result<()> {
-    let missing = missing(shell, needs);
-    if missing.is_empty() {
-        return Ok(());
+/// Installs the missing requirements, or fails with instructions for installing them.
+pub fn ensure_installed(shell: &Shell, requirements: &[Requirement]) -> anyhow::Result<()> {
+    let missing = || requirements.iter().filter(|requirement| !(requirement.is_installed)(shell));
+    let mut packages = Vec::new();
+    for requirement in missing() {
+        match requirement.source {
+            Source::Rustup { kind, name } => cmd!(shell, "rustup {kind} add {name}")
+                .run()
+                .with_context(|| format!("failed to install {}", requirement.name))?,
+            Source::Debian(names) => packages.extend(names),
+        }
     }
-    if !debian::may_install(shell) {
-        let lines: Vec<String> = missing.iter().map(|need| need.advice()).collect();
-        bail!("not everything is installed:\n{}", lines.join("\n"));
+    if !packages.is_empty() && debian::can_install(shell) {
+        debian::install(shell, &packages)?;
     }
-    for need in missing.iter().filter(|need| need.debian_packages().is_empty()) {
-        add_to_toolchain(shell, *need)?;
-    }
-    debian::install(shell, missing.iter().flat_map(|need| need.debian_packages()).copied())?;
-    match self::missing(shell, needs).first() {
-        Some(need) => bail!("this was installed and is still not found:\n{}", need.advice()),
-        None => Ok(()),
-    }
-}
-
-fn missing(shell: &Shell, needs: &[Need]) -> Vec<Need> {
-    let mut missing: Vec<Need> = needs.iter().copied().filter(|need| !need.is_met(shell)).collect();
-    missing.sort();
-    missing.dedup();
-    missing
-}
-
-fn add_to_toolchain(shell: &Shell, need: Need) -> anyhow::Result<()> {
-    let (kind, name) = match need {
-        Need::Rustfmt => ("component", "rustfmt"),
-        Need::Clippy => ("component", "clippy"),
-        Need::ProfileTools => ("component", "llvm-tools"),
-        Need::WasmTarget => ("target", "wasm32-unknown-unknown"),
-        _ => return Ok(()),
-    };
-    cmd!(shell, "rustup {kind} add {name}").run().with_context(|| need.advice())
+    let names: Vec<&str> = missing().map(|requirement| requirement.name).collect();
+    ensure!(
+        names.is_empty(),
+        "not installed: {}\nhint: on Debian, run `apt install --no-install-recommends {}`",
+        names.join(", "),
+        packages.join(" ")
+    );
+    Ok(())
 }

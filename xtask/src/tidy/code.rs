@@ -1,6 +1,6 @@
-//! Rust source with its comments and the contents of its literals blanked out, so that a rule reads code and nothing else.
+//! Blanks out comments and literals in Rust source, so that lints match only code.
 
-/// The same text with every byte of comments and literals replaced by a blank. Lines and columns stay where they are.
+/// Replaces every byte of comments and literals with a space, preserving line and column positions.
 pub fn code_of(source: &str) -> String {
     let bytes = source.as_bytes();
     let mut code = bytes.to_vec();
@@ -19,10 +19,10 @@ pub fn code_of(source: &str) -> String {
         }
         at = end;
     }
-    String::from_utf8(code).expect("a blank in the place of each byte of a literal leaves whole characters")
+    String::from_utf8(code).expect("only whole characters are replaced")
 }
 
-/// The number of the line, from 1, in which a byte stands.
+/// Returns the 1-based line number of a byte offset.
 pub fn line_of(text: &str, at: usize) -> usize {
     text.as_bytes()[..at].iter().filter(|byte| **byte == b'\n').count() + 1
 }
@@ -43,7 +43,7 @@ fn line_end(bytes: &[u8], at: usize) -> usize {
     bytes[at..].iter().position(|byte| *byte == b'\n').map_or(bytes.len(), |length| at + length)
 }
 
-/// Comments nest.
+/// Returns the end of a block comment, which may contain nested comments.
 fn comment_end(bytes: &[u8], start: usize) -> usize {
     let mut depth = 0;
     let mut at = start;
@@ -76,7 +76,7 @@ fn string_end(bytes: &[u8], start: usize) -> usize {
     bytes.len()
 }
 
-/// `None` for an `r` that opens no raw string.
+/// Returns `None` if the `r` at `start` does not begin a raw string.
 fn raw_string_end(bytes: &[u8], start: usize) -> Option<usize> {
     let hashes = bytes[start + 1..].iter().take_while(|byte| **byte == b'#').count();
     let body = start + 1 + hashes;
@@ -88,13 +88,13 @@ fn raw_string_end(bytes: &[u8], start: usize) -> Option<usize> {
     Some(length.map_or(bytes.len(), |length| body + 1 + length + close.len()))
 }
 
-/// A quote opens a character, or else it marks a lifetime, which is code.
+/// Returns the end of a character literal, or `start + 1` if the quote begins a lifetime.
 fn character_end(bytes: &[u8], start: usize) -> usize {
     if bytes.get(start + 1) == Some(&b'\\') {
         let close = bytes[(start + 3).min(bytes.len())..].iter().position(|byte| *byte == b'\'');
         return close.map_or(bytes.len(), |length| start + 3 + length + 1);
     }
-    // The one character between the quotes takes at most four bytes.
+    // Skip UTF-8 continuation bytes.
     let mut close = start + 2;
     while close < bytes.len() && bytes[close] & 0b1100_0000 == 0b1000_0000 {
         close += 1;
@@ -121,3 +121,4 @@ mod tests {
         assert_eq!(line_of("a\nb\nc", 4), 3);
     }
 }
+//@ code_of strip_non_code, line_of line_number, comments_and_literals_become_blanks_and_nothing_moves stripping_preserves_positions

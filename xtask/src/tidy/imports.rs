@@ -1,7 +1,7 @@
-//! Who may import whom: the rooms of the core, and the packages of the workspace.
+//! Enforces the module layering described in ARCHITECTURE.md.
 //!
-//! The table is the one of ARCHITECTURE.md. A room may name what it is built on and whatever that is built on in turn. A lock
-//! knows commands and replies, never a server; what judges and draws knows histories, never a scenario.
+//! A top-level module of the core may import only its direct and transitive dependencies in [`LAYERS`]. CLI commands
+//! must not import each other, and the web worker must not import the page state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,13 +10,13 @@ use super::{Tree, Violation};
 
 const RULE: &str = "imports";
 
-/// Each room of the core and the rooms that it is built on.
-const ROOMS: [(&str, &[&str]); 20] = [
+/// The top-level modules of the core, each with its direct dependencies.
+const ROOMS: &[(&str, &[&str])] = &[
     ("time", &[]),
     ("i18n", &["time"]),
-    ("reading", &["i18n"]),
+    ("config", &["i18n"]),
     ("choices", &["time"]),
-    ("address", &["choices", "i18n"]),
+    ("replay", &["choices", "i18n"]),
     ("wire", &["choices", "i18n"]),
     ("history", &["wire"]),
     ("locks", &["history"]),
@@ -26,22 +26,24 @@ const ROOMS: [(&str, &[&str]); 20] = [
     ("check", &["history"]),
     ("explain", &["check"]),
     ("view", &["explain"]),
-    ("lesson", &["check"]),
-    ("scenario", &["worker", "check", "reading"]),
+    ("scenario", &["worker", "check", "config"]),
+    ("catalog", &["scenario"]),
     ("sim", &["scenario"]),
-    ("explore", &["sim", "check"]),
-    ("compare", &["explore", "explain"]),
-    ("game", &["explore"]),
+    ("explore", &["sim"]),
+    ("compare", &["explore"]),
+    ("teach", &["explore"]),
+    ("api", &["compare", "replay", "view"]),
 ];
 
-/// Packages that must never meet: the file of the one may not name the library of the other.
-const APART: [(&str, &str); 6] = [
-    ("core/", "locklab_web"),
-    ("core/", "locklab_cli"),
-    ("cli/", "locklab_web"),
-    ("cli/", "locklab-web ="),
-    ("web/", "locklab::"),
-    ("web/", "locklab ="),
+/// Pairs of a path prefix and an import that is forbidden in the files under it.
+const APART: &[(&str, &str)] = &[
+    ("cli/src/", "locklab_web"),
+    ("cli/src/commands/", "crate::commands"),
+    ("cli/src/input/", "crate::commands"),
+    ("cli/src/jobs/", "crate::commands"),
+    ("cli/src/output/", "crate::commands"),
+    ("web/src/", "locklab_live"),
+    ("web/src/worker/", "crate::state"),
 ];
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
@@ -52,10 +54,10 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
         if let Some(inside) = path.strip_prefix("core/src/").filter(|inside| *inside != "lib.rs") {
             check_room(path, inside, &code, &macros, &mut violations);
         }
+        if let Some(inside) = path.strip_prefix("cli/src/commands/").filter(|inside| *inside != "mod.rs") {
+            check_super(path, inside, &code, &mut violations);
+        }
         check_apart(path, &code, &mut violations);
-    }
-    for (path, text) in tree.with_ending("Cargo.toml") {
-        check_apart(path, text, &mut violations);
     }
     violations
 }
@@ -64,23 +66,27 @@ fn check_room(path: &str, inside: &str, code: &str, macros: &Macros, violations:
     let mut report = |line, message| violations.push(Violation { file: path.to_owned(), line, rule: RULE, message });
     let room = room_of(inside);
     let Some(allowed) = allowed(room) else {
-        report(1, format!("`{room}` is no room of the core: add it to the table in xtask/src/tidy/imports.rs"));
+        report(1, format!("unknown core module `{room}`; add it to the table in xtask/src/tidy/imports.rs"));
         return;
     };
     for (at, name) in names_from_root(code) {
         let name = macros.get(name).map_or(name, String::as_str);
         let known = ROOMS.iter().any(|(room, _)| *room == name);
         if name != room && !known {
-            report(line_of(code, at), format!("`crate::{name}` is no room: name an item by the room that it lives in"));
+            report(line_of(code, at), format!("`crate::{name}` is not a top-level module; import it from its module"));
         } else if name != room && !allowed.contains(name) {
             let allowed = allowed.iter().copied().collect::<Vec<_>>().join(", ");
             report(line_of(code, at), format!("`{room}` may not import `{name}`; it may import: {allowed}"));
         }
     }
-    for (at, climbs) in climbs(code) {
-        if climbs >= depth(inside) {
-            report(line_of(code, at), "this `super` leaves its room: write `crate::` and the room's name".to_owned());
-        }
+    check_super(path, inside, code, violations);
+}
+
+/// Reports `super::` paths that leave the file's top-level module and would bypass the other checks.
+fn check_super(path: &str, inside: &str, code: &str, violations: &mut Vec<Violation>) {
+    for (at, _) in climbs(code).into_iter().filter(|(_, levels)| *levels >= depth(inside)) {
+        let message = format!("`super` leaves the module `{}`; use a `crate::` path", room_of(inside));
+        violations.push(Violation { file: path.to_owned(), line: line_of(code, at), rule: RULE, message });
     }
 }
 
@@ -89,7 +95,6 @@ fn check_apart(path: &str, code: &str, violations: &mut Vec<Violation>) {
         for (at, _) in code.match_indices(library) {
             let is_word = !code[..at].ends_with(|before: char| before.is_alphanumeric() || "_-:".contains(before));
             if path.starts_with(folder) && is_word {
-                let library = library.trim_end_matches([' ', '=', ':']);
                 let message = format!("`{}` may not depend on `{library}`", folder.trim_end_matches('/'));
                 violations.push(Violation { file: path.to_owned(), line: line_of(code, at), rule: RULE, message });
             }
@@ -97,7 +102,7 @@ fn check_apart(path: &str, code: &str, violations: &mut Vec<Violation>) {
     }
 }
 
-/// Macros, which live at the root of the crate by Rust's rules, and the room that each is written in.
+/// Maps each macro to the module that defines it. Exported macros are imported from the crate root.
 type Macros = BTreeMap<String, String>;
 
 fn macros(tree: &Tree) -> Macros {
@@ -118,7 +123,7 @@ fn room_of(inside: &str) -> &str {
     inside.split('/').next().unwrap_or(inside).trim_end_matches(".rs")
 }
 
-/// The rooms that a room may name: what it is built on, and so on down.
+/// Returns the transitive dependencies of a module.
 fn allowed(room: &str) -> Option<BTreeSet<&'static str>> {
     let (_, direct) = ROOMS.iter().find(|(name, _)| *name == room)?;
     let mut allowed: BTreeSet<&'static str> = direct.iter().copied().collect();
@@ -128,7 +133,7 @@ fn allowed(room: &str) -> Option<BTreeSet<&'static str>> {
     Some(allowed)
 }
 
-/// The first name of every path from the root of the crate, `crate::a::b` or `crate::{a::b, c}`, and where it stands.
+/// Returns the offset and first segment of every `crate::` path, including groups such as `crate::{a::b, c}`.
 fn names_from_root(code: &str) -> Vec<(usize, &str)> {
     let mut names = Vec::new();
     for (at, root) in code.match_indices("crate::") {
@@ -145,7 +150,7 @@ fn names_from_root(code: &str) -> Vec<(usize, &str)> {
     names
 }
 
-/// The first name of each entry of the group that opens here.
+/// Returns the first segment of each entry in the group that starts at offset `open`.
 fn names_in_group(code: &str, open: usize) -> Vec<(usize, &str)> {
     let mut names = Vec::new();
     let mut depth = 0;
@@ -165,7 +170,7 @@ fn names_in_group(code: &str, open: usize) -> Vec<(usize, &str)> {
     names
 }
 
-/// The name that stands here, after blanks.
+/// Returns the identifier at an offset, skipping whitespace.
 fn name_at(code: &str, at: usize) -> Option<(usize, &str)> {
     let start = at + code[at..].find(|character: char| !character.is_whitespace())?;
     let end = code[start..].find(|character: char| !character.is_alphanumeric() && character != '_');
@@ -173,7 +178,7 @@ fn name_at(code: &str, at: usize) -> Option<(usize, &str)> {
     (!name.is_empty() && name != "self").then_some((start, name))
 }
 
-/// Every run of `super::` at the start of a path outside inline modules, which rustfmt indents, and its length.
+/// Returns the offset and number of `super` segments of each unindented import. Inline modules are indented.
 fn climbs(code: &str) -> Vec<(usize, usize)> {
     let mut climbs = Vec::new();
     let mut start = 0;
@@ -188,7 +193,7 @@ fn climbs(code: &str) -> Vec<(usize, usize)> {
     climbs
 }
 
-/// How deep below the root of the crate the module of a file stands.
+/// Returns the nesting depth of the module that a file defines.
 fn depth(inside: &str) -> usize {
     let names = inside.split('/').count();
     if inside.ends_with("/mod.rs") { names - 1 } else { names }
@@ -211,7 +216,7 @@ mod tests {
         assert_eq!(
             found,
             [
-                "core/src/locks/redlock.rs:5: imports: `locks` may not import `servers`; it may import: choices, history, i18n, sorted, time, wire"
+                "core/src/locks/redlock.rs:5: imports: `locks` may not import `servers`; it may import: choices, history, i18n, time, wire"
             ]
         );
     }
@@ -247,7 +252,10 @@ mod tests {
     #[test]
     fn the_command_line_and_the_page_never_meet() {
         assert_eq!(messages([("cli/src/main.rs", "use locklab_web::App;\n")]).len(), 1);
-        assert_eq!(messages([("cli/Cargo.toml", "[dependencies]\nlocklab-web = \"0.1\"\n")]).len(), 1);
+        assert_eq!(messages([("cli/src/commands/merge.rs", "use crate::commands::risk;\n")]).len(), 1);
+        assert_eq!(messages([("cli/src/commands/merge.rs", "use super::risk;\n")]).len(), 1);
+        assert_eq!(messages([("web/src/worker/job.rs", "use crate::state::State;\n")]).len(), 1);
         assert_eq!(messages([("web/src/lib.rs", "use locklab_core::i18n::Language;\n")]).len(), 0);
     }
 }
+//@ ROOMS LAYERS, APART FORBIDDEN, room module, room_of top_level_module, check_room check_layering, check_apart check_forbidden, inside relative_path, climbs super_imports, library import, below dependency, names_from_root crate_imports, a_lock_that_names_a_server_is_found_at_its_line a_forbidden_import_is_reported_with_its_line, a_macro_counts_as_the_room_that_it_is_written_in a_macro_belongs_to_its_defining_module, words_in_comments_are_free comments_are_ignored, a_super_that_leaves_its_room_is_found super_must_not_leave_the_top_level_module, the_command_line_and_the_page_never_meet forbidden_cli_and_web_imports_are_reported

@@ -1,20 +1,26 @@
-//! One idea a file: a file of code has at most 600 lines.
+//! Limits the length of source files and the width of comments, which rustfmt does not wrap.
 
 use super::{Tree, Violation};
 
-const LIMIT: usize = 600;
-const CODE: [&str; 5] = [".rs", ".js", ".css", ".sh", ".c"];
+const MAX_LINES: usize = 600;
+const MAX_COMMENT_WIDTH: usize = 120;
+const SOURCE_EXTENSIONS: [&str; 5] = [".rs", ".js", ".css", ".sh", ".c"];
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
-    let code = tree.files().filter(|(path, _)| CODE.iter().any(|ending| path.ends_with(ending)));
-    let long = code.map(|(path, text)| (path, text.lines().count())).filter(|(_, lines)| *lines > LIMIT);
-    long.map(|(path, lines)| Violation {
-        file: path.to_owned(),
-        line: LIMIT + 1,
-        rule: "file-length",
-        message: format!("{lines} lines; a file holds one idea in at most {LIMIT}: split it by ideas"),
-    })
-    .collect()
+    let mut violations = Vec::new();
+    for (path, text) in SOURCE_EXTENSIONS.iter().flat_map(|extension| tree.with_ending(extension)) {
+        for (line, content) in (1..).zip(text.lines()) {
+            let mut report =
+                |message| violations.push(Violation { file: path.to_owned(), line, rule: "length", message });
+            if line == MAX_LINES + 1 {
+                report(format!("the file has more than {MAX_LINES} lines; split it"));
+            }
+            if content.trim_start().starts_with("//") && content.chars().count() > MAX_COMMENT_WIDTH {
+                report(format!("the comment is wider than {MAX_COMMENT_WIDTH} columns; wrap it"));
+            }
+        }
+    }
+    violations
 }
 
 #[cfg(test)]
@@ -22,9 +28,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_limit_itself_is_allowed() {
-        let (full, over) = ("\n".repeat(LIMIT), "\n".repeat(LIMIT + 1));
-        let found = check(&Tree::of([("a.rs", &full), ("b.rs", &over), ("c.timeline", &over)]));
-        assert_eq!(found.iter().map(|violation| violation.file.as_str()).collect::<Vec<_>>(), ["b.rs"]);
+    fn the_limits_are_inclusive_and_apply_only_to_source_files() {
+        for (unit, limit) in [("\n", MAX_LINES), ("/", MAX_COMMENT_WIDTH)] {
+            let (full, over) = (unit.repeat(limit), unit.repeat(limit + 1));
+            let found = check(&Tree::of([("a.rs", &full), ("b.rs", &over), ("c.timeline", &over)]));
+            assert_eq!(found.iter().map(|violation| violation.file.as_str()).collect::<Vec<_>>(), ["b.rs"]);
+        }
     }
 }

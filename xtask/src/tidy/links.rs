@@ -1,4 +1,4 @@
-//! Every link between the pages for readers leads somewhere.
+//! Checks that relative links in Markdown files point to existing files.
 
 use super::{Tree, Violation};
 
@@ -9,14 +9,13 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
     pages.flat_map(|(path, text)| dead(tree, path, text)).collect()
 }
 
-/// The links of a page to files that are not there, outside of code.
 fn dead(tree: &Tree, path: &str, text: &str) -> Vec<Violation> {
     let mut violations = Vec::new();
     for (line, words) in prose(text) {
         for target in targets(words) {
             let Some(file) = resolved(path, target) else { continue };
             if !tree.has(&file) && !tree.has_folder(&file) {
-                let message = format!("the link to {target} leads nowhere: there is no {file}");
+                let message = format!("broken link to {target}: {file} does not exist");
                 violations.push(Violation { file: path.to_owned(), line, rule: RULE, message });
             }
         }
@@ -24,7 +23,7 @@ fn dead(tree: &Tree, path: &str, text: &str) -> Vec<Violation> {
     violations
 }
 
-/// The lines of a page that are no blocks of code, counted from 1.
+/// Returns the lines outside fenced code blocks, with their 1-based numbers.
 pub fn prose(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let mut is_code = false;
     (1..).zip(text.lines()).filter(move |(_, line)| {
@@ -34,14 +33,14 @@ pub fn prose(text: &str) -> impl Iterator<Item = (usize, &str)> {
     })
 }
 
-/// Where the links of a line lead: `](target)`, outside of `code`.
+/// Returns the link targets in a line, ignoring inline code.
 fn targets(line: &str) -> impl Iterator<Item = &str> {
     let outside = line.split('`').step_by(2);
     outside
         .flat_map(|words| words.split("](").skip(1).filter_map(|rest| rest.split_once(')').map(|(target, _)| target)))
 }
 
-/// The file that a link means, from the root of the workspace; `None`: it leads out of the workspace, or within its own page.
+/// Resolves a link to a workspace-relative path. Returns `None` for external URLs and same-page anchors.
 fn resolved(page: &str, target: &str) -> Option<String> {
     let target = target.split('#').next().filter(|target| !target.is_empty() && !target.contains(':'))?;
     let mut steps: Vec<&str> = page.split('/').collect();
@@ -77,6 +76,7 @@ mod tests {
     #[test]
     fn a_link_that_leads_nowhere_is_named_with_its_line() {
         let found = lines("a\n[b](b.md)\n");
-        assert_eq!(found, ["docs/zh/a.md:2: links: the link to b.md leads nowhere: there is no docs/zh/b.md"]);
+        assert_eq!(found, ["docs/zh/a.md:2: links: broken link to b.md: docs/zh/b.md does not exist"]);
     }
 }
+//@ dead broken_links, words content, resolved resolve, steps segments, step segment, a_link_that_leads_nowhere_is_named_with_its_line a_broken_link_is_reported_with_its_line

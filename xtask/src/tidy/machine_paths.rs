@@ -1,9 +1,9 @@
-//! No path of one person's machine: what is in the tree works wherever it is cloned.
+//! Rejects absolute paths that exist only on one developer's machine.
 
 use super::code::line_of;
 use super::{Tree, Violation};
 
-/// The beginnings of such paths, written in two halves so that this file does not break its own rule.
+/// The forbidden prefixes, split in two so that this file passes the lint.
 const PATHS: [(&str, &str); 4] = [("/ho", "me/"), ("/ro", "ot/"), ("/Use", "rs/"), ("/wo", "rk/")];
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
@@ -13,7 +13,7 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
             let path = format!("{left}{right}");
             for (at, _) in text.match_indices(&path) {
                 if starts_a_path(&text[..at]) {
-                    let message = format!("`{path}` is a place on one machine: use a path from the workspace's root");
+                    let message = format!("`{path}` is machine-specific; use a workspace-relative path");
                     violations.push(Violation {
                         file: file.to_owned(),
                         line: line_of(text, at),
@@ -27,7 +27,7 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
     violations
 }
 
-/// Whether what stands before leaves the slash as the start of a path, not as a part of a longer one or of an address.
+/// Returns whether a slash after `before` starts an absolute path, rather than continuing a path or URL.
 fn starts_a_path(before: &str) -> bool {
     !before.ends_with(|character: char| character.is_alphanumeric() || "_-./}~*".contains(character))
 }
@@ -44,3 +44,4 @@ mod tests {
         assert_eq!(found.iter().map(|violation| violation.file.as_str()).collect::<Vec<_>>(), ["a.md"]);
     }
 }
+//@ address url

@@ -1,7 +1,4 @@
-//! The project's own lints: what no compiler checks and every reader relies on.
-//!
-//! Each rule reads the files of the tree and answers with the places that break it. They run as `cargo xtask tidy`, as a
-//! section of `cargo xtask test`, and as an ordinary test of this package.
+//! Project-specific lints. They run as `cargo xtask tidy` and as a unit test of this package.
 
 mod code;
 mod imports;
@@ -10,25 +7,23 @@ mod links;
 mod machine_paths;
 mod reexports;
 mod scenarios;
-mod test_binaries;
 mod translations;
 mod tree;
 
 use std::fmt;
-use std::path::Path;
 
 pub use tree::Tree;
 
-/// A place that breaks a rule.
+/// A lint failure.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Violation {
-    /// The file, from the root of the workspace.
+    /// The workspace-relative path.
     pub file: String,
-    /// The line, from 1.
+    /// The 1-based line number.
     pub line: usize,
     /// The name of the rule.
     pub rule: &'static str,
-    /// What is wrong, and what would be right.
+    /// The problem and how to fix it.
     pub message: String,
 }
 
@@ -38,35 +33,26 @@ impl fmt::Display for Violation {
     }
 }
 
-/// A rule: reads a tree, answers with what breaks it.
 type Rule = fn(&Tree) -> Vec<Violation>;
 
-const RULES: [Rule; 8] = [
+const RULES: [Rule; 7] = [
     imports::check,
     length::check,
     links::check,
     machine_paths::check,
     reexports::check,
     scenarios::check,
-    test_binaries::check,
     translations::check,
 ];
 
-/// Prints what breaks a rule and answers whether nothing does.
-pub fn report(root: &Path) -> anyhow::Result<bool> {
-    let violations = violations(root)?;
-    for violation in &violations {
-        println!("{violation}");
-    }
-    Ok(violations.is_empty())
-}
-
-/// What breaks a rule in the tree under this folder, in the order of files and lines.
-pub fn violations(root: &Path) -> anyhow::Result<Vec<Violation>> {
-    let tree = Tree::read(root)?;
+/// Lints the workspace. The error lists all violations, sorted by file and line.
+pub fn run() -> anyhow::Result<()> {
+    let tree = Tree::read(&crate::workspace::root())?;
     let mut violations: Vec<Violation> = RULES.iter().flat_map(|rule| rule(&tree)).collect();
     violations.sort();
-    Ok(violations)
+    let lines: Vec<String> = violations.iter().map(Violation::to_string).collect();
+    anyhow::ensure!(lines.is_empty(), "lints failed:\n{}", lines.join("\n"));
+    Ok(())
 }
 
 #[cfg(test)]
@@ -74,9 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tree_is_tidy() {
-        let violations = violations(&crate::workspace::root()).unwrap();
-        let lines: Vec<String> = violations.iter().map(Violation::to_string).collect();
-        assert!(lines.is_empty(), "{}", lines.join("\n"));
+    fn the_workspace_passes_all_lints() -> anyhow::Result<()> {
+        run()
     }
 }

@@ -1,4 +1,4 @@
-//! A public interface reads as a table of contents: each name in it is written out.
+//! Rejects glob re-exports, so that each module lists its public API explicitly.
 
 use super::code::{code_of, line_of};
 use super::{Tree, Violation};
@@ -9,7 +9,7 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
         let code = code_of(text);
         for (at, statement) in statements(&code) {
             if statement.starts_with("pub") && is_use(statement) && statement.contains('*') {
-                let message = "a glob re-export hides what the module offers: write each name out".to_owned();
+                let message = "glob re-export; list the names explicitly".to_owned();
                 violations.push(Violation {
                     file: path.to_owned(),
                     line: line_of(&code, at),
@@ -22,7 +22,7 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
     violations
 }
 
-/// What stands between the marks that end a statement or a block, and where it starts.
+/// Splits code at `;` and `}` and returns each statement with its byte offset.
 fn statements(code: &str) -> Vec<(usize, &str)> {
     let mut statements = Vec::new();
     let mut start = 0;
@@ -55,3 +55,4 @@ mod tests {
         assert!(check(&Tree::of([("a.rs", "pub fn area(a: u32) -> u32 {\n    a * a\n}\n")])).is_empty());
     }
 }
+//@ a_product_is_no_glob multiplication_is_not_a_glob

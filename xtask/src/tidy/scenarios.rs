@@ -1,4 +1,4 @@
-//! Every scenario is drawn: `x.timeline` stands beside `x.toml`, and none is left behind.
+//! Checks that every built-in scenario `x.toml` has a golden file `x.timeline`, and vice versa.
 
 use super::{Tree, Violation};
 
@@ -14,9 +14,9 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
             })
         };
         if let Some(stem) = path.strip_suffix(".toml") {
-            violations.extend(missing(&format!("{stem}.timeline"), "draw it with `cargo xtask bless`, then read it"));
+            violations.extend(missing(&format!("{stem}.timeline"), "generate it with `cargo xtask bless`"));
         } else if let Some(stem) = path.strip_suffix(".timeline") {
-            violations.extend(missing(&format!("{stem}.toml"), "remove the drawing of a scenario that is gone"));
+            violations.extend(missing(&format!("{stem}.toml"), "delete this orphaned timeline"));
         }
     }
     violations
@@ -38,3 +38,4 @@ mod tests {
         assert_eq!(files, ["scenarios/a/undrawn.toml", "scenarios/b/orphan.timeline"]);
     }
 }
+//@ partner counterpart, a_half_of_a_pair_is_found_whichever_it_is missing_and_orphaned_timelines_are_reported

@@ -1,14 +1,13 @@
-//! Everything that a reader sees exists in English and Chinese.
+//! Checks that scenario texts and user documentation exist in both English and Chinese.
 //!
-//! Words in code cannot miss one: they match on the language. This rule looks after what is data: the titles, questions and
-//! lessons of scenarios, and the pages for readers.
+//! Messages in code need no lint, because `tr!` requires both languages.
 
 use super::links::prose;
 use super::{Tree, Violation};
 
 const RULE: &str = "translations";
 
-/// What a shipped scenario says to its reader.
+/// The keys that every built-in scenario must have in both languages.
 const SAID: [&str; 3] = ["title", "question", "lesson"];
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
@@ -18,7 +17,7 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
             check_scenario(path, text, &mut violations);
         } else if let Some(partner) = partner_of(path) {
             let message = match tree.text(&partner) {
-                None => format!("{partner} is missing: readers of the other language need it"),
+                None => format!("the translation {partner} is missing"),
                 Some(other) if headings(text) != headings(other) => {
                     format!("{} headings, but {partner} has {}", headings(text), headings(other))
                 }
@@ -30,7 +29,7 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
     violations
 }
 
-/// How many headings a page has: a translation that has fewer leaves something out.
+/// Counts headings, as a cheap check that a translation has every section.
 fn headings(page: &str) -> usize {
     prose(page).filter(|(_, line)| line.starts_with('#')).count()
 }
@@ -53,7 +52,7 @@ fn check_scenario(path: &str, text: &str, violations: &mut Vec<Violation>) {
     }
 }
 
-/// The value of a key of the opening lines, up to the next key or table, and its line from 1.
+/// Returns the 1-based line number and source text of a top-level key.
 fn said<'a>(text: &'a str, key: &str) -> Option<(usize, &'a str)> {
     let mut start = 0;
     for (index, line) in text.split_inclusive('\n').enumerate() {
@@ -67,7 +66,7 @@ fn said<'a>(text: &'a str, key: &str) -> Option<(usize, &'a str)> {
     None
 }
 
-/// Whether another key or a table opens here: rustfmt-like TOML indents what continues a value.
+/// Returns whether `rest` starts with another key or table. Continuation lines are assumed to be indented.
 fn opens_something_else(rest: &str, key: &str) -> bool {
     let dotted = rest.strip_prefix(key).is_some_and(|rest| rest.starts_with('.'));
     !dotted && rest.starts_with(|character: char| character.is_alphanumeric() || "[#\n".contains(character))
@@ -80,8 +79,7 @@ fn speaks(value: &str, language: &str) -> bool {
     })
 }
 
-/// The same page in the other language, for the pages that users open: `docs/zh/x.md` of `docs/x.md`, and the other way round.
-/// What only developers read is in English.
+/// Returns the path of a user document's translation, or `None` if it needs none.
 fn partner_of(path: &str) -> Option<String> {
     match path {
         "README.md" => Some("README.zh.md".to_owned()),
@@ -126,3 +124,4 @@ mod tests {
         assert_eq!(check(&Tree::of([("docs/zh/listing.md", ""), ("docs/listing.md", "# One\n")])).len(), 2);
     }
 }
+//@ SAID TRANSLATED_KEYS, said find_key, speaks has_language, opens_something_else starts_next_entry, partner_of translation_path, partner translation, spread other_keys, a_scenario_that_speaks_both_languages_is_fine a_bilingual_scenario_passes, what_is_missing_is_named_with_its_line a_missing_translation_is_reported_with_its_line, a_page_for_readers_needs_its_partner user_documentation_needs_a_translation

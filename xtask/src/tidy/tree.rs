@@ -1,4 +1,4 @@
-//! The files that the rules read.
+//! An in-memory snapshot of the workspace for the lints.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -6,53 +6,53 @@ use std::path::Path;
 
 use anyhow::Context;
 
-/// What tools made, or keep for themselves.
-const MADE: [&str; 6] = ["target", ".git", "node_modules", "web/dist", "fuzz/corpus", "fuzz/artifacts"];
+/// Generated files and tool metadata.
+const MADE: [&str; 4] = ["target", ".git", "node_modules", "web/dist"];
 
-/// The text files of the workspace by their path from its root, written with `/`.
+/// The workspace's text files, keyed by `/`-separated relative path.
 pub struct Tree {
     files: BTreeMap<String, String>,
-    /// The paths of all files, pictures and the like among them.
+    /// The paths of all files, including binary ones.
     paths: BTreeSet<String>,
 }
 
 impl Tree {
-    /// Reads every text file under a folder. Files that are not UTF-8 are pictures and the like: no rule reads them.
+    /// Reads every UTF-8 file under `root`.
     pub fn read(root: &Path) -> anyhow::Result<Self> {
         let mut tree = Self { files: BTreeMap::new(), paths: BTreeSet::new() };
         walk(root, "", &mut tree)?;
         Ok(tree)
     }
 
-    /// A tree made of these files: for the tests of the rules.
+    /// Builds a tree from pairs of path and content.
     #[cfg(test)]
     pub fn of<const N: usize>(files: [(&str, &str); N]) -> Self {
         let paths = files.iter().map(|(path, _)| (*path).to_owned()).collect();
         Self { files: files.into_iter().map(|(path, text)| (path.to_owned(), text.to_owned())).collect(), paths }
     }
 
-    /// Every file, in the order of their paths.
+    /// Returns the path and content of every text file, sorted by path.
     pub fn files(&self) -> impl Iterator<Item = (&str, &str)> {
         self.files.iter().map(|(path, text)| (path.as_str(), text.as_str()))
     }
 
-    /// The files with this ending, in the order of their paths.
+    /// Returns the text files whose path ends with `suffix`.
     pub fn with_ending(&self, ending: &'static str) -> impl Iterator<Item = (&str, &str)> {
         self.files().filter(move |(path, _)| path.ends_with(ending))
     }
 
-    /// The text of a file.
+    /// Returns the content of a text file.
     pub fn text(&self, path: &str) -> Option<&str> {
         self.files.get(path).map(String::as_str)
     }
 
-    /// Whether there is such a folder, with something in it.
+    /// Returns whether a non-empty directory exists.
     pub fn has_folder(&self, path: &str) -> bool {
         let folder = format!("{path}/");
         self.paths.range(folder.clone()..).next().is_some_and(|file| file.starts_with(&folder))
     }
 
-    /// Whether there is such a file.
+    /// Returns whether a file exists.
     pub fn has(&self, path: &str) -> bool {
         self.paths.contains(path)
     }
@@ -77,3 +77,4 @@ fn walk(folder: &Path, prefix: &str, tree: &mut Tree) -> anyhow::Result<()> {
     }
     Ok(())
 }
+//@ MADE IGNORED, of from_files, with_ending with_suffix, ending suffix

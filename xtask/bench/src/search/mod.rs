@@ -1,10 +1,10 @@
-//! How many states a second are searched on one core: Locklab's own search, the same world searched by stateright, and the same lock written by hand for stateright.
+//! Measures single-threaded search throughput against stateright.
 //!
-//! Locklab's search leaves nothing out here, as stateright does not. All three look at everything that one pause and one crash can do to two clients with `token-lua`. The property in question holds, so none of them stops early. Locklab's search and
-//! stateright must count as many different states: they have done the same work, or nothing is measured.
+//! The workload is `token-lua` with two clients, one pause and one crash. The checked property holds, so no search
+//! stops early. Locklab's reductions are off, and stateright must find the same number of states in the same model.
 
-mod by_hand;
-mod in_stateright;
+mod adapter;
+mod handwritten;
 
 use anyhow::{Context, anyhow, ensure};
 use locklab_core::check::Property;
@@ -16,62 +16,61 @@ use locklab_core::sim::{Allowance, Lengths, Plan};
 use serde::Serialize;
 
 use crate::stopwatch::Stopwatch;
-use by_hand::TokenLua;
-use in_stateright::InStateright;
+use adapter::InStateright;
+use handwritten::TokenLua;
 
-/// Each is repeated until it has taken so many seconds; the quickest time counts, which other work on the machine has disturbed least.
+/// Each search repeats for at least this many seconds, and the fastest round is reported.
 const AT_LEAST: f64 = 2.0;
 
-/// What is searched.
+/// The input of a search benchmark.
 #[derive(Clone)]
 pub struct Question {
     scenario: Scenario,
     lock: Kind,
-    /// The faults that may strike.
     pub allowance: Allowance,
-    /// What is asked.
+    /// The property to check.
     pub property: Property,
 }
 
-/// What one way of searching came to.
+/// The throughput of one search implementation.
 #[derive(Clone, Debug, Serialize)]
 pub struct Searched {
-    /// How many different states.
+    /// The number of distinct states.
     pub states: u64,
-    /// States a second on one core.
+    /// States per CPU second.
     pub per_second: f64,
 }
 
-/// The figures of all three.
+/// The results for all three implementations.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     /// Locklab's search.
     pub locklab: Searched,
-    /// Bytes for each state that was met, at the end of Locklab's search.
+    /// Memory per state at the end of Locklab's search.
     pub bytes_a_state: f64,
-    /// The most bytes that it took, states that wait included.
+    /// Peak memory use, including the frontier.
     pub most_bytes: usize,
-    /// Locklab's world in stateright.
+    /// Locklab's model, searched by stateright.
     pub world_in_stateright: Searched,
-    /// The lock written by hand for stateright.
+    /// The hand-written stateright model.
     pub by_hand_in_stateright: Searched,
 }
 
 impl Question {
-    /// What is asked of a scenario's text.
+    /// Parses a scenario and a fault budget.
     pub fn new(name: &str, text: &str, lock: &str, faults: &str, property: Property) -> anyhow::Result<Question> {
         let scenario = Scenario::parse(name, text).map_err(|errors| anyhow!(errors.render(Language::English)))?;
-        let lock = locks::find(lock).ok().context("the lock is one of the shipped ones")?.clone();
+        let lock = locks::find(lock).ok().context("unknown lock")?.clone();
         let allowance = parse_allowance(faults).map_err(|error| anyhow!(error.message.en))?;
         Ok(Question { scenario, lock, allowance, property })
     }
 
-    /// Locklab's search of it.
+    /// Starts Locklab's search with the default settings.
     pub fn search(&self) -> anyhow::Result<Search> {
         Search::new(&self.scenario, &self.lock, self.allowance, &[self.property]).map_err(|error| anyhow!(error.why.en))
     }
 
-    /// The same search without reductions: what stateright is compared with.
+    /// Starts the search without reductions, for comparison with stateright.
     fn plain_search(&self) -> anyhow::Result<Search> {
         let adversity = Adversity::Placed(self.allowance, Lengths::default());
         Search::with(&self.scenario, &self.lock, adversity, &[self.property], Reductions::Off)
@@ -84,7 +83,7 @@ impl Question {
     }
 }
 
-/// Measures all three.
+/// Runs the benchmark.
 pub fn measure() -> anyhow::Result<Figures> {
     let question = headline()?;
     let (mut most_bytes, mut last_bytes) = (0, 0);
@@ -99,7 +98,7 @@ pub fn measure() -> anyhow::Result<Figures> {
     })?;
     let world_in_stateright = searched(|| Ok(InStateright::new(question.clone())?.search()))?;
     let (own, others) = (locklab.states, world_in_stateright.states);
-    ensure!(own == others, "{own} states, and {others} by stateright: this is not the same work");
+    ensure!(own == others, "state counts differ: Locklab found {own}, stateright {others}");
     Ok(Figures {
         bytes_a_state: last_bytes as f64 / locklab.states as f64,
         most_bytes,
@@ -120,7 +119,7 @@ fn searched(mut search: impl FnMut() -> anyhow::Result<(u64, bool)>) -> anyhow::
     while stopwatch.seconds() < AT_LEAST {
         let round = Stopwatch::start();
         let (met, holds) = search()?;
-        ensure!(holds, "the property does not hold: not everything was searched");
+        ensure!(holds, "the search stopped early at a violation");
         (states, quickest) = (met, quickest.min(round.seconds()));
     }
     Ok(Searched { states, per_second: states as f64 / quickest })
@@ -133,7 +132,7 @@ mod tests {
     #[test]
     fn stateright_meets_exactly_as_many_states_as_the_search() -> anyhow::Result<()> {
         for faults in ["none", "crash=1", "pause=1"] {
-            let question = Question { allowance: parse_allowance(faults).expect("it is one"), ..headline()? };
+            let question = Question { allowance: parse_allowance(faults).expect("valid fault budget"), ..headline()? };
             let mut search = question.plain_search()?;
             while search.advance(10_000) == Progress::Going {}
             let (states, holds) = InStateright::new(question)?.search();
@@ -143,3 +142,4 @@ mod tests {
         Ok(())
     }
 }
+//@ AT_LEAST MIN_SECONDS, Question Case, question case, allowance fault_budget, Searched Throughput, searched measure_throughput, Figures Results, bytes_a_state bytes_per_state, most_bytes peak_bytes, adversity fault_model, plain_search unreduced_search, headline default_case, own ours, others theirs, met explored, quickest fastest, world_in_stateright adapter, by_hand_in_stateright handwritten, stateright_meets_exactly_as_many_states_as_the_search stateright_finds_the_same_number_of_states

@@ -1,4 +1,4 @@
-//! The workload in Locklab: a scenario like any other, its lock a listing, its script real Lua.
+//! The workload as an ordinary Locklab scenario.
 
 use std::sync::Arc;
 
@@ -14,25 +14,24 @@ use super::workload::{Played, Workload};
 
 const LOCK: &str = "token-lua";
 
-/// The workload, ready to be played as often as one likes.
+/// The prepared workload.
 ///
-/// All plays share the plan, as the runs of a search do, and with it what is remembered of scripts: from the second play on,
-/// a script that has run before with the same arguments and replies is not interpreted again.
+/// Runs share one plan, as they do in a search, so later runs reuse its cache of Lua script results.
 pub struct Locklab {
     plan: Arc<Plan>,
 }
 
 impl Locklab {
-    /// Reads the workload's scenario.
+    /// Builds the workload's scenario.
     pub fn new(workload: &Workload) -> anyhow::Result<Locklab> {
         let scenario = Scenario::parse("bench", &scenario(workload));
         let scenario = scenario.map_err(|errors| anyhow!(errors.render(Language::English)))?;
-        let lock = locks::find(LOCK).ok().context("the lock is one of the shipped ones")?;
+        let lock = locks::find(LOCK).ok().context("unknown lock")?;
         let plan = Plan::new(&scenario, lock).map_err(|error| anyhow!("{error:?}"))?;
         Ok(Locklab { plan: Arc::new(plan) })
     }
 
-    /// Plays the workload and keeps its history.
+    /// Runs the workload and records its history.
     pub fn play_with_history(&self) -> anyhow::Result<Played> {
         let (recorder, commands) = self.play(Recorder::default())?;
         let granted = |what: &What| matches!(what, What::Grant { event: GrantEvent::Granted { .. }, .. });
@@ -40,7 +39,7 @@ impl Locklab {
         Ok(Played { commands, grants: Some(grants as u64) })
     }
 
-    /// Plays the workload with nobody looking.
+    /// Runs the workload and discards its events.
     pub fn play_without_history(&self) -> anyhow::Result<Played> {
         let (Nobody, commands) = self.play(Nobody)?;
         Ok(Played { commands, grants: None })
@@ -61,8 +60,6 @@ fn scenario(workload: &Workload) -> String {
     format!(
         r#"
 title = "Clients contend for one lock"
-question = "How many commands a second?"
-lesson = "Enough to search."
 until = "{simulated_ms}ms"
 
 [servers]
@@ -88,3 +85,4 @@ happens = ["client-1.acquired"]
 "#
     )
 }
+//@ play run, play_with_history run_with_history, play_without_history run_without_history, what kind, parts backend

@@ -1,26 +1,24 @@
-//! How many Redis commands a second are simulated on one core, with and without a history, beside the same workload written
-//! on turmoil: five clients that contend for one lock.
+//! Measures simulated Redis commands per second against the same workload on turmoil.
 //!
-//! The three are measured in turn, several times over, so that whatever else the machine does meets all of them. What counts
-//! is the best round of each: noise only ever slows down. The run that keeps a history comes last, since the memory that it gives back
-//! is put in order by whoever asks for some next, and turmoil's run is so long that it does not notice.
+//! The configurations are interleaved so that background load affects them equally, and the fastest round of each is
+//! reported. The run with a history comes last: the cost of reclaiming its memory then falls on the long turmoil run,
+//! where it is negligible.
 
-mod figures;
 mod locklab;
 mod on_turmoil;
+mod results;
 mod workload;
 
 use anyhow::Context;
 
-pub use figures::Figures;
-use figures::Measured;
 use locklab::Locklab;
+pub use results::Figures;
+use results::Measured;
 use workload::WORKLOAD;
 
-/// How often each is measured.
 const ROUNDS: u32 = 3;
 
-/// Measures.
+/// Runs the benchmark.
 pub fn measure() -> anyhow::Result<Figures> {
     let locklab = Locklab::new(&WORKLOAD)?;
     let mut best: Option<[Measured; 3]> = None;
@@ -44,7 +42,7 @@ mod tests {
     use super::workload::Workload;
     use super::*;
 
-    /// They end a little differently: here the world stops, there each client ends what it has begun.
+    /// The counts differ slightly: Locklab stops at the deadline, while turmoil's clients finish their current cycle.
     #[test]
     fn both_simulators_do_the_same_work() -> anyhow::Result<()> {
         let short = Workload { simulated_ms: 1_000, ..WORKLOAD };
@@ -60,3 +58,4 @@ mod tests {
         Ok(())
     }
 }
+//@ here ours, there theirs, begun tolerance

@@ -1,6 +1,6 @@
 //! The workload on turmoil: a small Redis and its clients as tokio tasks over simulated TCP.
 //!
-//! It is written to be quick: one line of text a command, one of a few characters a reply, no script engine.
+//! The server is optimized for speed: it uses a line-based protocol and has no script engine.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -14,7 +14,7 @@ use super::workload::{Played, Workload};
 
 const PORT: u16 = 6379;
 
-/// The one key that matters: who holds it until when.
+/// The lock key, with its owner token and expiry, and the counters.
 #[derive(Default)]
 struct Store {
     holder: RefCell<Option<(String, Instant)>>,
@@ -22,7 +22,7 @@ struct Store {
     grants: Cell<u64>,
 }
 
-/// Plays the workload.
+/// Runs the workload.
 pub fn play(workload: &Workload) -> anyhow::Result<Played> {
     let workload = *workload;
     let latency = Duration::from_millis(workload.latency_ms);
@@ -48,7 +48,6 @@ async fn serve(store: Rc<Store>) -> turmoil::Result {
     loop {
         let (stream, _) = listener.accept().await?;
         let store = Rc::clone(&store);
-        // A connection ends with its client.
         tokio::task::spawn_local(async move { converse(stream, &store).await });
     }
 }
@@ -65,7 +64,7 @@ async fn converse(stream: TcpStream, store: &Store) -> std::io::Result<()> {
 }
 
 impl Store {
-    /// `SET lock TOKEN NX PX MILLIS`, and the script of a release as `EVAL release 1 lock TOKEN`.
+    /// Executes `SET lock TOKEN NX PX MILLIS` or `EVAL release 1 lock TOKEN` and returns the reply.
     fn run(&self, command: &str) -> &'static str {
         self.commands.set(self.commands.get() + 1);
         let mut holder = self.holder.borrow_mut();
@@ -125,3 +124,4 @@ async fn contend(name: String, workload: Workload) -> turmoil::Result {
     }
     Ok(())
 }
+//@ play run, converse handle_connection, words args, is_own is_owner

@@ -1,19 +1,19 @@
-//! What is simulated.
+//! The workload that both simulators run.
 
 use serde::Serialize;
 
 /// Clients that contend for one lock whose release compares its token in Lua. All times are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Workload {
-    /// How many clients.
+    /// The number of clients.
     pub clients: u32,
-    /// The lease of a grant.
+    /// The lease duration.
     pub ttl_ms: u64,
     /// How long the holder works.
     pub work_ms: u64,
-    /// How long a client that did not get the lock waits before it asks again.
+    /// The acquire retry interval.
     pub retry_ms: u64,
-    /// How long a message takes, one way.
+    /// One-way network latency.
     pub latency_ms: u64,
     /// How much time is simulated.
     pub simulated_ms: u64,
@@ -23,11 +23,12 @@ pub struct Workload {
 pub const WORKLOAD: Workload =
     Workload { clients: 5, ttl_ms: 10_000, work_ms: 10, retry_ms: 1, latency_ms: 1, simulated_ms: 60_000 };
 
-/// What a simulator did with the workload.
+/// The work done in one run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Played {
-    /// How many commands the simulated Redis ran, refused attempts among them.
+    /// The number of Redis commands executed, including failed acquire attempts.
     pub commands: u64,
-    /// How often the lock was granted; `None` where nobody looked.
+    /// The number of successful acquires, or `None` if no history was recorded.
     pub grants: Option<u64>,
 }
+//@ Played Counts

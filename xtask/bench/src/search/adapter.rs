@@ -1,6 +1,6 @@
-//! Locklab's world behind stateright's `Model`: stateright decides what to look at next and what it has seen, the world says what can happen.
+//! Adapts Locklab's simulator to stateright's `Model` trait, so that stateright drives the search.
 //!
-//! An action carries the state to which it leads, so nothing is played twice.
+//! Each action carries its successor state, so no step is simulated twice.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -13,24 +13,24 @@ use stateright::{Checker, Model};
 
 use super::Question;
 
-/// A search of Locklab, as stateright sees it.
+/// A benchmark case as a stateright model.
 pub struct InStateright {
     plan: Arc<Plan>,
     question: Question,
 }
 
-/// A world at one instant, with whoever judges it.
+/// A simulator state, including its checker.
 #[derive(Clone)]
 pub struct State {
     world: World<sim::Model, Onlooker>,
     is_over: bool,
 }
 
-/// Something that can happen: what comes of it.
+/// A transition, represented by its successor state.
 #[derive(Clone, PartialEq)]
 pub struct Step(State);
 
-/// Judges what happens, and keeps nothing else.
+/// An event sink that checks properties without recording the history.
 #[derive(Clone)]
 pub struct Onlooker {
     judge: Judge,
@@ -45,13 +45,13 @@ impl Sink for Onlooker {
 }
 
 impl InStateright {
-    /// A search at its start.
+    /// Creates the model. Fails if the lock does not apply to the scenario.
     pub fn new(question: Question) -> anyhow::Result<InStateright> {
         let plan = Arc::new(Plan { order_is_chosen: true, ..question.plan()? });
         Ok(InStateright { plan, question })
     }
 
-    /// Searches everything on one thread: how many different states there are, and whether the property holds in all of them.
+    /// Searches exhaustively on one thread. Returns the number of distinct states and whether the property holds.
     pub fn search(self) -> (u64, bool) {
         let checker = self.checker().threads(1).spawn_bfs().join();
         (checker.unique_state_count() as u64, checker.discoveries().is_empty())
@@ -106,14 +106,14 @@ impl Model for InStateright {
     }
 
     fn properties(&self) -> Vec<stateright::Property<Self>> {
-        vec![stateright::Property::always("the property in question", |model, state: &State| {
+        vec![stateright::Property::always("the checked property", |model, state: &State| {
             !state.world.sink().judge.broken().any(|broken: Property| broken == model.question.property)
         })]
     }
 }
 
 impl State {
-    /// With a judge that knows how late it is.
+    /// Advances the checker to the simulator's current time.
     fn settled(mut self) -> State {
         let now = self.world.now();
         self.world.sink_mut().judge.advance(now);
@@ -129,7 +129,7 @@ impl Hash for State {
     }
 }
 
-/// Stateright compares states only where it tells a path; whatever decides the future is in the hash.
+/// stateright compares states only to reconstruct a path, so comparing hashes is sufficient.
 impl PartialEq for State {
     fn eq(&self, other: &State) -> bool {
         let of = |state: &State| {
@@ -141,7 +141,7 @@ impl PartialEq for State {
     }
 }
 
-/// The answers to a question other than the default, as far as a search gives them.
+/// Returns the non-default options that Locklab's search tries at a choice point.
 fn alternatives(asked: Asked) -> Vec<u32> {
     match asked.label {
         ChoiceLabel::Order | ChoiceLabel::NodeOrder | ChoiceLabel::Fault | ChoiceLabel::Length => {
@@ -150,3 +150,4 @@ fn alternatives(asked: Asked) -> Vec<u32> {
         ChoiceLabel::Delay | ChoiceLabel::Jitter | ChoiceLabel::Loss | ChoiceLabel::Duplicate => vec![asked.count - 1],
     }
 }
+//@ InStateright Adapter, question case, Onlooker CheckerSink, judge checker, is_over is_terminal, parts backend, settled sync_checker, ways prefixes, way branch, answers prefix, place position, asked point, of fingerprint, broken violated

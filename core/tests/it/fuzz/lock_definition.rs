@@ -1,12 +1,13 @@
-//! A lock as a listing: read, explained if it is wrong.
+//! Fuzzes the lock definition parser.
 
 use locklab_core::i18n::Language;
 use locklab_core::locks;
 use locklab_core::locks::dsl::Listing;
 
-use super::Target;
-
-pub const TARGET: Target = Target { name: "listing", samples, words: WORDS, run };
+#[test]
+fn a_definition_is_parsed_or_rejected_with_a_message() {
+    super::fuzz(&samples(), WORDS, run);
+}
 
 const WORDS: &[&str] = &[
     "acquire:\n",
@@ -46,9 +47,10 @@ fn samples() -> Vec<Vec<u8>> {
 fn run(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
     let Err(errors) = Listing::parse(&text) else { return };
-    assert!(!errors.is_empty(), "something is wrong");
+    assert!(!errors.is_empty(), "a failed parse has an error");
     for (error, language) in errors.iter().flat_map(|error| Language::ALL.map(|language| (error, language))) {
-        assert!(!error.message().in_language(language).is_empty(), "an error says something");
-        error.hint().inspect(|hint| assert!(!hint.in_language(language).is_empty(), "a hint says something"));
+        assert!(!error.message().in_language(language).is_empty(), "empty error message");
+        error.hint().inspect(|hint| assert!(!hint.in_language(language).is_empty(), "empty hint"));
     }
 }
+//@ WORDS DICTIONARY

@@ -1,4 +1,4 @@
-//! A scenario file: read, explained if it is wrong, played and judged if it is right.
+//! Fuzzes the scenario parser, and the simulator and checker with the inputs that parse.
 
 use std::sync::Arc;
 
@@ -10,15 +10,16 @@ use locklab_core::locks::{self, Kind};
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::sim::{Model, Plan, Recorder, World};
 
-use super::Target;
-
-/// How far a scenario is played: enough to get somewhere, too little to be slow.
+/// The maximum number of simulator steps per run.
 const STEPS: u64 = 1_000;
 
-/// One lock in so many is played with an input, whose length decides which: all of them would leave time for hardly any input.
+/// To save time, each input runs with every 12th lock, starting at an offset derived from the input's length.
 const SHARE: usize = 12;
 
-pub const TARGET: Target = Target { name: "scenario", samples, words: WORDS, run };
+#[test]
+fn a_scenario_runs_or_is_rejected_with_a_message() {
+    super::fuzz(&samples(), WORDS, run);
+}
 
 const WORDS: &[&str] = &[
     "[[fault]]\n",
@@ -64,7 +65,7 @@ fn run(input: &[u8]) {
         Ok(scenario) => scenario,
         Err(errors) => {
             for language in Language::ALL {
-                assert!(!errors.render(language).is_empty(), "an error says something");
+                assert!(!errors.render(language).is_empty(), "empty error message");
             }
             return;
         }
@@ -76,7 +77,7 @@ fn run(input: &[u8]) {
     }
 }
 
-/// What happens first in a scenario with a lock; `None` where it cannot be told with this lock.
+/// Simulates up to [`MAX_STEPS`] steps. Returns `None` if the lock does not apply to the scenario.
 pub fn played(scenario: &Scenario, kind: &Kind) -> Option<History> {
     let plan = Arc::new(Plan::new(scenario, kind).ok()?);
     let header = plan.header.clone();
@@ -85,3 +86,4 @@ pub fn played(scenario: &Scenario, kind: &Kind) -> Option<History> {
     let Ok(_) = world.play(STEPS);
     Some(History { header, events: world.into_sink().events })
 }
+//@ WORDS DICTIONARY, STEPS MAX_STEPS, SHARE LOCK_STRIDE, played simulate, parts backend, kind lock

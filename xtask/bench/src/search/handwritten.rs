@@ -1,25 +1,25 @@
-//! The same lock written by hand as a stateright model, as one would write it: no Redis, no Lua, no history, a clock of whole seconds.
+//! An idiomatic stateright model of `token-lua`, without Redis, Lua or a history.
 //!
-//! Two clients, a lock with a lease, a release that compares the token; messages that take no time but arrive in any order; a pause of any length and a crash, of either client, at
-//! any moment. A step is a message that arrives, a fault, the end of a pause, or a second that passes where nothing else is due.
+//! Two clients share a lease whose release checks the owner token. Time advances in whole seconds. Messages take no
+//! time but arrive in any order, and either client can pause or crash at any step.
 
 use stateright::{Checker, Model, Property};
 
 const TTL: u8 = 10;
 const RETRY: u8 = 1;
-/// The seconds for which each client works, and those at which it starts.
+/// Each client's work time and start time, in seconds.
 const WORK: [u8; 2] = [3, 2];
 const STARTS: [u8; 2] = [0, 1];
 
 /// The lock and its two clients.
 pub struct TokenLua {
-    /// How many pauses, and how many crashes.
+    /// The maximum numbers of pauses and crashes.
     pub faults: (u8, u8),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct State {
-    /// Who holds the lease, and for how many seconds.
+    /// The holder's index and the remaining TTL in seconds.
     lease: Option<(u8, u8)>,
     clients: [Client; 2],
     pauses: u8,
@@ -34,19 +34,19 @@ struct Client {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Phase {
-    /// Asks in so many seconds.
+    /// Seconds until the next acquire attempt.
     Waiting(u8),
-    /// `SET NX PX` is on its way.
+    /// `SET NX PX` is in flight.
     Asking,
-    /// Its reply is.
+    /// The reply to `SET NX PX` is in flight.
     Told {
         granted: bool,
     },
-    /// Has so many seconds of work left.
+    /// Seconds of work remaining.
     Working(u8),
-    /// The release is on its way.
+    /// The release request is in flight.
     Releasing,
-    /// Its reply is.
+    /// The reply to the release is in flight.
     Released,
     Done,
     Crashed,
@@ -54,7 +54,7 @@ enum Phase {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// What a client waits for comes.
+    /// Delivers a client's pending message or fires its timer.
     Go(usize),
     Pause(usize),
     Resume(usize),
@@ -63,7 +63,7 @@ pub enum Action {
 }
 
 impl TokenLua {
-    /// Searches everything on one thread: how many different states there are, and whether clients work side by side only where one was paused.
+    /// Searches exhaustively on one thread. Returns the number of distinct states and whether the property holds.
     pub fn search(self) -> (u64, bool) {
         let checker = self.checker().threads(1).spawn_bfs().join();
         (checker.unique_state_count() as u64, checker.discoveries().is_empty())
@@ -85,7 +85,7 @@ impl Model for TokenLua {
             if matches!(client.phase, Phase::Done | Phase::Crashed) {
                 continue;
             }
-            // A message to the server arrives whether its sender is awake or not.
+            // A request reaches the server even if its sender is paused.
             let at_server = matches!(client.phase, Phase::Asking | Phase::Releasing);
             let now = !matches!(client.phase, Phase::Waiting(1..) | Phase::Working(1..));
             if now && (at_server || !client.is_paused) {
@@ -126,7 +126,7 @@ impl Model for TokenLua {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("nobody works beside another unless somebody was paused", |model, state: &State| {
+        vec![Property::always("mutual exclusion holds unless a client was paused", |model, state: &State| {
             state.pauses < model.faults.0 || !state.overlap()
         })]
     }
@@ -149,7 +149,7 @@ impl State {
             Phase::Told { granted: false } => Phase::Waiting(RETRY),
             Phase::Working(_) => Phase::Releasing,
             Phase::Releasing => {
-                // The script: delete it where the value is one's own.
+                // The release script deletes the key only if the token matches.
                 self.lease = self.lease.filter(|(holder, _)| *holder != own);
                 Phase::Released
             }
@@ -158,13 +158,13 @@ impl State {
         };
     }
 
-    /// Whether both clients act as holders.
+    /// Returns whether both clients are in the critical section.
     fn overlap(&self) -> bool {
         let inside = |client: &Client| matches!(client.phase, Phase::Working(_) | Phase::Releasing);
         self.clients.iter().all(inside)
     }
 
-    /// A second passes: timers run on while a client is paused, and the lease runs on whatever happens.
+    /// Advances time by one second. Timers and the lease keep running during a pause.
     fn pass(&mut self) {
         self.lease = self.lease.and_then(|(holder, left)| (left > 1).then_some((holder, left - 1)));
         for client in &mut self.clients {
@@ -202,3 +202,4 @@ mod tests {
         }
     }
 }
+//@ Asking Acquiring, Told AcquireReply, Go Step, go step, Second Tick, pass tick, own client, inside in_critical_section, now is_ready

@@ -1,8 +1,10 @@
-//! What was measured, for people and for machines.
+//! The results of the simulator benchmark.
 
 use std::fmt;
 
 use anyhow::ensure;
+use locklab_core::i18n::Text;
+use locklab_core::tr;
 use serde::Serialize;
 
 use super::workload::{Played, Workload};
@@ -23,17 +25,17 @@ impl Measured {
         let stopwatch = Stopwatch::start();
         let Played { commands, grants } = play()?;
         let seconds = stopwatch.seconds();
-        ensure!(commands > 0 && grants != Some(0), "nobody got the lock: nothing was measured");
+        ensure!(commands > 0 && grants != Some(0), "no client acquired the lock");
         Ok(Measured { commands, grants, seconds, commands_per_second: commands as f64 / seconds })
     }
 
-    /// The faster of two.
+    /// Returns the faster measurement.
     pub fn better(self, other: Measured) -> Measured {
         if other.commands_per_second > self.commands_per_second { other } else { self }
     }
 }
 
-/// All figures of one run of the benchmark. The format of `--json`, version 1.
+/// The results for all configurations, as written by `--json`.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     version: u32,
@@ -41,22 +43,30 @@ pub struct Figures {
     turmoil: Measured,
     with_history: Measured,
     without_history: Measured,
-    /// How many times as fast as turmoil.
+    /// Throughput relative to turmoil.
     ratio_with_history: f64,
     ratio_without_history: f64,
 }
 
 impl Figures {
-    /// What was measured, with its commands a second and how many times as fast as turmoil it is.
-    pub fn rows(&self) -> [(&'static str, f64, f64); 3] {
+    /// Returns each configuration's label, commands per second, and throughput relative to turmoil.
+    pub fn rows(&self) -> [(Text, f64, f64); 3] {
         [
-            ("turmoil", self.turmoil.commands_per_second, 1.0),
-            ("with history", self.with_history.commands_per_second, self.ratio_with_history),
-            ("without history", self.without_history.commands_per_second, self.ratio_without_history),
+            (Text::same("turmoil"), self.turmoil.commands_per_second, 1.0),
+            (
+                tr!("Locklab, with history", "Locklab，保留历史记录"),
+                self.with_history.commands_per_second,
+                self.ratio_with_history,
+            ),
+            (
+                tr!("Locklab, without history", "Locklab，不保留历史记录"),
+                self.without_history.commands_per_second,
+                self.ratio_without_history,
+            ),
         ]
     }
 
-    /// The figures of the three runs.
+    /// Combines the three measurements and computes the ratios.
     pub fn new(workload: Workload, turmoil: Measured, with_history: Measured, without_history: Measured) -> Figures {
         Figures {
             version: 1,
@@ -88,3 +98,4 @@ impl fmt::Display for Figures {
         Ok(())
     }
 }
+//@ Measured Measurement, of time, play run, better faster, Figures Results

@@ -1,4 +1,4 @@
-//! How long it takes to find an attack, the simplest there is.
+//! Measures the time to find a minimal counterexample.
 
 use anyhow::{Context, anyhow, bail};
 use locklab_core::check::Property;
@@ -9,34 +9,33 @@ use serde::Serialize;
 use crate::search::Question;
 use crate::stopwatch::Stopwatch;
 
-/// Each is found so often, what takes longer than a second only once; what counts is the quickest.
+/// The fastest of this many rounds is reported. A search that takes over a second runs only once.
 const ROUNDS: u32 = 5;
 
-/// How often a client asks for a lock that another one has: once a second, and as often as it does unless a scenario says otherwise. A search goes through each of these rounds, in which a fault
-/// could strike.
+/// The acquire retry intervals; 100 ms is the default. Every retry adds points at which a fault can be injected.
 const RETRIES: [&str; 2] = ["1s", "100ms"];
 
-/// Two clients, five nodes, one clock that jumps.
+/// A Redlock scenario with two clients and five nodes.
 const REDLOCK: &str = include_str!("redlock.toml");
 
-/// An attack that was found.
+/// The cost of finding one counterexample.
 #[derive(Clone, Debug, Serialize)]
 pub struct Attack {
-    /// On what.
+    /// The lock and fault budget.
     pub name: &'static str,
-    /// How often a client asks for a lock that another one has.
+    /// The acquire retry interval.
     pub retry: &'static str,
-    /// How many states were met before.
+    /// The number of states explored.
     pub states: u64,
-    /// How many faults and choices it has.
+    /// The number of faults in the counterexample.
     pub faults: u32,
-    /// How many choices of order.
+    /// The number of non-default scheduling choices in the counterexample.
     pub choices: u32,
-    /// Milliseconds on one core.
+    /// CPU time in milliseconds.
     pub millis: f64,
 }
 
-/// Finds each with each rhythm.
+/// Measures each case with each retry interval.
 pub fn measure() -> anyhow::Result<Vec<Attack>> {
     let pause = library::find("expiry/gc-pause").context("a built-in scenario")?.text;
     let mut attacks = Vec::new();
@@ -46,7 +45,7 @@ pub fn measure() -> anyhow::Result<Vec<Attack>> {
     ] {
         for retry in RETRIES {
             let text = scenario::set(text, &format!("retry={retry}")).map_err(|error| anyhow!(error.message.en))?;
-            let question = Question::new("bench/attack", &text, lock, faults, Property::MutualExclusion)?;
+            let question = Question::new("bench/counterexample", &text, lock, faults, Property::MutualExclusion)?;
             attacks.push(found(name, retry, &question)?);
         }
     }
@@ -63,7 +62,7 @@ fn found(name: &'static str, retry: &'static str, question: &Question) -> anyhow
             match search.answers().next() {
                 Some((_, Answer::Broken(attack))) => break attack,
                 Some((_, Answer::Unknown)) => {}
-                other => bail!("{name}: no attack, but {other:?}"),
+                other => bail!("{name}: expected a counterexample, got {other:?}"),
             }
         };
         let millis = stopwatch.seconds() * 1_000.0;
@@ -78,3 +77,4 @@ fn found(name: &'static str, retry: &'static str, question: &Question) -> anyhow
     }
     best.context("no round was run")
 }
+//@ Attack Measurement, attacks measurements, attack counterexample, found measure_case, question case

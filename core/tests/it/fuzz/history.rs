@@ -1,14 +1,16 @@
-//! A history as lines: read, explained if it is wrong, judged and written again if it is right.
+//! Fuzzes the history parser and the checker.
 
 use locklab_core::check::check;
 use locklab_core::history::History;
 use locklab_core::locks;
 use locklab_core::scenario::{Scenario, library};
 
-use super::Target;
 use super::scenario::played;
 
-pub const TARGET: Target = Target { name: "history", samples, words: WORDS, run };
+#[test]
+fn a_history_is_rejected_or_round_trips() {
+    super::fuzz(&samples(), WORDS, run);
+}
 
 const WORDS: &[&str] =
     &["{", "}", "[", "]", "\"at\":", "null", "true", "\"client\":", ",", "\\u0000", "\n", "{\"version\":2}\n"];
@@ -24,7 +26,8 @@ fn run(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
     if let Ok(history) = History::from_lines(&text) {
         let again = History::from_lines(&history.to_lines());
-        assert_eq!(again.as_ref(), Ok(&history), "what is written reads back");
+        assert_eq!(again.as_ref(), Ok(&history), "the history round-trips");
         check(&history);
     }
 }
+//@ WORDS DICTIONARY, again reparsed

@@ -1,12 +1,13 @@
-//! Commands for the Redis model: each line is one, from one of two clients, and time passes between them.
+//! Fuzzes the Redis model. Each input line is a command; two clients alternate and time advances between commands.
 
 use locklab_core::servers::redis::{Redis, ScriptBudget, Scripting, Settings};
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, Command};
 
-use super::Target;
-
-pub const TARGET: Target = Target { name: "commands", samples, words: WORDS, run };
+#[test]
+fn any_command_sequence_runs_without_panicking() {
+    super::fuzz(&samples(), WORDS, run);
+}
 
 const WORDS: &[&str] = &[
     "SET lock A-1 NX PX 100\n",
@@ -60,7 +61,7 @@ fn samples() -> Vec<Vec<u8>> {
 }
 
 fn run(input: &[u8]) {
-    // Little, so that an endless script is over soon.
+    // A small budget stops infinite loops quickly.
     let budget = ScriptBudget { instructions: 20_000, memory: 4 << 20 };
     let mut redis = Redis::new(Settings::default(), Scripting::new(budget));
     let mut at = 0;
@@ -69,7 +70,7 @@ fn run(input: &[u8]) {
         let client = ClientId((number % 2) as u16);
         let execution = redis.execute(now, Some(client), &Command::new(words(line)));
         if execution.reply().is_none() {
-            // It blocks: its client gives up.
+            // The command blocked.
             redis.disconnect(client);
         }
         if number % 7 == 6 {
@@ -79,7 +80,7 @@ fn run(input: &[u8]) {
     }
 }
 
-/// Splits a line at blanks; what stands in double quotes is one word.
+/// Splits a line at spaces outside double quotes.
 fn words(line: &[u8]) -> Vec<Vec<u8>> {
     let mut words = vec![Vec::new()];
     let mut quoted = false;
@@ -87,8 +88,9 @@ fn words(line: &[u8]) -> Vec<Vec<u8>> {
         match byte {
             b'"' => quoted = !quoted,
             b' ' if !quoted => words.push(Vec::new()),
-            _ => words.last_mut().expect("there is always a word").push(*byte),
+            _ => words.last_mut().expect("the list starts with one argument").push(*byte),
         }
     }
     words
 }
+//@ WORDS DICTIONARY, words.words args, words split_args

@@ -1,12 +1,13 @@
-//! The address of a run: read, explained if it is wrong, written again if it is right.
+//! Fuzzes the replay code parser.
 
 use locklab_core::i18n::Language;
 use locklab_core::replay::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
 use locklab_core::scenario::library;
 
-use super::Target;
-
-pub const TARGET: Target = Target { name: "replay", samples, words: &["L1-", "L2-", "A", "_", "-", "=", "\n"], run };
+#[test]
+fn a_replay_code_is_rejected_or_round_trips() {
+    super::fuzz(&samples(), &["L1-", "L2-", "A", "_", "-", "=", "\n"], run);
+}
 
 fn samples() -> Vec<Vec<u8>> {
     let scenarios = library::all().iter().flat_map(|scenario| {
@@ -27,12 +28,13 @@ fn run(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
     match text.parse::<Address>() {
         Ok(address) => {
-            assert_eq!(address.to_string().parse::<Address>().as_ref(), Ok(&address), "what is written reads back")
+            assert_eq!(address.to_string().parse::<Address>().as_ref(), Ok(&address), "the code round-trips")
         }
         Err(error) => {
             for language in Language::ALL {
-                assert!(!error.message().in_language(language).is_empty(), "an error says something");
+                assert!(!error.message().in_language(language).is_empty(), "empty error message");
             }
         }
     }
 }
+//@ address code, addresses codes, inside inline

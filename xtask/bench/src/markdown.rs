@@ -1,13 +1,13 @@
-//! The figures as Markdown, in both languages: on a terminal, and in the blocks of docs/performance.md.
+//! Renders benchmark results as Markdown, for the terminal and for docs/performance.md.
 //!
-//! A block of a page is what stands between `<!-- measured: NAME -->` and `<!-- end -->`; everything else is the page's own.
+//! In the docs, only the text between `<!-- measured: NAME -->` and `<!-- end -->` is replaced.
 
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, ensure};
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 
 use crate::growth::{CLIENTS, Cell, FAULTS, NODES};
@@ -16,16 +16,16 @@ use crate::{SearchFigures, simulator};
 const OPEN: &str = "<!-- measured: ";
 const CLOSE: &str = "<!-- end -->";
 
-/// A block: its name and what it says.
+/// The name and content of a generated block.
 type Block = (&'static str, String);
 
-/// The figures of the search, in English.
+/// Renders the search results in English.
 pub fn text(figures: &SearchFigures) -> String {
     let blocks = of_search(figures, Language::English);
     blocks.into_iter().map(|(_, block)| block).collect::<Vec<_>>().join("\n")
 }
 
-/// Writes all figures into the pages in this folder.
+/// Updates the English and Chinese performance pages under `docs`.
 pub fn write(docs: &Path, simulator: &simulator::Figures, search: &SearchFigures) -> anyhow::Result<()> {
     for (page, language) in [("performance.md", Language::English), ("zh/performance.md", Language::Chinese)] {
         let path = docs.join(page);
@@ -38,7 +38,7 @@ pub fn write(docs: &Path, simulator: &simulator::Figures, search: &SearchFigures
     Ok(())
 }
 
-/// A page with every block as it was measured.
+/// Replaces the content of every block. Fails if a block is unknown or missing.
 fn rewritten(text: &str, blocks: &[Block]) -> anyhow::Result<String> {
     let mut out = String::new();
     let mut rest = text;
@@ -47,7 +47,7 @@ fn rewritten(text: &str, blocks: &[Block]) -> anyhow::Result<String> {
         let (name, inside) = opened.split_once(" -->\n").context("a block's first line does not end in ` -->`")?;
         let (_, after) = inside.split_once(CLOSE).context("a block has no `<!-- end -->`")?;
         let block = blocks.iter().find(|(known, _)| *known == name);
-        let (_, block) = block.with_context(|| format!("nothing is measured for the block \"{name}\""))?;
+        let (_, block) = block.with_context(|| format!("unknown block `{name}`"))?;
         let _ = write!(out, "{before}{OPEN}{name} -->\n{block}{CLOSE}");
         rest = after;
         written += 1;
@@ -61,7 +61,7 @@ fn of_search(figures: &SearchFigures, language: Language) -> Vec<Block> {
     vec![
         ("machine", format!("{}\n", figures.machine)),
         ("search", searches(figures, &say)),
-        ("attacks", attacks(figures, &say)),
+        ("counterexamples", counterexamples(figures, &say)),
         ("sample", sample(figures, &say)),
         ("growth", growth(&figures.growth, &say)),
     ]
@@ -69,15 +69,8 @@ fn of_search(figures: &SearchFigures, language: Language) -> Vec<Block> {
 
 fn of_simulator(figures: &simulator::Figures, language: Language) -> String {
     let say = |text: Text| text.in_language(language).to_owned();
-    let rows = figures.rows().map(|(name, rate, ratio)| {
-        let name = match name {
-            "turmoil" => say(tr!("turmoil", "turmoil")),
-            "with history" => say(tr!("Locklab, keeping the history", "Locklab，保留历史记录")),
-            _ => say(tr!("Locklab, with nobody looking", "Locklab，不保留历史记录")),
-        };
-        vec![name, whole(rate), format!("{ratio:.1}")]
-    });
-    let headings = ["".to_owned(), say(tr!("commands a second", "每秒命令数")), say(tr!("ratio", "倍数"))];
+    let rows = figures.rows().map(|(name, rate, ratio)| vec![say(name), whole(rate), format!("{ratio:.1}")]);
+    let headings = ["".to_owned(), say(tr!("commands/s", "每秒命令数")), say(tr!("ratio", "倍数"))];
     table(&headings, rows)
 }
 
@@ -86,10 +79,10 @@ fn searches(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
     let rows = [
         (tr!("Locklab's search", "Locklab 的搜索"), &search.locklab),
         (
-            tr!("Locklab's world, searched by stateright", "Locklab 的模拟世界，由 stateright 搜索"),
+            tr!("Locklab's model, searched by stateright", "Locklab 的模型，由 stateright 搜索"),
             &search.world_in_stateright,
         ),
-        (tr!("the lock written by hand for stateright", "为 stateright 手写的同一把锁"), &search.by_hand_in_stateright),
+        (tr!("a hand-written stateright model", "为 stateright 手写的同一把锁"), &search.by_hand_in_stateright),
     ];
     let rows = rows.map(|(name, searched)| {
         let ratio = format!("{:.2}", searched.per_second / search.locklab.per_second);
@@ -97,12 +90,12 @@ fn searches(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
     });
     let headings = [
         String::new(),
-        say(tr!("different states", "不同状态数")),
-        say(tr!("states a second", "每秒状态数")),
+        say(tr!("distinct states", "不同状态数")),
+        say(tr!("states/s", "每秒状态数")),
         say(tr!("ratio", "倍数")),
     ];
     let memory = tr!(
-        "Memory of Locklab's search: {each} bytes for each state in the table at its end, {most} at most, worlds that wait included.",
+        "Memory use of Locklab's search: {each} bytes per state at the end; {most} at the peak, including the frontier.",
         "Locklab 搜索所用内存：结束时状态表平均每个状态 {each} 字节；最多时（含待查的状态）{most}。",
         each = format!("{:.0}", search.bytes_a_state),
         most = size(search.most_bytes)
@@ -110,8 +103,8 @@ fn searches(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
     format!("{}\n{}\n", table(&headings, rows), say(memory))
 }
 
-fn attacks(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
-    let rows = figures.attacks.iter().map(|attack| {
+fn counterexamples(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
+    let rows = figures.counterexamples.iter().map(|attack| {
         vec![
             attack.name.to_owned(),
             attack.retry.to_owned(),
@@ -122,12 +115,12 @@ fn attacks(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
         ]
     });
     let headings = [
-        say(tr!("attack", "攻击")),
-        say(tr!("a client asks every", "客户端重试间隔")),
+        say(tr!("counterexample", "反例")),
+        say(tr!("retry interval", "客户端重试间隔")),
         say(tr!("found in", "找到用时")),
-        say(tr!("states met", "遇到的状态")),
+        say(tr!("states explored", "已探索状态数")),
         say(tr!("faults", "故障数")),
-        say(tr!("choices of order", "顺序选择数")),
+        say(tr!("scheduling choices", "顺序选择数")),
     ];
     table(&headings, rows)
 }
@@ -135,7 +128,7 @@ fn attacks(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
 fn sample(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
     let sample = &figures.sample;
     let words = tr!(
-        "{runs} seeded runs of `expiry/gc-pause` on {cores} cores: {seconds} s, {rate} runs a second.",
+        "{runs} seeded runs of `expiry/gc-pause` on {cores} cores: {seconds} s, {rate} runs/s.",
         "`expiry/gc-pause` 的 {runs} 次带种子的运行，{cores} 个核：{seconds} 秒，每秒 {rate} 次。",
         runs = whole(sample.runs as f64),
         cores = sample.cores as u64,
@@ -145,7 +138,7 @@ fn sample(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
     format!("{}\n", say(words))
 }
 
-/// A table for each number of nodes: a row for each number of clients, a column for each budget of faults.
+/// Renders one table per node count, with client counts as rows and fault budgets as columns.
 fn growth(cells: &[Cell], say: &impl Fn(Text) -> String) -> String {
     let mut out = String::new();
     for nodes in NODES {
@@ -180,7 +173,7 @@ fn cell(cell: &Cell) -> Text {
             bytes
         ),
         false => tr!(
-            "not over in {seconds} s: {states} states, {bytes}; reached {faults} faults and {choices} choices",
+            "incomplete after {seconds} s: {states} states, {bytes}; reached {faults} faults and {choices} choices",
             "{seconds} 秒内未完：{states} 个状态，{bytes}；到达 {faults} 次故障、{choices} 次选择",
             seconds,
             states,
@@ -198,17 +191,9 @@ fn table(headings: &[String], rows: impl IntoIterator<Item = Vec<String>>) -> St
     format!("{}{rule}{rows}", line(headings))
 }
 
-/// A whole number, its thousands apart.
+/// Rounds to an integer and adds thousands separators.
 fn whole(value: f64) -> String {
-    let digits = format!("{value:.0}");
-    let mut out = String::new();
-    for (place, digit) in digits.chars().enumerate() {
-        if place > 0 && (digits.len() - place).is_multiple_of(3) {
-            out.push(',');
-        }
-        out.push(digit);
-    }
-    out
+    (value.round() as u64).localize(Language::English)
 }
 
 fn size(bytes: usize) -> String {
@@ -235,7 +220,7 @@ mod tests {
     fn the_pages_have_every_block() {
         let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
         let blocks =
-            ["machine", "search", "attacks", "sample", "growth", "simulator"].map(|name| (name, String::new()));
+            ["machine", "search", "counterexamples", "sample", "growth", "simulator"].map(|name| (name, String::new()));
         for page in ["performance.md", "zh/performance.md"] {
             let text = fs::read_to_string(docs.join(page)).expect("the page is there");
             assert!(rewritten(&text, &blocks).is_ok(), "{page}");
@@ -248,3 +233,4 @@ mod tests {
         assert_eq!(size(2_500_000_000), "2,500 MB");
     }
 }
+//@ figures results, of_search search_blocks, of_simulator simulator_table, rewritten replace_blocks, now updated, say localize, searched throughput, words summary, told columns, is_it matches, whole format_count, size format_size, attack case, thousands_stand_apart numbers_have_thousands_separators, every_block_is_written_and_the_rest_stays only_the_marked_blocks_are_replaced

@@ -1,0 +1,106 @@
+//! The external tools and servers that tasks require, and how to detect each one.
+
+use std::path::Path;
+
+use xshell::{Cmd, Shell, cmd};
+
+/// A tool or server that must be installed.
+pub struct Requirement {
+    /// The name shown in error messages, with the minimum version if there is one.
+    pub name: &'static str,
+    pub source: Source,
+    pub is_installed: fn(&Shell) -> bool,
+}
+
+/// How a requirement is installed.
+pub enum Source {
+    /// With `rustup <kind> add <name>`.
+    Rustup { kind: &'static str, name: &'static str },
+    /// From these Debian packages.
+    Debian(&'static [&'static str]),
+}
+
+/// Required to build the web page.
+pub const WASM_TARGET: &[Requirement] = &[Requirement {
+    name: "the wasm32-unknown-unknown target",
+    source: Source::Rustup { kind: "target", name: "wasm32-unknown-unknown" },
+    is_installed: |shell| {
+        let directory = cmd!(shell, "rustc --print target-libdir --target wasm32-unknown-unknown").read();
+        directory.is_ok_and(|directory| Path::new(&directory).is_dir())
+    },
+}];
+
+/// Required by the `lint` suite.
+pub const LINTERS: &[Requirement] = &[
+    Requirement {
+        name: "rustfmt",
+        source: Source::Rustup { kind: "component", name: "rustfmt" },
+        is_installed: |shell| succeeds(cmd!(shell, "cargo fmt --version")),
+    },
+    Requirement {
+        name: "clippy",
+        source: Source::Rustup { kind: "component", name: "clippy" },
+        is_installed: |shell| succeeds(cmd!(shell, "cargo clippy --version")),
+    },
+];
+
+/// Required by the `live` suite.
+pub const SERVERS: &[Requirement] = &[
+    Requirement {
+        name: "redis-server 6.0+",
+        source: Source::Debian(&["redis-server"]),
+        is_installed: |shell| succeeds(cmd!(shell, "redis-server --version")),
+    },
+    Requirement {
+        name: "etcd 3.4+",
+        source: Source::Debian(&["etcd-server"]),
+        is_installed: |shell| succeeds(cmd!(shell, "etcd --version")),
+    },
+    Requirement {
+        name: "Java and ZooKeeper 3.5+ (in /usr/share/java)",
+        source: Source::Debian(&["zookeeper"]),
+        is_installed: |shell| {
+            succeeds(cmd!(shell, "java -version")) && shell.path_exists("/usr/share/java/zookeeper.jar")
+        },
+    },
+    Requirement {
+        name: "PostgreSQL 15+ (in /usr/lib/postgresql)",
+        source: Source::Debian(&["postgresql"]),
+        is_installed: |shell| {
+            let versions = shell.read_dir("/usr/lib/postgresql").unwrap_or_default();
+            versions.iter().any(|version| version.join("bin/postgres").is_file())
+        },
+    },
+    Requirement {
+        name: "pgbouncer",
+        source: Source::Debian(&["pgbouncer"]),
+        // `/usr/sbin` is not on every user's PATH.
+        is_installed: |shell| shell.path_exists("/usr/sbin/pgbouncer") || succeeds(cmd!(shell, "pgbouncer --version")),
+    },
+];
+
+/// Required by the `browser` suite.
+pub const BROWSER: &[Requirement] = &[
+    Requirement {
+        name: "chromium",
+        source: Source::Debian(&["chromium"]),
+        is_installed: |shell| succeeds(cmd!(shell, "chromium --version")),
+    },
+    Requirement {
+        name: "chromedriver",
+        source: Source::Debian(&["chromium-driver"]),
+        is_installed: |shell| succeeds(cmd!(shell, "chromedriver --version")),
+    },
+    Requirement {
+        name: "a Chinese font",
+        source: Source::Debian(&["fontconfig", "fonts-wqy-microhei"]),
+        // Other operating systems include one.
+        is_installed: |shell| {
+            !cfg!(target_os = "linux") || cmd!(shell, "fc-list :lang=zh").read().is_ok_and(|fonts| !fonts.is_empty())
+        },
+    },
+];
+
+fn succeeds(command: Cmd) -> bool {
+    command.quiet().ignore_stdout().ignore_stderr().run().is_ok()
+}

@@ -1,0 +1,46 @@
+//! Tasks that wrap one or two Cargo commands.
+
+use std::path::absolute;
+
+use anyhow::{bail, ensure};
+use xshell::{Shell, cmd};
+
+use crate::flags::{Bench, Fuzz};
+use crate::test;
+
+/// Runs the quick suite, rewriting golden files instead of comparing against them.
+pub fn bless(shell: &Shell) -> anyhow::Result<()> {
+    let _update = shell.push_env("UPDATE_EXPECT", "1");
+    test::quick(shell)?;
+    println!("Review the changes with `git diff` before you commit them.");
+    Ok(())
+}
+
+/// Retakes the screenshots that the documentation uses.
+pub fn screenshots(shell: &Shell) -> anyhow::Result<()> {
+    test::browser(shell, &["--ignored", "--nocapture", "screenshots::"])
+}
+
+/// Runs the fuzz tests with more iterations. They use the test profile, which keeps overflow checks.
+pub fn fuzz(shell: &Shell, flags: &Fuzz) -> anyhow::Result<()> {
+    let target = flags.target.as_deref().unwrap_or_default();
+    let exists = target.is_empty() || shell.path_exists(format!("core/tests/it/fuzz/{target}.rs"));
+    ensure!(exists, "unknown fuzz target `{target}`; see `cargo xtask fuzz --help`");
+    let _iterations = shell.push_env("BOLERO_RANDOM_ITERATIONS", flags.iterations.unwrap_or(100_000).to_string());
+    Ok(cmd!(shell, "cargo test --workspace --test it -- fuzz::{target}").run()?)
+}
+
+/// Runs a benchmark with the profile that `cargo install` uses.
+pub fn bench(shell: &Shell, flags: &Bench) -> anyhow::Result<()> {
+    let mut command = cmd!(shell, "cargo run --release --package locklab-bench --");
+    if let Some(file) = &flags.json {
+        // The path is relative to the user's directory, but the command runs in the workspace root.
+        command = command.arg("--json").arg(absolute(file)?);
+    }
+    match flags.name.as_str() {
+        "simulator" | "search" => Ok(command.arg(&flags.name).run()?),
+        "docs" => Ok(command.args(["--docs", "docs"]).run()?),
+        "web" => test::browser(shell, &["--ignored", "--nocapture", "benchmark::"]),
+        other => bail!("unknown benchmark `{other}`; expected simulator, search, web or docs"),
+    }
+}

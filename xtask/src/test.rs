@@ -1,0 +1,119 @@
+//! `cargo xtask test`: runs the test suites. No test belongs to more than one suite.
+//!
+//! Every Cargo command selects the whole workspace, so that features resolve the same way and each dependency is
+//! compiled once. Targets outside the quick suite have `test = false` in their manifest and are selected by name.
+
+use std::time::Instant;
+
+use anyhow::{bail, ensure};
+use xshell::{Shell, cmd};
+
+use crate::flags::Test;
+use crate::{setup, web};
+
+struct Suite {
+    name: &'static str,
+    description: &'static str,
+    run: fn(&Shell) -> anyhow::Result<()>,
+}
+
+const SUITES: [Suite; 5] = [
+    Suite { name: "quick", description: "unit, scenario, CLI and fuzz tests", run: quick },
+    Suite { name: "lint", description: "rustfmt, clippy and rustdoc", run: lint },
+    Suite { name: "peers", description: "cross-checks against stateright and turmoil", run: peers },
+    Suite { name: "live", description: "real Redis, etcd, ZooKeeper and PostgreSQL servers", run: live },
+    Suite { name: "browser", description: "the web page in Chromium", run: |shell| browser(shell, &[]) },
+];
+
+/// Runs the selected suites, continuing after a failure, and prints a summary that also lists the suites left out.
+pub fn run(shell: &Shell, flags: &Test) -> anyhow::Result<()> {
+    let selected = select(flags)?;
+    let mut summary = Vec::new();
+    let mut failed = Vec::new();
+    for Suite { name, description, run } in SUITES {
+        let start = Instant::now();
+        let status = match selected.contains(&name).then(|| run(shell)) {
+            None => "not run".to_owned(),
+            Some(Ok(())) => format!("passed in {} s", start.elapsed().as_secs()),
+            Some(Err(error)) => {
+                eprintln!("error: {error:#}");
+                failed.push(name);
+                "FAILED".to_owned()
+            }
+        };
+        summary.push(format!("{name:<9}{status:<18}{description}"));
+    }
+    println!("\n{}", summary.join("\n"));
+    if !flags.all {
+        println!("Run every suite with `cargo xtask test --all`.");
+    }
+    ensure!(failed.is_empty(), "tests failed; rerun them with `cargo xtask test {}`", failed.join(" "));
+    Ok(())
+}
+
+fn select(flags: &Test) -> anyhow::Result<Vec<&str>> {
+    let known = SUITES.map(|suite| suite.name);
+    if let Some(name) = flags.suite.iter().chain(&flags.skip).find(|name| !known.contains(&name.as_str())) {
+        bail!("unknown suite `{name}`; expected one of: {}", known.join(", "));
+    }
+    let mut names = match flags.suite.as_slice() {
+        _ if flags.all => known.to_vec(),
+        [] => vec!["quick"],
+        names => names.iter().map(String::as_str).collect(),
+    };
+    names.retain(|name| !flags.skip.iter().any(|skipped| skipped == name));
+    ensure!(!names.is_empty(), "--skip leaves no suite to run");
+    Ok(names)
+}
+
+/// Runs the tests that need only Rust and a C compiler.
+pub fn quick(shell: &Shell) -> anyhow::Result<()> {
+    Ok(cmd!(shell, "cargo test --workspace --no-fail-fast -- --quiet").run()?)
+}
+
+fn lint(shell: &Shell) -> anyhow::Result<()> {
+    setup::ensure_installed(shell, setup::LINTERS)?;
+    cmd!(shell, "cargo fmt --all --check").run()?;
+    cmd!(shell, "cargo clippy --workspace --all-targets -- --deny warnings").run()?;
+    cmd!(shell, "cargo clippy --workspace --test live --test browser -- --deny warnings").run()?;
+    Ok(cmd!(shell, "cargo doc --workspace --lib --no-deps").env("RUSTDOCFLAGS", "--deny warnings").run()?)
+}
+
+fn peers(shell: &Shell) -> anyhow::Result<()> {
+    Ok(cmd!(shell, "cargo test --workspace --bin locklab-bench").run()?)
+}
+
+fn live(shell: &Shell) -> anyhow::Result<()> {
+    setup::ensure_installed(shell, setup::SERVERS)?;
+    // Unit tests that need a server are marked `#[ignore]`.
+    cmd!(shell, "cargo test --workspace --tests -- --ignored").run()?;
+    Ok(cmd!(shell, "cargo test --workspace --test live").run()?)
+}
+
+/// Builds the web page and runs the browser tests, passing `args` to the test harness.
+pub fn browser(shell: &Shell, args: &[&str]) -> anyhow::Result<()> {
+    setup::ensure_installed(shell, setup::BROWSER)?;
+    web::build(shell)?;
+    // Also selecting a test target enables the dev-dependencies' features, so the libraries are not rebuilt.
+    cmd!(shell, "cargo build --workspace --bin locklab --test browser").run()?;
+    // Two browsers would starve each other on a small machine.
+    Ok(cmd!(shell, "cargo test --workspace --test browser -- --test-threads 1 {args...}").run()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_two_ci_commands_run_every_suite_once() {
+        let default = Test { suite: vec![], all: false, skip: vec![] };
+        let rest = Test { suite: vec![], all: true, skip: vec!["quick".into()] };
+        assert_eq!([select(&default).unwrap(), select(&rest).unwrap()].concat(), SUITES.map(|suite| suite.name));
+    }
+
+    #[test]
+    fn an_unknown_suite_is_rejected_with_the_valid_names() {
+        let error = select(&Test { suite: vec!["life".into()], all: false, skip: vec![] }).unwrap_err().to_string();
+        assert!(error.contains("`life`") && error.contains("live, browser"), "{error}");
+    }
+}
