@@ -1,7 +1,9 @@
-//! Locklab's core: a distributed lock, its clients, its servers and the faults of real life on a virtual clock.
+//! A deterministic simulator and model checker for distributed locks.
 //!
-//! A run is a pure function from a scenario and a list of choices to a history; everything else reads histories.
-//! The rooms, in the order in which they may know each other, are in `ARCHITECTURE.md`.
+//! A run is a pure function from a scenario, a lock and a sequence of choices to a history. The checker, explanations
+//! and timelines read only that history. The crate does no I/O and also compiles to WebAssembly.
+//!
+//! Applications should start with [`api`]. `ARCHITECTURE.md` describes how the modules depend on each other.
 
 pub mod api;
 pub mod check;

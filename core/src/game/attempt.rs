@@ -1,4 +1,4 @@
-//! A reader's attempt to break a level.
+//! Runs and scores a player's attempt at a level.
 
 use super::Level;
 use crate::check::check;
@@ -8,43 +8,43 @@ use crate::history::History;
 use crate::scenario::Scenario;
 use crate::sim::{self, FaultClass, NotApplicable};
 
-/// An attempt that was played.
+/// The result of an attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attempt {
-    /// How many faults it took.
+    /// The number of faults used.
     pub faults: usize,
-    /// Whether it broke what was to be broken.
+    /// Whether the run violated the level's target property.
     pub breaks: bool,
-    /// What happened.
+    /// The history of the run.
     pub history: History,
 }
 
-/// Why an attempt does not count.
+/// The reason that an attempt is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OverBudget {
     /// More faults of a class than the level allows.
-    #[error("{placed} faults of the class {} are placed, {allowed} allowed", class.name())]
+    #[error("{placed} {} faults used, but only {allowed} allowed", class.name())]
     TooMany {
-        /// Which faults.
+        /// The fault class.
         class: FaultClass,
-        /// How many were placed.
+        /// The number of faults in the attempt.
         placed: u8,
-        /// How many are allowed.
+        /// The level's limit.
         allowed: u8,
     },
     /// A fault of a kind that no level allows.
     #[error(transparent)]
     Kind(#[from] AllowanceError),
-    /// The scenario cannot be told with the level's lock.
+    /// The faults do not apply to the level's lock.
     #[error("{}", .0.why.en)]
     NotApplicable(NotApplicable),
 }
 
 impl Level {
-    /// Plays an attempt: the level's scenario with the faults of `attempt`, of which nothing else counts.
+    /// Runs the level's scenario with the faults from `attempt`. All other fields of `attempt` are ignored.
     ///
     /// # Errors
-    /// Faults that the budget does not allow.
+    /// Fails if the faults exceed the level's budget or do not apply to its lock.
     pub fn attempt(&self, attempt: &Scenario) -> Result<Attempt, OverBudget> {
         let (budget, spent) = (self.budget(), allowance_of(attempt)?);
         for (class, placed) in spent.each() {
@@ -59,3 +59,4 @@ impl Level {
         Ok(Attempt { faults: scenario.faults.len(), breaks, history: run.history })
     }
 }
+//@ OverBudget AttemptError, Kind UnsupportedFault, breaks violates_goal

@@ -1,4 +1,4 @@
-//! Hints for a level, each telling more than the one before: taken from the attack that the search has found.
+//! Derives a level's hints from its minimal counterexample.
 
 use super::Level;
 use crate::explore::{Attack, class_of};
@@ -12,13 +12,13 @@ use crate::tr;
 pub type Hint = Text;
 
 impl Level {
-    /// The hints that an attack gives, from the vaguest to the solution. `plan` is what the search searched.
+    /// Returns hints in increasing detail, ending with the solution. `plan` must be the plan that was searched.
     pub fn hints(&self, attack: &Attack, plan: &Plan) -> Vec<Hint> {
         let mut hints = Vec::new();
         let kinds: Vec<&str> =
             attack.faults.iter().filter_map(|fault| class_of(fault, false)).map(|class| class.name()).collect();
         if kinds.is_empty() {
-            hints.push(tr!("Nothing has to go wrong at all.", "什么故障都不需要。"));
+            hints.push(tr!("No fault is needed.", "什么故障都不需要。"));
         } else {
             let count = kinds.len() as u64;
             hints.push(tr!(
@@ -30,7 +30,7 @@ impl Level {
         }
         let victims: Vec<&str> = attack.faults.iter().filter_map(|fault| victim(fault, plan)).collect();
         if !victims.is_empty() {
-            hints.push(tr!("It strikes {victims}.", "它发生在 {victims} 上。", victims = Text::list(&victims)));
+            hints.push(tr!("Target {victims}.", "把故障注入到 {victims}。", victims = Text::list(&victims)));
         }
         let written = written_faults(&attack.faults, &plan.header);
         hints.push(tr!("For example: fault = {written}", "例如：fault = {written}", written));
@@ -38,7 +38,7 @@ impl Level {
     }
 }
 
-/// Whom a fault strikes.
+/// Returns the name of the client or server that a fault targets.
 fn victim<'p>(fault: &Fault, plan: &'p Plan) -> Option<&'p str> {
     let machine = match &fault.kind {
         FaultKind::Pause { client, .. } | FaultKind::Crash { client, .. } | FaultKind::Message { client, .. } => {
@@ -56,3 +56,4 @@ fn victim<'p>(fault: &Fault, plan: &'p Plan) -> Option<&'p str> {
         Machine::Resource => Some("resource"),
     }
 }
+//@ victim target, victims targets, written toml

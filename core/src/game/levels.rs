@@ -1,4 +1,4 @@
-//! The levels, from the first lock of the ladder to one that cannot be broken.
+//! The game's levels, from plain SETNX to fencing tokens.
 
 use super::Level;
 use crate::check::Property;
@@ -6,12 +6,15 @@ use crate::check::Property;
 const SINGLE: &str = "redis = \"single\"";
 const THREE_NODES: &str = "redis = \"independent\"\nnodes = 3";
 
-/// The levels in order. Whether one can be broken at all is for the reader to find out.
+/// The levels in playing order. The last one has no solution, which the player has to discover.
 pub const LEVELS: &[Level] = &[
     Level {
         name: "setnx",
-        title: ["One word in Redis", "一条 Redis 命令"],
-        story: ["SETNX, work, DEL. Make somebody wait for ever.", "SETNX、干活、DEL。让某个人永远等下去。"],
+        title: ["SETNX without expiry", "没有过期时间的 SETNX"],
+        story: [
+            "The client runs SETNX, works, then runs DEL. Cause a deadlock.",
+            "客户端执行 SETNX，完成工作后执行 DEL。请制造一次死锁。",
+        ],
         lock: "setnx-del",
         servers: SINGLE,
         work: "3s",
@@ -21,10 +24,7 @@ pub const LEVELS: &[Level] = &[
     Level {
         name: "two-commands",
         title: ["SETNX, then EXPIRE", "先 SETNX，再 EXPIRE"],
-        story: [
-            "This key expires. Make somebody wait for ever all the same.",
-            "这个键会过期。照样让某个人永远等下去。",
-        ],
+        story: ["The key now gets a TTL. Cause a deadlock anyway.", "现在键带有 TTL。请再制造一次死锁。"],
         lock: "setnx-expire",
         servers: SINGLE,
         work: "3s",
@@ -35,8 +35,8 @@ pub const LEVELS: &[Level] = &[
         name: "plain-del",
         title: ["A plain DEL", "一句普通的 DEL"],
         story: [
-            "The lease is 10 s, the work takes three. Make A free B's lock.",
-            "租约 10 秒，活只要三秒。让 A 释放掉 B 的锁。",
+            "The TTL is 10 s and the work takes 3 s. Make A release B's lock.",
+            "TTL 为 10 秒，工作耗时 3 秒。让 A 误删 B 的锁。",
         ],
         lock: "set-nx-ex",
         servers: SINGLE,
@@ -46,10 +46,10 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         name: "get-then-del",
-        title: ["Look, then delete", "先看再删"],
+        title: ["GET, then DEL", "先 GET，再 DEL"],
         story: [
-            "A looks whether the lock is its own before it deletes it. Make it free B's lock nevertheless.",
-            "A 删除之前先看锁是不是自己的。照样让它释放掉 B 的锁。",
+            "A checks that it owns the lock before deleting it. Make it release B's lock anyway.",
+            "A 在删除前会检查锁是否属于自己。让它仍然误删 B 的锁。",
         ],
         lock: "get-then-del",
         servers: SINGLE,
@@ -61,8 +61,8 @@ pub const LEVELS: &[Level] = &[
         name: "token",
         title: ["The perfect unlock script", "完美的解锁脚本"],
         story: [
-            "Unique token, compare-and-delete in Lua: nobody frees what is not his. Make the resource accept a write that comes too late.",
-            "唯一令牌，Lua 里比较再删除：谁也删不掉别人的锁。让资源接受一次迟到的写入。",
+            "An atomic Lua script deletes the key only if the owner token matches. Make the resource accept a stale write.",
+            "Lua 脚本原子地比较持有者令牌并删除键。让资源接受一次过期写入。",
         ],
         lock: "token-lua",
         servers: SINGLE,
@@ -72,10 +72,10 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         name: "watchdog",
-        title: ["A watchdog on guard", "看门狗在守夜"],
+        title: ["The watchdog", "看门狗"],
         story: [
-            "A timer renews the lease while A works. Make the resource accept a write that comes too late.",
-            "A 干活时有定时器续期。让资源接受一次迟到的写入。",
+            "A watchdog renews the lease while A works. Make the resource accept a stale write.",
+            "A 工作期间由看门狗续期。让资源接受一次过期写入。",
         ],
         lock: "watchdog",
         servers: SINGLE,
@@ -84,11 +84,11 @@ pub const LEVELS: &[Level] = &[
         goal: Property::NoStaleWrite,
     },
     Level {
-        name: "nobody-sleeps",
-        title: ["Nobody sleeps", "谁也不睡"],
+        name: "watchdog-partition",
+        title: ["No pauses allowed", "不允许暂停"],
         story: [
-            "The same watchdog, and nobody may be paused. You have a pair of scissors.",
-            "同一只看门狗，而且不许让任何人停顿。你手里有一把剪刀。",
+            "The same watchdog, but your only fault is a network partition.",
+            "同样的看门狗，但你只能使用一次网络分区。",
         ],
         lock: "watchdog",
         servers: SINGLE,
@@ -113,8 +113,8 @@ pub const LEVELS: &[Level] = &[
         name: "redlock",
         title: ["Three nodes", "三个节点"],
         story: [
-            "A majority of independent nodes, and a look at the clock after the last reply.",
-            "独立节点中的多数，并且在最后一个答复之后看一次时钟。",
+            "The client needs a majority of three independent nodes, and checks the elapsed time after the last reply.",
+            "客户端需要获得三个独立节点中的多数派，并在收到最后一个回复后检查耗时。",
         ],
         lock: "redlock",
         servers: THREE_NODES,
@@ -124,7 +124,7 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         name: "redlock-servers",
-        title: ["Hands off the clients", "不许碰客户端"],
+        title: ["Server faults only", "只允许服务器故障"],
         story: [
             "The same three nodes. You may restart one without its data and move one clock.",
             "还是那三个节点。你可以让一个节点丢数据重启，再拨动一个时钟。",
@@ -137,10 +137,10 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         name: "counter",
-        title: ["33, 34, 33", "33、34、33"],
+        title: ["A replicated counter", "33、34、33"],
         story: [
-            "Now the resource refuses every number that is smaller than one it has seen. The counter lives beside the lock.",
-            "这次资源会拒绝任何比见过的更小的号码。计数器就放在锁的旁边。",
+            "The resource rejects any fencing token lower than the highest it has seen. The counter is in the same Redis as the lock.",
+            "资源会拒绝小于已见最大值的防护令牌。计数器与锁保存在同一个 Redis 中。",
         ],
         lock: "fenced",
         servers: "redis    = \"replicated\"\nreplicas = 1\nlag      = \"1s\"",
@@ -150,10 +150,10 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         name: "fenced",
-        title: ["The last door", "最后一道门"],
+        title: ["Fencing tokens", "防护令牌"],
         story: [
-            "The same numbers, on one Redis that stays up. A pause and a crash are yours. If you think that it cannot be done, say so.",
-            "同样的号码，放在一个不会宕机的 Redis 上。你有一次停顿和一次崩溃。如果你认为做不到，就直说。",
+            "Fencing tokens from a single Redis that stays up. You have one pause and one crash. If you think it cannot be done, say so.",
+            "防护令牌来自一个不会宕机的 Redis。你可以使用一次暂停和一次崩溃。如果认为无解，也可以直接作答。",
         ],
         lock: "fenced",
         servers: SINGLE,

@@ -1,7 +1,7 @@
-//! "Break this lock": the reader is the adversary. A lock, a budget of faults, and a property to break.
+//! The "Break this lock" game: the player injects faults, within a budget, to violate a property.
 //!
-//! Nothing about a level's solution is written down. [`Level::search`] computes the simplest attack, or that there is none: from it come par and
-//! the hints. Whether an attempt breaks the lock is what its run says.
+//! Solutions are not stored. [`Level::search`] finds the minimal counterexample, which determines the best possible
+//! score and the hints.
 
 mod attempt;
 mod hint;
@@ -21,58 +21,58 @@ use crate::sim::Allowance;
 /// A level of the game.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Level {
-    /// Its name, as an address has it.
+    /// The identifier used in URLs.
     pub name: &'static str,
     title: [&'static str; 2],
     story: [&'static str; 2],
     lock: &'static str,
-    /// The lines of `[servers]`.
+    /// The body of the scenario's `[servers]` table.
     servers: &'static str,
     /// How long A works; B works for 2 s.
     work: &'static str,
-    /// The faults that may strike.
+    /// The fault budget, in `--faults` syntax.
     budget: &'static str,
     goal: Property,
 }
 
 impl Level {
-    /// A level by its name.
+    /// Looks up a level by name.
     pub fn find(name: &str) -> Option<&'static Level> {
         LEVELS.iter().find(|level| level.name == name)
     }
 
-    /// What it is called.
+    /// Returns the display title.
     pub fn title(&self) -> Text {
         Text::new(self.title[0], self.title[1])
     }
 
-    /// What the reader is told before the first move.
+    /// Returns the instructions for the player.
     pub fn story(&self) -> Text {
         Text::new(self.story[0], self.story[1])
     }
 
-    /// The property that is to be broken.
+    /// Returns the property that the player must violate.
     pub fn goal(&self) -> Property {
         self.goal
     }
 
-    /// The lock.
+    /// Returns the lock under attack.
     pub fn lock(&self) -> &'static Kind {
-        locks::find(self.lock).expect("a test finds the lock of every level")
+        locks::find(self.lock).expect("every level uses a built-in lock")
     }
 
-    /// The faults that may strike.
+    /// Returns the maximum number of faults of each class.
     pub fn budget(&self) -> Allowance {
-        parse_allowance(self.budget).expect("a test reads the budget of every level")
+        parse_allowance(self.budget).expect("every level has a valid budget")
     }
 
-    /// The text of the scenario that is to be broken: nothing goes wrong in it yet.
+    /// Returns the TOML source of the level's scenario, without faults.
     pub fn text(&self) -> String {
         let Level { title: [en, zh], lock, servers, work, .. } = self;
         format!(
             r#"title    = {{ en = "{en}", zh = "{zh}" }}
 question = {{ en = "Can you break it?", zh = "你能打破它吗？" }}
-lesson   = {{ en = "A lock is what is left of it when everything goes wrong at the worst moment.", zh = "锁的价值，是一切都在最坏的时刻出错之后还剩下的部分。" }}
+lesson   = {{ en = "Evaluate a lock by injecting faults at the worst possible time.", zh = "评估一把锁，要在最不利的时刻注入故障。" }}
 until    = "60s"
 
 [servers]
@@ -98,14 +98,15 @@ happens = ["A.wrote", "B.wrote"]
         )
     }
 
-    /// The scenario that is to be broken.
+    /// Returns the level's scenario, without faults.
     pub fn scenario(&self) -> Scenario {
-        Scenario::parse(self.name, &self.text()).expect("a test reads the scenario of every level")
+        Scenario::parse(self.name, &self.text()).expect("every level has a valid scenario")
     }
 
-    /// The search for the simplest attack within the budget, at its start.
+    /// Starts a search for the minimal counterexample within the budget.
     pub fn search(&self) -> Search {
         let search = Search::new(&self.scenario(), self.lock(), self.budget(), &[self.goal]);
-        search.expect("a test begins the search of every level")
+        search.expect("every level's lock applies to its scenario")
     }
 }
+//@ story description

@@ -1,9 +1,9 @@
-//! A claim about a run: what an answer says, so that a run can tell whether it is right.
+//! Machine-checkable claims about a run, used to grade a lesson's answers.
 
 use crate::check::{self, Property, Report, UnknownName, Verdict};
 use crate::history::History;
 
-/// Statements about a run that are all made together: `broken no-stale-write; happens B.acquired`.
+/// A conjunction of statements about a run, such as `broken no-stale-write; happens B.acquired`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     statements: Vec<Statement>,
@@ -11,41 +11,41 @@ pub struct Claim {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Statement {
-    /// The property breaks.
+    /// The property is violated.
     Broken(Property),
-    /// The property does not break.
+    /// The property holds.
     Holds(Property),
-    /// It happens, by its name such as `A.acquired`.
+    /// The named event, such as `A.acquired`, occurs.
     Happens(String),
-    /// It does not happen.
+    /// The named event does not occur.
     Never(String),
 }
 
-/// A claim that says nothing that a run could tell.
+/// An error from parsing a claim.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClaimError {
-    /// It begins with another word.
+    /// A statement starts with an unknown keyword.
     #[error("a claim begins with broken, holds, happens or never, not with \"{0}\"")]
     Verb(String),
-    /// There is no such property, client or happening.
+    /// The property, client or event name is unknown.
     #[error(transparent)]
     Name(#[from] UnknownName),
 }
 
 impl Claim {
-    /// Reads statements that are set apart by semicolons.
+    /// Parses semicolon-separated statements.
     ///
     /// # Errors
-    /// A statement that begins with none of the four verbs, or names a property that does not exist.
+    /// Fails on an unknown keyword or property.
     pub fn parse(text: &str) -> Result<Claim, ClaimError> {
         let statements = text.split(';').map(|statement| Statement::parse(statement.trim()));
         Ok(Claim { statements: statements.collect::<Result<_, _>>()? })
     }
 
-    /// Whether a run bears it out.
+    /// Returns whether every statement is true of a run.
     ///
     /// # Errors
-    /// It names a client or a happening that does not exist.
+    /// Fails on an unknown client or event name.
     pub fn is_true(&self, history: &History, report: &Report) -> Result<bool, UnknownName> {
         for statement in &self.statements {
             if !statement.is_true(history, report)? {
@@ -78,3 +78,4 @@ impl Statement {
         })
     }
 }
+//@ what operand, verb keyword, Verb UnknownKeyword, Broken Violated

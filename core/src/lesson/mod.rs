@@ -1,8 +1,7 @@
-//! Lessons: a question, a guess, two runs, and what to take home.
+//! Lessons: a multiple-choice question, two runs and the key points.
 //!
-//! A lesson is a Markdown file that a person can read as it is (`docs/lessons`, `docs/zh/lessons`). Its runs are the commands in its console
-//! blocks. Each answer that a reader can pick carries a [`Claim`] about the first run, in a comment: which answer is right is computed by playing the run, never
-//! written down.
+//! Each lesson is a Markdown file in `docs/lessons` or `docs/zh/lessons`, and its console blocks specify the runs. Each
+//! answer has a [`Claim`] in an HTML comment; checking the claims against the first run determines the correct answer.
 
 mod claim;
 mod parse;
@@ -10,7 +9,7 @@ mod parse;
 pub use claim::{Claim, ClaimError};
 pub use parse::{LessonError, Problem};
 
-/// The lessons of the course in order, by the stem of their files.
+/// The file stems of the lessons, in course order.
 pub const COURSE: &[&str] = &[
     "01-setnx",
     "02-two-commands",
@@ -35,40 +34,41 @@ pub const COURSE: &[&str] = &[
 /// A lesson in one language.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lesson {
-    /// Its title.
+    /// The title.
     pub title: String,
-    /// What has happened so far, in Markdown.
+    /// The introduction, in Markdown.
     pub story: String,
-    /// What the reader is asked.
+    /// The question, in Markdown.
     pub question: String,
-    /// What the reader can answer.
+    /// The possible answers; at least two.
     pub answers: Vec<Answer>,
-    /// What really happens.
+    /// The run that answers the question.
     pub reveal: Scene,
-    /// The same with one thing changed: the pair is broken and repaired, or two sides of a dispute.
+    /// A second run with one change, usually the fix.
     pub change: Scene,
-    /// What to take home, sentence by sentence.
+    /// The key points, each in Markdown.
     pub take_home: Vec<String>,
-    /// For whoever teaches: not for the class's eyes.
+    /// Notes that are shown only to the teacher.
     pub teacher: String,
 }
 
-/// An answer that a reader can pick.
+/// One option of a multiple-choice question.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// In words.
+    /// The text shown to the student.
     pub text: String,
-    /// What it says about the first run.
+    /// The condition on the first run under which this answer is correct.
     pub claim: Claim,
 }
 
-/// A run, and what to see in it.
+/// A run with commentary.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Scene {
-    /// A scenario of the library.
+    /// The name of a built-in scenario.
     pub scenario: String,
-    /// The lock that it is played with.
+    /// The name of a built-in lock.
     pub lock: String,
-    /// What to see, in Markdown.
+    /// The commentary, in Markdown.
     pub text: String,
 }
+//@ story introduction, take_home key_points, teacher teacher_notes, Scene Demo, change variation

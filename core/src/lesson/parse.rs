@@ -1,157 +1,150 @@
-//! Reads a lesson from its Markdown.
+//! Parses a lesson's Markdown file.
 
-use std::fmt;
+use pulldown_cmark::{Event, HeadingLevel, Parser, Tag};
 
 use super::{Answer, Claim, ClaimError, Lesson, Scene};
 use crate::i18n::Language;
 
-/// What is wrong with a lesson, and on which line (from 1).
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An error in a lesson file.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("line {line}: {problem}")]
 pub struct LessonError {
-    /// The line.
+    /// The 1-based line number.
     pub line: usize,
-    /// What is wrong there.
+    /// The kind of error.
     pub problem: Problem,
 }
 
-/// What is wrong with a lesson.
+/// The kinds of [`LessonError`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
-    /// It has no title.
+    /// The title is missing.
     #[error("a lesson begins with its title, `# ...`")]
     NoTitle,
     /// A heading is missing or in the wrong place.
-    #[error("here the heading \"## {0}\" is expected")]
+    #[error("expected the heading \"## {0}\"")]
     Heading(&'static str),
     /// An answer has no claim.
     #[error("an answer ends in its claim, in a comment: `<!-- broken no-stale-write -->`")]
     NoClaim,
-    /// A claim cannot be told.
+    /// A claim is invalid.
     #[error(transparent)]
     Claim(#[from] ClaimError),
     /// There are fewer than two answers.
-    #[error("a reader picks from at least two answers")]
+    #[error("expected at least two answers")]
     TooFewAnswers,
     /// A run is missing.
     #[error("a console block with `locklab run SCENARIO --lock LOCK` is expected here")]
     NoRun,
 }
 
-impl fmt::Display for LessonError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: {}", self.line, self.problem)
-    }
-}
-
-impl std::error::Error for LessonError {}
-
 /// The headings of a lesson, in order.
 fn headings(language: Language) -> [&'static str; 6] {
     match language {
-        Language::English => ["Question", "Predict", "Reveal", "Change one thing", "Take home", "For the teacher"],
-        Language::Chinese => ["问题", "先猜", "揭晓", "改一处再看", "带走", "给老师"],
+        Language::English => ["Question", "Predict", "Reveal", "Change one thing", "Key points", "For the teacher"],
+        Language::Chinese => ["问题", "预测", "揭晓", "改一处再看", "要点", "教学提示"],
     }
 }
 
 impl Lesson {
-    /// Reads a lesson that is written in this language.
+    /// Parses a lesson whose headings are in `language`.
     ///
     /// # Errors
-    /// The first line that is not as a lesson has it.
+    /// Fails at the first missing heading, invalid answer or missing `locklab run` command.
     pub fn parse(text: &str, language: Language) -> Result<Lesson, LessonError> {
-        let mut reader = Reader { lines: text.lines().enumerate().collect(), next: 0 };
-        let title = reader.title()?;
-        let [question, predict, reveal, change, take_home, teacher] = headings(language);
-        let story = reader.section(Some(question))?;
-        let question = reader.section(Some(predict))?;
-        let answers = reader.section(Some(reveal))?;
-        let scene = reader.section(Some(change))?;
-        let changed = reader.section(Some(take_home))?;
-        let sentences = reader.section(Some(teacher))?;
-        let teacher = reader.section(None)?;
+        let blocks = blocks(text);
+        let [title @ Block { tag: Tag::Heading { level: HeadingLevel::H1, .. }, .. }, body @ ..] = &blocks[..] else {
+            return Err(LessonError { line: 1, problem: Problem::NoTitle });
+        };
+        let mut rest = body;
+        let [introduction, question, answers, reveal, variation, key_points] = headings(language).map(|heading| {
+            let end = rest.iter().position(|block| matches!(block.tag, Tag::Heading { level: HeadingLevel::H2, .. }));
+            let end_line = end.map_or(text.lines().count() + 1, |end| rest[end].line);
+            let end = end.filter(|end| rest[*end].content() == heading);
+            let end = end.ok_or(LessonError { line: end_line, problem: Problem::Heading(heading) })?;
+            let section = Section { blocks: &rest[..end], end_line };
+            rest = &rest[end + 1..];
+            Ok(section)
+        });
         Ok(Lesson {
-            title,
-            story: story.prose(),
-            question: question.prose(),
-            answers: answers.answers()?,
-            reveal: scene.scene()?,
-            change: changed.scene()?,
-            take_home: sentences.points().map(|(_, point)| point.to_owned()).collect(),
-            teacher: teacher.prose(),
+            title: title.content().to_owned(),
+            story: prose(introduction?.blocks),
+            question: prose(question?.blocks),
+            answers: answers?.answers()?,
+            reveal: reveal?.demo()?,
+            change: variation?.demo()?,
+            take_home: key_points?.items().map(|item| item.content().to_owned()).collect(),
+            teacher: prose(rest),
         })
     }
 }
 
-struct Reader<'t> {
-    lines: Vec<(usize, &'t str)>,
-    next: usize,
+/// A top-level Markdown block, or an item of a top-level list.
+struct Block<'t> {
+    tag: Tag<'t>,
+    line: usize,
+    source: &'t str,
 }
 
-/// What stands between two headings.
-struct Section<'t> {
-    /// The line after it.
-    end: usize,
-    lines: Vec<(usize, &'t str)>,
-}
-
-impl<'t> Reader<'t> {
-    fn title(&mut self) -> Result<String, LessonError> {
-        let first = self.lines.first().and_then(|(_, line)| line.strip_prefix("# "));
-        self.next = 1;
-        first.map(|title| title.trim().to_owned()).ok_or(LessonError { line: 1, problem: Problem::NoTitle })
+impl Block<'_> {
+    /// Returns the source of a heading or list item without its marker.
+    fn content(&self) -> &str {
+        self.source.split_once(' ').map_or("", |(_, content)| content.trim())
     }
+}
 
-    /// The lines up to a heading, which is `wanted`; or to the end.
-    fn section(&mut self, wanted: Option<&'static str>) -> Result<Section<'t>, LessonError> {
-        let start = self.next;
-        let rest = &self.lines[start.min(self.lines.len())..];
-        let heading = rest.iter().position(|(_, line)| line.starts_with("## "));
-        let end = heading.map_or(self.lines.len(), |place| start + place);
-        let found = heading.and_then(|_| self.lines[end].1.strip_prefix("## ")).map(str::trim);
-        if let (Some(wanted), true) = (wanted, found != wanted) {
-            return Err(LessonError { line: end + 1, problem: Problem::Heading(wanted) });
+fn blocks(text: &str) -> Vec<Block<'_>> {
+    let mut blocks = Vec::new();
+    let mut end = 0;
+    for (event, range) in Parser::new(text).into_offset_iter() {
+        if let Event::Start(tag) = event
+            && range.start >= end
+            && !matches!(tag, Tag::List(_))
+        {
+            end = range.end;
+            blocks.push(Block { tag, line: text[..range.start].matches('\n').count() + 1, source: text[range].trim() });
         }
-        self.next = end + 1;
-        Ok(Section { end: end + 1, lines: self.lines[start.min(end)..end].to_vec() })
     }
+    blocks
 }
 
-impl<'t> Section<'t> {
-    /// Paragraphs, without what stands in a block of code.
-    fn prose(&self) -> String {
-        let mut in_code = false;
-        let lines = self.lines.iter().map(|(_, line)| *line).filter(|line| {
-            let fence = line.starts_with("```");
-            in_code ^= fence;
-            !in_code && !fence
-        });
-        lines.collect::<Vec<_>>().join("\n").trim().to_owned()
-    }
+/// Returns the Markdown source of all blocks except code blocks.
+fn prose(blocks: &[Block]) -> String {
+    let blocks = blocks.iter().filter(|block| !matches!(block.tag, Tag::CodeBlock(_)));
+    blocks.map(|block| block.source).collect::<Vec<_>>().join("\n\n")
+}
 
-    /// The points of a list, each with its line.
-    fn points(&self) -> impl Iterator<Item = (usize, &'t str)> + '_ {
-        self.lines.iter().filter_map(|(at, line)| Some((at + 1, line.strip_prefix("- ")?.trim())))
+/// The blocks between two headings.
+struct Section<'t> {
+    blocks: &'t [Block<'t>],
+    /// The line number of the next heading.
+    end_line: usize,
+}
+
+impl Section<'_> {
+    fn items(&self) -> impl Iterator<Item = &Block<'_>> {
+        self.blocks.iter().filter(|block| block.tag == Tag::Item)
     }
 
     fn answers(&self) -> Result<Vec<Answer>, LessonError> {
-        let answers = self.points().map(|(line, point)| {
-            let error = |problem| LessonError { line, problem };
-            let (text, comment) = point.split_once("<!--").ok_or_else(|| error(Problem::NoClaim))?;
-            let claim = comment.trim().strip_suffix("-->").ok_or_else(|| error(Problem::NoClaim))?;
-            let claim = Claim::parse(claim.trim()).map_err(|wrong| error(wrong.into()))?;
+        let answers = self.items().map(|item| {
+            let error = |problem| LessonError { line: item.line, problem };
+            let parts = item.content().strip_suffix("-->").and_then(|content| content.split_once("<!--"));
+            let (text, claim) = parts.ok_or_else(|| error(Problem::NoClaim))?;
+            let claim = Claim::parse(claim).map_err(|cause| error(cause.into()))?;
             Ok(Answer { text: text.trim().to_owned(), claim })
         });
         let answers: Vec<Answer> = answers.collect::<Result<_, _>>()?;
         if answers.len() < 2 {
-            return Err(LessonError { line: self.end, problem: Problem::TooFewAnswers });
+            return Err(LessonError { line: self.end_line, problem: Problem::TooFewAnswers });
         }
         Ok(answers)
     }
 
-    fn scene(&self) -> Result<Scene, LessonError> {
-        let command = self.lines.iter().find_map(|(_, line)| line.strip_prefix("locklab run "));
-        let run = command.and_then(|command| command.split_once(" --lock "));
-        let (scenario, lock) = run.ok_or(LessonError { line: self.end, problem: Problem::NoRun })?;
-        Ok(Scene { scenario: scenario.trim().to_owned(), lock: lock.trim().to_owned(), text: self.prose() })
+    fn demo(&self) -> Result<Scene, LessonError> {
+        let mut lines = self.blocks.iter().flat_map(|block| block.source.lines());
+        let run = lines.find_map(|line| line.strip_prefix("locklab run ")?.split_once(" --lock "));
+        let (scenario, lock) = run.ok_or(LessonError { line: self.end_line, problem: Problem::NoRun })?;
+        Ok(Scene { scenario: scenario.trim().to_owned(), lock: lock.trim().to_owned(), text: prose(self.blocks) })
     }
 }

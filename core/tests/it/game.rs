@@ -1,4 +1,4 @@
-//! Every level of the game can be played: what the search says of it is what a reader can do.
+//! Checks that a player can reproduce the search's solution to every game level.
 
 use std::collections::BTreeSet;
 
@@ -9,13 +9,13 @@ use locklab_core::game::{LEVELS, Level, OverBudget};
 use locklab_core::scenario::{Scenario, library, written_faults};
 use locklab_core::sim::{self, FaultClass};
 
-/// The simplest attack on a level; `None` where it holds.
+/// Searches a level to completion.
 fn answer(level: &Level) -> Answer {
     let mut search = level.search();
     while search.advance(1_000) == Progress::Going {
-        assert!(search.states() < 200_000, "{}: a reader does not wait so long", level.name);
+        assert!(search.states() < 200_000, "{}: too many states for an interactive search", level.name);
     }
-    let (_, answer) = search.answers().next().expect("one question");
+    let (_, answer) = search.answers().next().expect("one property was checked");
     answer
 }
 
@@ -23,7 +23,7 @@ fn answer(level: &Level) -> Answer {
 fn a_level_is_unbroken_before_the_first_move() {
     for level in LEVELS {
         let scenario = level.scenario();
-        let run = sim::run(&scenario, level.lock(), Choices::scripted()).expect("it can be played");
+        let run = sim::run(&scenario, level.lock(), Choices::scripted()).expect("the lock applies");
         let report = check(&run.history);
         assert!(!report.verdict(level.goal()).is_broken(), "{}", level.name);
         let expectation = &scenario.expectations[0];
@@ -44,7 +44,7 @@ fn all_levels_but_the_last_can_be_broken_with_what_is_allowed() {
         let hints = level.hints(&attack, &plan);
         assert_eq!(hints.len(), 3, "{}: {hints:?}", level.name);
 
-        // What the last hint says is what a reader can write, and it breaks the level.
+        // The faults in the last hint must parse and solve the level.
         let faults = written_faults(&attack.faults, &plan.header);
         let text = level.text().replace("until    =", &format!("fault = {faults}\nuntil ="));
         let attempt =
@@ -77,3 +77,4 @@ fn levels_have_names_of_their_own() {
     assert_eq!(names.len(), LEVELS.len());
     assert!(library::all().iter().all(|scenario| !names.contains(scenario.name)));
 }
+//@ answer.answer result, all_levels_but_the_last_can_be_broken_with_what_is_allowed.answer result, answer solve, a_level_is_unbroken_before_the_first_move no_level_is_violated_without_faults, all_levels_but_the_last_can_be_broken_with_what_is_allowed all_levels_but_the_last_are_solvable_within_the_budget, what_the_budget_does_not_allow_does_not_count an_attempt_over_the_budget_is_rejected, levels_have_names_of_their_own level_names_are_unique

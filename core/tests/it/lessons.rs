@@ -1,4 +1,4 @@
-//! Every lesson of the course is what it says: its runs exist, and exactly one of its answers is right.
+//! Checks that every lesson parses, its runs exist, and exactly one of its answers is correct.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -35,7 +35,7 @@ fn play(scene: &Scene) -> Run {
     let built_in = library::find(&scene.scenario).unwrap_or_else(|| panic!("no scenario {}", scene.scenario));
     let scenario = stage::scenario(built_in.name, built_in.text);
     let expected = scenario.expectations.iter().any(|expectation| *expectation.lock == *scene.lock);
-    assert!(expected, "{} says nothing of {}", scene.scenario, scene.lock);
+    assert!(expected, "{} has no expectation for {}", scene.scenario, scene.lock);
     stage::run(&scenario, &scene.lock)
 }
 
@@ -110,10 +110,11 @@ fn what_is_wrong_with_a_lesson_is_told_with_its_line() {
     ];
     expect_test::expect![[r###"
         line 1: a lesson begins with its title, `# ...`
-        line 10: here the heading "## Predict" is expected
+        line 10: expected the heading "## Predict"
         line 12: an answer ends in its claim, in a comment: `<!-- broken no-stale-write -->`
         line 12: a claim begins with broken, holds, happens or never, not with "perhaps"
         line 14: unknown property "no-deadlok"; did you mean "no-deadlock"?
         line 25: a console block with `locklab run SCENARIO --lock LOCK` is expected here"###]]
     .assert_eq(&errors.join("\n"));
 }
+//@ play run_demo, scene demo, told is_true, right correct, ends verdicts, whole valid, the_course_is_the_files_that_are_there the_course_lists_every_lesson_file, the_two_runs_of_a_lesson_come_to_different_ends the_two_runs_of_a_lesson_have_different_verdicts, what_is_wrong_with_a_lesson_is_told_with_its_line lesson_errors_include_the_line_number

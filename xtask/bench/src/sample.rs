@@ -28,7 +28,7 @@ pub struct Sample {
 pub fn measure(cores: usize) -> anyhow::Result<Sample> {
     let found = library::find("expiry/gc-pause").context("a built-in scenario")?;
     let scenario = Scenario::parse(found.name, found.text).ok().context("invalid scenario")?;
-    let lock = locks::find("unknown lock").ok().context("the lock is one of the shipped ones")?;
+    let lock = locks::find("token-lua").ok().context("unknown lock")?;
     let model = Model::parse("model", MODEL, |log| Err(Text::same(log)))?;
     let stopwatch = Stopwatch::start();
     let risk = Risk::new(&scenario, lock, model, &[Property::MutualExclusion], 1);
