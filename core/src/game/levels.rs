@@ -137,7 +137,7 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         name: "counter",
-        title: ["A replicated counter", "33、34、33"],
+        title: ["A replicated counter", "异步复制的计数器"],
         story: [
             "The resource rejects any fencing token lower than the highest it has seen. The counter is in the same Redis as the lock.",
             "资源会拒绝小于已见最大值的防护令牌。计数器与锁保存在同一个 Redis 中。",
