@@ -1,4 +1,4 @@
-//! The contract of a lock client.
+//! The interface between a lock client and its driver.
 
 use std::sync::Arc;
 
@@ -7,100 +7,106 @@ use crate::history::{Code, LockEvent, Phase};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, NodeId, Reply};
 
-/// A request of one lock client, numbered by it from 0; unique within its life.
+/// The ID of a lock client's request. IDs start at 0 and are unique until the client restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LockRequest(pub u32);
 
-/// What a lock client is told.
+/// An input from the driver to a lock client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// Get the lock (or enter once more). `wait`: how long to try at most; `None`: for ever; zero: one try.
+    /// Acquire the lock, or reenter it if it is already held.
     Acquire {
-        /// The bound on trying.
+        /// How long to keep trying. `None` retries forever; zero makes a single attempt.
         wait: Option<Span>,
     },
-    /// Give it back.
+    /// Release the lock.
     Release,
-    /// Ask the service whether the lock is still held; answered by [`LockEvent::Looked`].
+    /// Check with the service whether the lock is still held. The result is reported as a [`LockEvent`].
     Check,
-    /// A server answered.
+    /// A server replied to a request.
     Reply {
-        /// What it answers.
+        /// The request's ID.
         request: LockRequest,
-        /// The answer.
+        /// The server's reply.
         reply: Reply,
     },
     /// A server pushed a message.
     Push {
-        /// Which server.
+        /// The sending server.
         from: NodeId,
         /// The message.
         message: Reply,
     },
-    /// A request cannot be answered: the connection is refused or reset. Whether the command ran is unknown.
+    /// The connection was refused or reset. The command may or may not have been executed.
     Disconnected {
-        /// Which request.
+        /// The request that failed.
         request: LockRequest,
     },
-    /// The instant of the last [`Output::Wait`] has come. A stopped client's timers run on: what fell due meanwhile comes late.
+    /// The deadline of the last [`Output::Wait`] has passed. A timer that expires during a pause fires on resume.
     Timer,
-    /// The answer to [`Output::Choose`].
+    /// The index selected in response to [`Output::Choose`].
     Chosen(u32),
 }
 
-/// What a lock client wants.
+/// An action that a lock client requests from its driver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Output {
-    /// Send this command.
+    /// Send a command.
     Send {
-        /// To whom: a node as the lock's parameters name it. Where a replica was promoted, the driver sends to the new master.
+        /// The target, one of [`Params::nodes`](super::Params::nodes). After a failover, the driver redirects the
+        /// command to the new master.
         to: NodeId,
-        /// Its number.
+        /// The ID to pass back with the reply.
         request: LockRequest,
-        /// What it is for.
+        /// The lock operation that the command belongs to.
         phase: Phase,
-        /// The line of the listing that sends it.
+        /// The line of the lock's source that sends the command.
         code: Option<Code>,
         /// The command.
         command: Arc<Command>,
     },
-    /// The answer to this request is no longer wanted (a time-out): drop its connection, so that a late reply is never delivered.
+    /// Abandon a request, usually after a timeout. The driver drops its connection so that no late reply arrives.
     Cancel {
-        /// Which request.
+        /// The request to abandon.
         request: LockRequest,
     },
-    /// This happened.
+    /// Report an event to the application.
     Event(LockEvent),
-    /// Pick an index below `count`; the answer is [`Input::Chosen`], and nothing else is handled before it.
+    /// Select an index in `0..count`. The next input must be [`Input::Chosen`].
     Choose {
-        /// What is chosen.
+        /// The purpose of the choice.
         label: ChoiceLabel,
-        /// How many there are, at least 1.
+        /// The number of options, at least 1.
         count: u32,
     },
-    /// Nothing more to do until an input comes, or until the local monotonic clock shows `until` (microseconds; `None`: no timer).
+    /// Wait for the next input.
     Wait {
-        /// The local monotonic instant; one that has passed means at once.
+        /// When to deliver [`Input::Timer`], in microseconds on the client's monotonic clock. A deadline in the past
+        /// fires immediately; `None` sets no timer.
         until: Option<i64>,
     },
 }
 
-/// A lock client without I/O.
+/// A sans-I/O lock client.
 ///
-/// Contract, kept by the simulator and by the live driver:
-/// 1. After every `handle`, `poll` is drained until it returns [`Output::Wait`], before the next `handle`. The one exception is
-///    [`Output::Choose`]: it is answered at once by `handle(Chosen)`, and the drain goes on.
-/// 2. `Acquire` is given only to a client that is idle or holds; `Release` only to one that holds, is renewing, or has lost its lock.
-///    `Release` may come while a renewal is in flight.
-/// 3. Every acquire ends in exactly one of `Acquired`, `Reentered`, `Refused`; every release in one of `Released`, `Descended`, `ReleaseFailed`.
-/// 4. Each request is answered at most once, by `Reply` or `Disconnected`; never after its `Cancel`.
-/// 5. A fault on an event strikes before the next `poll`, and the drain goes on after the resume: a client must not rely on the time
-///    that it read before an output being the time after it.
-/// 6. A client reads no clock and draws no chance: `now` is its own machine's clock, [`Output::Choose`] its only chance.
+/// # Contract
+///
+/// Clients and both drivers (simulated and live) follow these rules:
+///
+/// 1. After each `handle`, the driver calls `poll` until it returns [`Output::Wait`]. The only input allowed in between
+///    is `Chosen`, which must immediately follow [`Output::Choose`].
+/// 2. `Acquire` and `Check` require that no other operation is in progress. `Check` and `Release` require an earlier
+///    successful acquire, although the lock may have been lost since. `Release` may overlap a renewal.
+/// 3. Each acquire ends with exactly one event: acquired, reentered or refused. So does each release: released, hold
+///    count decremented, or failed.
+/// 4. Each request receives at most one `Reply` or `Disconnected`, and neither after its `Cancel`.
+/// 5. A fault triggered by an event is injected before the next `poll`, and polling continues when the client resumes.
+///    Any amount of time may therefore pass between two outputs.
+/// 6. The client's only source of time is `now`, and its only source of randomness is [`Output::Choose`].
 pub trait LockClient {
-    /// Takes one input at the client's own local time.
+    /// Processes one input. `now` is the time on the client's local clocks.
     fn handle(&mut self, now: LocalTime, input: Input);
 
-    /// Gives the next output.
+    /// Returns the next output.
     fn poll(&mut self) -> Output;
 }

@@ -1,4 +1,4 @@
-//! Whatever its caller and its network do, every lock client keeps the contract of lock clients.
+//! Checks that every built-in lock follows the [`LockClient`] contract under random inputs.
 
 use proptest::prelude::*;
 
@@ -7,16 +7,16 @@ use crate::locks::{Identity, Input, LockClient, LockRequest, Needs, Output};
 use crate::time::{LocalTime, Span};
 use crate::wire::{NodeId, Reply};
 
-/// What a caller may do next, and what a network may.
+/// A random action of the application, the network or the clock.
 #[derive(Clone, Debug)]
-enum Move {
-    Caller(u8),
-    Answer { which: usize, reply: Reply },
-    Break { which: usize },
-    Time(i64),
+enum Action {
+    Application(u8),
+    Reply { slot: usize, reply: Reply },
+    Disconnect { slot: usize },
+    Advance(i64),
 }
 
-fn moves() -> impl Strategy<Value = Vec<Move>> {
+fn actions() -> impl Strategy<Value = Vec<Action>> {
     let reply = prop_oneof![
         Just(Reply::ok()),
         Just(Reply::Nil),
@@ -25,17 +25,17 @@ fn moves() -> impl Strategy<Value = Vec<Move>> {
         Just(Reply::Error("READONLY no".into())),
     ];
     let step = prop_oneof![
-        3 => (0_u8..4).prop_map(Move::Caller),
-        6 => (0_usize..3, reply).prop_map(|(which, reply)| Move::Answer { which, reply }),
-        1 => (0_usize..3).prop_map(|which| Move::Break { which }),
-        4 => (1_i64..5_000_000).prop_map(Move::Time),
+        3 => (0_u8..4).prop_map(Action::Application),
+        6 => (0_usize..3, reply).prop_map(|(slot, reply)| Action::Reply { slot, reply }),
+        1 => (0_usize..3).prop_map(|slot| Action::Disconnect { slot }),
+        4 => (1_i64..5_000_000).prop_map(Action::Advance),
     ];
     prop::collection::vec(step, 1..80)
 }
 
-/// Counts what was begun and what ended.
+/// Tracks the operations in progress, to check that each completes exactly once.
 #[derive(Default)]
-struct Ledger {
+struct ContractChecker {
     acquiring: bool,
     releasing: bool,
     checking: bool,
@@ -43,11 +43,11 @@ struct Ledger {
     sent: Vec<LockRequest>,
 }
 
-impl Ledger {
-    fn note(&mut self, output: &Output) {
+impl ContractChecker {
+    fn observe(&mut self, output: &Output) {
         match output {
             Output::Send { request, .. } => {
-                assert!(!self.sent.contains(request), "a request's number is unique");
+                assert!(!self.sent.contains(request), "duplicate request ID");
                 self.sent.push(*request);
             }
             Output::Event(LockEvent::Acquired { .. } | LockEvent::Reentered { .. }) => {
@@ -61,7 +61,7 @@ impl Ledger {
                 assert!(std::mem::take(&mut self.releasing), "released without a release");
             }
             Output::Event(LockEvent::Looked { .. }) => {
-                assert!(std::mem::take(&mut self.checking), "looked without a check");
+                assert!(std::mem::take(&mut self.checking), "check result without a check");
             }
             Output::Event(_) | Output::Cancel { .. } | Output::Choose { .. } | Output::Wait { .. } => {}
         }
@@ -74,46 +74,46 @@ impl Ledger {
 
 proptest! {
     #[test]
-    fn whatever_happens_every_acquire_and_release_ends_once(
-        kind in 0..crate::locks::kinds().len(), timeout in prop::option::of(1_u64..2_000), jitter in 0_u64..50, moves in moves()
+    fn every_operation_completes_exactly_once(
+        spec in 0..crate::locks::kinds().len(), timeout in prop::option::of(1_u64..2_000), jitter in 0_u64..50, actions in actions()
     ) {
-        let kind = &crate::locks::kinds()[kind];
-        let nodes = if let Needs::IndependentRedis { nodes } = kind.needs { nodes } else { 1 };
-        let mut params = kind.default_params("lock".into(), (0..nodes).map(NodeId).collect());
+        let spec = &crate::locks::kinds()[spec];
+        let nodes = if let Needs::IndependentRedis { nodes } = spec.needs { nodes } else { 1 };
+        let mut params = spec.default_params("lock".into(), (0..nodes).map(NodeId).collect());
         params.timeout = timeout.map(Span::from_millis);
         params.jitter = Span(jitter);
-        let mut client = kind.build(&params, Identity::new("A"));
-        let mut ledger = Ledger::default();
-        let mut open: Vec<LockRequest> = Vec::new();
+        let mut client = spec.build(&params, Identity::new("A"));
+        let mut checker = ContractChecker::default();
+        let mut pending: Vec<LockRequest> = Vec::new();
         let mut now = 0_i64;
         let mut until = None;
         let tail = (0..400).map(|step| match step % 2 {
-            0 => Move::Answer { which: 0, reply: Reply::Integer(1) },
-            _ => Move::Time(100_000),
+            0 => Action::Reply { slot: 0, reply: Reply::Integer(1) },
+            _ => Action::Advance(100_000),
         });
-        let moves: Vec<Move> = moves.into_iter().chain(tail).collect();
-        let asked = moves.len() - 400;
-        for (index, step) in moves.into_iter().enumerate() {
+        let actions: Vec<Action> = actions.into_iter().chain(tail).collect();
+        let random_count = actions.len() - 400;
+        for (index, step) in actions.into_iter().enumerate() {
             let input = match step {
-                Move::Caller(_) if index >= asked => continue,
-                Move::Caller(0) if !ledger.busy() => {
-                    ledger.acquiring = true;
+                Action::Application(_) if index >= random_count => continue,
+                Action::Application(0) if !checker.busy() => {
+                    checker.acquiring = true;
                     Input::Acquire { wait: Some(Span::from_secs(1)) }
                 }
-                Move::Caller(1) if !ledger.busy() && ledger.holds > 0 => {
-                    ledger.checking = true;
+                Action::Application(1) if !checker.busy() && checker.holds > 0 => {
+                    checker.checking = true;
                     Input::Check
                 }
-                Move::Caller(_) if !ledger.busy() && ledger.holds > 0 => {
-                    ledger.releasing = true;
-                    ledger.holds -= 1;
+                Action::Application(_) if !checker.busy() && checker.holds > 0 => {
+                    checker.releasing = true;
+                    checker.holds -= 1;
                     Input::Release
                 }
-                Move::Caller(_) => continue,
-                Move::Answer { which, reply } if which < open.len() => Input::Reply { request: open.remove(which), reply },
-                Move::Break { which } if which < open.len() => Input::Disconnected { request: open.remove(which) },
-                Move::Answer { .. } | Move::Break { .. } => continue,
-                Move::Time(by) => {
+                Action::Application(_) => continue,
+                Action::Reply { slot, reply } if slot < pending.len() => Input::Reply { request: pending.remove(slot), reply },
+                Action::Disconnect { slot } if slot < pending.len() => Input::Disconnected { request: pending.remove(slot) },
+                Action::Reply { .. } | Action::Disconnect { .. } => continue,
+                Action::Advance(by) => {
                     now += by;
                     match until {
                         Some(until) if until <= now => Input::Timer,
@@ -125,27 +125,27 @@ proptest! {
             let at = LocalTime { wall: now, monotonic: now };
             client.handle(at, input);
             for drained in 0.. {
-                prop_assert!(drained < 100, "the drain ends");
+                prop_assert!(drained < 100, "`poll` never returned `Wait`");
                 let output = client.poll();
-                ledger.note(&output);
+                checker.observe(&output);
                 match output {
-                    Output::Send { request, .. } => open.push(request),
+                    Output::Send { request, .. } => pending.push(request),
                     Output::Cancel { request } => {
-                        let before = open.len();
-                        open.retain(|other| *other != request);
-                        prop_assert_eq!(open.len() + 1, before, "only an open request is cancelled");
+                        let before = pending.len();
+                        pending.retain(|other| *other != request);
+                        prop_assert_eq!(pending.len() + 1, before, "cancelled a request that was not pending");
                     }
                     Output::Choose { count, .. } => client.handle(at, Input::Chosen(count - 1)),
                     Output::Event(_) => {}
                     Output::Wait { until: next } => {
-                        prop_assert!(!fired || next.is_none_or(|next| next >= now), "a timer does all that is due");
+                        prop_assert!(!fired || next.is_none_or(|next| next >= now), "a timer left an expired deadline unhandled");
                         until = next;
                         break;
                     }
                 }
             }
         }
-        prop_assert!(!ledger.busy(), "with answers and time, whatever was begun has ended");
+        prop_assert!(!checker.busy(), "an operation never completed");
         prop_assert_eq!(&client, &client.clone());
     }
 }

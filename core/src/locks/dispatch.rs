@@ -1,4 +1,4 @@
-//! One type for every lock client.
+//! Enum dispatch over all lock clients.
 
 use std::hash::Hasher;
 
@@ -14,22 +14,25 @@ macro_rules! clients {
         }
 
         impl Client {
-            /// The same client after a crash: it knows nothing, but its next token is still a new one.
+            /// Returns this client's state after a crash and restart. Unique owner tokens are never reused.
             pub fn restarted(&self) -> Client {
                 match self {
                     $(Client::$name(client) => Client::$name(client.restarted()),)+
                 }
             }
 
-            /// Writes what the client will do from here on into a hash, with local times relative to `now`: for a search that recognises a
-            /// state which it has met at another time.
-            pub fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
+            /// Hashes the state that determines the client's future behavior.
+            ///
+            /// Times are relative to `now` and request IDs are relative to the latest request, so that the search
+            /// recognizes the same state at a different time. Implementations destructure their state exhaustively: an
+            /// omitted field would merge distinct states and could hide a violation.
+            pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
                 match self {
-                    $(Client::$name(client) => client.hash_relative(now, out),)+
+                    $(Client::$name(client) => client.hash_state(now, hasher),)+
                 }
             }
 
-            /// How many requests the client has made so far: what a request's number is compared with where only its age counts.
+            /// Returns the request counter. Subtracting a request's ID from it gives the request's age.
             pub fn requests(&self) -> u32 {
                 match self {
                     $(Client::$name(client) => client.requests(),)+
@@ -54,10 +57,11 @@ macro_rules! clients {
 }
 
 impl Client {
-    /// Whether the client, or a command of it, reads a wall clock for more than how much time has passed; true where that is not known.
+    /// Returns whether the client or its commands may depend on the absolute wall-clock time, rather than only on
+    /// elapsed time. Errs on the side of `true`.
     pub fn tells_wall_clock(&self) -> bool {
         match self {
-            Client::Listing(client) => client.tells_wall_clock(),
+            Client::Interpreted(client) => client.tells_wall_clock(),
             Client::Redlock(client) => client.tells_wall_clock(),
             Client::Redisson(_)
             | Client::Multi(_)
@@ -70,13 +74,13 @@ impl Client {
 }
 
 clients! {
-    /// A listing.
-    Listing(Interpreter),
-    /// Several independent Redis nodes.
+    /// An interpreted lock definition.
+    Interpreted(Interpreter),
+    /// Redlock over independent Redis nodes.
     Redlock(Redlock),
     /// One of Redisson's locks.
     Redisson(Redisson),
-    /// Several of Redisson's locks as one.
+    /// A Redisson multi-lock.
     Multi(Multi),
     /// Sequential znodes on ZooKeeper.
     ZooKeeper(ZooKeeper),
@@ -87,3 +91,4 @@ clients! {
     /// A session that acquires a key on Consul.
     Consul(Consul),
 }
+//@ tells_wall_clock depends_on_wall_clock

@@ -1,14 +1,18 @@
-//! Lock clients: state machines without I/O, and the contract that the simulator and the live driver both keep.
+//! Lock clients: sans-I/O state machines that run unchanged in the simulator and against real servers.
 //!
-//! Most locks are listings (`listings/*.lock`), run by one interpreter; a lock that needs more is one file of Rust. The
-//! registry knows them all by name.
+//! Every client implements [`LockClient`]. A [`LockSpec`] describes a lock and builds its clients, [`find`] looks up a
+//! spec by name, and a [`HolderRule`] derives the current holder from the servers' records.
 //!
-//! A library that differs from one of them only in numbers and switches is a *preset* of it: an entry in `libraries.rs`.
+//! # Adding a lock
 //!
-//! To add a lock that is a listing: its text in `listings/`, its explanation in `explain/`, an entry in `shipped.rs`. To add one in Rust: a
-//! file with its state machine and a `kind()` whose [`Implementation`] is `Machine`, a variant of [`Client`], and where its records are read
-//! in another way, of [`Reading`]; then its `kind()` in `shipped.rs`. One that asks a single service writes no state machine, only what is its own
-//! of it: see `one_service`.
+//! Write its explanation in `core/content/locks`. Then choose one of three forms:
+//!
+//! - A sequence of commands: add a [lock definition](dsl) to `registry/definitions` and list it in
+//!   `registry/builtin.rs`.
+//! - A library's configuration of an existing lock: add a [`Preset`] to `registry/libraries.rs`.
+//! - A state machine in Rust: add a folder with a `spec()` function, call it from `registry/builtin.rs`, and add a
+//!   variant to [`Client`] and, if none fits, to [`HolderRule`]. A lock that talks to one coordination service only
+//!   needs to implement `single_service::Protocol`.
 
 mod client;
 mod consul;
@@ -20,6 +24,7 @@ mod etcd;
 mod explanation;
 mod holder;
 mod kubernetes;
+mod messages;
 mod outbox;
 mod params;
 mod redisson;

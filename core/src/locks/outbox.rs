@@ -1,4 +1,4 @@
-//! What a lock client wants done, in order, and the numbers of its requests.
+//! The output queue shared by lock client implementations.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -9,7 +9,7 @@ use crate::choices::ChoiceLabel;
 use crate::history::{Code, LockEvent, Phase};
 use crate::wire::{Command, NodeId};
 
-/// The outputs that a client's caller has not taken yet, and how many requests there have been.
+/// Queues a client's outputs until the driver polls them, and allocates request IDs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Outbox {
     requests: u32,
@@ -17,7 +17,7 @@ pub(super) struct Outbox {
 }
 
 impl Outbox {
-    /// Sends a command: the number of its request.
+    /// Queues a command and returns its request ID.
     pub fn send(&mut self, to: NodeId, phase: Phase, code: Code, command: Arc<Command>) -> LockRequest {
         let request = LockRequest(self.requests);
         self.requests += 1;
@@ -33,23 +33,26 @@ impl Outbox {
         self.due.push_back(Output::Event(event));
     }
 
-    /// Has an index below `count` chosen, which is at least 1.
+    /// Requests a choice in `0..count`. `count` must be at least 1.
     pub fn choose(&mut self, label: ChoiceLabel, count: u32) {
         self.due.push_back(Output::Choose { label, count });
     }
 
-    /// The next output; `None`: there is nothing to do but wait.
     pub fn take(&mut self) -> Option<Output> {
         self.due.pop_front()
     }
 
-    /// How many requests have been made.
+    /// Returns the number of requests sent so far.
     pub fn requests(&self) -> u32 {
         self.requests
     }
 
-    /// Writes what is still to be taken. How many requests came before is nobody's business.
-    pub fn hash_relative(&self, out: &mut impl Hasher) {
-        self.due.hash(out);
+    pub fn hash_state(&self, hasher: &mut impl Hasher) {
+        let Outbox {
+            requests: _, // Callers hash request IDs relative to this counter.
+            due,
+        } = self;
+        due.hash(hasher);
     }
 }
+//@ due queue, take pop, tell emit

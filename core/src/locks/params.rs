@@ -1,4 +1,4 @@
-//! The numbers and switches of a lock that a scenario sets.
+//! The parameters and identity of a lock client.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,41 +7,41 @@ use crate::history::Mode;
 use crate::time::{Span, later};
 use crate::wire::NodeId;
 
-/// What a lock client is made with.
+/// The parameters of a lock client.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Params {
-    /// The key, path or row that clients exclude each other by.
+    /// The key, path or row to lock.
     pub key: Arc<str>,
-    /// The lease. Between 1 ms and 100 days.
+    /// The lease duration: whole milliseconds, from 1 ms to 100 days.
     pub ttl: Span,
-    /// The delay between two tries. 100 ms unless said.
+    /// The initial delay between acquire attempts, from 1 µs to 1 hour.
     pub retry: Span,
-    /// The greatest delay between two tries where each failed try doubles it, from `retry` on. Zero unless said: it does not grow.
+    /// The cap for exponential backoff, at most 1 hour. The delay starts at `retry` and doubles after each failed
+    /// attempt. Zero disables backoff.
     pub backoff: Span,
-    /// The greatest random delay added to `retry`. Zero unless said.
+    /// The maximum random delay added to each retry, at most 1 hour.
     pub jitter: Span,
-    /// How long to wait for a reply before its connection is dropped; `None`: for ever (until the connection breaks).
+    /// How long to wait for a reply before dropping the connection. `None` waits until the connection closes.
     pub timeout: Option<Span>,
-    /// How a client marks the lock as its own.
+    /// The format of the owner token.
     pub token: TokenForm,
-    /// The nodes that serve this lock: one, or all of Redlock's.
+    /// The nodes that store the lock: one for most locks, several for Redlock.
     pub nodes: Vec<NodeId>,
-    /// What only some locks know, by its name in the scenario, such as `renew_every` or `drift`; checked against the lock's own list.
+    /// Lock-specific parameters by name, such as `renew_every` or `drift`.
     pub extra: BTreeMap<String, Value>,
 }
 
 impl Params {
-    /// When a request that was sent at this local instant has waited too long; `None`: it may wait for ever.
+    /// Returns the local time at which a request sent at `sent` times out, if a timeout is set.
     pub(super) fn late_at(&self, sent: i64) -> Option<i64> {
         self.timeout.map(|timeout| later(sent, timeout))
     }
 
-    /// The greatest random delay, in microseconds, so that one more than that can be counted.
+    /// Returns the jitter in microseconds, capped so that adding 1 cannot overflow.
     pub(super) fn jitter_micros(&self) -> u32 {
         u32::try_from(self.jitter.micros()).unwrap_or(u32::MAX - 1).min(u32::MAX - 1)
     }
 
-    /// A switch that only some locks know.
     pub(super) fn switch(&self, name: &str) -> Option<bool> {
         match self.extra.get(name) {
             Some(Value::Switch(on)) => Some(*on),
@@ -49,7 +49,6 @@ impl Params {
         }
     }
 
-    /// A whole number that only some locks know.
     pub(super) fn number(&self, name: &str) -> Option<i64> {
         match self.extra.get(name) {
             Some(Value::Number(number)) => Some(*number),
@@ -57,7 +56,6 @@ impl Params {
         }
     }
 
-    /// A span of time that only some locks know.
     pub(crate) fn span(&self, name: &str) -> Option<Span> {
         match self.extra.get(name) {
             Some(Value::Span(span)) => Some(*span),
@@ -65,7 +63,6 @@ impl Params {
         }
     }
 
-    /// A word that only some locks know.
     pub(super) fn word(&self, name: &str) -> Option<&str> {
         match self.extra.get(name) {
             Some(Value::Word(word)) => Some(word),
@@ -73,30 +70,30 @@ impl Params {
         }
     }
 
-    /// The delay after the next try, where `last` was the one after this try.
+    /// Returns the retry delay that follows a delay of `last`, applying exponential backoff.
     pub fn next_delay(&self, last: Span) -> Span {
         (last + last).min(self.backoff).max(self.retry)
     }
 }
 
-/// Who a lock client is.
+/// The identity of a lock client.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Identity {
-    /// What its tokens begin with: the client's name in the scenario; in a live run with the run's id before it.
+    /// The prefix of the client's owner tokens: its name in the scenario, preceded by the run ID in a live run.
     pub name: Arc<str>,
-    /// How many acquisitions it began in earlier lives, so that no token comes twice; 0 for a client that never crashed.
+    /// The number of acquisitions started before the last restart, which keeps tokens unique across restarts.
     pub acquisitions: u32,
-    /// Which side of a read/write lock it takes; other locks exclude all either way.
+    /// The mode in which the client acquires a read/write lock. All other locks are exclusive.
     pub mode: Mode,
 }
 
 impl Identity {
-    /// A client in its first life that excludes all others.
+    /// Creates the identity of an exclusive client that has never restarted.
     pub fn new(name: impl Into<Arc<str>>) -> Identity {
         Identity { name: name.into(), acquisitions: 0, mode: Mode::Exclusive }
     }
 
-    /// What marks its acquisition of this number.
+    /// Returns the owner token for acquisition `number`.
     pub(super) fn token(&self, form: TokenForm, number: u32) -> String {
         match form {
             TokenForm::Unique => [&self.name, "-", &number.to_string()].concat(),
@@ -109,17 +106,17 @@ impl Identity {
 /// A parameter's value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Value {
-    /// A switch.
+    /// `true` or `false`.
     Switch(bool),
-    /// A whole number.
+    /// An integer.
     Number(i64),
-    /// A span of time.
+    /// A duration.
     Span(Span),
-    /// A word, one of those that the lock allows.
+    /// One of the keywords that the parameter accepts.
     Word(String),
 }
 
-/// How a client marks the lock as its own.
+/// The format of the owner token that a client stores in the lock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TokenForm {
     /// `A-1`, `A-2`: unique for each acquisition.
@@ -127,6 +124,7 @@ pub enum TokenForm {
     Unique,
     /// `A`: the same for every acquisition of one client (a process id, a host name).
     PerClient,
-    /// `locked`: the same for everybody.
+    /// `locked`: the same for all clients.
     Fixed,
 }
+//@ Switch Bool, Number Integer, Word Keyword, switch flag, Params.number integer, word keyword, TokenForm TokenFormat, form format, late_at timeout_at

@@ -1,62 +1,60 @@
-//! A lock as a person chooses it: its name, its code, its parameters and its promises.
+//! The description of a lock: its name, source, parameters and guarantees.
 
-use std::fmt;
 use std::sync::Arc;
 
 use super::dsl::{Listing, ListingError};
 use super::{Client, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, Reading, TokenForm, Value};
 use crate::history::Promises;
-use crate::i18n::{Language, Text, did_you_mean, nearest};
+use crate::i18n::{Text, nearest};
 use crate::time::Span;
-use crate::tr;
 
-/// A lock that a scenario can name.
+/// A lock that a scenario can select, either built in or user-defined.
 #[derive(Clone, Debug)]
 pub struct Kind {
-    /// Its canonical name.
+    /// The canonical name.
     pub name: Arc<str>,
-    /// Other names that it answers to.
+    /// Alternative names that [`find`](super::find) accepts.
     pub aliases: &'static [&'static str],
-    /// Whether it is a mechanism of its own or somebody's setting of one.
+    /// Whether this is a distinct algorithm or a preset of one.
     pub standing: Standing,
-    /// One sentence.
+    /// A one-line description.
     pub summary: Text,
-    /// *Idea*, *Steps*, *What breaks it*, in Markdown.
+    /// The long description in Markdown. Empty for user-defined locks.
     pub explanation: Text,
-    /// Its code as a person reads it.
+    /// The lock definition, or pseudocode if the lock is implemented in Rust.
     pub code: Arc<str>,
-    /// The servers that it needs.
+    /// The servers that the lock runs on.
     pub needs: Needs,
-    /// What it promises, as far as a property asks.
+    /// The guarantees that the lock claims. They determine which properties are checked.
     pub promises: Promises,
-    /// Whether what it locks ends by itself.
+    /// Whether the lock expires unless it is renewed.
     pub has_lease: bool,
-    /// What holds where a scenario says nothing.
+    /// Default values of the parameters common to all locks.
     pub defaults: Defaults,
-    /// The parameters that only this lock knows.
+    /// The lock-specific parameters.
     pub parameters: Vec<Parameter>,
-    /// What runs.
+    /// The client implementation.
     pub implementation: Implementation,
 }
 
-/// What a lock is among the others: the whole comparison has a row for every mechanism, and for a preset only when it is asked for.
+/// Distinguishes algorithms from presets, which `compare` includes only on request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Standing {
-    /// A mechanism of its own.
+    /// A distinct locking algorithm.
     #[default]
     Mechanism,
-    /// The numbers and switches that a library or an article gives to a mechanism.
+    /// An algorithm as configured by a particular library or article.
     Preset,
 }
 
-/// The servers that a lock needs.
+/// The servers that a lock runs on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Needs {
-    /// One Redis, or a master with replicas.
+    /// A standalone Redis server, or a master with replicas.
     Redis,
-    /// Redis nodes that know nothing of each other: this many unless the scenario says otherwise.
+    /// Several Redis masters with no replication between them.
     IndependentRedis {
-        /// How many.
+        /// The default number of nodes.
         nodes: u8,
     },
     /// A ZooKeeper ensemble.
@@ -71,22 +69,21 @@ pub enum Needs {
     Database,
 }
 
-/// What holds where a scenario says nothing.
+/// Default values of the parameters common to all locks. See [`Params`] for their ranges.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Defaults {
-    /// The lease.
+    /// The lease duration.
     pub ttl: Span,
-    /// The delay between two tries.
+    /// The delay between acquire attempts.
     pub retry: Span,
-    /// The greatest random addition to it.
+    /// The maximum random delay added to `retry`.
     pub jitter: Span,
-    /// How long to wait for a reply; `None`: until the connection breaks.
+    /// The request timeout, or `None` to wait until the connection closes.
     pub timeout: Option<Span>,
-    /// How a client marks the lock as its own.
+    /// The format of the owner token.
     pub token: TokenForm,
 }
 
-/// A lease of 10 s, a try every 100 ms, no jitter, no time-out, a unique token.
 impl Default for Defaults {
     fn default() -> Defaults {
         Defaults {
@@ -99,67 +96,67 @@ impl Default for Defaults {
     }
 }
 
-/// A parameter that only some locks know.
+/// The declaration of a lock-specific parameter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parameter {
-    /// Its name in a scenario.
+    /// The name used in scenarios and with `--set`.
     pub name: String,
-    /// What it may be.
+    /// The accepted values.
     pub range: Range,
-    /// What it is unless said; `None`: it follows from the others, as the summary says.
+    /// The default value. If `None`, the summary describes the behavior when the parameter is unset.
     pub default: Option<Value>,
-    /// One sentence.
+    /// A one-line description.
     pub summary: Text,
 }
 
-/// What a parameter may be. Bounds are included.
+/// The values that a parameter accepts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Range {
     /// `true` or `false`.
     Switch,
-    /// A whole number.
+    /// An integer.
     Number {
-        /// The least.
+        /// The inclusive lower bound.
         least: i64,
-        /// The greatest.
+        /// The inclusive upper bound.
         most: i64,
     },
-    /// A span of time.
+    /// A duration.
     Span {
-        /// The shortest.
+        /// The inclusive lower bound.
         least: Span,
-        /// The longest.
+        /// The inclusive upper bound.
         most: Span,
     },
-    /// One of these words.
+    /// One of the listed keywords.
     Word(&'static [&'static str]),
 }
 
-/// What runs a lock.
+/// The implementation of a lock's client.
 #[derive(Clone, Debug)]
 pub enum Implementation {
-    /// The interpreter.
+    /// A lock definition, run by the [`Interpreter`].
     Listing(Arc<Listing>),
     /// A state machine in Rust.
     Machine {
-        /// Makes a client.
+        /// Builds a client.
         build: fn(&Params, Identity) -> Client,
-        /// Makes the reading of its records.
+        /// Builds the rule that identifies the lock's holder.
         reading: fn(&Params) -> Reading,
     },
 }
 
-/// The parameter of a lock that is held back after its holder was lost.
+/// The name of the parameter that keeps a lock unavailable after its holder's session is lost.
 pub(super) const LOCK_DELAY: &str = "lock_delay";
 
-/// The longest lease that a scenario may ask for.
+/// The maximum lease duration: 100 days.
 pub const LONGEST_TTL: Span = Span::from_secs(100 * 86_400);
 
 impl Kind {
-    /// A user's own lock.
+    /// Creates a spec from the text of a lock definition.
     ///
     /// # Errors
-    /// What is wrong with the listing, and where: at least one thing.
+    /// Returns every error in the definition with its position. The list is never empty.
     pub fn from_listing(name: &str, text: &str) -> Result<Kind, Vec<ListingError>> {
         let listing = Listing::parse(text)?;
         let parameters = listing_parameters(&listing);
@@ -168,7 +165,7 @@ impl Kind {
             name: name.into(),
             aliases: &[],
             standing: Standing::Mechanism,
-            summary: Text::new("A lock of one's own.", "自己写的锁。"),
+            summary: Text::new("A user-defined lock.", "自定义锁。"),
             explanation: Text::default(),
             code: listing.text.clone(),
             needs: if listing.speaks_sql() { Needs::Database } else { Needs::Redis },
@@ -180,7 +177,7 @@ impl Kind {
         })
     }
 
-    /// Makes a client. The parameters must have passed [`check`](Kind::check); those that are not there are what the lock has by default.
+    /// Builds a client, using defaults for unset parameters. `params` must have passed [`check`](Self::check).
     pub fn build(&self, params: &Params, identity: Identity) -> Client {
         let mut params = params.clone();
         for Parameter { name, default, .. } in &self.parameters {
@@ -189,12 +186,14 @@ impl Kind {
             }
         }
         match &self.implementation {
-            Implementation::Listing(listing) => Client::Listing(Interpreter::new(listing.clone(), params, identity)),
+            Implementation::Listing(listing) => {
+                Client::Interpreted(Interpreter::new(listing.clone(), params, identity))
+            }
             Implementation::Machine { build, .. } => build(&params, identity),
         }
     }
 
-    /// How to read from the records who holds the lock.
+    /// Returns the rule that derives this lock's holder from the servers' records.
     pub fn reading(&self, params: &Params) -> Reading {
         match &self.implementation {
             Implementation::Listing(_) if !self.promises.exclusion => Reading::Nobody,
@@ -208,16 +207,16 @@ impl Kind {
         }
     }
 
-    /// Parameters as the lock has them by default.
+    /// Returns the default parameters for locking `key` on `nodes`.
     pub fn default_params(&self, key: Arc<str>, nodes: Vec<crate::wire::NodeId>) -> Params {
         let Defaults { ttl, retry, jitter, timeout, token } = self.defaults;
         Params { key, ttl, retry, backoff: Span::ZERO, jitter, timeout, token, nodes, extra: Default::default() }
     }
 
-    /// Checks parameters against what the lock can do with them.
+    /// Validates `params` for this lock.
     ///
     /// # Errors
-    /// The first that is unknown, of another kind, or out of range.
+    /// Returns the first parameter that is unknown, has the wrong type or is out of range.
     pub fn check(&self, params: &Params) -> Result<(), ParamError> {
         let wrong = |name: &str, problem| Err(ParamError { name: name.to_owned(), problem });
         let range = Range::Span { least: Span::from_millis(1), most: LONGEST_TTL };
@@ -225,10 +224,10 @@ impl Kind {
             return wrong("ttl", ParamProblem::Range(range));
         }
         if !params.ttl.micros().is_multiple_of(1_000) {
-            return wrong("ttl", ParamProblem::Whole("ms"));
+            return wrong("ttl", ParamProblem::NotWholeMilliseconds);
         }
         if self.speaks_seconds() && !params.ttl.micros().is_multiple_of(1_000_000) {
-            return wrong("ttl", ParamProblem::Whole("s"));
+            return wrong("ttl", ParamProblem::NotWholeSeconds);
         }
         for (name, span, least) in
             [("retry", params.retry, 1), ("backoff", params.backoff, 0), ("jitter", params.jitter, 0)]
@@ -241,10 +240,10 @@ impl Kind {
         params.extra.iter().try_for_each(|(name, value)| self.parameter(name)?.check(value))
     }
 
-    /// A parameter that only this lock knows, by name.
+    /// Looks up a lock-specific parameter.
     ///
     /// # Errors
-    /// The lock has no such parameter.
+    /// Fails if the lock has no such parameter.
     pub fn parameter(&self, name: &str) -> Result<&Parameter, ParamError> {
         self.parameters.iter().find(|parameter| parameter.name == name).ok_or_else(|| {
             let allowed: Vec<String> = self.parameters.iter().map(|parameter| parameter.name.clone()).collect();
@@ -254,7 +253,7 @@ impl Kind {
         })
     }
 
-    /// For how long nobody gets the lock once its holder was lost, unless a scenario says otherwise.
+    /// Returns the default lock-delay (Consul), or zero if the lock has none.
     pub fn lock_delay(&self) -> Span {
         let parameter = self.parameters.iter().find(|parameter| parameter.name == LOCK_DELAY);
         match parameter.and_then(|parameter| parameter.default.as_ref()) {
@@ -263,17 +262,17 @@ impl Kind {
         }
     }
 
-    /// Whether it is no lock at all: it sends nothing to any server.
+    /// Returns whether the lock sends no commands at all, like the `none` baseline.
     pub fn asks_nobody(&self) -> bool {
         matches!(&self.implementation, Implementation::Listing(listing) if listing.lines.is_empty())
     }
 
-    /// Whether it lasts as long as a transaction, so that what is written there and the lock are one.
+    /// Returns whether the lock is scoped to a transaction, so that releasing it also commits the holder's writes.
     pub fn is_transaction(&self) -> bool {
         matches!(&self.implementation, Implementation::Listing(listing) if listing.is_transaction())
     }
 
-    /// etcd and Kubernetes count leases in whole seconds, and so do some commands of Redis.
+    /// etcd, Kubernetes and Redis commands such as `EXPIRE` take a TTL in whole seconds.
     fn speaks_seconds(&self) -> bool {
         match &self.implementation {
             Implementation::Listing(listing) => listing.speaks_seconds(),
@@ -283,10 +282,10 @@ impl Kind {
 }
 
 impl Parameter {
-    /// Reads a value as `--set NAME=VALUE` writes it.
+    /// Parses the `VALUE` of `--set NAME=VALUE`.
     ///
     /// # Errors
-    /// It is of another kind, or out of range.
+    /// Fails if the value has the wrong type or is out of range.
     pub fn parse(&self, text: &str) -> Result<Value, ParamError> {
         let value = match &self.range {
             Range::Switch => text.parse().ok().map(Value::Switch),
@@ -299,10 +298,10 @@ impl Parameter {
         Ok(value)
     }
 
-    /// Checks a value.
+    /// Validates `value`.
     ///
     /// # Errors
-    /// It is of another kind, or out of range.
+    /// Fails if the value has the wrong type or is out of range.
     pub fn check(&self, value: &Value) -> Result<(), ParamError> {
         if self.range.contains(value) { Ok(()) } else { Err(self.out_of_range()) }
     }
@@ -313,7 +312,7 @@ impl Parameter {
 }
 
 impl Range {
-    /// Whether a value is of this kind and within the bounds.
+    /// Returns whether `value` has the right type and is within the bounds.
     pub fn contains(&self, value: &Value) -> bool {
         match (self, value) {
             (Range::Switch, Value::Switch(_)) => true,
@@ -323,118 +322,45 @@ impl Range {
             _ => false,
         }
     }
-
-    /// What is allowed, in words: `a whole number from 1 to 15`.
-    pub fn describe(&self) -> Text {
-        match self {
-            Range::Switch => Text::new("true or false", "true 或 false"),
-            Range::Number { least: i64::MIN, most: i64::MAX } => Text::new("a whole number", "整数"),
-            Range::Number { least, most } => {
-                tr!(
-                    "a whole number from {least} to {most}",
-                    "{least} 到 {most} 的整数",
-                    least = least.to_string(),
-                    most = most.to_string()
-                )
-            }
-            Range::Span { least, most } => {
-                tr!(
-                    "a span of time from {least} to {most}",
-                    "{least} 到 {most} 的时长",
-                    least = least.to_string(),
-                    most = most.to_string()
-                )
-            }
-            Range::Word(words) => {
-                tr!("one of {words}", "{words} 之一", words = Text::list(*words))
-            }
-        }
-    }
 }
 
-/// A parameter that a lock cannot use.
+/// An invalid lock parameter.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct ParamError {
-    /// The parameter.
+    /// The parameter's name.
     pub name: String,
-    /// What is wrong.
+    /// The reason it was rejected.
     pub problem: ParamProblem,
 }
 
-/// What is wrong with a parameter.
+/// The reason for a [`ParamError`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ParamProblem {
     /// The lock has no such parameter.
     Unknown {
-        /// The lock.
+        /// The lock's name.
         lock: String,
-        /// Those that it has.
+        /// The names of the lock-specific parameters.
         allowed: Vec<String>,
-        /// The most like it.
+        /// The closest valid name, if any is similar.
         nearest: Option<String>,
     },
-    /// It is none of these.
+    /// The value is outside this range.
     Range(Range),
-    /// It must be a whole number of this unit.
-    Whole(&'static str),
+    /// The TTL is not a whole number of milliseconds.
+    NotWholeMilliseconds,
+    /// The lock sets its TTL in seconds, and the TTL is not a whole number of seconds.
+    NotWholeSeconds,
 }
 
-impl ParamError {
-    /// What is wrong and what is allowed.
-    pub fn message(&self) -> Text {
-        let name = &self.name;
-        match &self.problem {
-            ParamProblem::Unknown { lock, allowed, .. } if allowed.is_empty() => tr!(
-                "the lock {lock} has no parameter \"{name}\", and none of its own at all",
-                "锁 {lock} 没有参数 \"{name}\"，它没有自己的参数",
-                lock,
-                name
-            ),
-            ParamProblem::Unknown { lock, allowed, .. } => tr!(
-                "the lock {lock} has no parameter \"{name}\": it has {allowed}",
-                "锁 {lock} 没有参数 \"{name}\"；它有 {allowed}",
-                lock,
-                name,
-                allowed = Text::list(allowed)
-            ),
-            ParamProblem::Range(range) => {
-                let range = range.describe();
-                tr!("\"{name}\" must be {range}", "\"{name}\" 必须是 {range}", name, range)
-            }
-            ParamProblem::Whole("s") => tr!(
-                "\"{name}\" must be whole seconds: this lock asks for its lease in seconds",
-                "\"{name}\" 必须是整秒：这个锁以秒为单位设置租约",
-                name
-            ),
-            ParamProblem::Whole(_) => tr!(
-                "\"{name}\" must be whole milliseconds: a server counts no less",
-                "\"{name}\" 必须是整毫秒：服务器不会计得更细",
-                name
-            ),
-        }
-    }
-
-    /// What to do next.
-    pub fn hint(&self) -> Option<Text> {
-        let ParamProblem::Unknown { nearest: Some(nearest), .. } = &self.problem else { return None };
-        Some(did_you_mean(nearest))
-    }
-}
-
-impl fmt::Display for ParamError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.message().in_language(Language::English))
-    }
-}
-
-/// The parameters of a lock that is a listing: its own, and how often it renews.
+/// Returns the parameters that a definition declares, plus the renewal parameters if it has a `renew` section.
 pub(super) fn listing_parameters(listing: &Listing) -> Vec<Parameter> {
     let own = listing.parameters.iter().map(|(name, default)| {
         let range = match default {
             Value::Span(_) => Range::Span { least: Span::ZERO, most: LONGEST_TTL },
             _ => Range::Number { least: i64::MIN, most: i64::MAX },
         };
-        let summary = Text::new("A parameter of the listing.", "listing 的参数。");
+        let summary = Text::new("Declared in the lock definition.", "锁定义中声明的参数。");
         Parameter { name: name.clone(), range, default: Some(default.clone()), summary }
     });
     let renew_every = listing.renewal.map(|_| Parameter {
@@ -442,8 +368,8 @@ pub(super) fn listing_parameters(listing: &Listing) -> Vec<Parameter> {
         range: Range::Span { least: Span::from_millis(1), most: LONGEST_TTL },
         default: None,
         summary: Text::new(
-            "From one renewal to the next; unless said, what the listing says.",
-            "两次续期之间的间隔；不写则按 listing 所写。",
+            "Renewal interval. Defaults to the interval in the lock definition.",
+            "续期间隔，默认使用锁定义中的间隔。",
         ),
     });
     let max_renewals = listing.renewal.map(|_| Parameter {
@@ -451,9 +377,10 @@ pub(super) fn listing_parameters(listing: &Listing) -> Vec<Parameter> {
         range: Range::Number { least: 1, most: i64::from(u32::MAX) },
         default: None,
         summary: Text::new(
-            "How often one hold is extended at most; unless said, without bound.",
-            "一次持有最多续期几次；不写则不限。",
+            "Maximum number of renewals per acquisition. Unlimited by default.",
+            "每次获取锁后的最大续期次数，默认不限。",
         ),
     });
     own.chain(renew_every).chain(max_renewals).collect()
 }
+//@ Kind LockSpec, Standing LockCategory, standing category, Mechanism Algorithm, code source, Needs ServerRequirement, needs requires, promises guarantees, Switch Bool, Number Integer, Word Keyword, words keywords, word keyword, Listing Interpreted, Machine Native, reading holder_rule, LONGEST_TTL MAX_TTL, from_listing from_definition, wrong invalid, asks_nobody is_no_op, is_transaction is_transaction_scoped, speaks_seconds uses_whole_seconds, listing_parameters definition_parameters, own declared, ParamProblem.Range OutOfRange, listing definition, least min, most max

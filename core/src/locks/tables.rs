@@ -1,11 +1,13 @@
-//! The tables that a lock in a database finds.
+//! The schema used by database locks.
 
 use std::sync::Arc;
 
 use crate::wire::Command;
 
-/// The statements that make them before the run, by an operator: `locks` has a row for each lock, which transactions lock or take as a lease; `claims` is
-/// empty, and has at most one row for each.
+/// Returns the statements that create the lock tables before a run.
+///
+/// `locks` starts with one row per key, for row locks and leases. `claims` starts empty, for locks that insert a unique
+/// key.
 pub fn tables(keys: &[Arc<str>]) -> Vec<Command> {
     let made = [
         "CREATE TABLE locks (name text PRIMARY KEY, locked_by text, lock_until timestamptz DEFAULT to_timestamp(0))",
@@ -14,3 +16,4 @@ pub fn tables(keys: &[Arc<str>]) -> Vec<Command> {
     let rows = keys.iter().map(|key| format!("INSERT INTO locks (name) VALUES ('{}')", key.replace('\'', "''")));
     made.into_iter().map(str::to_owned).chain(rows).map(|statement| Command::sql(&statement)).collect()
 }
+//@ made schema

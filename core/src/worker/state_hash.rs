@@ -40,7 +40,7 @@ impl Worker<Client> {
         for Slot { lock: _, mode: _, client, inside, without_lock, depth, token, drained, until } in slots {
             (inside.map(|number| holds - number), without_lock, depth, token, drained).hash(hasher);
             until.map(|until| until - now.monotonic).hash(hasher);
-            client.hash_relative(now, hasher);
+            client.hash_state(now, hasher);
         }
         std::mem::discriminant(doing).hash(hasher);
         match *doing {

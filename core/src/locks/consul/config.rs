@@ -1,4 +1,4 @@
-//! What never changes while a Consul client lives: its parameters, made ready, and its commands.
+//! The configuration and commands of a Consul client.
 
 use crate::history::{Code, Section};
 use crate::locks::single_service::{Inquiry, Terms};
@@ -7,29 +7,29 @@ use crate::locks::{Identity, Params};
 use crate::time::Span;
 use crate::wire::Command;
 
-/// The lock as a person reads it; the lines that [`Question::code`] names are its lines.
+/// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
 pub(super) const CODE: &str = include_str!("consul.txt");
 
-/// What the cluster is asked.
+/// A request to Consul.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Question {
-    /// For a session.
+    /// Create a session.
     Create,
-    /// For the key.
+    /// Acquire the key with the session.
     Acquire,
-    /// How often it has been acquired: the token.
+    /// Read the key's `LockIndex`, which is the fencing token.
     Index,
-    /// Who holds it, after an acquire that failed.
+    /// Read the current holder after a failed acquire.
     Holder,
-    /// To say when that changes.
+    /// Wait for the key to change (a blocking query).
     Watch,
-    /// To start the session anew.
+    /// Renew the session.
     Renew,
-    /// To take the key back.
+    /// Release the key.
     Release,
-    /// To end the session; nobody waits for the answer.
+    /// Destroy the session. The response is ignored.
     Destroy,
-    /// Who holds it, because the caller asks.
+    /// Check whether the session still holds the key.
     Look,
 }
 
@@ -54,7 +54,7 @@ impl Inquiry for Question {
     }
 }
 
-/// A client's parameters, made ready.
+/// The immutable configuration of a Consul client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setup {
     pub terms: Terms,
@@ -74,7 +74,7 @@ impl Setup {
         Command::new(["session", "create", &ttl, &delay])
     }
 
-    /// `renew` or `destroy`.
+    /// Builds a `session renew` or `session destroy` command.
     pub fn of_session(&self, verb: &str, session: u64) -> Command {
         Command::new(["session", verb, &session.to_string()])
     }
@@ -96,3 +96,4 @@ impl Setup {
         Command::new(["kv", "get", &format!("-index={index}"), "-wait=15s", &self.terms.params.key])
     }
 }
+//@ Index ReadIndex, Holder ReadHolder, of_session session_command, Setup Config, Question Operation, Look Check, terms common, CODE PSEUDOCODE

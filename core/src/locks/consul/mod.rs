@@ -1,8 +1,10 @@
-//! The lock of Consul's API package: a session that acquires a key.
+//! The lock of Consul's Go API package, in which a session acquires a key.
 //!
-//! The session has a time to live, which the client renews at half of it. Whoever cannot acquire the key waits for its index to grow. When a
-//! holder's session is lost, nobody gets the key for the lock-delay: a grace for a holder that has not noticed yet, which helps only one that
-//! notices in time. Sources: the sessions page of the Consul documentation; `api/lock.go`; issue 9788.
+//! The client renews its session every TTL/2. Waiters watch the key with a blocking query. If the holder's session is
+//! invalidated, Consul refuses to grant the key for the duration of the lock-delay. This grace period only helps if the
+//! old holder notices the loss in time.
+//!
+//! Sources: "Sessions" in the Consul documentation, `api/lock.go`, and Consul issue 9788.
 
 mod config;
 mod spec;
@@ -20,7 +22,7 @@ use crate::wire::{Command, Reply};
 /// A client of the Consul lock. It creates a session for each hold.
 pub type Consul = OneService<Setup>;
 
-/// The key as the cluster shows it.
+/// The result of `kv get`.
 struct Seen {
     session: Option<u64>,
     lock_index: u64,
@@ -48,11 +50,11 @@ impl Protocol for Setup {
 
     fn acquiring(client: &mut Consul, now: LocalTime, attempt: Attempt, question: Question, answer: &Answer) {
         let Some(reply) = answer.ok() else {
-            let why = answer.refusal().expect("an answer is a reply or the reason why there is none");
+            let why = answer.refusal().expect("an unsuccessful response has a failure reason");
             return match (question, answer) {
-                // A time to live that Consul does not accept will not be accepted later either.
+                // Consul rejected the TTL, so a retry would also fail.
                 (Question::Create, Answer::Reply(_)) => client.refuse(now, why),
-                // The session is over; the next try creates another.
+                // The session has expired. The next attempt creates a new one.
                 (_, Answer::Reply(_)) => {
                     client.known = None;
                     client.delay(now, attempt, why);
@@ -72,14 +74,14 @@ impl Protocol for Setup {
                 let question = if reply.integer() == Some(1) { Question::Index } else { Question::Holder };
                 client.desk.ask(now, question, client.setup.get());
             }
-            Question::Index => match seen(reply).filter(|seen| is_own(client, seen)) {
+            Question::Index => match parse_entry(reply).filter(|seen| is_own(client, seen)) {
                 Some(seen) => {
                     let valid_for = client.valid_for(now);
                     client.acquired(attempt, Some(Token::Number(seen.lock_index)), valid_for);
                 }
                 None => client.delay(now, attempt, Refusal::Expired),
             },
-            _ => somebody_holds_it(client, now, attempt, question, seen(reply)),
+            _ => somebody_holds_it(client, now, attempt, question, parse_entry(reply)),
         }
     }
 
@@ -122,12 +124,12 @@ impl Protocol for Setup {
     }
 
     fn is_mine(client: &Consul, _: LocalTime, answer: &Answer) -> bool {
-        answer.ok().and_then(seen).is_some_and(|seen| is_own(client, &seen))
+        answer.ok().and_then(parse_entry).is_some_and(|seen| is_own(client, &seen))
     }
 }
 
 impl OnSession for Setup {
-    type Own = ();
+    type Data = ();
 
     const BEAT: Question = Question::Renew;
     const CLOSE: Question = Question::Destroy;
@@ -140,7 +142,6 @@ impl OnSession for Setup {
         self.of_session("destroy", session)
     }
 
-    /// A session that has not been renewed for as long as it lasts is over.
     fn patience(client: &Consul) -> Option<Span> {
         Some(client.setup.terms.params.ttl)
     }
@@ -152,21 +153,22 @@ fn somebody_holds_it(client: &mut Consul, now: LocalTime, attempt: Attempt, ques
         Some(Seen { session: Some(_), modify_index, .. }) => {
             client.desk.ask(now, Question::Watch, client.setup.watch(modify_index));
         }
-        // It has just become free.
+        // The key was just released.
         _ if question == Question::Watch => client.try_once(now, attempt),
-        // It is free and was not given all the same: the lock-delay.
+        // The key is free but the acquire failed, so the lock-delay is in effect.
         _ => client.delay(now, attempt, Refusal::Held),
     }
 }
 
-fn seen(reply: &Reply) -> Option<Seen> {
+fn parse_entry(reply: &Reply) -> Option<Seen> {
     let Reply::Array(items) = reply else { return None };
     let [_, session, lock_index, modify_index] = &items[..] else { return None };
     let number = |reply: &Reply| reply.integer().and_then(|number| u64::try_from(number).ok());
     Some(Seen { session: number(session), lock_index: number(lock_index)?, modify_index: number(modify_index)? })
 }
 
-/// Whether the key belongs to the client's session.
+/// Returns whether the client's session holds the key.
 fn is_own(client: &Consul, seen: &Seen) -> bool {
     seen.session.is_some() && seen.session == client.known.map(|session| session.id)
 }
+//@ Seen KvEntry, seen entry, somebody_holds_it on_contention, is_own is_held_by, why reason, answer response, question operation, terms common

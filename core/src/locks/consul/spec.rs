@@ -1,4 +1,4 @@
-//! The Consul lock as a person chooses it.
+//! The description and parameters of the `consul` lock.
 
 use super::Consul;
 use super::config::{CODE, Setup};
@@ -11,14 +11,13 @@ use crate::locks::{
 };
 use crate::time::Span;
 
-/// The lock `consul`.
 pub(in crate::locks) fn kind() -> Kind {
     Kind {
         name: "consul".into(),
         aliases: &["consul-lock"],
         summary: Text::new(
-            "A key acquired by a session with a time to live; after a lost session nobody gets it for the lock-delay.",
-            "由带 TTL 的会话占有一个键；会话丢失之后，在 lock-delay 期间谁都拿不到它。",
+            "A session with a TTL acquires a key. If the session is lost, the key is unavailable for the lock-delay.",
+            "由带 TTL 的会话获取一个键；会话丢失后，该键在 lock-delay 期间无法被获取。",
         ),
         explanation: explanation!("consul").into(),
         code: CODE.into(),
@@ -32,18 +31,15 @@ pub(in crate::locks) fn kind() -> Kind {
                 name: RENEW_EVERY.into(),
                 range: Range::Span { least: Span::from_millis(1), most: LONGEST_TTL },
                 default: None,
-                summary: Text::new(
-                    "From one renewal of the session to the next; unless said, half its time to live.",
-                    "两次会话续期的间隔；不写则为 TTL 的一半。",
-                ),
+                summary: Text::new("Session renewal interval. Defaults to TTL/2.", "会话续期间隔，默认为 TTL/2。"),
             },
             Parameter {
                 name: LOCK_DELAY.into(),
                 range: Range::Span { least: Span::ZERO, most: Span::from_secs(60) },
                 default: Some(Value::Span(Span::from_secs(15))),
                 summary: Text::new(
-                    "For how long nobody gets the lock after its holder's session was lost.",
-                    "持有者的会话丢失之后，多长时间内谁都拿不到锁。",
+                    "How long the lock stays unavailable after its holder's session is lost.",
+                    "持有者的会话丢失后，锁保持不可获取的时长。",
                 ),
             },
         ],
@@ -53,3 +49,4 @@ pub(in crate::locks) fn kind() -> Kind {
         },
     }
 }
+//@ kind spec, least min, most max

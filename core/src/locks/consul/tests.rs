@@ -2,33 +2,32 @@ use expect_test::expect;
 
 use super::config::CODE;
 use super::*;
-use crate::locks::Input;
 use crate::locks::test_support::{Stage, assert_asks, error};
 
-fn stage() -> Stage {
+fn new_harness() -> Stage {
     Stage::new("consul", |_| {})
 }
 
-/// The key as `kv get` shows it: whose session holds it, its lock index, its modify index.
+/// Builds a `kv get` reply.
 fn key(session: &str, lock_index: i64, modify_index: i64) -> Reply {
     let indexes = [Reply::Integer(lock_index), Reply::Integer(modify_index)];
     Reply::Array([Reply::bulk("x"), Reply::bulk(session)].into_iter().chain(indexes).collect())
 }
 
-/// A client that holds the lock since 0.
+/// Returns a harness whose client acquired the lock at time 0.
 fn holding() -> Stage {
-    let mut stage = stage();
-    stage.give(Input::Acquire { wait: None }).answer("session create", Reply::bulk("7"));
+    let mut stage = new_harness();
+    stage.acquire(None).answer("session create", Reply::bulk("7"));
     stage.answer("kv put", Reply::Integer(1)).answer("kv get", key("7", 3, 9)).forget_log();
     stage
 }
 
 #[test]
 fn a_session_acquires_the_key_and_the_lock_index_is_the_token() {
-    let mut stage = stage();
-    stage.give(Input::Acquire { wait: None }).answer("session create", Reply::bulk("7"));
+    let mut stage = new_harness();
+    stage.acquire(None).answer("session create", Reply::bulk("7"));
     stage.answer("kv put", Reply::Integer(1)).answer("kv get", key("7", 3, 9));
-    stage.give(Input::Release).answer("kv put -release", Reply::Integer(1)).answer("session destroy", Reply::ok());
+    stage.release().answer("kv put -release", Reply::Integer(1)).answer("session destroy", Reply::ok());
     stage.shows(expect![[r#"
         0s Acquiring
         0s session create -ttl=15s -lock-delay=15s
@@ -44,11 +43,11 @@ fn a_session_acquires_the_key_and_the_lock_index_is_the_token() {
 
 #[test]
 fn a_waiter_asks_to_be_told_and_during_the_lock_delay_it_tries_every_few_seconds() {
-    let mut stage = stage();
-    stage.give(Input::Acquire { wait: None }).answer("session create", Reply::bulk("7"));
+    let mut stage = new_harness();
+    stage.acquire(None).answer("session create", Reply::bulk("7"));
     stage.answer("kv put", Reply::Integer(0)).answer("kv get lock", key("1", 1, 2)).forget_log();
-    stage.until(1_000).answer("kv get -index=2", key("", 1, 3)).answer("kv put", Reply::Integer(0));
-    stage.answer("kv get lock", key("", 1, 3)).until(6_000).answer("kv put", Reply::Integer(1));
+    stage.advance_to(1_000).answer("kv get -index=2", key("", 1, 3)).answer("kv put", Reply::Integer(0));
+    stage.answer("kv get lock", key("", 1, 3)).advance_to(6_000).answer("kv put", Reply::Integer(1));
     stage.shows(expect![[r#"
         1s kv put -acquire=7 lock A-1
         1s kv get lock
@@ -59,8 +58,8 @@ fn a_waiter_asks_to_be_told_and_during_the_lock_delay_it_tries_every_few_seconds
 
 #[test]
 fn a_query_that_ends_without_a_change_is_asked_again() {
-    let mut stage = stage();
-    stage.give(Input::Acquire { wait: None }).answer("session create", Reply::bulk("7"));
+    let mut stage = new_harness();
+    stage.acquire(None).answer("session create", Reply::bulk("7"));
     stage.answer("kv put", Reply::Integer(0)).answer("kv get lock", key("1", 1, 2)).forget_log();
     stage.answer("kv get -index=2", key("1", 1, 2));
     assert_eq!(stage.log, "0s kv get -index=2 -wait=15s lock\n");
@@ -69,7 +68,12 @@ fn a_query_that_ends_without_a_change_is_asked_again() {
 #[test]
 fn a_session_is_renewed_at_half_its_time_and_one_that_cannot_be_is_lost_when_it_is_over() {
     let mut stage = holding();
-    stage.until(8_000).answer("session renew", Reply::ok()).until(16_000).break_off("session renew").until(60_000);
+    stage
+        .advance_to(8_000)
+        .answer("session renew", Reply::ok())
+        .advance_to(16_000)
+        .break_off("session renew")
+        .advance_to(60_000);
     stage.shows(expect![[r#"
         7.5s session renew 7
         8s Extended { valid_for: Some(Span(15000000)) }
@@ -83,7 +87,7 @@ fn a_session_is_renewed_at_half_its_time_and_one_that_cannot_be_is_lost_when_it_
 #[test]
 fn a_holder_that_is_told_that_its_session_is_over_has_lost_and_cannot_release() {
     let mut stage = holding();
-    stage.until(8_000).answer("session renew", error("404")).give(Input::Release);
+    stage.advance_to(8_000).answer("session renew", error("404")).release();
     stage.answer("kv put -release", Reply::Integer(0));
     stage.shows(expect![[r#"
         7.5s session renew 7
@@ -97,10 +101,10 @@ fn a_holder_that_is_told_that_its_session_is_over_has_lost_and_cannot_release() 
 
 #[test]
 fn a_waiter_whose_session_is_over_creates_another() {
-    let mut stage = stage();
-    stage.give(Input::Acquire { wait: None }).answer("session create", Reply::bulk("7"));
+    let mut stage = new_harness();
+    stage.acquire(None).answer("session create", Reply::bulk("7"));
     stage.answer("kv put", Reply::Integer(0)).answer("kv get lock", key("1", 1, 2)).forget_log();
-    stage.until(8_000).answer("session renew", error("404"));
+    stage.advance_to(8_000).answer("session renew", error("404"));
     stage.shows(expect![[r#"
         7.5s session renew 7
         8s cancels kv get -index=2 -wait=15s lock
@@ -111,14 +115,14 @@ fn a_waiter_whose_session_is_over_creates_another() {
 #[test]
 fn a_second_acquire_of_the_same_lock_is_refused_by_the_library_itself() {
     let mut stage = holding();
-    stage.give(Input::Acquire { wait: None });
+    stage.acquire(None);
     assert_eq!(stage.log, "0s Acquiring\n0s Refused { why: Held }\n");
 }
 
 #[test]
 fn a_time_to_live_that_consul_does_not_accept_is_an_error_at_once() {
     let mut stage = Stage::new("consul", |params| params.ttl = Span::from_secs(5));
-    stage.give(Input::Acquire { wait: None }).answer("session create", error("500"));
+    stage.acquire(None).answer("session create", error("500"));
     assert!(stage.log.ends_with("Refused { why: Error(\"500\") }\n"), "{}", stage.log);
 }
 
@@ -139,3 +143,4 @@ fn the_lines_that_the_questions_name_are_those_of_the_text() {
         assert_asks(CODE, question, words);
     }
 }
+//@ a_waiter_asks_to_be_told_and_during_the_lock_delay_it_tries_every_few_seconds waiter_watches_the_key_and_polls_during_the_lock_delay, a_query_that_ends_without_a_change_is_asked_again blocking_query_is_repeated_if_nothing_changed, a_session_is_renewed_at_half_its_time_and_one_that_cannot_be_is_lost_when_it_is_over session_is_renewed_at_half_ttl_and_expires_if_renewals_fail, a_holder_that_is_told_that_its_session_is_over_has_lost_and_cannot_release session_expiry_loses_the_lock_and_fails_the_release, a_waiter_whose_session_is_over_creates_another waiter_replaces_an_expired_session, a_second_acquire_of_the_same_lock_is_refused_by_the_library_itself nested_acquire_fails_locally, a_time_to_live_that_consul_does_not_accept_is_an_error_at_once rejected_ttl_fails_without_retrying, words prefix, why reason, stage harness, question operation, questions operations, the_lines_that_the_questions_name_are_those_of_the_text operations_match_their_pseudocode_lines

@@ -1,104 +1,104 @@
-//! What is wrong with a listing, and where.
+//! Lock definition errors and their messages.
 
 use std::fmt;
 
 use crate::i18n::{Language, Text, did_you_mean};
 use crate::tr;
 
-/// An error in a listing's text.
+/// An error at a position in a lock definition.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct ListingError {
-    /// The line, counted from 1.
+    /// The 1-based line number.
     pub line: u32,
-    /// The column, counted in characters from 1.
+    /// The 1-based column, in characters.
     pub column: u32,
-    /// What is wrong.
+    /// The kind of error.
     pub problem: Problem,
 }
 
-/// What is wrong with a listing. Where a name is wrong, `nearest` is the allowed name most like it.
+/// The kinds of [`DefinitionError`]. `found` is the offending text, and `nearest` is the closest valid name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the fields are named by their types")]
+#[expect(missing_docs, reason = "the fields are documented on the enum and its variants")]
 pub enum Problem {
-    /// A line outside every section.
+    /// A line outside any section.
     Homeless,
-    /// A colon or a comma as a Chinese keyboard writes it.
+    /// A full-width colon or comma, as typed by a Chinese input method.
     FullWidth,
-    /// A header that is no section.
+    /// An unknown section header.
     UnknownSection { found: String, nearest: Option<&'static str> },
-    /// A section that is there twice.
+    /// A section that appears twice.
     Repeated { name: String },
-    /// A listing without `acquire:` or `release:`.
+    /// A missing `acquire:` or `release:` section.
     Missing { section: &'static str },
-    /// `renew every` without a usable interval.
+    /// `renew every` without a valid interval.
     Interval { found: String },
-    /// A command that no service knows.
+    /// An unknown command.
     UnknownCommand { found: String, nearest: Option<&'static str> },
-    /// A command that is not written in capitals.
+    /// A command name that is not uppercase.
     SmallCommand { found: String },
-    /// A condition or an assignment, as programming languages write them.
+    /// A keyword or operator from a general-purpose language, such as `if` or `==`.
     Program { found: String },
-    /// A command whose reply alone says whether the lock was free, and nobody looks at it; `replies` is how one does.
+    /// A conditional write whose reply is not checked. `replies` is the suggested list of cases.
     Unheeded { command: String, replies: &'static str },
-    /// A lease written as a number, where the scenario says how long it is; `placeholder` says it in the same unit.
+    /// A literal TTL instead of the scenario's. `placeholder` is the replacement with the same unit.
     FixedLease { found: String, placeholder: &'static str },
-    /// A section whose commands never name the lock's key.
+    /// A section that never uses `{key}`.
     NoKey { section: &'static str },
-    /// A command that waits for a message, or administers a server.
+    /// A Redis command that lock definitions may not use, such as `SUBSCRIBE` or `CONFIG`.
     ForeignCommand { found: String },
     /// A line without a command.
     NoCommand,
-    /// A placeholder that stands for nothing.
+    /// An undefined placeholder.
     UnknownPlaceholder { found: String, nearest: Option<String>, allowed: Vec<String> },
-    /// `{` or `}` without its partner.
+    /// An unmatched `{` or `}`.
     Brace,
-    /// A quote without its partner.
+    /// An unterminated string.
     Quote,
-    /// A word in single quotes.
+    /// A single-quoted argument outside an SQL statement.
     SingleQuote,
-    /// `renew every ...:` without a line.
+    /// An empty `renew` section.
     NothingToRenew,
     /// `@name` without a script of that name.
     UnknownScript { found: String, nearest: Option<String> },
-    /// A script that nothing calls.
+    /// A script that is never called.
     UnusedScript { name: String },
-    /// A script without a line.
+    /// An empty script.
     EmptyScript { name: String },
-    /// A script that is no Lua.
+    /// A Lua syntax error.
     Lua { message: String },
-    /// A pattern that matches nothing.
+    /// An invalid reply pattern.
     UnknownPattern { found: String, nearest: Option<&'static str> },
-    /// A pattern without an outcome, or an outcome without a pattern.
+    /// A case that does not have the form `pattern: outcome`.
     NoColon { found: String },
-    /// An outcome that does not exist.
+    /// An unknown outcome.
     UnknownOutcome { found: String, nearest: Option<&'static str>, allowed: Vec<&'static str> },
-    /// An outcome that means nothing in this section.
+    /// An outcome that is not allowed in this section.
     Misplaced { outcome: String, section: &'static str, allowed: Vec<&'static str> },
-    /// A pattern after `*`, or the same one twice: it can never match.
+    /// A pattern that an earlier pattern already covers.
     Unreachable { pattern: String },
-    /// A name that cannot be given to a reply or a parameter.
+    /// A variable, parameter or script name that is malformed, reserved or already in use.
     BadName { found: String },
-    /// A parameter without a usable value.
+    /// A parameter value that is neither an integer nor a duration.
     BadValue { found: String },
-    /// A parameter whose unit is missing or does not fit.
+    /// A duration placeholder without a unit suffix, or an integer placeholder with one.
     Unit { name: String, span: bool },
-    /// A text that is too long to be a lock's code.
+    /// A definition that exceeds the size limit.
     TooLong { most: usize },
 }
 
 impl ListingError {
-    /// What is wrong and what is allowed, without the place.
+    /// Returns the error message, without the position.
     pub fn message(&self) -> Text {
         self.problem.message()
     }
 
-    /// What to do next.
+    /// Returns a suggested fix, if there is one.
     pub fn hint(&self) -> Option<Text> {
         self.problem.hint()
     }
 }
 
-/// `line 2, column 5: unknown command "SETXN"`, in English.
+/// Formats the error in English, such as `line 2, column 5: unknown command "SETXN"`.
 impl fmt::Display for ListingError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let message = self.message();
@@ -106,139 +106,152 @@ impl fmt::Display for ListingError {
     }
 }
 
+const SECTIONS: &str = "`acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`";
+const PATTERNS: &str =
+    "`1`, `>=1`, `OK`, `nil`, `\"text\"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`";
+
 impl Problem {
     fn message(&self) -> Text {
         match self {
-            Problem::Homeless => Text::new(
-                "this line belongs to no section: sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`",
-                "这一行不属于任何小节；可用的小节：`acquire:`、`release:`、`renew every ...:`、`check:`、`parameters:`、`script 名字:`",
-            ),
+            Problem::Homeless => {
+                tr!("expected a section header: {sections}", "此处应为小节标题：{sections}", sections = SECTIONS)
+            }
             Problem::FullWidth => {
-                Text::new("this is a full-width character: write `:` or `,`", "这是全角标点，请写半角的 `:` 或 `,`")
+                Text::new("full-width punctuation; use ASCII `:` or `,`", "这是全角标点，请写半角的 `:` 或 `,`")
             }
             Problem::UnknownSection { found, .. } => tr!(
-                "unknown section \"{found}\": sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`",
-                "没有小节 \"{found}\"；可用的小节：`acquire:`、`release:`、`renew every ...:`、`check:`、`parameters:`、`script 名字:`",
-                found
+                "unknown section \"{found}\"; expected one of {sections}",
+                "未知的小节 \"{found}\"；可用的小节：{sections}",
+                found,
+                sections = SECTIONS
             ),
             Problem::Repeated { name } => {
-                tr!("\"{name}\" is here for the second time", "\"{name}\" 重复出现", name)
+                tr!("duplicate section \"{name}\"", "小节 \"{name}\" 重复", name)
             }
-            Problem::Missing { section } => tr!(
-                "a listing needs a section `{section}:` (it may be empty)",
-                "缺少小节 `{section}:`（可以为空）",
-                section
-            ),
+            Problem::Missing { section } => {
+                tr!("missing section `{section}:` (it may be empty)", "缺少小节 `{section}:`（可以为空）", section)
+            }
             Problem::Interval { found } => tr!(
-                "\"{found}\" is not an interval: write `renew every {{ttl}}/3:` or `renew every 2s:`",
-                "\"{found}\" 不是间隔；请写 `renew every {{ttl}}/3:` 或 `renew every 2s:`",
+                "invalid renewal interval \"{found}\"; use `renew every {{ttl}}/3:` or `renew every 2s:`",
+                "无效的续期间隔 \"{found}\"；请写 `renew every {{ttl}}/3:` 或 `renew every 2s:`",
                 found
             ),
             Problem::Program { found } => {
-                tr!("a line is a command, and \"{found}\" is none", "一行就是一条命令，而 \"{found}\" 不是命令", found)
+                tr!(
+                    "unexpected \"{found}\"; each line must be a single command",
+                    "不支持 \"{found}\"；每行只能是一条命令",
+                    found
+                )
             }
             Problem::UnknownCommand { found, .. } => {
-                tr!("unknown command \"{found}\"", "没有命令 \"{found}\"", found)
+                tr!("unknown command \"{found}\"", "未知的命令 \"{found}\"", found)
             }
             Problem::SmallCommand { found } => {
-                tr!("a command is written in capitals, not \"{found}\"", "命令要用大写，而不是 \"{found}\"", found)
+                tr!("command \"{found}\" must be uppercase", "命令 \"{found}\" 必须大写", found)
             }
             Problem::Unheeded { command, .. } => tr!(
-                "nobody looks at the reply of {command}, which alone says whether the lock was free",
-                "{command} 的回复没有人看，而锁是否空闲只有它说了算",
+                "the reply to {command} is not checked, so the client proceeds even if the lock is taken",
+                "未检查 {command} 的回复，即使锁已被占用，客户端也会继续执行",
                 command
             ),
             Problem::FixedLease { found, placeholder } => tr!(
-                "the lease is the scenario's: write {{{placeholder}}} instead of {found}",
-                "租约由场景决定：请把 {found} 写成 {{{placeholder}}}",
+                "hard-coded TTL; replace {found} with {{{placeholder}}}",
+                "不能硬编码 TTL；请把 {found} 改为 {{{placeholder}}}",
                 placeholder,
                 found
             ),
             Problem::NoKey { section } => tr!(
-                "`{section}` never names the lock's key: write {{key}} where your code has it",
-                "`{section}` 没有用到锁的键：请在代码里写键的地方写 {{key}}",
+                "section `{section}` does not use the lock's key; write the key as {{key}}",
+                "小节 `{section}` 没有用到锁的键；请用 {{key}} 表示该键",
                 section
             ),
             Problem::ForeignCommand { found } => tr!(
-                "{found} is not for a listing: it sends commands that read or change keys, waits for no message and administers no server",
-                "listing 不能用 {found}：它只发送读写键的命令，不等待消息，也不管理服务器",
+                "{found} is not supported; a lock definition can read and write keys, but cannot wait for messages or administer the server",
+                "不支持 {found}；锁定义可以读写键，但不能等待消息或管理服务器",
                 found
             ),
-            Problem::NoCommand => Text::new("a line needs a command", "这一行缺少命令"),
+            Problem::NoCommand => Text::new("expected a command", "这一行缺少命令"),
             Problem::UnknownPlaceholder { found, allowed, .. } => tr!(
-                "nothing is called {{{found}}} here: allowed are {braced}",
-                "这里没有 {{{found}}}；可用的有 {braced}",
+                "unknown placeholder {{{found}}}; expected one of {braced}",
+                "未知的占位符 {{{found}}}；可用的有 {braced}",
                 found,
                 braced = braced(allowed)
             ),
-            Problem::Brace => Text::new("`{` and `}` come in pairs", "`{` 与 `}` 必须成对"),
-            Problem::Quote => Text::new("this quote is never closed", "引号没有闭合"),
-            Problem::SingleQuote => Text::new("words with spaces are put in double quotes", "带空格的词要用双引号"),
+            Problem::Brace => Text::new("unmatched `{` or `}`", "`{` 与 `}` 必须成对"),
+            Problem::Quote => Text::new("unterminated string", "引号没有闭合"),
+            Problem::SingleQuote => {
+                Text::new("use double quotes for arguments that contain spaces", "含空格的参数必须使用双引号")
+            }
             Problem::NothingToRenew => {
-                Text::new("a renewal needs a line that extends the lease", "续期小节至少要有一行来延长租约")
+                Text::new("the `renew` section needs at least one command", "`renew` 小节至少需要一条命令")
             }
             Problem::UnknownScript { found, .. } => {
-                tr!("there is no `script {found}:`", "没有 `script {found}:`", found)
+                tr!("script \"{found}\" is not defined", "脚本 \"{found}\" 未定义", found)
             }
             Problem::UnusedScript { name } => {
-                tr!("no line calls @{name}", "没有任何一行调用 @{name}", name)
+                tr!("script \"{name}\" is never used", "脚本 \"{name}\" 未被使用", name)
             }
             Problem::EmptyScript { name } => {
-                tr!("the script \"{name}\" has no line", "脚本 \"{name}\" 是空的", name)
+                tr!("script \"{name}\" is empty", "脚本 \"{name}\" 是空的", name)
             }
             Problem::Lua { message } => {
-                tr!("this is not Lua 5.1: {message}", "这不是合法的 Lua 5.1：{message}", message)
+                tr!("Lua 5.1 syntax error: {message}", "Lua 5.1 语法错误：{message}", message)
             }
             Problem::UnknownPattern { found, .. } => tr!(
-                "\"{found}\" matches no reply: patterns are `1`, `>=1`, `OK`, `nil`, `\"text\"`, `{{token}}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`",
-                "\"{found}\" 不匹配任何回复；可用的模式：`1`、`>=1`、`OK`、`nil`、`\"text\"`、`{{token}}`、`error`、`error CODE`、`timeout`、`disconnected`、`*`",
-                found
+                "invalid reply pattern \"{found}\"; valid forms are {patterns}",
+                "无效的回复模式 \"{found}\"；可用的模式：{patterns}",
+                found,
+                patterns = PATTERNS
             ),
             Problem::NoColon { found } => tr!(
-                "after `->` come pairs of `pattern: outcome`, not \"{found}\"",
+                "expected `-> pattern: outcome, ...`, found \"{found}\"",
                 "`->` 之后应是 `模式: 结果`，而不是 \"{found}\"",
                 found
             ),
             Problem::UnknownOutcome { found, allowed, .. } => tr!(
-                "unknown outcome \"{found}\": allowed here are {allowed}",
-                "没有结果 \"{found}\"；这里可用：{allowed}",
+                "unknown outcome \"{found}\"; expected one of {allowed}",
+                "未知的结果 \"{found}\"；此处可用：{allowed}",
                 found,
                 allowed = Text::list(allowed)
             ),
             Problem::Misplaced { outcome, section, allowed } => tr!(
-                "\"{outcome}\" means nothing in `{section}`: allowed here are {allowed}",
-                "\"{outcome}\" 在 `{section}` 中没有意义；这里可用：{allowed}",
+                "outcome \"{outcome}\" is not allowed in `{section}`; expected one of {allowed}",
+                "`{section}` 中不能使用结果 \"{outcome}\"；此处可用：{allowed}",
                 outcome,
                 section,
                 allowed = Text::list(allowed)
             ),
             Problem::Unreachable { pattern } => tr!(
-                "\"{pattern}\" can never match: an earlier pattern takes everything that it would",
+                "unreachable pattern \"{pattern}\"; an earlier pattern already covers it",
                 "\"{pattern}\" 永远匹配不到：前面的模式已经全部覆盖",
                 pattern
             ),
             Problem::BadName { found } => tr!(
-                "\"{found}\" cannot be a name here: use small letters, digits and _, and no name that is taken",
+                "invalid name \"{found}\"; choose an unused name of lowercase letters, digits and underscores",
                 "\"{found}\" 不能用作名字；请用小写字母、数字和 _，并且不要与已有名字重复",
                 found
             ),
             Problem::BadValue { found } => tr!(
-                "\"{found}\" is no value for a parameter: write a whole number or a span such as `100ms`",
+                "invalid parameter value \"{found}\"; expected an integer or a duration such as `100ms`",
                 "\"{found}\" 不能作为参数值；请写整数或时长，如 `100ms`",
                 found
             ),
             Problem::Unit { name, span: true } => tr!(
-                "{{{name}}} is a span of time and needs a unit: write {{{name}_ms}} or {{{name}_s}}",
+                "{{{name}}} is a duration and needs a unit; use {{{name}_ms}} or {{{name}_s}}",
                 "{{{name}}} 是时长，需要单位；请写 {{{name}_ms}} 或 {{{name}_s}}",
                 name
             ),
             Problem::Unit { name, span: false } => tr!(
-                "{{{name}}} is a number and has no unit: write {{{name}}}",
+                "{{{name}}} is an integer and takes no unit; use {{{name}}}",
                 "{{{name}}} 是数字，没有单位；请写 {{{name}}}",
                 name
             ),
             Problem::TooLong { most } => {
-                tr!("a listing has at most {most} characters", "listing 最多 {most} 个字符", most = most.to_string())
+                tr!(
+                    "the lock definition exceeds the limit of {most} bytes",
+                    "锁定义超过了 {most} 字节的上限",
+                    most = most.to_string()
+                )
             }
         }
     }
@@ -254,36 +267,36 @@ impl Problem {
             Problem::SmallCommand { found } => Some(found.to_ascii_uppercase()),
             Problem::UnusedScript { name } => {
                 return Some(tr!(
-                    "call it with `EVAL @{name} 1 {{key}} ...`, or leave it out",
+                    "call it with `EVAL @{name} 1 {{key}} ...`, or remove it",
                     "用 `EVAL @{name} 1 {{key}} ...` 调用它，或者删掉它",
                     name
                 ));
             }
             Problem::Unheeded { replies, .. } => {
                 return Some(tr!(
-                    "write `-> {replies}`; or `-> *: ignore` if your code does not look at it either",
-                    "请写 `-> {replies}`；如果你的代码确实不看回复，就写 `-> *: ignore`",
+                    "add `-> {replies}`, or `-> *: ignore` if your code really ignores the reply",
+                    "请添加 `-> {replies}`；如果你的代码确实忽略回复，请写 `-> *: ignore`",
                     replies
                 ));
             }
             Problem::FixedLease { found, placeholder } => {
                 let unit = if *placeholder == "ttl_s" { "s" } else { "ms" };
                 return Some(tr!(
-                    "and in the scenario, under [lock]: ttl = \"{found}{unit}\"",
-                    "并在场景的 [lock] 下写：ttl = \"{found}{unit}\"",
+                    "set the TTL in the scenario's [lock] table: ttl = \"{found}{unit}\"",
+                    "请在场景的 [lock] 表中设置 TTL：ttl = \"{found}{unit}\"",
                     found,
                     unit
                 ));
             }
             Problem::Program { .. } => {
                 return Some(Text::new(
-                    "a reply is kept with `value = GET {key}`, and compared behind the command: `GET {key} -> {token}: next, *: lost`",
+                    "save a reply with `value = GET {key}`, or branch on it with `GET {key} -> {token}: next, *: lost`",
                     "用 `value = GET {key}` 保存回复，在命令后面比较回复：`GET {key} -> {token}: next, *: lost`",
                 ));
             }
             Problem::Homeless => {
                 return Some(Text::new(
-                    "a section's name stands at the start of its line and ends with `:`; its lines are indented",
+                    "a section header is not indented and ends with `:`; the lines below it are indented",
                     "小节名顶格书写、以 `:` 结尾，小节里的行要缩进",
                 ));
             }
@@ -296,3 +309,4 @@ impl Problem {
 fn braced(names: &[String]) -> String {
     names.iter().map(|name| format!("{{{name}}}")).collect::<Vec<_>>().join(" ")
 }
+//@ ListingError DefinitionError, Problem ErrorKind, problem kind, Homeless OutsideSection, FullWidth FullWidthPunctuation, Repeated DuplicateSection, Missing MissingSection, Interval InvalidInterval, SmallCommand LowercaseCommand, Program UnsupportedSyntax, Unheeded UncheckedReply, FixedLease HardCodedTtl, NoKey MissingKey, ForeignCommand UnsupportedCommand, NoCommand MissingCommand, Brace UnmatchedBrace, Quote UnterminatedString, NothingToRenew EmptyRenewSection, NoColon MalformedCase, Misplaced MisplacedOutcome, Unreachable UnreachablePattern, BadName InvalidName, BadValue InvalidValue, Unit UnitMismatch, span is_duration, braced placeholder_list, least min, most max, ends expires_at

@@ -1,4 +1,4 @@
-//! One line: `[name =] COMMAND [-> pattern: outcome, ...]`.
+//! Parses a command line: `[name =] COMMAND [-> pattern: outcome, ...]`.
 
 use std::sync::Arc;
 
@@ -10,22 +10,22 @@ use crate::i18n::nearest;
 use crate::locks::Value;
 use crate::wire::script_digest;
 
-/// What a line may name.
+/// The parameters, scripts and variables declared in a definition.
 pub(super) struct Scope {
     pub parameters: Vec<(String, Value)>,
     pub scripts: Vec<(String, Arc<str>)>,
     pub kept: Vec<String>,
 }
 
-/// Parses lines in the order acquire, release, renew, check, and collects the names that they keep.
+/// Parses command lines and collects their variables. The `acquire` section must be parsed first.
 pub(super) struct LineParser {
     scope: Scope,
-    /// Which of the kept names can be used here: what `acquire` keeps, everywhere; what another section keeps, only there.
+    /// The variables in scope. Those assigned in `acquire` are global; all others are local to their section.
     visible: Vec<u8>,
     from_acquire: usize,
 }
 
-/// A word of the text, and whether it stood in quotes.
+/// A lexical token, without its surrounding quotes.
 struct Token<'a> {
     text: &'a str,
     quoted: bool,
@@ -185,7 +185,7 @@ impl LineParser {
         fixed.into_iter().chain(kept).chain(parameters).collect()
     }
 
-    /// A parameter's index, and whether it is a span.
+    /// Returns a parameter's index and whether it is a duration.
     fn parameter(&self, name: &str) -> Option<(u8, bool)> {
         let index = self.scope.parameters.iter().position(|(parameter, _)| parameter == name)?;
         Some((index as u8, matches!(self.scope.parameters[index].1, Value::Span(_))))
@@ -255,7 +255,7 @@ impl LineParser {
     }
 }
 
-/// What shows that a line is written as in a programming language: a comparison, an assignment of another kind, a keyword.
+/// Finds an operator or keyword from a general-purpose language, to give a better error than "unknown command".
 fn of_a_program<'a, 't>(tokens: &'a [Token<'t>]) -> Option<&'a Token<'t>> {
     const OPERATORS: [&str; 6] = ["==", "!=", "~=", ":=", "===", "="];
     const KEYWORDS: [&str; 8] = ["if", "else", "then", "end", "return", "while", "local", "let"];
@@ -284,7 +284,7 @@ fn check_command(raw: Raw, text: &str, tokens: &[Token]) -> Result<(), ListingEr
     Err(raw.error(command.text, Problem::UnknownCommand { found, nearest }))
 }
 
-/// A command that may change nothing, and says so in its reply only; with what its replies mean to whoever acquires.
+/// If the command is a conditional write, returns its name and the suggested cases for checking its reply.
 fn decisive(tokens: &[Token]) -> Option<(String, &'static str)> {
     let command = tokens.first()?.text;
     let condition = tokens.iter().skip(3).find(|token| ["NX", "XX"].contains(&&*token.text.to_ascii_uppercase()));
@@ -297,7 +297,7 @@ fn decisive(tokens: &[Token]) -> Option<(String, &'static str)> {
     }
 }
 
-/// The number that a command gives the lock's key as its life, and what to write in its place.
+/// If the command sets a literal TTL on `{key}`, returns the literal and the placeholder that should replace it.
 fn fixed_lease<'a>(tokens: &[Token<'a>]) -> Option<(&'a str, &'static str)> {
     let [command, key, rest @ ..] = tokens else { return None };
     let (life, placeholder) = match command.text {
@@ -329,7 +329,7 @@ fn outcome(section: Section, raw: Raw, found: &str) -> Result<Outcome, ListingEr
     }
 }
 
-/// Whether everything that `later` matches is taken by `earlier`.
+/// Returns whether `earlier` matches every response that `later` matches.
 fn covers(earlier: &Pattern, later: &Pattern) -> bool {
     match (earlier, later) {
         (Pattern::Any, Pattern::Error(_) | Pattern::Timeout | Pattern::Disconnected) => false,
@@ -365,7 +365,7 @@ fn tokens<'a>(raw: Raw<'a>, text: &'a str) -> Result<Vec<Token<'a>>, ListingErro
     Ok(tokens)
 }
 
-/// Where a word of an SQL statement ends: at a space outside single quotes.
+/// Returns the length of the first SQL token, or `None` if a single quote is unterminated.
 fn statement_word(text: &str) -> Option<usize> {
     let mut quoted = false;
     let end = text.char_indices().find(|(_, char)| {
@@ -384,7 +384,7 @@ fn closing_quote(text: &str) -> Option<usize> {
     })
 }
 
-/// Where `wanted` first stands outside quotes and braces.
+/// Returns the byte offset of the first `needle` outside double quotes and braces.
 pub(super) fn find_outside(text: &str, wanted: &str) -> Option<usize> {
     let mut quoted = false;
     let mut escaped = false;
@@ -415,8 +415,8 @@ fn split_outside(text: &str, separator: char) -> Vec<&str> {
     pieces
 }
 
-/// The commands that a listing may send: those that read and change keys, and BLPOP, which waits for its own reply. Commands that wait for a
-/// message, administer a server or leave the connection in another state are not a listing's business.
+/// The Redis commands that a definition may use. This excludes commands that subscribe, administer the server or switch
+/// the connection's mode. `BLPOP` is allowed, because its result arrives as an ordinary reply.
 const COMMANDS: [&str; 85] = [
     "APPEND",
     "BLPOP",
@@ -505,7 +505,7 @@ const COMMANDS: [&str; 85] = [
     "ZSCORE",
 ];
 
-/// Commands that exist, and that a listing may not send.
+/// Redis commands that are reported as unsupported rather than unknown.
 const FOREIGN_COMMANDS: [&str; 21] = [
     "BLMOVE",
     "BLMPOP",
@@ -529,3 +529,4 @@ const FOREIGN_COMMANDS: [&str; 21] = [
     "SUBSCRIBE",
     "XREAD",
 ];
+//@ kept variables, from_acquire global_count, is_heeded reply_checked, keeps binding, keep declare_variable, word argument, line.words args, outcome.words normalized, of_a_program find_unsupported_syntax, program token, decisive conditional_write, fixed_lease hard_coded_ttl, life ttl, statement_word sql_token_len, find_outside find_unquoted, split_outside split_unquoted, wanted needle, FOREIGN_COMMANDS UNSUPPORTED_COMMANDS, fits is_numeric, span is_duration, plain literal, least min

@@ -1,4 +1,4 @@
-//! A listing: a lock's code as a few lines of text that a person reads and an interpreter runs.
+//! The lock definition language, which describes a lock as a short sequence of Redis or SQL commands.
 //!
 //! ```text
 //! acquire:
@@ -13,8 +13,8 @@
 //!     return 0
 //! ```
 //!
-//! The whole grammar, with every rule and default, is in `docs/listing.md`. A listing counts nothing, asks one service and waits for no
-//! message: a lock that needs more is a state machine in Rust behind the same [`LockClient`](super::LockClient).
+//! See `docs/listing.md` for the full grammar. A definition talks to one server and has no arithmetic or subscriptions.
+//! Locks that need more implement [`LockClient`](super::LockClient) in Rust.
 
 mod error;
 pub(super) mod interpreter;
@@ -32,86 +32,87 @@ use super::Value;
 use crate::history::Section;
 use crate::time::Span;
 
-/// A lock's code, parsed.
+/// A parsed lock definition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Listing {
-    /// The text as it was written; [`Line::number`] counts its lines.
+    /// The source text, which [`Line::number`] refers to.
     pub text: Arc<str>,
-    /// The lines of all sections, in the order of the text, each section's lines together.
+    /// All command lines, grouped by section.
     pub lines: Vec<Line>,
-    /// How the lock is renewed, if it is.
+    /// The renewal interval, if there is a `renew` section.
     pub renewal: Option<RenewalTiming>,
-    /// What else is said of the renewal's timer.
+    /// The behavior of the renewal timer.
     pub manner: RenewalManner,
-    /// Whether the process counts how often it has entered: only the last release runs the section.
+    /// Whether the client keeps a local hold count, so that only the outermost release runs the `release` section.
     pub counts_entries: bool,
-    /// The listing's own parameters and their defaults, in the order of the text.
+    /// The declared parameters and their defaults, in source order.
     pub parameters: Vec<(String, Value)>,
-    /// The names under which replies are kept.
+    /// The names of the variables assigned with `name = COMMAND`.
     pub kept: Vec<String>,
     /// The Lua scripts, by name.
     pub scripts: Vec<(String, Arc<str>)>,
     sections: [LineRange; 4],
 }
 
-/// A range of lines by index.
+/// A half-open range of line indices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct LineRange {
     from: u16,
     to: u16,
 }
 
-/// When a lock is renewed.
+/// The interval between renewals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum RenewalTiming {
-    /// `renew every {ttl}/3`: a part of the lease.
+    /// `renew every {ttl}/3`: the TTL divided by a number from 2 to 1,000.
     Part(u32),
-    /// `renew every 2s`.
+    /// `renew every 2s`: a fixed interval of at least 1 ms.
     Every(Span),
 }
 
-/// What else is said of a renewal's timer.
+/// The behavior of the renewal timer, selected by an option in the `renew` header.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum RenewalManner {
-    /// Nothing.
+    /// The timer stops when the lock is released.
     #[default]
     Plain,
-    /// A renewal that is under way when the release begins arms it again: it goes on until it fails, after the release.
+    /// `re-arming itself`: a renewal that is in flight during the release restarts the timer, which then runs until a
+    /// renewal ends in `lost` or `stop`.
     ReArming,
-    /// A renewal that would begin after the lease's end, by the client's own clock, is left out, and all that would follow.
+    /// `while the lease lasts`: the timer also stops once the lease has expired by the client's clock.
     InTime,
 }
 
-/// One command of a listing, and what its replies mean.
+/// A command and the cases that handle its response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Line {
-    /// The section it belongs to.
+    /// The enclosing section.
     pub section: Section,
-    /// Its line in the text, counted from 1.
+    /// The 1-based line number in the source text.
     pub number: u16,
-    /// The name under which its reply is kept, as an index into [`Listing::kept`].
+    /// The variable that receives the reply, as an index into [`Definition::variables`].
     pub keeps: Option<u8>,
-    /// The words of the command.
+    /// The command name and its arguments.
     pub words: Vec<Word>,
-    /// What its replies mean, first match first.
+    /// The cases. The first match wins.
     pub cases: Vec<Case>,
 }
 
-/// What one kind of reply means.
+/// One `pattern | pattern: outcome` clause.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Case {
-    /// The replies.
+    /// The alternative patterns.
     pub patterns: Vec<Pattern>,
-    /// What follows.
+    /// The action to take if any pattern matches.
     pub outcome: Outcome,
 }
 
-/// A kind of reply.
+/// A pattern that matches the response to a command.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Pattern {
     /// `1`: this integer.
     Integer(i64),
-    /// `>=1`: an integer of at least so much.
+    /// `>=1`: an integer greater than or equal to the operand.
     AtLeast(Word),
     /// `OK`: this status.
     Status(Box<str>),
@@ -119,9 +120,9 @@ pub enum Pattern {
     Nil,
     /// `"text"` or `{token}`: this text.
     Text(Word),
-    /// `error` or `error CODE`: an error, of this code if one is named.
+    /// `error` or `error CODE`: any error, or an error with the given code.
     Error(Option<Box<str>>),
-    /// `timeout`: no reply in time.
+    /// `timeout`: the request timed out.
     Timeout,
     /// `disconnected`: the connection was refused or reset.
     Disconnected,
@@ -129,31 +130,31 @@ pub enum Pattern {
     Any,
 }
 
-/// What follows a reply.
+/// The action to take after a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Outcome {
-    /// Go on with the next line; after the last one the section has succeeded.
+    /// Continue with the next line. The section succeeds after its last line.
     Next,
-    /// Go on with the next line whatever the reply says; a renewal with such a line claims no success.
+    /// Like `Next`, except that a renewal is not reported as successful.
     Ignore,
-    /// The section has succeeded; the rest of its lines is left out.
+    /// Succeed immediately, skipping the rest of the section.
     Done,
-    /// Begin the section again: `acquire` after the retry delay, `renew` at its next tick.
+    /// Restart the section: `acquire` after the retry delay, `renew` at its next interval.
     Retry,
-    /// Give up acquiring.
+    /// Fail the acquire.
     Refused,
-    /// The lock is not, or no longer, this client's.
+    /// Report that the client does not hold the lock.
     Lost,
-    /// Never renew again.
+    /// Stop renewing.
     Stop,
-    /// Run the release section, whatever comes of it, then begin to acquire again.
+    /// Run the `release` section, ignore its result and retry the acquire.
     ReleaseThenRetry,
-    /// Run the release section, whatever comes of it, then give up acquiring.
+    /// Run the `release` section, ignore its result and fail the acquire.
     ReleaseThenRefused,
 }
 
 impl Outcome {
-    /// Every outcome with the words that a listing writes for it.
+    /// All outcomes with their keywords.
     const ALL: [(&'static str, Outcome); 9] = [
         ("next", Outcome::Next),
         ("done", Outcome::Done),
@@ -166,7 +167,7 @@ impl Outcome {
         ("release then refused", Outcome::ReleaseThenRefused),
     ];
 
-    /// Whether the outcome means something in this section.
+    /// Returns whether the outcome is allowed in `section`.
     pub fn fits(self, section: Section) -> bool {
         match self {
             Outcome::Next | Outcome::Done | Outcome::Ignore => true,
@@ -179,7 +180,7 @@ impl Outcome {
 }
 
 impl Line {
-    /// Whether it speaks to a database.
+    /// Returns whether the command is an SQL statement.
     pub fn speaks_sql(&self) -> bool {
         match self.words.first().map(Word::parts) {
             Some([Part::Text(verb)]) => SQL.contains(&&**verb),
@@ -189,39 +190,39 @@ impl Line {
 }
 
 impl Listing {
-    /// Parses a listing.
+    /// Parses a lock definition.
     ///
     /// # Errors
-    /// Everything that is wrong, each with its line and column, in the order of the text; never empty.
+    /// Returns all errors in source order. The list is never empty.
     pub fn parse(text: &str) -> Result<Listing, Vec<ListingError>> {
         parse::listing(text)
     }
 
-    /// The indices of a section's lines in [`Listing::lines`].
+    /// Returns the indices of a section's lines in [`Self::lines`].
     pub fn section(&self, section: Section) -> std::ops::Range<u16> {
         let range = self.sections[slot(section)];
         range.from..range.to
     }
 
-    /// Whether a command of this section mentions such a part.
+    /// Returns whether any command in `section` has a part that satisfies `predicate`.
     pub fn mentions(&self, section: Section, wanted: impl Fn(&Part) -> bool) -> bool {
         let range = self.section(section);
         let lines = &self.lines[usize::from(range.start)..usize::from(range.end)];
         lines.iter().flat_map(|line| &line.words).any(|word| word.parts().iter().any(&wanted))
     }
 
-    /// Whether the lock gives its records an end: a section speaks of the lease.
+    /// Returns whether the lock expires, that is, whether `acquire` or `renew` uses the TTL.
     pub fn has_lease(&self) -> bool {
         let lease = |part: &Part| matches!(part, Part::TtlMillis | Part::TtlSeconds | Part::UntilMillis);
         self.mentions(Section::Acquire, lease) || self.mentions(Section::Renew, lease)
     }
 
-    /// Whether the lease is asked for in whole seconds.
+    /// Returns whether any command uses `{ttl_s}`.
     pub fn speaks_seconds(&self) -> bool {
         self.lines.iter().flat_map(|line| &line.words).any(|word| word.parts().contains(&Part::TtlSeconds))
     }
 
-    /// Whether a line or a pattern of the lock reads the client's clock.
+    /// Returns whether any command or pattern uses the client's wall clock.
     pub fn reads_clock(&self) -> bool {
         let compared = |case: &Case| {
             case.patterns.iter().any(|pattern| {
@@ -232,7 +233,7 @@ impl Listing {
         self.lines.iter().any(|line| said(line) || line.cases.iter().any(compared))
     }
 
-    /// Whether it matters whose token the key holds: a release, a renewal or a check speaks of it.
+    /// Returns whether `release`, `renew` or `check` uses `{token}` or `{client}`.
     pub fn heeds_token(&self) -> bool {
         let names = |word: &Word| word.parts().iter().any(|part| matches!(part, Part::Token | Part::Client));
         let compares = |pattern: &Pattern| matches!(pattern, Pattern::Text(word) if names(word));
@@ -242,31 +243,31 @@ impl Listing {
         self.lines.iter().any(|line| line.section != Section::Acquire && heeds(line))
     }
 
-    /// Whether the value of the lock's key says until when it is held.
+    /// Returns whether `acquire` stores an expiry timestamp (`{until_ms}`).
     pub fn stamps(&self) -> bool {
         self.mentions(Section::Acquire, |part| *part == Part::UntilMillis)
     }
 
-    /// Whether it speaks to a database.
+    /// Returns whether any command is an SQL statement.
     pub fn speaks_sql(&self) -> bool {
         self.lines.iter().any(Line::speaks_sql)
     }
 
-    /// Whether the lock lasts as long as a transaction: it is released by COMMIT.
+    /// Returns whether the lock is released by `COMMIT`.
     pub fn is_transaction(&self) -> bool {
         self.mentions(Section::Release, |part| matches!(part, Part::Text(word) if **word == *"COMMIT"))
     }
 
-    /// Whether the lock hands out a growing number: a reply of `acquire` is kept under the name `fence`.
+    /// Returns whether the lock issues fencing tokens, by assigning a reply to [`FENCE`].
     pub fn fences(&self) -> bool {
         self.kept.iter().any(|name| name == FENCE)
     }
 }
 
-/// The words with which statements of a database begin. Redis has none of them as a command in a listing.
+/// The keywords that start an SQL statement. None of them is also a supported Redis command.
 const SQL: [&str; 7] = ["BEGIN", "COMMIT", "DELETE", "INSERT", "ROLLBACK", "SELECT", "UPDATE"];
 
-/// The name under which a listing keeps the number that it hands out as a fencing token.
+/// The name of the variable that holds the fencing token.
 pub const FENCE: &str = "fence";
 
 fn slot(section: Section) -> usize {
@@ -280,3 +281,4 @@ fn slot(section: Section) -> usize {
 
 #[cfg(test)]
 mod tests;
+//@ Listing Definition, manner renewal_mode, RenewalManner RenewalMode, RenewalTiming RenewalInterval, RenewalTiming.Part TtlDivisor, Every Fixed, Plain UntilRelease, InTime UntilExpiry, counts_entries reentrant, kept variables, keeps binding, words args, word argument, fits is_allowed_in, speaks_sql is_sql, mentions uses, wanted predicate, speaks_seconds uses_whole_seconds, compared in_pattern, said in_command, heeds_token checks_owner, names has_owner, heeds uses_owner, stamps stores_timestamp, is_transaction is_transaction_scoped, fences issues_fencing_tokens, SQL SQL_KEYWORDS, slot section_index

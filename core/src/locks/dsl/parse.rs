@@ -1,4 +1,4 @@
-//! From text to a [`Listing`]: first the sections, then what they declare, then their lines.
+//! Parses a [`Definition`] in three passes: split the text into sections, collect declarations, parse the commands.
 
 use std::sync::Arc;
 
@@ -10,20 +10,18 @@ use crate::i18n::nearest;
 use crate::locks::Value;
 use crate::time::Span;
 
-/// A lock's code that is longer than this is something else.
 const MOST_CHARACTERS: usize = 20_000;
 
-/// One line of the text that is not blank, with its place.
+/// A line of source text.
 #[derive(Clone, Copy)]
 pub(super) struct Raw<'a> {
-    /// Counted from 1.
+    /// The 1-based line number.
     pub number: u32,
-    /// The whole line.
     pub text: &'a str,
 }
 
 impl<'a> Raw<'a> {
-    /// An error at a piece of this line; `piece` must be a slice of it.
+    /// Creates an error that points at `fragment`, which must be a subslice of this line.
     pub(super) fn error(self, piece: &str, problem: Problem) -> ListingError {
         let offset = (piece.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize).min(self.text.len());
         let column = self.text.get(..offset).map_or(1, |before| before.chars().count() + 1);
@@ -35,18 +33,18 @@ impl<'a> Raw<'a> {
     }
 }
 
-/// A header and the lines below it.
+/// A section header and its body.
 struct Block<'a> {
     header: Raw<'a>,
     title: &'a str,
     body: Vec<Raw<'a>>,
 }
 
-/// What a text's sections declare, as far as it can be read.
+/// The declarations collected from the sections so far.
 #[derive(Default)]
 struct Declared<'a> {
     commands: [Option<Block<'a>>; 4],
-    /// None before their section has come.
+    /// `None` until a `parameters` section is found.
     parameters: Option<Vec<(String, Value)>>,
     scripts: Vec<(Block<'a>, String, Arc<str>)>,
     renewal: Option<RenewalTiming>,
@@ -54,12 +52,12 @@ struct Declared<'a> {
     counts_entries: bool,
 }
 
-/// Parses a listing; else gives everything that is wrong, in the order of the text. What only follows from something else that is wrong is left out.
+/// Parses a definition or returns its errors in source order, omitting those caused by an earlier error.
 pub(super) fn listing(text: &str) -> Result<Listing, Vec<ListingError>> {
     let mut errors = Vec::new();
-    let read = read(text, &mut errors);
+    let parsed = read(text, &mut errors);
     errors.sort_by_key(|error| (error.line, error.column));
-    read.filter(|_| errors.is_empty()).ok_or(errors)
+    parsed.filter(|_| errors.is_empty()).ok_or(errors)
 }
 
 fn read(text: &str, errors: &mut Vec<ListingError>) -> Option<Listing> {
@@ -73,7 +71,7 @@ fn read(text: &str, errors: &mut Vec<ListingError>) -> Option<Listing> {
         let wrong = declared.take(block, errors).err();
         errors.extend(wrong);
     }
-    // A section that is missing may only have another name; else its lines stand in another one.
+    // Report missing sections only if there are no other errors, since a header may just be misspelled.
     let needed = [(Section::Acquire, "acquire"), (Section::Release, "release")];
     let mut missing = needed.into_iter().filter(|(section, _)| declared.commands[slot(*section)].is_none()).peekable();
     if errors.is_empty() && missing.peek().is_some() {
@@ -83,7 +81,7 @@ fn read(text: &str, errors: &mut Vec<ListingError>) -> Option<Listing> {
     let Declared { commands, parameters, scripts, renewal, manner, counts_entries } = declared;
 
     let known = scripts.iter().map(|(_, name, source)| (name.clone(), source.clone())).collect();
-    // Whether every name that is given has been read: the title of a renewal gives none.
+    // If a declaration failed to parse, suppress errors about undefined names. A `renew` header declares none.
     let gives_none = |error: &ListingError| matches!(error.problem, Problem::Interval { .. } | Problem::NothingToRenew);
     let mut names_are_known = errors.iter().all(gives_none);
     let mut parser =
@@ -121,7 +119,7 @@ fn read(text: &str, errors: &mut Vec<ListingError>) -> Option<Listing> {
         sections[slot(section)] = LineRange { from: from as u16, to: lines.len() as u16 };
     }
 
-    // A line that could not be read may have called one.
+    // Report unused scripts only if every line parsed, since an invalid line may call one.
     if errors.is_empty() {
         let calls = |part: &Part, source: &Arc<str>| match part {
             Part::Script(called) | Part::ScriptHash(called, _) => Arc::ptr_eq(called, source),
@@ -141,7 +139,7 @@ fn read(text: &str, errors: &mut Vec<ListingError>) -> Option<Listing> {
 }
 
 impl<'a> Declared<'a> {
-    /// Takes in a section. What is wrong with its title does not keep its lines from being read.
+    /// Adds a section. Its body is kept even if the renewal interval is invalid, so that more errors can be reported.
     fn take(&mut self, block: Block<'a>, errors: &mut Vec<ListingError>) -> Result<(), ListingError> {
         let (header, title) = (block.header, block.title);
         let repeated = || header.error(title, Problem::Repeated { name: title.to_owned() });
@@ -181,17 +179,18 @@ impl<'a> Declared<'a> {
     }
 }
 
-/// What a section's title begins with.
 const TITLES: [&str; 6] = ["acquire", "release", "renew", "check", "parameters", "script"];
 
-/// Cuts the text at its headers: the lines with the least indentation. Comments and blank lines are left out, except in scripts; so is what stands
-/// below no header. A title that is not written as one begins its section all the same.
+/// Splits the text at its section headers, which are the least indented lines.
+///
+/// Drops lines outside any section, and comments and blank lines outside scripts. A recognizable header with the wrong
+/// indentation or punctuation is reported but still starts a section.
 fn blocks<'a>(text: &'a str, errors: &mut Vec<ListingError>) -> Vec<Block<'a>> {
     let raws = text.lines().zip(1..).map(|(text, number)| Raw { number, text: text.trim_end() });
     let says = |raw: &Raw| !raw.text.is_empty() && !raw.text.trim_start().starts_with('#');
     let margin = raws.clone().filter(says).map(Raw::indent).min().unwrap_or(0);
     let mut blocks: Vec<Block> = Vec::new();
-    // Whether the last header was none.
+    // Set after an invalid header, to skip its body without further errors.
     let mut is_homeless = false;
     for raw in raws {
         let in_script = !is_homeless && blocks.last().is_some_and(|block| is_script(block.title));
@@ -227,13 +226,12 @@ fn blocks<'a>(text: &'a str, errors: &mut Vec<ListingError>) -> Vec<Block<'a>> {
     blocks
 }
 
-/// The first character of a line that a Chinese keyboard writes where a colon or a comma should be.
+/// Returns an error if the line has an unquoted full-width colon or comma.
 fn full_width(raw: Raw) -> Option<ListingError> {
     let at = find_outside(raw.text, "：").or_else(|| find_outside(raw.text, "，"))?;
     Some(raw.error(&raw.text[at..], Problem::FullWidth))
 }
 
-/// A line without the comment that ends it.
 fn uncommented(line: &str) -> &str {
     find_outside(line, " #").map_or(line, |end| line[..end].trim_end())
 }
@@ -242,7 +240,7 @@ fn is_script(title: &str) -> bool {
     title.split_whitespace().next() == Some("script")
 }
 
-/// The release of a lock that its process enters more than once.
+/// The `release` header of a reentrant lock.
 const COUNTING: &str = "release, counting entries";
 
 fn section(block: &Block) -> Result<Section, ListingError> {
@@ -260,13 +258,13 @@ fn section(block: &Block) -> Result<Section, ListingError> {
     section.ok_or_else(|| {
         let found = block.title.to_owned();
         let first = block.title.split_whitespace().next().unwrap_or_default();
-        // A script has a title of its own, but no name then.
+        // Do not suggest "script" for a script header that only lacks its name.
         let nearest = nearest(first, TITLES).filter(|_| first != "script");
         block.header.error(block.title, Problem::UnknownSection { found, nearest })
     })
 }
 
-/// How often to renew, and what else is said of the timer.
+/// Parses the interval and the optional mode in a `renew` header.
 fn interval(block: &Block) -> Result<(RenewalTiming, RenewalManner), ListingError> {
     let found = block.title.strip_prefix("renew").unwrap_or_default().trim();
     let wrong = || block.header.error(block.title, Problem::Interval { found: found.to_owned() });
@@ -287,7 +285,7 @@ fn interval(block: &Block) -> Result<(RenewalTiming, RenewalManner), ListingErro
     Ok((RenewalTiming::Every(span), manner))
 }
 
-/// The parameters, as far as they can be read.
+/// Returns the valid parameters and appends an error for each invalid one.
 fn parse_parameters(body: &[Raw], errors: &mut Vec<ListingError>) -> Vec<(String, Value)> {
     let mut parameters = Vec::new();
     for raw in body {
@@ -334,14 +332,15 @@ fn parse_script(block: &Block, name: &str) -> Result<Arc<str>, ListingError> {
     Ok(source.into())
 }
 
-/// Whether a text can name a reply, a parameter or a script.
+/// Returns whether `text` is a valid variable, parameter or script name.
 pub(super) fn is_name(text: &str) -> bool {
     let mut chars = text.chars();
     chars.next().is_some_and(|first| first.is_ascii_lowercase())
         && chars.all(|char| char.is_ascii_lowercase() || char.is_ascii_digit() || char == '_')
 }
 
-/// Whether a name already stands for something in every listing.
+/// Returns whether `name` is reserved for a built-in placeholder.
 pub(super) fn is_reserved(name: &str) -> bool {
     ["key", "token", "client", "ttl", "ttl_ms", "ttl_s", "now", "now_ms", "until", "until_ms"].contains(&name)
 }
+//@ MOST_CHARACTERS MAX_BYTES, Raw SourceLine, raws lines, piece fragment, problem kind, Declared Declarations, manner renewal_mode, counts_entries reentrant, read parse_with_recovery, whole start, read.wrong error, interval.wrong invalid, gives_none declares_no_name, may_follow may_be_cascading, names_key uses_key, is_of_the_lock accesses_lock, is_whole all_parsed, kept variables, take add_section, is_idle is_empty_renewal, TITLES SECTION_KEYWORDS, says has_content, is_homeless skipping, is_inside is_indented, full_width check_full_width, uncommented strip_comment, COUNTING REENTRANT_RELEASE, interval parse_renew_header, interval.part divisor, word argument, listing definition, most max

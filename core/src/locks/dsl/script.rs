@@ -1,11 +1,11 @@
-//! Whether a script is Lua at all; what it does is its server's business.
+//! Checks the syntax of Lua scripts.
 
 use omnilua::{Lua, LuaVersion};
 
-/// Compiles a script as Redis does, without running it.
+/// Compiles a script as Lua 5.1, the version that Redis embeds, without running it.
 ///
 /// # Errors
-/// The line of the script, from 1, and what Lua says is wrong.
+/// Returns the 1-based line number within the script and the compiler's message.
 pub(super) fn check(source: &str) -> Result<(), (u32, String)> {
     let Ok(lua) = Lua::try_new_versioned(LuaVersion::V51) else { return Ok(()) };
     let Err(error) = lua.load(source).set_name("@script").into_function() else { return Ok(()) };
@@ -14,3 +14,4 @@ pub(super) fn check(source: &str) -> Result<(), (u32, String)> {
     let Some((line, message)) = place.split_once(':') else { return Err((1, text)) };
     Err((line.trim().parse().unwrap_or(1), message.trim().to_owned()))
 }
+//@ place location

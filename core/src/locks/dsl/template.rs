@@ -1,19 +1,19 @@
-//! A word with placeholders: `{key}:fence`.
+//! Strings with placeholders, such as `{key}:fence`.
 
 use std::sync::Arc;
 
-/// A word of a command, or a text that a reply is compared with.
+/// A command argument or pattern operand that may contain placeholders.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Word(Box<[Part]>);
 
-/// A piece of a word.
+/// A segment of a [`Template`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Part {
-    /// Text as it stands.
+    /// Literal text.
     Text(Box<str>),
     /// `{key}`: the lock's key.
     Key,
-    /// `{token}`: what marks this acquisition.
+    /// `{token}`: the owner token of this acquisition.
     Token,
     /// `{client}`: the client's name.
     Client,
@@ -21,33 +21,33 @@ pub enum Part {
     TtlMillis,
     /// `{ttl_s}`: the lease in whole seconds.
     TtlSeconds,
-    /// `{now_ms}`: what the client's wall clock shows when the line is sent or its reply is judged, in milliseconds.
+    /// `{now_ms}`: the client's wall-clock time in milliseconds when the command is sent or its reply is matched.
     NowMillis,
-    /// `{until_ms}`: what the client's wall clock will show when a lease that begins with this try ends, in milliseconds.
+    /// `{until_ms}`: the client's wall-clock time at the start of this attempt plus the TTL, in milliseconds.
     UntilMillis,
-    /// `{name}`: a reply that an earlier line kept, by its index.
+    /// `{name}`: a reply saved by an earlier line, by variable index.
     Kept(u8),
-    /// A parameter of the listing, by its index.
+    /// A declared parameter, by index.
     Parameter(u8, Unit),
-    /// `@name`: a whole Lua script.
+    /// `@name`: the source of a Lua script.
     Script(Arc<str>),
-    /// `@name` after `EVALSHA`: the script's SHA-1 in hexadecimal; the script itself beside it.
+    /// `@name` after `EVALSHA`: the script's source and its hexadecimal SHA-1. Only the hash is sent.
     ScriptHash(Arc<str>, Box<str>),
 }
 
-/// How a parameter is written into a word.
+/// The unit in which a parameter is rendered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Unit {
-    /// A number or a word, as it is.
+    /// No unit, for values other than durations.
     Plain,
-    /// A span in milliseconds.
+    /// Milliseconds (suffix `_ms`).
     Millis,
-    /// A span in whole seconds.
+    /// Whole seconds (suffix `_s`).
     Seconds,
 }
 
 impl Part {
-    /// Whether it follows from the client's clock.
+    /// Returns whether the value depends on the client's wall clock.
     pub fn is_clock(&self) -> bool {
         matches!(self, Part::NowMillis | Part::UntilMillis)
     }
@@ -58,8 +58,9 @@ impl Word {
         Word(parts.into())
     }
 
-    /// The pieces, in order.
+    /// Returns the segments in order.
     pub fn parts(&self) -> &[Part] {
         &self.0
     }
 }
+//@ Word Template, Kept Variable

@@ -21,14 +21,14 @@ script release:
     return 0
 ";
 
-/// The messages and the hints, or what a correct listing would have.
+/// Parses `text` and formats its errors and hints, or its line count if it is valid.
 fn complaint(text: &str) -> String {
     let told = |error: &ListingError| match error.hint() {
         Some(hint) => format!("{error}; hint: {}", hint.en),
         None => error.to_string(),
     };
     match Listing::parse(text) {
-        Ok(listing) => format!("fine: {} lines", listing.lines.len()),
+        Ok(listing) => format!("ok: {} lines", listing.lines.len()),
         Err(errors) => errors.iter().map(told).collect::<Vec<_>>().join("\n"),
     }
 }
@@ -50,12 +50,12 @@ script release:
     return redis.call('DEL', KEYS[1]))
 ";
     expect![[r#"
-        line 2, column 13: "soon" is no value for a parameter: write a whole number or a span such as `100ms`
-        line 3, column 1: unknown section "aquire": sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: did you mean "acquire"?
+        line 2, column 13: invalid parameter value "soon"; expected an integer or a duration such as `100ms`
+        line 3, column 1: unknown section "aquire"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: did you mean "acquire"?
         line 7, column 11: unknown command "GTE"; hint: did you mean "GET"?
-        line 9, column 1: "evry 3s" is not an interval: write `renew every {ttl}/3:` or `renew every 2s:`
-        line 10, column 43: unknown outcome "lots": allowed here are next, done, ignore, retry, lost, stop; hint: did you mean "lost"?
-        line 12, column 5: this is not Lua 5.1: '<eof>' expected near ')'"#]].assert_eq(&complaint(text));
+        line 9, column 1: invalid renewal interval "evry 3s"; use `renew every {ttl}/3:` or `renew every 2s:`
+        line 10, column 43: unknown outcome "lots"; expected one of next, done, ignore, retry, lost, stop; hint: did you mean "lost"?
+        line 12, column 5: Lua 5.1 syntax error: '<eof>' expected near ')'"#]].assert_eq(&complaint(text));
 }
 
 #[test]
@@ -69,21 +69,21 @@ check
     GETT {key}
 ";
     expect![[r#"
-        line 1, column 8: this is a full-width character: write `:` or `,`
-        line 2, column 48: this is a full-width character: write `:` or `,`
-        line 3, column 3: this line belongs to no section: sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section's name stands at the start of its line and ends with `:`; its lines are indented
+        line 1, column 8: full-width punctuation; use ASCII `:` or `,`
+        line 2, column 48: full-width punctuation; use ASCII `:` or `,`
+        line 3, column 3: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
         line 4, column 5: unknown command "DLE"; hint: did you mean "DEL"?
-        line 5, column 1: this line belongs to no section: sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section's name stands at the start of its line and ends with `:`; its lines are indented
+        line 5, column 1: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
         line 6, column 5: unknown command "GETT"; hint: did you mean "GET"?"#]].assert_eq(&complaint(text));
     expect![[r#"
-        line 1, column 1: a listing needs a section `acquire:` (it may be empty)
-        line 1, column 1: a listing needs a section `release:` (it may be empty)"#]]
+        line 1, column 1: missing section `acquire:` (it may be empty)
+        line 1, column 1: missing section `release:` (it may be empty)"#]]
     .assert_eq(&complaint("check:\n    GET {key} -> *: next\n"));
     expect![[r#"
-        line 2, column 9: "foo" is no value for a parameter: write a whole number or a span such as `100ms`
-        line 3, column 8: "" is no value for a parameter: write a whole number or a span such as `100ms`
-        line 4, column 5: "ttl" cannot be a name here: use small letters, digits and _, and no name that is taken
-        line 5, column 1: unknown section "script": sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`"#]].assert_eq(&complaint("parameters:\n    x = foo\n    y =\n    ttl = 5s\nscript:\n    return 1\n"));
+        line 2, column 9: invalid parameter value "foo"; expected an integer or a duration such as `100ms`
+        line 3, column 8: invalid parameter value ""; expected an integer or a duration such as `100ms`
+        line 4, column 5: invalid name "ttl"; choose an unused name of lowercase letters, digits and underscores
+        line 5, column 1: unknown section "script"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`"#]].assert_eq(&complaint("parameters:\n    x = foo\n    y =\n    ttl = 5s\nscript:\n    return 1\n"));
 }
 
 #[test]
@@ -141,107 +141,107 @@ fn a_typo_is_shown_at_its_place_with_what_is_allowed() {
     let mut log = String::new();
     for (from, to) in changes {
         let text = WELL_FORMED.replacen(from, to, 1);
-        assert!(from.is_empty() || text != WELL_FORMED, "{from} is there");
+        assert!(from.is_empty() || text != WELL_FORMED, "{from} is not in the sample");
         let change = format!("{from} -> {to}").replace('\n', "\\n");
         let _ = writeln!(log, "{change}\n    {}", complaint(&text));
     }
     expect![[r#"
          -> 
-            fine: 3 lines
+            ok: 3 lines
         acquire: -> aquire:
-            line 1, column 1: unknown section "aquire": sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: did you mean "acquire"?
+            line 1, column 1: unknown section "aquire"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: did you mean "acquire"?
         acquire: -> acquire
-            line 1, column 1: this line belongs to no section: sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section's name stands at the start of its line and ends with `:`; its lines are indented
+            line 1, column 1: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
         acquire: -> get:
-            line 1, column 1: unknown section "get": sections are `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`
+            line 1, column 1: unknown section "get"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`
         release:\n -> acquire:\n
-            line 3, column 1: "acquire" is here for the second time
+            line 3, column 1: duplicate section "acquire"
         release:\n    EVAL ->     EVAL
-            line 1, column 1: a listing needs a section `release:` (it may be empty)
+            line 1, column 1: missing section `release:` (it may be empty)
         SET {key} -> SETT {key}
             line 2, column 5: unknown command "SETT"; hint: did you mean "SET"?
         SET {key} -> set {key}
-            line 2, column 5: a command is written in capitals, not "set"; hint: did you mean "SET"?
+            line 2, column 5: command "set" must be uppercase; hint: did you mean "SET"?
         SET {key} -> LOCK {key}
             line 2, column 5: unknown command "LOCK"
         SET {key} -> BRPOP {key}
-            line 2, column 5: BRPOP is not for a listing: it sends commands that read or change keys, waits for no message and administers no server
+            line 2, column 5: BRPOP is not supported; a lock definition can read and write keys, but cannot wait for messages or administer the server
         SET {key} -> value == SET {key}
-            line 2, column 11: a line is a command, and "==" is none; hint: a reply is kept with `value = GET {key}`, and compared behind the command: `GET {key} -> {token}: next, *: lost`
+            line 2, column 11: unexpected "=="; each line must be a single command; hint: save a reply with `value = GET {key}`, or branch on it with `GET {key} -> {token}: next, *: lost`
         SET {key} -> if SET {key}
-            line 2, column 5: a line is a command, and "if" is none; hint: a reply is kept with `value = GET {key}`, and compared behind the command: `GET {key} -> {token}: next, *: lost`
+            line 2, column 5: unexpected "if"; each line must be a single command; hint: save a reply with `value = GET {key}`, or branch on it with `GET {key} -> {token}: next, *: lost`
         SET {key} -> SET {kye}
-            line 2, column 10: nothing is called {kye} here: allowed are {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}; hint: did you mean "{key}"?
+            line 2, column 10: unknown placeholder {kye}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}; hint: did you mean "{key}"?
         SET {key} -> SET {key
-            line 2, column 9: `{` and `}` come in pairs
+            line 2, column 9: unmatched `{` or `}`
         SET {key} -> SET key}
-            line 2, column 12: `{` and `}` come in pairs
+            line 2, column 12: unmatched `{` or `}`
         SET {key} -> SET "{key}
-            line 2, column 9: this quote is never closed
+            line 2, column 9: unterminated string
         SET {key} -> token = SET {key}
-            line 2, column 5: "token" cannot be a name here: use small letters, digits and _, and no name that is taken
+            line 2, column 5: invalid name "token"; choose an unused name of lowercase letters, digits and underscores
         SET {key} -> Fence = SET {key}
-            line 2, column 5: "Fence" cannot be a name here: use small letters, digits and _, and no name that is taken
+            line 2, column 5: invalid name "Fence"; choose an unused name of lowercase letters, digits and underscores
         SET {key} {token} NX PX {ttl_ms} -> 
-            line 2, column 7: a line needs a command
+            line 2, column 7: expected a command
         {ttl_ms}  -> -> {ttl}  ->
-            line 2, column 30: {ttl} is a span of time and needs a unit: write {ttl_ms} or {ttl_s}
+            line 2, column 30: {ttl} is a duration and needs a unit; use {ttl_ms} or {ttl_s}
         {ttl_ms}  -> -> {fence}  ->
-            line 2, column 30: nothing is called {fence} here: allowed are {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}
+            line 2, column 30: unknown placeholder {fence}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}
         -> -> =>
-            line 2, column 39: after `->` come pairs of `pattern: outcome`, not "=>"
+            line 2, column 39: expected `-> pattern: outcome, ...`, found "=>"
         OK: next -> OK next
-            line 2, column 42: after `->` come pairs of `pattern: outcome`, not "OK next"
+            line 2, column 42: expected `-> pattern: outcome, ...`, found "OK next"
         OK: next -> ok: next
-            line 2, column 42: "ok" matches no reply: patterns are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`; hint: did you mean "OK"?
+            line 2, column 42: invalid reply pattern "ok"; valid forms are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`; hint: did you mean "OK"?
         OK: next -> Nil: next
-            line 2, column 42: "Nil" matches no reply: patterns are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`; hint: did you mean "nil"?
+            line 2, column 42: invalid reply pattern "Nil"; valid forms are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`; hint: did you mean "nil"?
         OK: next -> OK: nxt
-            line 2, column 46: unknown outcome "nxt": allowed here are next, done, ignore, retry, refused, release then retry, release then refused; hint: did you mean "next"?
+            line 2, column 46: unknown outcome "nxt"; expected one of next, done, ignore, retry, refused, release then retry, release then refused; hint: did you mean "next"?
         OK: next -> OK: lost
-            line 2, column 46: "lost" means nothing in `acquire`: allowed here are next, done, ignore, retry, refused, release then retry, release then refused
+            line 2, column 46: outcome "lost" is not allowed in `acquire`; expected one of next, done, ignore, retry, refused, release then retry, release then refused
         OK: next -> OK: release than retry
-            line 2, column 46: unknown outcome "release than retry": allowed here are next, done, ignore, retry, refused, release then retry, release then refused; hint: did you mean "release then retry"?
+            line 2, column 46: unknown outcome "release than retry"; expected one of next, done, ignore, retry, refused, release then retry, release then refused; hint: did you mean "release then retry"?
         OK: next -> *: next
-            line 2, column 51: "nil" can never match: an earlier pattern takes everything that it would
+            line 2, column 51: unreachable pattern "nil"; an earlier pattern already covers it
         nil: retry -> nil: retry,
-            line 2, column 63: after `->` come pairs of `pattern: outcome`, not ""
+            line 2, column 63: expected `-> pattern: outcome, ...`, found ""
         nil: retry -> error | error OOM: retry
-            line 2, column 60: "error OOM" can never match: an earlier pattern takes everything that it would
+            line 2, column 60: unreachable pattern "error OOM"; an earlier pattern already covers it
         nil: retry -> error oom: retry
-            line 2, column 52: "error oom" matches no reply: patterns are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
+            line 2, column 52: invalid reply pattern "error oom"; valid forms are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
         nil: retry -> else: retry
-            line 2, column 52: "else" matches no reply: patterns are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
+            line 2, column 52: invalid reply pattern "else"; valid forms are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
         nil: retry -> >=many: retry
-            line 2, column 52: ">=many" matches no reply: patterns are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
+            line 2, column 52: invalid reply pattern ">=many"; valid forms are `1`, `>=1`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
         1: next, 0: lost -> 1: next, 0: retry
-            line 4, column 54: "retry" means nothing in `release`: allowed here are next, done, ignore, lost
+            line 4, column 54: outcome "retry" is not allowed in `release`; expected one of next, done, ignore, lost
         1: next, 0: lost -> 1: next, 0: stop
-            line 4, column 54: "stop" means nothing in `release`: allowed here are next, done, ignore, lost
+            line 4, column 54: outcome "stop" is not allowed in `release`; expected one of next, done, ignore, lost
         @release -> @relaese
-            line 4, column 11: there is no `script relaese:`; hint: did you mean "@release"?
+            line 4, column 11: script "relaese" is not defined; hint: did you mean "@release"?
         @release 1 -> 'return 1' 1
-            line 4, column 10: words with spaces are put in double quotes
+            line 4, column 10: use double quotes for arguments that contain spaces
             PEXPIRE {key} {ttl_ms}\n -> 
-            line 5, column 1: a renewal needs a line that extends the lease
+            line 5, column 1: the `renew` section needs at least one command
         {ttl}/3 -> {ttl}/1
-            line 5, column 1: "every {ttl}/1" is not an interval: write `renew every {ttl}/3:` or `renew every 2s:`
+            line 5, column 1: invalid renewal interval "every {ttl}/1"; use `renew every {ttl}/3:` or `renew every 2s:`
         {ttl}/3 -> soon
-            line 5, column 1: "every soon" is not an interval: write `renew every {ttl}/3:` or `renew every 2s:`
+            line 5, column 1: invalid renewal interval "every soon"; use `renew every {ttl}/3:` or `renew every 2s:`
         renew every {ttl}/3 -> renew
-            line 5, column 1: "" is not an interval: write `renew every {ttl}/3:` or `renew every 2s:`
+            line 5, column 1: invalid renewal interval ""; use `renew every {ttl}/3:` or `renew every 2s:`
         script release: -> script Release:
-            line 8, column 8: "Release" cannot be a name here: use small letters, digits and _, and no name that is taken
+            line 8, column 8: invalid name "Release"; choose an unused name of lowercase letters, digits and underscores
          then\n ->  do\n
-            line 9, column 5: this is not Lua 5.1: 'then' expected near 'do'
+            line 9, column 5: Lua 5.1 syntax error: 'then' expected near 'do'
             return 0\n ->     return 0 0\n
-            line 12, column 5: this is not Lua 5.1: '<eof>' expected near '0'
+            line 12, column 5: Lua 5.1 syntax error: '<eof>' expected near '0'
         release:\n -> parameters:\n    key = 1\nrelease:\n
-            line 4, column 5: "key" cannot be a name here: use small letters, digits and _, and no name that is taken
+            line 4, column 5: invalid name "key"; choose an unused name of lowercase letters, digits and underscores
         release:\n -> parameters:\n    replicas = many\nrelease:\n
-            line 4, column 16: "many" is no value for a parameter: write a whole number or a span such as `100ms`
+            line 4, column 16: invalid parameter value "many"; expected an integer or a duration such as `100ms`
         release:\n -> parameters:\n    replicas\nrelease:\n
-            line 4, column 5: "replicas" is no value for a parameter: write a whole number or a span such as `100ms`
+            line 4, column 5: invalid parameter value "replicas"; expected an integer or a duration such as `100ms`
     "#]].assert_eq(&log);
 }
 
@@ -249,12 +249,12 @@ fn a_typo_is_shown_at_its_place_with_what_is_allowed() {
 fn what_the_scenario_decides_is_not_written_as_a_number_or_a_name() {
     let listing = |command: &str| complaint(&format!("acquire:\n  {command} -> *: next  # as in our code\nrelease:\n"));
     expect![[r#"
-        line 2, column 21: the lease is the scenario's: write {ttl_ms} instead of 30000; hint: and in the scenario, under [lock]: ttl = "30000ms"
-        fine: 1 lines
-        line 2, column 16: the lease is the scenario's: write {ttl_s} instead of 30; hint: and in the scenario, under [lock]: ttl = "30s"
-        fine: 1 lines
-        line 2, column 15: the lease is the scenario's: write {ttl_s} instead of 30; hint: and in the scenario, under [lock]: ttl = "30s"
-        line 2, column 3: `acquire` never names the lock's key: write {key} where your code has it"#]].assert_eq(
+        line 2, column 21: hard-coded TTL; replace 30000 with {ttl_ms}; hint: set the TTL in the scenario's [lock] table: ttl = "30000ms"
+        ok: 1 lines
+        line 2, column 16: hard-coded TTL; replace 30 with {ttl_s}; hint: set the TTL in the scenario's [lock] table: ttl = "30s"
+        ok: 1 lines
+        line 2, column 15: hard-coded TTL; replace 30 with {ttl_s}; hint: set the TTL in the scenario's [lock] table: ttl = "30s"
+        line 2, column 3: section `acquire` does not use the lock's key; write the key as {key}"#]].assert_eq(
         &[
             "SET {key} x NX PX 30000",
             "SET {key} x EX {ttl_s}",
@@ -276,10 +276,10 @@ fn a_parameter_is_written_with_the_unit_that_it_needs() {
         ))
     };
     expect![[r#"
-        fine: 2 lines
-        line 5, column 13: {limit} is a span of time and needs a unit: write {limit_ms} or {limit_s}
-        line 5, column 9: {n} is a number and has no unit: write {n}
-        line 5, column 9: nothing is called {m} here: allowed are {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(listing).join("\n"));
+        ok: 2 lines
+        line 5, column 13: {limit} is a duration and needs a unit; use {limit_ms} or {limit_s}
+        line 5, column 9: {n} is an integer and takes no unit; use {n}
+        line 5, column 9: unknown placeholder {m}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(listing).join("\n"));
 }
 
 #[test]
@@ -288,7 +288,7 @@ fn a_reply_is_known_by_its_name_only_where_it_has_come() {
         "acquire:\n  fence = INCR {key}:fence\n  SET {key} {fence}\nrelease:\n  old = GET {key}\n  ECHO {old}\n";
     assert!(Listing::parse(in_order).is_ok_and(|listing| listing.fences()));
     let elsewhere = "acquire:\nrelease:\n  old = GET {key}\ncheck:\n  ECHO {old}\n";
-    expect!["line 5, column 9: nothing is called {old} here: allowed are {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}"]
+    expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}"]
         .assert_eq(&complaint(elsewhere));
 }
 
@@ -297,10 +297,10 @@ fn a_reply_that_alone_says_whether_the_lock_was_free_is_looked_at_or_ignored_on_
     let listing = |line: &str| format!("acquire:\n    {line}\nrelease:\n    DEL {{key}}\n");
     for line in ["SET {key} {token} NX PX {ttl_ms}", "SETNX {key} {token}", "UPDATE locks SET locked_by = '{token}'"] {
         let unheeded = complaint(&listing(line));
-        assert!(unheeded.contains("nobody looks at the reply") && unheeded.contains("`-> *: ignore`"), "{unheeded}");
+        assert!(unheeded.contains("is not checked") && unheeded.contains("`-> *: ignore`"), "{unheeded}");
         assert!(Listing::parse(&listing(&format!("{line} -> *: ignore"))).is_ok(), "{line}");
     }
-    assert!(Listing::parse(&listing("SET {key} {token}")).is_ok(), "it sets the key in any case");
+    assert!(Listing::parse(&listing("SET {key} {token}")).is_ok(), "an unconditional SET needs no check");
 }
 
 #[test]
@@ -308,7 +308,7 @@ fn lua_nested_beyond_reason_is_an_error_and_no_crash() {
     for unit in ["(", "{", "-", "f(", "if x then ", "x = function() "] {
         let script = unit.repeat(15_000 / unit.len());
         let text = format!("acquire:\n  EVAL @s 1 {{key}}\nrelease:\nscript s:\n  x = {script}\n");
-        let errors = Listing::parse(&text).expect_err("it is too deep");
+        let errors = Listing::parse(&text).expect_err("the nesting is too deep");
         assert!(matches!(errors[..], [ListingError { problem: Problem::Lua { .. }, .. }]), "{unit}");
     }
 }
@@ -407,7 +407,7 @@ fn every_shipped_listing_says_what_it_is() {
 fn every_whole_listing_of_the_documentation_parses() {
     for page in [include_str!("../../../../docs/listing.md"), include_str!("../../../../docs/zh/listing.md")] {
         let blocks = page.split("```text\n").skip(1).filter_map(|block| block.split("```").next());
-        // A listing inside a scenario is read with it, where the scenario is played.
+        // Definitions embedded in a scenario are covered by the scenario tests.
         let is_whole = |block: &&str| {
             block.contains("acquire:") && block.contains("release:") && !block.contains("listing = \"\"\"")
         };
@@ -423,12 +423,12 @@ fn every_whole_listing_of_the_documentation_parses() {
 
 proptest! {
     #[test]
-    fn no_text_makes_the_parser_panic(text in "\\PC{0,200}") {
+    fn arbitrary_text_never_panics(text in "\\PC{0,200}") {
         let _ = Listing::parse(&text);
     }
 
     #[test]
-    fn no_change_of_a_listing_makes_the_parser_panic(at in 0_usize..400, cut in 0_usize..30, insert in "[ -~\n{}\"@:>|,]{0,6}") {
+    fn mutated_definition_never_panics(at in 0_usize..400, cut in 0_usize..30, insert in "[ -~\n{}\"@:>|,]{0,6}") {
         let chars: Vec<char> = WELL_FORMED.chars().collect();
         let at = at.min(chars.len());
         let end = (at + cut).min(chars.len());
@@ -439,3 +439,4 @@ proptest! {
         }
     }
 }
+//@ complaint diagnostics, told format_error, unheeded message, is_whole is_complete, whole complete, promises guarantees, words args, word argument, everything_that_is_wrong_is_told_at_once_and_nothing_that_only_follows reports_all_errors_except_cascading_ones, a_title_that_is_not_written_as_one_keeps_its_lines recovers_from_malformed_headers, a_typo_is_shown_at_its_place_with_what_is_allowed errors_show_the_position_and_valid_alternatives, what_the_scenario_decides_is_not_written_as_a_number_or_a_name rejects_hard_coded_ttls_and_keys, a_parameter_is_written_with_the_unit_that_it_needs only_duration_parameters_take_a_unit, a_reply_is_known_by_its_name_only_where_it_has_come variables_are_scoped_to_their_section, a_reply_that_alone_says_whether_the_lock_was_free_is_looked_at_or_ignored_on_purpose conditional_writes_must_be_checked_or_explicitly_ignored, lua_nested_beyond_reason_is_an_error_and_no_crash deeply_nested_lua_is_rejected_without_crashing, indentation_that_a_file_adds_changes_nothing_but_the_place uniform_indentation_only_shifts_error_columns, words_keep_their_quotes_braces_and_escapes parses_quotes_braces_and_escapes, every_shipped_listing_says_what_it_is built_in_locks_have_the_expected_guarantees_and_parameters, every_whole_listing_of_the_documentation_parses documentation_examples_parse, kind spec, listing definition, waits is_waiting, ends expires_at, written format_request

@@ -1,4 +1,4 @@
-//! What never changes while an etcd client lives: its parameters, made ready, and its commands.
+//! The configuration and commands of an etcd client.
 
 use crate::history::{Code, Phase, Section};
 use crate::locks::single_service::{Inquiry, Terms};
@@ -6,33 +6,33 @@ use crate::locks::{Identity, Params};
 use crate::time::Span;
 use crate::wire::Command;
 
-/// The lock as a person reads it; the lines that [`Question::line`] names are its lines.
+/// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
 pub(super) const CODE: &str = include_str!("etcd.txt");
 
-/// What the cluster is asked.
+/// A request to etcd.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Question {
-    /// For a lease.
+    /// Create a lease.
     Grant,
-    /// To put the own key behind all others, and who is first.
+    /// Add the client's key to the queue and read the head of the queue.
     Enter,
-    /// Who is just ahead.
+    /// Find the key immediately ahead of the client's.
     Ahead,
-    /// To say when that key is gone.
+    /// Wait for the predecessor to be deleted.
     Watch,
-    /// Whether the own key is still there, after the wait.
+    /// Verify that the client's key still exists after waiting.
     Reread,
-    /// To start the lease anew.
+    /// Renew the lease.
     Keep,
-    /// For another lease, while the caller works on: the old one is over.
+    /// Replace an expired lease in the background (`retake`).
     Regrant,
-    /// The same as [`Question::Enter`], while the caller works on.
+    /// Enqueue with the replacement lease in the background (`retake`).
     Reenter,
-    /// To delete the own key.
+    /// Delete the client's key.
     Leave,
-    /// To end the lease; nobody waits for the answer.
+    /// Revoke the lease. The response is ignored.
     Revoke,
-    /// Whether the own key is still there, because the caller asks.
+    /// Check whether the client's key still exists, on behalf of the application.
     Look,
 }
 
@@ -64,13 +64,13 @@ impl Inquiry for Question {
     }
 }
 
-/// A client's parameters, made ready.
+/// The immutable configuration of an etcd client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setup {
     pub terms: Terms,
-    /// Whether the own key is read again after the wait.
+    /// Whether the client verifies its key after waiting.
     pub reread: bool,
-    /// Whether a holder whose lease is over quietly takes the lock again.
+    /// Whether a holder silently reacquires the lock after its lease has expired.
     pub retake: bool,
 }
 
@@ -119,7 +119,7 @@ impl Setup {
         Command::new(["del", &*self.key(lease)])
     }
 
-    /// Below this stand the keys of all who hold the lock or wait for it.
+    /// Returns the common prefix of the holder's and all waiters' keys.
     fn prefix(&self) -> String {
         format!("{}/", self.terms.params.key)
     }
@@ -128,3 +128,4 @@ impl Setup {
         format!("{}/{lease}", self.terms.params.key)
     }
 }
+//@ Enter Enqueue, Reenter Requeue, Ahead FindPredecessor, Keep KeepAlive, Leave Delete, keep keep_alive, enter enqueue, ahead find_predecessor, below prefix, mine key, Setup Config, Question Operation, Look Check, terms common, CODE PSEUDOCODE

@@ -1,8 +1,10 @@
-//! The lock of etcd's concurrency package: a queue of keys in the order of their creation, each under its client's lease.
+//! The mutex of etcd's `concurrency` package: a queue of keys ordered by creation revision.
 //!
-//! A client takes a lease (its session), puts a key on it, and has the lock when no older key is left; it waits for the one just ahead to go,
-//! so nobody is woken in vain. While it waits and while it holds it keeps the lease alive. After the wait it reads its own key once more:
-//! it may have lost its lease, and its place, while it waited. Source: `client/v3/concurrency` of etcd; issue 11456 for the last look.
+//! A client creates a lease (its session), attaches a key to it, and holds the lock once no older key remains. Each
+//! waiter watches only its predecessor, which avoids a thundering herd. Both waiters and the holder keep their leases
+//! alive. After waiting, a client rereads its key, because its lease may have expired in the meantime.
+//!
+//! Sources: `client/v3/concurrency`, and etcd issue 11456 for the final read.
 
 mod config;
 mod reply;
@@ -19,13 +21,13 @@ use crate::history::{LockEvent, Refusal, Token};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, Reply};
 
-/// A client of the etcd lock. It opens a session for each hold: a lease.
+/// A client of the etcd lock. It creates a lease for each hold.
 pub type Etcd = OneService<Setup>;
 
-/// The key that hangs on a lease.
+/// The client's key in the queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct OwnKey {
-    /// The revision at which it was created; 0: it has not been.
+    /// The key's creation revision, or 0 before it is created.
     revision: u64,
 }
 
@@ -39,7 +41,6 @@ impl Protocol for Setup {
         &self.terms
     }
 
-    /// A session, then the own key.
     fn try_once(client: &mut Etcd, now: LocalTime, attempt: Attempt) {
         let (question, command) = match &client.known {
             None => (Question::Grant, client.setup.grant()),
@@ -51,7 +52,7 @@ impl Protocol for Setup {
     fn acquiring(client: &mut Etcd, now: LocalTime, attempt: Attempt, question: Question, answer: &Answer) {
         let reply = match answer {
             Answer::None(why) => return client.delay(now, attempt, why.clone()),
-            // A put on a lease that is over: the session is gone, and with it the place in the queue.
+            // The lease has expired, which also removed the client from the queue.
             Answer::Reply(reply) if reply.error_code().is_some() => return client.refuse(now, Refusal::Expired),
             Answer::Reply(reply) => reply,
         };
@@ -92,7 +93,7 @@ impl Protocol for Setup {
         }
     }
 
-    /// What stands in the queue goes with its session, unless an outer hold needs it.
+    /// Leaves the queue by revoking the lease, unless an outer hold still uses it.
     fn give_up(client: &mut Etcd, now: LocalTime) {
         client.desk.drop_questions(Question::is_watch);
         if client.hold.is_none() {
@@ -120,7 +121,7 @@ impl Protocol for Setup {
         client.ask_of_session(now, Question::Leave, Setup::delete);
     }
 
-    /// The library deletes its key and looks no further: also where nothing was left to delete, and also where an outer hold needed it.
+    /// Like the real library, this ignores whether the key existed, and even a nested release deletes the key.
     fn releasing(client: &mut Etcd, now: LocalTime, question: Question, answer: &Answer) {
         let Some(mut hold) = client.hold.filter(|_| question == Question::Leave) else { return };
         hold.depth -= 1;
@@ -145,7 +146,7 @@ impl Protocol for Setup {
 }
 
 impl OnSession for Setup {
-    type Own = OwnKey;
+    type Data = OwnKey;
 
     const BEAT: Question = Question::Keep;
     const CLOSE: Question = Question::Revoke;
@@ -158,12 +159,12 @@ impl OnSession for Setup {
         self.revoke(lease)
     }
 
-    /// A lease of which nothing has been heard for as long as it lasts is over. One that retakes asks the cluster instead.
+    /// With `retake`, the client relies on etcd to report expiry instead of timing out locally.
     fn patience(client: &Etcd) -> Option<Span> {
         (!client.setup.retake).then_some(client.setup.terms.params.ttl)
     }
 
-    /// A client that waits finds out when it reads its own key.
+    /// A waiter does not start over. It detects the expiry when it rereads its key.
     fn session_is_over(client: &mut Etcd, now: LocalTime) {
         if client.setup.retake && client.holds() {
             return client.desk.ask(now, Question::Regrant, client.setup.grant());
@@ -173,7 +174,7 @@ impl OnSession for Setup {
     }
 }
 
-/// Nobody stands before the client.
+/// Completes the acquire once the client has reached the head of the queue.
 fn is_first(client: &mut Etcd, now: LocalTime, attempt: Attempt) {
     client.work = Work::Idle;
     let Some(session) = client.known else { return client.refuse(now, Refusal::Expired) };
@@ -186,7 +187,7 @@ fn is_first(client: &mut Etcd, now: LocalTime, attempt: Attempt) {
     client.acquired(attempt, Some(Token::Number(session.own.revision)), valid_for);
 }
 
-/// Another session for a hold whose own is over: if nobody is ahead, the hold goes on as if nothing had been.
+/// Continues to replace an expired lease. If the queue is empty, the application only sees a successful renewal.
 fn retaking(client: &mut Etcd, now: LocalTime, question: Question, answer: &Answer) {
     let held = client.hold.filter(|_| client.holds());
     let (Some(hold), Some(reply)) = (held, answer.ok()) else { return client.lose() };
@@ -209,3 +210,4 @@ fn retaking(client: &mut Etcd, now: LocalTime, question: Question, answer: &Answ
         }
     }
 }
+//@ OwnKey QueueKey, is_first on_queue_head, retaking on_retake_response, place position, ahead predecessor, why reason, answer response, question operation, terms common

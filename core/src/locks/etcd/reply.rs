@@ -1,20 +1,20 @@
-//! What etcd's replies say.
+//! Parses etcd replies. Each function returns `None` if the reply has an unexpected shape.
 
 use crate::wire::Reply;
 
-/// The lease that has just been granted.
+/// Parses the lease ID from a `lease grant` reply.
 pub(super) fn lease(reply: &Reply) -> Option<u64> {
     let Reply::Array(items) = reply else { return None };
     u64::try_from(items.first()?.integer()?).ok()
 }
 
-/// A place in the queue.
+/// A client's position in the queue.
 pub(super) struct Place {
     pub revision: u64,
     pub is_first: bool,
 }
 
-/// The place that a transaction found: the own key has just been put, or was there already.
+/// Parses the reply to the enqueue transaction, which either created the client's key or found that it exists.
 pub(super) fn entered(reply: &Reply) -> Option<Place> {
     let Reply::Array(items) = reply else { return None };
     let [succeeded, mine, first] = &items[..] else { return None };
@@ -25,8 +25,9 @@ pub(super) fn entered(reply: &Reply) -> Option<Place> {
     Some(Place { revision, is_first: key(first)?.1 == revision })
 }
 
-/// A key and the revision of its creation, as `get` shows them.
+/// Parses the key and its creation revision from a `get` reply.
 pub(super) fn key(reply: &Reply) -> Option<(String, u64)> {
     let Reply::Array(items) = reply else { return None };
     Some((items.first()?.text()?, u64::try_from(items.get(2)?.integer()?).ok()?))
 }
+//@ lease parse_lease, Place QueuePosition, entered parse_position, key parse_key, mine client_key

@@ -1,4 +1,4 @@
-//! The etcd lock as a person chooses it.
+//! The description and parameters of the `etcd` lock.
 
 use super::Etcd;
 use super::config::{CODE, Setup};
@@ -10,14 +10,13 @@ use crate::locks::{
 };
 use crate::time::Span;
 
-/// The lock `etcd`.
 pub(in crate::locks) fn kind() -> Kind {
     Kind {
         name: "etcd".into(),
         aliases: &["etcd-lock", "concurrency-mutex"],
         summary: Text::new(
-            "A key under a lease for everybody who wants the lock: the one created first holds it, and its revision is a fencing token.",
-            "想要锁的人各放一个挂在租约上的键：最先创建的持有锁，它的 revision 就是 fencing token。",
+            "Each client creates a key with a lease. The oldest key holds the lock, and its revision is the fencing token.",
+            "每个客户端创建一个绑定租约的键：最早创建者持有锁，其 revision 即防护令牌。",
         ),
         explanation: explanation!("etcd").into(),
         code: CODE.into(),
@@ -46,26 +45,24 @@ fn parameters() -> Vec<Parameter> {
             name: RENEW_EVERY.into(),
             range: Range::Span { least: Span::from_millis(1), most: LONGEST_TTL },
             default: None,
-            summary: Text::new(
-                "From one keep-alive to the next; unless said, a third of the lease.",
-                "两次 keep-alive 的间隔；不写则为租约的三分之一。",
-            ),
+            summary: Text::new("Keep-alive interval. Defaults to TTL/3.", "keep-alive 间隔，默认为 TTL/3。"),
         },
         switch(
             "reread",
             true,
             Text::new(
-                "Whether the own key is read again after the wait; etcd 3.4.3 did not.",
-                "等待结束后是否再读一次自己的键；etcd 3.4.3 不读。",
+                "Verify that the client's key still exists after waiting. etcd 3.4.3 did not.",
+                "等待结束后是否确认自己的键仍然存在；etcd 3.4.3 不做此检查。",
             ),
         ),
         switch(
             "retake",
             false,
             Text::new(
-                "Whether a holder whose lease is over quietly takes the lock again if it is free, as Patroni does with its leader key.",
-                "租约已经结束的持有者，是否在锁空闲时悄悄重新拿锁，就像 Patroni 对待它的 leader 键那样。",
+                "Silently reacquire an expired lock if it is free, as Patroni does with its leader key.",
+                "租约过期后，若锁空闲则静默地重新获取（Patroni 对 leader 键的做法）。",
             ),
         ),
     ]
 }
+//@ kind spec, least min, most max, switch flag

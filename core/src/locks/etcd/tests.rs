@@ -5,7 +5,7 @@ use super::*;
 use crate::locks::test_support::{Stage, array, assert_asks, error};
 use crate::locks::{Input, Value};
 
-fn stage(switches: &[(&str, bool)]) -> Stage {
+fn new_harness(switches: &[(&str, bool)]) -> Stage {
     Stage::new("etcd", |params| {
         for (name, on) in switches {
             params.extra.insert((*name).into(), Value::Switch(*on));
@@ -13,35 +13,25 @@ fn stage(switches: &[(&str, bool)]) -> Stage {
     })
 }
 
-/// The answer to the transaction: the own key has been put at a revision, and this one was created first.
+/// Builds the reply to an enqueue transaction from the revisions of the client's key and of the oldest key.
 fn put(revision: &str, first: &str) -> Reply {
-    Reply::Array(vec![Reply::Integer(1), array(&[revision]).first(), array(&["lock/1", "A-1", first, first])])
+    let revision = Reply::Integer(revision.parse().expect("the revision is an integer"));
+    Reply::Array(vec![Reply::Integer(1), revision, array(&["lock/1", "A-1", first, first])])
 }
 
-trait First {
-    fn first(self) -> Reply;
-}
-
-impl First for Reply {
-    fn first(self) -> Reply {
-        let Reply::Array(mut items) = self else { unreachable!("it is an array") };
-        items.remove(0)
-    }
-}
-
-/// A client that holds the lock since 0, at revision 5.
+/// Returns a harness whose client acquired the lock at time 0 with revision 5.
 fn holding(switches: &[(&str, bool)]) -> Stage {
-    let mut stage = stage(switches);
-    stage.give(Input::Acquire { wait: None }).answer("lease grant", array(&["1", "10"]));
+    let mut stage = new_harness(switches);
+    stage.acquire(None).answer("lease grant", array(&["1", "10"]));
     stage.answer("txn", put("5", "5")).forget_log();
     stage
 }
 
 #[test]
 fn who_is_first_holds_the_lock_and_its_revision_is_the_token() {
-    let mut stage = stage(&[]);
-    stage.give(Input::Acquire { wait: None }).answer("lease grant", array(&["7", "10"])).answer("txn", put("5", "5"));
-    stage.give(Input::Release).answer("del", Reply::Integer(1)).answer("lease revoke", Reply::ok());
+    let mut stage = new_harness(&[]);
+    stage.acquire(None).answer("lease grant", array(&["7", "10"])).answer("txn", put("5", "5"));
+    stage.release().answer("del", Reply::Integer(1)).answer("lease revoke", Reply::ok());
     stage.shows(expect![[r#"
         0s Acquiring
         0s lease grant 10
@@ -56,8 +46,8 @@ fn who_is_first_holds_the_lock_and_its_revision_is_the_token() {
 
 #[test]
 fn who_is_not_first_waits_for_those_ahead_one_by_one_and_then_reads_its_own_key() {
-    let mut stage = stage(&[]);
-    stage.give(Input::Acquire { wait: None }).answer("lease grant", array(&["7", "10"])).answer("txn", put("5", "3"));
+    let mut stage = new_harness(&[]);
+    stage.acquire(None).answer("lease grant", array(&["7", "10"])).answer("txn", put("5", "3"));
     stage.forget_log();
     stage.answer("get lock/ --last-before=5", array(&["lock/3", "C-1", "4", "4"]));
     stage.answer("watch lock/3", array(&["DELETE", "lock/3"]));
@@ -77,14 +67,14 @@ fn who_is_not_first_waits_for_those_ahead_one_by_one_and_then_reads_its_own_key(
 #[test]
 fn a_waiter_whose_own_key_is_gone_is_refused_and_without_the_last_look_it_is_not() {
     let waited = |reread| {
-        let mut stage = stage(&[("reread", reread)]);
-        stage.give(Input::Acquire { wait: None }).answer("lease grant", array(&["7", "10"]));
+        let mut stage = new_harness(&[("reread", reread)]);
+        stage.acquire(None).answer("lease grant", array(&["7", "10"]));
         stage.answer("txn", put("5", "3")).answer("get", array(&["lock/2", "B-1", "3", "3"]));
         stage.answer("watch", array(&["DELETE", "lock/2"])).answer("get", Reply::Nil);
         if reread {
             stage.answer("get lock/7", Reply::Nil);
         }
-        stage.log.lines().last().expect("a line").to_owned()
+        stage.log.lines().last().expect("the line exists").to_owned()
     };
     assert_eq!(waited(true), "0s Refused { why: Expired }");
     assert!(waited(false).starts_with("0s Acquired "), "{}", waited(false));
@@ -92,10 +82,10 @@ fn a_waiter_whose_own_key_is_gone_is_refused_and_without_the_last_look_it_is_not
 
 #[test]
 fn a_lease_is_kept_every_third_of_it_also_while_its_owner_waits() {
-    let mut stage = stage(&[]);
-    stage.give(Input::Acquire { wait: None }).answer("lease grant", array(&["7", "10"])).answer("txn", put("5", "3"));
+    let mut stage = new_harness(&[]);
+    stage.acquire(None).answer("lease grant", array(&["7", "10"])).answer("txn", put("5", "3"));
     stage.answer("get", array(&["lock/2", "B-1", "3", "3"])).forget_log();
-    stage.until(4_000).answer("lease keep-alive", Reply::Integer(10)).until(7_000);
+    stage.advance_to(4_000).answer("lease keep-alive", Reply::Integer(10)).advance_to(7_000);
     stage.shows(expect![[r#"
         3.333333s lease keep-alive 7
         6.666666s lease keep-alive 7
@@ -105,7 +95,7 @@ fn a_lease_is_kept_every_third_of_it_also_while_its_owner_waits() {
 #[test]
 fn a_holder_that_hears_nothing_for_its_whole_lease_takes_the_lock_to_be_lost() {
     let mut stage = holding(&[]);
-    stage.until(4_000).break_off("lease keep-alive").until(20_000);
+    stage.advance_to(4_000).break_off("lease keep-alive").advance_to(20_000);
     stage.shows(expect![[r#"
         3.333333s lease keep-alive 1
         4s ExtendFailed { why: Disconnected }
@@ -118,8 +108,8 @@ fn a_holder_that_hears_nothing_for_its_whole_lease_takes_the_lock_to_be_lost() {
 #[test]
 fn a_holder_that_is_told_that_its_lease_is_over_has_lost_the_lock_and_its_release_is_not_looked_at() {
     let mut stage = holding(&[]);
-    stage.until(4_000).answer("lease keep-alive", error("NotFound")).until(9_000);
-    stage.give(Input::Release).answer("del", Reply::Integer(0));
+    stage.advance_to(4_000).answer("lease keep-alive", error("NotFound")).advance_to(9_000);
+    stage.release().answer("del", Reply::Integer(0));
     stage.shows(expect![[r#"
         3.333333s lease keep-alive 1
         4s Lost
@@ -152,8 +142,8 @@ fn one_that_retakes_goes_on_if_nobody_is_ahead_and_has_lost_if_somebody_is() {
 fn a_second_acquire_finds_its_own_key_and_the_first_release_deletes_it() {
     let mut stage = holding(&[]);
     let own = || array(&["lock/1", "A-1", "5", "5"]);
-    stage.give(Input::Acquire { wait: None }).answer("txn", Reply::Array(vec![Reply::Integer(0), own(), own()]));
-    stage.give(Input::Release).answer("del", Reply::Integer(1)).give(Input::Release).answer("del", Reply::Integer(0));
+    stage.acquire(None).answer("txn", Reply::Array(vec![Reply::Integer(0), own(), own()]));
+    stage.release().answer("del", Reply::Integer(1)).release().answer("del", Reply::Integer(0));
     stage.shows(expect![[r#"
         0s Acquiring
         0s txn if create(lock/1)=0 then put lock/1 A-2 --lease=1 get lock/ --first else get lock/1 get lock/ --first
@@ -171,11 +161,11 @@ fn a_second_acquire_finds_its_own_key_and_the_first_release_deletes_it() {
 #[test]
 fn who_tries_once_or_waits_too_long_leaves_the_queue() {
     let refused = |wait: u64| {
-        let mut stage = stage(&[]);
+        let mut stage = new_harness(&[]);
         stage.give(Input::Acquire { wait: Some(Span::from_millis(wait)) }).answer("lease grant", array(&["7", "10"]));
         stage.answer("txn", put("5", "3"));
         if wait > 0 {
-            stage.answer("get", array(&["lock/2", "B-1", "3", "3"])).until(2_000);
+            stage.answer("get", array(&["lock/2", "B-1", "3", "3"])).advance_to(2_000);
         }
         stage.log.lines().rev().take(2).map(|line| format!("{line}\n")).collect::<String>()
     };
@@ -185,10 +175,10 @@ fn who_tries_once_or_waits_too_long_leaves_the_queue() {
 
 #[test]
 fn a_watch_that_breaks_off_is_asked_for_again() {
-    let mut stage = stage(&[]);
-    stage.give(Input::Acquire { wait: None }).answer("lease grant", array(&["7", "10"])).answer("txn", put("5", "3"));
+    let mut stage = new_harness(&[]);
+    stage.acquire(None).answer("lease grant", array(&["7", "10"])).answer("txn", put("5", "3"));
     stage.answer("get", array(&["lock/2", "B-1", "3", "3"])).forget_log();
-    stage.break_off("watch").until(1_000);
+    stage.break_off("watch").advance_to(1_000);
     let own = array(&["lock/7", "A-1", "5", "5"]);
     stage.answer("txn", Reply::Array(vec![Reply::Integer(0), own, array(&["lock/2", "B-1", "3", "3"])]));
     stage.shows(expect![[r#"
@@ -211,7 +201,7 @@ fn the_lines_that_the_questions_name_are_those_of_the_text() {
         (Question::Grant, "lease grant"),
         (Question::Enter, "txn if"),
         (Question::Ahead, "get {key}/ --last-before"),
-        (Question::Watch, "watch {ahead}"),
+        (Question::Watch, "watch {predecessor}"),
         (Question::Reread, "get {mine}"),
         (Question::Keep, "lease keep-alive"),
         (Question::Leave, "del {mine}"),
@@ -222,3 +212,4 @@ fn the_lines_that_the_questions_name_are_those_of_the_text() {
         assert_asks(CODE, question, words);
     }
 }
+//@ switches flags, own client_key, waited result_after_wait, words prefix, who_is_first_holds_the_lock_and_its_revision_is_the_token oldest_key_holds_the_lock_and_its_revision_is_the_token, who_is_not_first_waits_for_those_ahead_one_by_one_and_then_reads_its_own_key waiter_watches_each_predecessor_then_rereads_its_key, a_waiter_whose_own_key_is_gone_is_refused_and_without_the_last_look_it_is_not waiter_detects_its_expired_key_only_with_reread, a_lease_is_kept_every_third_of_it_also_while_its_owner_waits waiter_renews_its_lease_every_third_of_the_ttl, a_holder_that_hears_nothing_for_its_whole_lease_takes_the_lock_to_be_lost lock_is_lost_after_one_ttl_without_replies, a_holder_that_is_told_that_its_lease_is_over_has_lost_the_lock_and_its_release_is_not_looked_at lease_expiry_loses_the_lock_but_release_still_succeeds, one_that_retakes_goes_on_if_nobody_is_ahead_and_has_lost_if_somebody_is retake_succeeds_only_if_the_lock_is_free, a_second_acquire_finds_its_own_key_and_the_first_release_deletes_it nested_acquire_reuses_the_key_and_nested_release_deletes_it, who_tries_once_or_waits_too_long_leaves_the_queue waiter_leaves_the_queue_at_its_deadline, a_watch_that_breaks_off_is_asked_for_again disconnected_watch_is_retried, a_check_asks_whether_the_own_key_is_there check_reads_the_client_key, why reason, stage harness, question operation, questions operations, the_lines_that_the_questions_name_are_those_of_the_text operations_match_their_pseudocode_lines

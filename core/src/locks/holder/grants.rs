@@ -1,4 +1,4 @@
-//! From what the records show to grants that begin, move and end.
+//! Derives grant events from changes in lock ownership.
 
 use smallvec::SmallVec;
 
@@ -7,21 +7,21 @@ use crate::history::{GrantEnd, GrantEvent, GrantId};
 use crate::time::Time;
 use crate::wire::ClientId;
 
-/// Why the records may have changed.
+/// The cause of a change to a server's records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ChangeCause {
-    /// A command ran; `None`: an operator's.
+    /// A command from the given client, or from an operator if `None`.
     Command(Option<ClientId>),
-    /// Time alone, or a step of the service's clock.
+    /// Expiry, through elapsed time or a jump of the server's clock.
     Expired,
-    /// A failover, a restart without data, an eviction.
+    /// Data loss through a failover, a restart without persistence, or eviction.
     Vanished,
 }
 
-/// Turns successive readings of one lock into its grants.
+/// Tracks the grants of one lock by comparing successive snapshots of its ownership.
 ///
-/// The drivers, simulated and live, call [`observe`](GrantTracker::observe) after every change of a record that the lock's reading looks at,
-/// and [`advance`](GrantTracker::advance) at [`next_end`](GrantTracker::next_end).
+/// A driver calls [`observe`](Self::observe) whenever a record relevant to the lock changes, and
+/// [`advance`](Self::advance) when [`next_expiry`](Self::next_expiry) is reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GrantTracker {
     granted: u32,
@@ -29,17 +29,17 @@ pub struct GrantTracker {
 }
 
 impl GrantTracker {
-    /// The grants that are not over, oldest first.
+    /// Returns the active grants, oldest first.
     pub fn live(&self) -> impl Iterator<Item = (GrantId, &Holding)> {
         self.live.iter().map(|(grant, holding)| (*grant, holding))
     }
 
-    /// When the next grant ends if nothing else happens.
+    /// Returns the earliest expiry time of any active grant.
     pub fn next_end(&self) -> Option<Time> {
         self.live.iter().filter_map(|(_, holding)| holding.ends).min()
     }
 
-    /// Ends the grants whose time is over.
+    /// Ends the grants that have expired by `now`.
     pub fn advance(&mut self, now: Time, out: &mut Vec<GrantEvent>) {
         self.live.retain(|(grant, holding)| {
             let over = holding.ends.is_some_and(|ends| ends <= now);
@@ -50,9 +50,10 @@ impl GrantTracker {
         });
     }
 
-    /// Compares what the records show now with what they showed before: first what ended, then what moved, then what began.
+    /// Compares the current owners with the previous snapshot. Emits ended grants first, then changed expiry times,
+    /// then new grants.
     ///
-    /// A grant whose record is now another node's, but still its holder's, goes on: a failover took the record along.
+    /// A grant continues if a failover moved its record to another node with the same holder.
     pub fn observe(&mut self, now: Time, holdings: &[Holding], cause: ChangeCause, out: &mut Vec<GrantEvent>) {
         self.advance(now, out);
         let same =
@@ -95,6 +96,7 @@ impl GrantTracker {
     }
 }
 
+/// Returns the index of the entry that continues the grant of `old`, if any.
 fn continuation(old: &Holding, fresh: &[Holding]) -> Option<usize> {
     let same_lease = |new: &Holding| new.holder == old.holder && new.mode == old.mode && new.identity == old.identity;
     let carried_over =
@@ -122,7 +124,7 @@ mod tests {
         Holding { holder, mode: Mode::Exclusive, ends: Some(second(ends)), identity: (NodeId(node), created) }
     }
 
-    /// Runs one observation after another and shows what each of them said.
+    /// Feeds the observations to a tracker and returns a log of the resulting events.
     fn told(observations: &[(u64, &[Holding], ChangeCause)]) -> String {
         let mut tracker = GrantTracker::default();
         let mut log = String::new();
@@ -208,3 +210,4 @@ mod tests {
         assert_eq!(tracker.next_end(), None);
     }
 }
+//@ live active, granted grant_count, next_end next_expiry, over expired, fresh unmatched, moved expiry_changes, told event_log, Vanished DataLoss, a_release_ends_a_grant_and_says_whose_command_did_it release_ends_a_grant_and_records_the_releasing_client, a_successor_at_the_very_instant_of_the_end_follows_an_expiry expiry_precedes_a_new_grant_at_the_same_instant, a_failover_carries_a_grant_along_or_loses_it grant_survives_a_failover_only_if_replicated, a_key_that_its_holder_created_anew_is_a_new_grant recreating_the_key_starts_a_new_grant, time_alone_ends_a_grant_at_its_end_and_not_before grant_ends_exactly_at_its_expiry_time, why reason, ends expires_at, holdings owners, holding ownership

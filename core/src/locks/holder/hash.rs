@@ -1,4 +1,4 @@
-//! Who holds a lock whose record is a hash from owner to hold count.
+//! The holder rule for Redisson locks, which store a hash from owner to hold count.
 
 use std::sync::Arc;
 
@@ -9,35 +9,36 @@ use crate::history::Mode;
 use crate::time::Time;
 use crate::wire::{ClientId, NodeId, Record, RecordValue, SharedRecords};
 
-/// Where one of the hashes lives.
+/// The location of a lock's hash.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place {
-    /// The node; `None`: whichever is master.
+    /// The node, or `None` for the current master.
     pub node: Option<NodeId>,
-    /// The key.
+    /// The lock's key.
     pub key: Arc<str>,
 }
 
-/// What the fields of such a hash mean.
+/// The meaning of the fields in a lock's hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Fields {
-    /// Each field is an owner, `A:1`, who excludes all others.
+    /// Each field names an exclusive owner as `client:thread`, such as `A:1`.
     Owners,
-    /// `A:1:write` is a writer. `A:1` is a reader for as long as one of its keys `{lock}:A:1:rwlock_timeout:1` and so on is there.
+    /// `A:1:write` is a writer. `A:1` is a reader while one of its timeout keys, such as `{lock}:A:1:rwlock_timeout:1`,
+    /// exists.
     ReadersAndWriters {
-        /// `A:1` without such a key is a plain lock's owner, who excludes all others; else a reader whose time is over.
+        /// Whether a field without a timeout key is the exclusive owner of a plain lock, rather than an expired reader.
         plain_too: bool,
     },
 }
 
-/// What one hash says of one of its owners.
+/// An owner's lease on a single hash.
 struct Share {
     ends: Option<Time>,
-    /// Where, and as the how-manieth, the hash was created.
+    /// The hash's node and creation sequence number.
     identity: (NodeId, u64),
 }
 
-/// Those who have a field in at least `needed` of the hashes, until the instant at which they no longer do.
+/// Returns the clients that own at least `needed` of the hashes. Ownership ends when fewer than that remain.
 pub(super) fn read(
     now: Time,
     places: &[Place],
@@ -62,7 +63,7 @@ pub(super) fn read(
     }
     let single = places.len() == 1;
     let holdings = held.into_iter().filter(|(_, leases)| leases.len() >= needed).map(|((holder, mode), mut leases)| {
-        // Several hashes are created and lost one by one: only together are they the lease.
+        // A lease that spans several hashes outlives changes to any one of them, so it gets a constant ID.
         let identity = if single { leases[0].identity } else { (NodeId::default(), 0) };
         leases.sort_by_key(|share| std::cmp::Reverse(share.ends.unwrap_or(Time::NEVER)));
         Holding { holder, mode, ends: leases[needed - 1].ends, identity }
@@ -100,7 +101,7 @@ fn alive<'a>(now: Time, records: &'a SharedRecords, key: &str) -> Option<&'a Rec
     records.get(key).map(|record| &**record).filter(|record| record.gone_at.is_none_or(|gone| gone > now))
 }
 
-/// The client of a field: its name before the thread; after a restart with a number behind it.
+/// Parses a field of the form `NAME:THREAD`, or `NAME-INCARNATION:THREAD` after a restart.
 fn client(field: &str, names: &[Arc<str>]) -> Option<ClientId> {
     let (owner, _) = field.rsplit_once(':')?;
     let known = |name: &str| names.iter().position(|known| **known == *name);
@@ -143,9 +144,9 @@ mod tests {
         let owners = |field: &str| holders(Fields::Owners, &[("lock", hash(&[field], 9))]);
         assert_eq!(owners("A:1"), [(0, Mode::Exclusive, 9)]);
         assert_eq!(owners("A-1000:1"), [(0, Mode::Exclusive, 9)]);
-        assert_eq!(owners("B-2:1"), [(2, Mode::Exclusive, 9)], "a name that ends like a life is a name");
+        assert_eq!(owners("B-2:1"), [(2, Mode::Exclusive, 9)], "an exact name match takes precedence");
         assert_eq!(owners("C:1"), []);
-        assert_eq!(holders(Fields::Owners, &[("lock", hash(&["A:1"], 5))]), [], "over at its very end");
+        assert_eq!(holders(Fields::Owners, &[("lock", hash(&["A:1"], 5))]), [], "expired at exactly 5 s");
     }
 
     #[test]
@@ -158,7 +159,7 @@ mod tests {
         assert_eq!(holders(both, &[("lock", readers), (theirs, text(12))]), [(1, Mode::Shared, 9)]);
         let writer = hash(&["mode", "A:1:write", "A:1"], 9);
         let held = holders(both, &[("lock", writer), (mine, text(8))]);
-        assert_eq!(held, [(0, Mode::Exclusive, 9), (0, Mode::Shared, 8)], "on its way down it is both");
+        assert_eq!(held, [(0, Mode::Exclusive, 9), (0, Mode::Shared, 8)], "a downgrading writer holds both modes");
     }
 
     #[test]
@@ -184,3 +185,4 @@ mod tests {
         assert_eq!(read(3), []);
     }
 }
+//@ Place HashLocation, places locations, read.place location, client.place index, Fields HashLayout, plain_too allow_plain, Share HashLease, read find_holders, alive unexpired, shown expiry_secs, boards stores, at server, a_field_names_its_client_in_every_life field_identifies_its_client_across_restarts, a_reader_holds_for_as_long_as_its_own_key_and_the_hash read_lock_expires_with_its_timeout_key_or_the_hash, without_a_key_of_its_own_a_field_is_a_plain_lock_or_nothing field_without_a_timeout_key_counts_only_as_a_plain_lock, of_several_hashes_so_many_are_needed_and_the_last_needed_one_ends_it ownership_ends_when_too_few_hashes_remain, ends expires_at, gone expiry, holdings owners, holding ownership

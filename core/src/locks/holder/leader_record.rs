@@ -1,4 +1,4 @@
-//! Who leads by a record that names its leader, when it was written, and for how long that is to be good.
+//! The holder rule for Kubernetes leader election.
 
 use std::sync::Arc;
 
@@ -9,8 +9,8 @@ use crate::locks::TokenForm;
 use crate::time::{Span, Time};
 use crate::wire::RecordValue;
 
-/// The leader that the record names, until its duration has passed since it was written. The service itself lets nothing end: this is what
-/// all candidates have agreed to go by.
+/// Returns the leader named in the Lease, until `leaseDurationSeconds` after the last write. The API server does not
+/// enforce this expiry; it is a convention among the candidates.
 pub(super) fn read(
     now: Time,
     key: &str,
@@ -52,8 +52,9 @@ mod tests {
         let boards = [NodeRecords { node: NodeId(0), master: true, records: &records }];
         let names: [Arc<str>; 2] = ["A".into(), "B".into()];
         let holding = |micros| read(Time(micros), "lock", TokenForm::Unique, &boards, &names);
-        let held = holding(17_499_999).expect("the term is on");
+        let held = holding(17_499_999).expect("the lease has not expired");
         assert_eq!((held.holder, held.ends, held.identity.1), (ClientId(1), Some(Time(17_500_000)), 2));
         assert_eq!(holding(17_500_000), None);
     }
 }
+//@ read find_holder, form format, boards nodes, a_term_lasts_its_duration_from_when_it_was_written lease_duration_counts_from_the_last_write, ends expires_at, holding ownership

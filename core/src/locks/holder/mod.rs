@@ -1,4 +1,4 @@
-//! Who holds a lock: a pure function of its service's records.
+//! Determines who holds a lock from the servers' records, regardless of what the clients believe.
 
 mod grants;
 mod hash;
@@ -8,107 +8,108 @@ mod quorum;
 mod session;
 mod session_ref;
 
+pub use grants::{ChangeCause, GrantTracker};
 pub use hash::{Fields, Place};
 
 use std::sync::Arc;
-
-pub use grants::{ChangeCause, GrantTracker};
 
 use super::TokenForm;
 use crate::history::Mode;
 use crate::time::Time;
 use crate::wire::{ClientId, NodeId, RecordValue, SharedRecords};
 
-/// A lease that the records show.
+/// A client's ownership of a lock according to the servers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Holding {
-    /// Who holds it.
+    /// The client that holds the lock.
     pub holder: ClientId,
-    /// Alone or with others.
+    /// Exclusive or shared.
     pub mode: Mode,
-    /// The first true instant at which it is over; `None`: it does not end by itself.
+    /// The first instant, in global time, at which the lease has expired. `None` if it never expires.
     pub ends: Option<Time>,
-    /// Tells two leases of one holder apart: where and as the how-manieth the record was created.
+    /// Distinguishes leases of the same holder. Usually the record's node and creation sequence number.
     pub identity: (NodeId, u64),
 }
 
-/// The records of one node, as an observer beside it sees them.
+/// A view of one node's records.
 #[derive(Clone, Copy, Debug)]
 pub struct NodeRecords<'a> {
-    /// Which node.
+    /// The node's ID.
     pub node: NodeId,
-    /// Whether clients ask it: the master, or one of several independent nodes.
+    /// Whether the node serves clients, as the master or as one of several independent nodes.
     pub master: bool,
-    /// What it keeps.
+    /// The stored records.
     pub records: &'a SharedRecords,
 }
 
-/// How to read the records of the nodes that decide.
+/// A rule that derives the holders of a lock from the servers' records.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reading {
-    /// Nobody ever holds it (no lock).
+    /// There is never a holder. Used by the `none` baseline.
     Nobody,
-    /// The client whose command created the key on the node that is master.
+    /// The holder is the client that created the key on the master.
     Creator {
-        /// The key.
+        /// The lock's key.
         key: Arc<str>,
     },
-    /// The client whose token stands under the key on the node that is master; where the value names nobody, the one whose command created the key.
+    /// The holder is the client whose owner token the key contains on the master. If the value is not a token, it is
+    /// the client that created the key.
     Named {
-        /// The key.
+        /// The lock's key.
         key: Arc<str>,
-        /// How a token names its client.
+        /// The format of the owner token.
         token: TokenForm,
     },
-    /// The client whose command wrote the key's value, which says until when in milliseconds; see [`attribute`](Reading::attribute).
+    /// The value is an expiry timestamp in milliseconds, and the holder is the client that wrote it. See
+    /// [`attribute`](Self::attribute).
     Stamped {
-        /// The key.
+        /// The lock's key.
         key: Arc<str>,
     },
-    /// The client whose session, transaction or row holds the key in a database.
+    /// The holder is the client whose database session, transaction or row locks the key.
     Session {
-        /// The key.
+        /// The lock's key.
         key: Arc<str>,
     },
-    /// The client whose token stands under the key on more than half of the nodes that are configured, whether they are up or not.
+    /// The holder is the client whose owner token is on a majority of the configured nodes (Redlock).
     Quorum {
-        /// The key.
+        /// The lock's key.
         key: Arc<str>,
-        /// The nodes that are configured.
+        /// All configured nodes, including any that are down.
         nodes: Vec<NodeId>,
-        /// How a token names its client.
+        /// The format of the owner token.
         token: TokenForm,
     },
-    /// The clients that have a field in so many of these hashes.
+    /// The holders are the clients with a field in at least `needed` of the hashes (Redisson).
     Hashes {
-        /// Where they are.
+        /// The locations of the hashes.
         places: Vec<Place>,
-        /// In how many of them a client must have its field.
+        /// The minimum number of hashes that a holder must own.
         needed: usize,
-        /// What a field means.
+        /// The meaning of the fields.
         fields: Fields,
     },
-    /// The client whose record is the oldest below a path (etcd, ZooKeeper).
+    /// The holder is the client that created the oldest record under a prefix (etcd, ZooKeeper).
     First {
-        /// What the records' keys begin with.
+        /// The key prefix.
         below: Arc<str>,
     },
-    /// The client that created the session which the key names (Consul).
+    /// The holder is the client that created the session referenced by the key (Consul).
     NamedSession {
-        /// The key.
+        /// The lock's key.
         key: Arc<str>,
     },
-    /// The client that the record names, for the duration that it says (Kubernetes).
+    /// The holder is the leader named in the record, for the recorded lease duration (Kubernetes).
     Term {
-        /// The key.
+        /// The lock's key.
         key: Arc<str>,
-        /// How a token names its client.
+        /// The format of the owner token.
         token: TokenForm,
     },
 }
 
 impl Reading {
-    /// Whether a change of this key can change who holds the lock.
+    /// Returns whether a change to `key` can affect who holds the lock.
     pub fn concerns(&self, key: &str) -> bool {
         match self {
             Reading::Nobody => false,
@@ -127,8 +128,7 @@ impl Reading {
         }
     }
 
-    /// Who holds the lock at `now`. `names` are the clients' names as their tokens begin, by [`ClientId`], for locks whose records name
-    /// their holder.
+    /// Returns the holders at `now`. `names` contains each client's owner token prefix, indexed by [`ClientId`].
     pub fn read(&self, now: Time, nodes: &[NodeRecords], names: &[Arc<str>]) -> Vec<Holding> {
         match self {
             Reading::Nobody => Vec::new(),
@@ -147,8 +147,10 @@ impl Reading {
         }
     }
 
-    /// Names the holders that the records alone cannot name: a value that is an instant says nothing of its writer, but the command that
-    /// wrote it has one. `before` knows the leases that the records showed before.
+    /// Corrects the holders of a timestamp lock, whose value does not identify its writer.
+    ///
+    /// A lease already tracked by `before` keeps its holder. A new lease belongs to the client whose command caused the
+    /// change. Does nothing for other rules.
     pub fn attribute(&self, holdings: &mut [Holding], cause: ChangeCause, before: &GrantTracker) {
         if !matches!(self, Reading::Stamped { .. }) {
             return;
@@ -174,12 +176,12 @@ fn stamped(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Holding> {
     (ends > now).then_some(Holding { ends: Some(ends), identity: (master.node, millis), ..holding })
 }
 
-/// Who writes his token over another's takes the lock, whatever he meant.
+/// A client that overwrites another client's token becomes the holder, even if it only meant to renew.
 fn named(now: Time, key: &str, form: TokenForm, nodes: &[NodeRecords], names: &[Arc<str>]) -> Option<Holding> {
     let holding = creator(now, key, nodes)?;
     let master = nodes.iter().find(|node| node.master)?;
     let RecordValue::Text(value) = &master.records.get(key)?.value else { return Some(holding) };
-    // A listing may also write `{client}`.
+    // A lock definition may store `{client}` instead of `{token}`.
     let owner = quorum::owner(value, form, names).or_else(|| quorum::owner(value, TokenForm::PerClient, names));
     Some(Holding { holder: owner.map_or(holding.holder, |(client, _)| client), ..holding })
 }
@@ -239,10 +241,11 @@ mod tests {
         let by = |client| ChangeCause::Command(Some(ClientId(client)));
         let ends = |millis| Some(Time::START + Span::from_millis(millis));
         assert_eq!(see(0, "100", by(0)), Some((0, ends(101))));
-        assert_eq!(see(50, "150", by(1)), Some((1, ends(151))), "who replaces the value takes over");
-        assert_eq!(see(60, "150", by(0)), Some((1, ends(151))), "a command that leaves it as it is changes nothing");
+        assert_eq!(see(50, "150", by(1)), Some((1, ends(151))), "overwriting the value transfers the lock");
+        assert_eq!(see(60, "150", by(0)), Some((1, ends(151))), "an unchanged value keeps its holder");
         assert_eq!(see(60, "150", ChangeCause::Vanished), Some((1, ends(151))));
-        assert_eq!(see(151, "150", ChangeCause::Expired), None, "a value that is past holds nothing");
-        assert_eq!(see(200, "no instant", by(0)), None);
+        assert_eq!(see(151, "150", ChangeCause::Expired), None, "an expired timestamp has no holder");
+        assert_eq!(see(200, "not a timestamp", by(0)), None);
     }
 }
+//@ Holding Ownership, identity lease_id, Reading HolderRule, reading rule, Nobody NoHolder, Named OwnerToken, Stamped Timestamp, First Oldest, below prefix, NamedSession SessionRef, Term LeaderRecord, places locations, place location, fields layout, concerns depends_on, read holders, stamped timestamp_holder, named token_holder, form format, board node, see observe, a_key_is_whose_token_it_holds_else_its_creators holder_is_the_token_owner_or_else_the_key_creator, a_value_that_says_until_when_is_its_writers_until_then timestamp_lock_belongs_to_its_last_writer_until_expiry, ends expires_at, gone expiry, holdings owners, holding ownership

@@ -1,10 +1,10 @@
-//! Who holds a lock for which everybody puts a record of his own below a path: the one created first.
+//! The holder rule for queue locks (etcd, ZooKeeper), in which each client creates a record under a common prefix.
 
 use super::{Holding, NodeRecords};
 use crate::history::Mode;
 use crate::time::Time;
 
-/// The client of the oldest record below a path on the service.
+/// Returns the creator of the oldest unexpired record under `prefix`.
 pub(super) fn read(now: Time, below: &str, nodes: &[NodeRecords]) -> Option<Holding> {
     let service = nodes.iter().find(|node| node.master)?;
     let queue = service.records.iter().filter(|(key, record)| {
@@ -41,3 +41,4 @@ mod tests {
         assert_eq!([holder(4), holder(5), holder(20)], [Some(0), Some(1), None]);
     }
 }
+//@ read find_holder, below prefix, boards nodes, the_oldest_record_that_is_not_over_holds_the_lock oldest_unexpired_record_holds_the_lock, ends expires_at, gone expiry

@@ -1,4 +1,4 @@
-//! Who holds a lock that lives on several independent nodes.
+//! The holder rule for Redlock.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::locks::TokenForm;
 use crate::time::Time;
 use crate::wire::{ClientId, NodeId, Record, RecordValue};
 
-/// The token that stands on a majority of `nodes`, until the instant at which it no longer does. There is at most one such token.
+/// Returns the owner of the token that is stored on a majority of `nodes`, if there is one.
 pub(super) fn read<'a>(
     now: Time,
     key: &str,
@@ -31,14 +31,14 @@ pub(super) fn read<'a>(
     }
     let quorum = configured / 2 + 1;
     let (token, mut records) = votes.into_iter().find(|(_, records)| records.len() >= quorum)?;
-    // The majority lasts as long as the quorum's last record does.
+    // The lease ends when fewer than `quorum` records remain.
     records.sort_by_key(|record| std::cmp::Reverse(record.gone_at.unwrap_or(Time::NEVER)));
     let ends = records[quorum - 1].gone_at;
     let (holder, number) = owner(token, form, names).or_else(|| Some((records[0].created_by?, 0)))?;
     Some(Holding { holder, mode: Mode::Exclusive, ends, identity: (NodeId::default(), number) })
 }
 
-/// The client that a token names, and which of its acquisitions.
+/// Parses an owner token into its client and acquisition number.
 pub(super) fn owner(token: &str, form: TokenForm, names: &[Arc<str>]) -> Option<(ClientId, u64)> {
     let (name, number) = match form {
         TokenForm::Unique => {
@@ -58,7 +58,7 @@ mod tests {
     use crate::time::Span;
     use crate::wire::SharedRecords;
 
-    /// What a record on each node says: nothing, or a token and the second at which it ends.
+    /// For each node, the stored token and its expiry in seconds, if any.
     type Boards<'a> = &'a [Option<(&'a str, u64)>];
 
     fn holder(form: TokenForm, boards: Boards) -> Option<(u16, u64, Option<u64>)> {
@@ -93,8 +93,8 @@ mod tests {
         assert_eq!(unique(&[a(10), a(11), a(12), a(13), a(14)]), Some((0, 1, Some(12))));
         assert_eq!(unique(&[a(10), None, a(12), None, a(14)]), Some((0, 1, Some(10))));
         assert_eq!(unique(&[a(10), None, a(12), None, None]), None);
-        assert_eq!(unique(&[a(5), None, a(12), None, a(14)]), None, "a record that is over is no vote");
-        assert_eq!(unique(&[a(10), a(10), None, None]), None, "half is no majority");
+        assert_eq!(unique(&[a(5), None, a(12), None, a(14)]), None, "an expired record does not count");
+        assert_eq!(unique(&[a(10), a(10), None, None]), None, "half is not a majority");
         assert_eq!(
             unique(&[a(10), a(10), Some(("B-7", 9)), Some(("B-7", 9)), Some(("B-7", 9))]),
             Some((1, 7, Some(9)))
@@ -111,6 +111,7 @@ mod tests {
         let all = |token| [Some((token, 9)); 3];
         assert_eq!(holder(TokenForm::Unique, &all("A-1-2")), Some((2, 2, Some(9))));
         assert_eq!(holder(TokenForm::PerClient, &all("A-1")), Some((2, 0, Some(9))));
-        assert_eq!(holder(TokenForm::Fixed, &all("locked")), Some((1, 0, Some(9))), "only its creator is known");
+        assert_eq!(holder(TokenForm::Fixed, &all("locked")), Some((1, 0, Some(9))), "falls back to the creator");
     }
 }
+//@ read find_holder, owner parse_token, form format, board node, boards nodes, Boards NodeTokens, a_majority_of_the_configured_nodes_decides_and_lasts_as_long_as_its_last_vote lock_is_held_while_a_majority_of_nodes_store_the_token, two_tokens_of_one_client_are_two_leases_which_do_not_add_up different_tokens_of_one_client_do_not_form_a_quorum, a_token_names_its_client_by_its_form tokens_are_parsed_according_to_their_format, ends expires_at, gone expiry, holding ownership

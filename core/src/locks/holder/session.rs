@@ -1,4 +1,4 @@
-//! Who holds a lock in a database: by an advisory lock of a session, a row lock of a transaction, or a row.
+//! The holder rule for database locks: advisory locks, row locks and lock rows.
 
 use std::sync::Arc;
 
@@ -7,13 +7,13 @@ use crate::history::Mode;
 use crate::time::Time;
 use crate::wire::Record;
 
-/// Whether a record tells of this lock: `advisory/lock`, `locks/lock FOR UPDATE`, or the row `locks/lock` or `claims/lock` itself.
+/// Returns whether `record` is `advisory/KEY`, `locks/KEY FOR UPDATE`, `locks/KEY` or `claims/KEY`.
 pub(super) fn concerns(key: &str, record: &str) -> bool {
     let Some((table, row)) = record.split_once('/') else { return false };
     matches!(table, "advisory" | "locks" | "claims") && row.strip_suffix(" FOR UPDATE").unwrap_or(row) == key
 }
 
-/// The holder, if a client is one. A row that was there before the run is nobody's.
+/// Returns the client that holds the lock. Rows created during setup have no holder.
 pub(super) fn read(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Holding> {
     let master = nodes.iter().find(|node| node.master)?;
     let names =
@@ -26,3 +26,4 @@ pub(super) fn read(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Holdin
     };
     names.iter().filter_map(|name| master.records.get(name.as_str())).find_map(holding)
 }
+//@ read find_holder, concerns depends_on, lives unexpired, ends expires_at, gone expiry, holding ownership

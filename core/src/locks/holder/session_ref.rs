@@ -1,11 +1,11 @@
-//! Who holds a lock whose record names a session that has a record of its own.
+//! The holder rule for Consul, where the lock's key references a session.
 
 use super::{Holding, NodeRecords};
 use crate::history::Mode;
 use crate::time::Time;
 use crate::wire::RecordValue;
 
-/// The client that created the session which the key names, until that session ends.
+/// Returns the creator of the session that `key` references, unless the session has expired.
 pub(super) fn read(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Holding> {
     let service = nodes.iter().find(|node| node.master)?;
     let RecordValue::Fields(fields) = &service.records.get(key)?.value else { return None };
@@ -16,3 +16,4 @@ pub(super) fn read(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Holdin
     let identity = (service.node, fields.get("LockIndex")?.parse().ok()?);
     Some(Holding { holder: session.created_by?, mode: Mode::Exclusive, ends: session.gone_at, identity })
 }
+//@ read find_holder, ends expires_at, gone expiry

@@ -1,4 +1,4 @@
-//! What never changes while a candidate lives: its parameters, made ready, and its commands.
+//! The configuration and commands of a leader election candidate.
 
 use crate::history::{Code, Section};
 use crate::locks::single_service::{Inquiry, Terms};
@@ -8,27 +8,27 @@ use crate::wire::Command;
 
 use super::record::Observed;
 
-/// The lock as a person reads it; the lines that [`Question::code`] names are its lines.
+/// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
 pub(super) const CODE: &str = include_str!("kubernetes.txt");
 
-/// What the API server is asked.
+/// A request to the API server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Question {
-    /// For the record, by a candidate.
+    /// Read the Lease as a candidate.
     Get,
-    /// To create it.
+    /// Create the Lease.
     Create,
-    /// To take it over.
+    /// Take over a released or expired Lease.
     Take,
-    /// For the record, by the leader.
+    /// Read the Lease before renewing it.
     Reread,
-    /// To write it anew.
+    /// Update the Lease's `renewTime`.
     Renew,
-    /// For the record once more, before it is given back.
+    /// Read the Lease before releasing it.
     Last,
-    /// To write nobody into it.
+    /// Clear the Lease's holder.
     Release,
-    /// Who leads, because the caller asks.
+    /// Check whether this client is still the leader.
     Look,
 }
 
@@ -52,27 +52,27 @@ impl Inquiry for Question {
     }
 }
 
-/// By what a candidate judges whether a leader's term is over.
+/// The time from which a candidate measures the leader's lease duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Judges {
-    /// How long ago it saw the record change, by its own monotonic clock.
+    /// When the candidate last saw the Lease change, on its monotonic clock.
     Observed,
-    /// The time written in the record, against its own wall clock.
+    /// The Lease's `renewTime`, compared with the candidate's wall clock.
     RenewTime,
 }
 
-/// The words for [`Judges`].
+/// The values of the `judges` parameter, which selects the [`ExpiryBasis`].
 pub(super) const JUDGES: &[&str] = &["observed", "renew-time"];
 
-/// A candidate's parameters, made ready.
+/// The immutable configuration of a candidate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setup {
     pub terms: Terms,
     pub renew_deadline: Span,
     pub judges: Judges,
-    /// The length of a term that a candidate assumes, whatever the record says.
+    /// Overrides the Lease's `leaseDurationSeconds` when checking for expiry.
     pub assumes: Option<Span>,
-    /// Whether a release is written at all.
+    /// Whether a release updates the Lease instead of letting it expire.
     pub releases: bool,
 }
 
@@ -92,21 +92,21 @@ impl Setup {
         Command::new(["get", "lease", &*self.terms.params.key])
     }
 
-    /// Writes the record with this candidate as its holder.
+    /// Builds the command that creates the Lease with this candidate as its holder.
     pub fn create(&self, now: LocalTime, number: u32) -> Command {
         let fields = self.fields(now, &self.terms.token(number), 0, self.terms.params.ttl);
         let words = ["create", "lease", &self.terms.params.key].map(str::to_owned);
         Command::new(words.into_iter().chain(fields))
     }
 
-    /// Writes the record over the version that was seen, with this candidate as its holder.
+    /// Builds a conditional update that makes this candidate the holder.
     pub fn replace(&self, now: LocalTime, number: u32, seen: &Observed) -> Command {
         let token = self.terms.token(number);
         let transitions = seen.transitions + u64::from(seen.holder != token);
         self.over(seen, self.fields(now, &token, transitions, self.terms.params.ttl))
     }
 
-    /// Writes the record over the version that was seen, with no holder and a second to run.
+    /// Builds a conditional update that clears the holder and sets a duration of one second.
     pub fn release(&self, now: LocalTime, seen: &Observed) -> Command {
         self.over(seen, self.fields(now, "", seen.transitions, Span::from_secs(1)))
     }
@@ -127,3 +127,4 @@ impl Setup {
         ]
     }
 }
+//@ Take TakeOver, Reread GetForRenew, Last GetForRelease, Judges ExpiryBasis, JUDGES EXPIRY_BASES, judges expiry_basis, assumes assumed_duration, releases release_on_cancel, by_record uses_renew_time, over conditional_update, seen lease, words args, Setup Config, Question Operation, Look Check, terms common, CODE PSEUDOCODE

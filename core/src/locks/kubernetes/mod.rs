@@ -1,10 +1,14 @@
-//! Leader election on a Kubernetes Lease, as client-go plays it.
+//! Leader election on a Kubernetes Lease, as implemented by client-go.
 //!
-//! The API server counts no time. A candidate reads the record every few seconds and notes, on its own clock, when it last saw it change; when
-//! it has not changed for its whole duration, the candidate writes itself in, and the resource version lets one of several succeed. The leader
-//! writes the record anew all the time, and stops when it has not managed to for its renew deadline, which is shorter than the lease. So two
-//! candidates' clocks may be apart, but not run at different rates; and a leader that cannot stop in time is not fenced. Sources:
-//! `tools/leaderelection` of client-go, and what its package documentation says of fencing.
+//! The API server never expires a Lease. Each candidate polls it and records the local time of its last change. If it
+//! stays unchanged for the lease duration, the candidate takes over; `resourceVersion` ensures that only one succeeds.
+//! The leader renews periodically and steps down if it fails to do so within the renew deadline, which is shorter than
+//! the lease.
+//!
+//! The algorithm tolerates clock offsets but not different clock rates, and it does not fence a leader that fails to
+//! step down in time.
+//!
+//! Source: client-go's `tools/leaderelection` and its package documentation.
 
 mod config;
 mod record;
@@ -23,36 +27,35 @@ use crate::history::{LockEvent, Phase, Refusal, Token};
 use crate::time::{LocalTime, Span, between, later};
 use crate::wire::Reply;
 
-/// A candidate, or the leader.
+/// A participant in Kubernetes leader election.
 pub type Kubernetes = OneService<Setup>;
 
-/// What a candidate knows of the record, and a leader of its term.
+/// The last observed Lease and, while this client leads, its renewal schedule.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Knowledge {
     observed: Option<Observed>,
     term: Option<Term>,
 }
 
-/// A leader's own account of its term. Local monotonic instants.
+/// The leader's renewal schedule, on its monotonic clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Term {
-    /// When it next tries to renew.
     beat: i64,
-    /// When it stops unless it has renewed.
+    /// When the leader steps down unless a renewal succeeds first.
     stops: i64,
 }
 
 impl Known for Knowledge {
-    /// The record was seen as it was, whoever leads.
     fn forget_hold(&mut self) {
         self.term = None;
     }
 
-    fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
-        if let Some(observed) = &self.observed {
-            observed.hash_relative(now, out);
+    fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        let Knowledge { observed, term } = self;
+        if let Some(observed) = observed {
+            observed.hash_state(now, hasher);
         }
-        self.term.map(|term| (term.beat - now.monotonic, term.stops - now.monotonic)).hash(out);
+        term.map(|Term { beat, stops }| (beat - now.monotonic, stops - now.monotonic)).hash(hasher);
     }
 }
 
@@ -60,7 +63,6 @@ impl Protocol for Setup {
     type Question = Question;
     type Known = Knowledge;
 
-    /// Whoever leads already goes on: the record knows it by its name.
     const AGAIN: Again = Again::Counted;
 
     fn terms(&self) -> &Terms {
@@ -77,7 +79,7 @@ impl Protocol for Setup {
 
     fn acquiring(client: &mut Kubernetes, now: LocalTime, attempt: Attempt, question: Question, answer: &Answer) {
         let Some(reply) = answer.ok() else {
-            // Another was faster, or nobody answered: both mean to wait.
+            // Another candidate won the race, or the request failed. Retry in both cases.
             let why = match answer {
                 Answer::None(why) => why.clone(),
                 Answer::Reply(_) => Refusal::Held,
@@ -112,7 +114,7 @@ impl Protocol for Setup {
             Some(term) if term.beat <= now.monotonic => {
                 let next = later(now.monotonic, client.setup.terms.params.retry.max(Span(1)));
                 client.known.term = Some(Term { beat: next, ..term });
-                // A try whose answer is still missing is one try.
+                // Renewals never overlap.
                 if ![Question::Reread, Question::Renew].into_iter().any(|question| client.desk.is_asking(question)) {
                     client.desk.ask(now, Question::Reread, client.setup.get());
                 }
@@ -126,7 +128,7 @@ impl Protocol for Setup {
     }
 
     fn renewing(client: &mut Kubernetes, now: LocalTime, question: Question, answer: &Answer) {
-        // Whoever gives back no longer asks what became of a renewal.
+        // Ignore renewal responses once a release has started.
         let leads = |client: &Kubernetes| client.known.term.is_some();
         let Some(hold) = client.hold.filter(|hold| !hold.lost && leads(client)) else { return };
         let name = client.setup.terms.token(hold.number);
@@ -137,7 +139,7 @@ impl Protocol for Setup {
                 client.known.observed = Some(seen);
                 client.desk.ask(now, Question::Renew, command);
             }
-            // Another leads, or nobody does.
+            // The Lease no longer names this client.
             (Question::Reread, _) if answer.ok().is_some() => stop(client),
             (Question::Renew, Some(seen)) => {
                 client.known.observed = Some(seen);
@@ -156,7 +158,7 @@ impl Protocol for Setup {
         if client.hold.is_some_and(|hold| hold.lost) {
             client.released(LockEvent::ReleaseFailed { why: Refusal::NotHolder });
         } else if !client.setup.releases {
-            // It only stops to renew; the record stays as it is.
+            // Stop renewing and let the Lease expire.
             client.released(LockEvent::Released);
         } else {
             client.desk.ask(now, Question::Last, client.setup.get());
@@ -188,15 +190,15 @@ impl Protocol for Setup {
     }
 }
 
-/// The candidate has written itself into the record.
-fn written(client: &mut Kubernetes, now: LocalTime, attempt: Attempt, written: Observed) {
-    let token = Some(Token::Opaque(written.holder.as_str().into()));
-    client.known.observed = Some(written);
+/// Completes the acquire after the candidate has written the Lease.
+fn written(client: &mut Kubernetes, now: LocalTime, attempt: Attempt, seen: Observed) {
+    let token = Some(Token::Opaque(seen.holder.as_str().into()));
+    client.known.observed = Some(seen);
     let valid_for = Some(renewed(client, now));
     client.acquired(attempt, token, valid_for);
 }
 
-/// A term begins, or goes on: for how long the leader takes it to last.
+/// Schedules the next renewal and returns how long the leader may continue without one.
 fn renewed(client: &mut Kubernetes, now: LocalTime) -> Span {
     let beat = later(now.monotonic, client.setup.terms.renew_every);
     let stops = later(beat, client.setup.renew_deadline);
@@ -204,9 +206,9 @@ fn renewed(client: &mut Kubernetes, now: LocalTime) -> Span {
     between(now.monotonic, stops)
 }
 
-/// The leader leads no longer, and no longer tries to.
 fn stop(client: &mut Kubernetes) {
     client.known.term = None;
     client.desk.drop_questions(|question| question.phase() == Phase::Renew);
     client.lose();
 }
+//@ Knowledge ElectionState, beat next_renewal, stops step_down_at, written become_leader, renewed schedule_renewal, stop step_down, seen lease, leads is_leader, why reason, answer response, question operation, terms common

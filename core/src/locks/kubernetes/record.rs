@@ -1,4 +1,4 @@
-//! What a candidate has seen of the record, and when.
+//! A candidate's cached copy of the Lease object.
 
 use std::hash::{Hash, Hasher};
 
@@ -6,22 +6,22 @@ use super::config::{Judges, Setup};
 use crate::time::{LocalTime, Span, later};
 use crate::wire::Reply;
 
-/// The record as it was last seen.
+/// The most recently observed version of the Lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Observed {
-    /// Who is named as the leader; empty: nobody.
+    /// The leader's identity, or empty if there is no leader.
     pub holder: String,
     pub version: u64,
     pub transitions: u64,
     duration: Span,
-    /// The time written in the record, in microseconds of its writer's wall clock.
+    /// In microseconds on the writer's wall clock.
     written: i64,
-    /// The local monotonic instant at which the record was first seen as it is.
+    /// When this version was first observed, on the local monotonic clock.
     since: i64,
 }
 
 impl Observed {
-    /// Reads a record that the server has just shown, or has just written.
+    /// Parses the reply to `get`, `create` or `replace`.
     pub fn read(now: LocalTime, reply: &Reply) -> Option<Observed> {
         let Reply::Array(items) = reply else { return None };
         let field = |name: &str| {
@@ -39,14 +39,14 @@ impl Observed {
         })
     }
 
-    /// Takes note of what was seen now: a record that has not changed was seen before.
+    /// Replaces the cached Lease if its version has changed. Otherwise the original observation time is kept.
     pub fn note(known: &mut Option<Observed>, seen: Observed) {
         if known.as_ref().is_none_or(|known| known.version != seen.version) {
             *known = Some(seen);
         }
     }
 
-    /// Whether the leader's term is still on, as far as this candidate can tell.
+    /// Returns whether this candidate considers the lease unexpired.
     pub fn is_on(&self, setup: &Setup, now: LocalTime) -> bool {
         let duration = setup.assumes.unwrap_or(self.duration);
         match setup.judges {
@@ -55,15 +55,17 @@ impl Observed {
         }
     }
 
-    pub fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
-        (&self.holder, self.version, self.transitions, self.duration).hash(out);
-        (self.written - now.wall, self.since - now.monotonic).hash(out);
+    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        let Observed { holder, version, transitions, duration, written, since } = self;
+        (holder, version, transitions, duration).hash(hasher);
+        (written - now.wall, since - now.monotonic).hash(hasher);
     }
 }
 
-/// A wall clock's instant, as [`Setup`] writes it.
+/// Parses a `renewTime`, which is a signed duration, into microseconds.
 fn instant(text: &str) -> Option<i64> {
     let (sign, span) = text.strip_prefix('-').map_or((1, text), |span| (-1, span));
     let span: Span = span.parse().ok()?;
     Some(sign * i64::try_from(span.micros()).ok()?)
 }
+//@ Observed ObservedLease, written renew_time, since observed_at, read parse, note update_cache, known cached, seen latest, is_on is_valid, instant parse_time, setup config

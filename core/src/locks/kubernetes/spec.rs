@@ -1,4 +1,4 @@
-//! The Kubernetes lock as a person chooses it.
+//! The description and parameters of the `kubernetes` lock.
 
 use super::Kubernetes;
 use super::config::{CODE, JUDGES, Setup};
@@ -10,14 +10,13 @@ use crate::locks::{
 };
 use crate::time::Span;
 
-/// The lock `kubernetes`.
 pub(in crate::locks) fn kind() -> Kind {
     Kind {
         name: "kubernetes".into(),
         aliases: &["k8s", "lease", "leader-election"],
         summary: Text::new(
-            "Leader election on a Lease object: whoever has not seen it change for its whole duration writes itself in.",
-            "用 Lease 对象选主：谁在整个租期里没看到它变化，谁就把自己写进去。",
+            "Leader election on a Lease object. A candidate takes over if the Lease is unchanged for its full duration.",
+            "基于 Lease 对象选主：Lease 在整个租期内没有变化时，候选者即可接管。",
         ),
         explanation: explanation!("kubernetes").into(),
         code: CODE.into(),
@@ -47,22 +46,19 @@ fn parameters() -> Vec<Parameter> {
         summary,
     };
     vec![
-        span(
-            RENEW_EVERY,
-            Text::new("From one renewal to the next; unless said, `retry`.", "两次续期的间隔；不写则与 `retry` 相同。"),
-        ),
+        span(RENEW_EVERY, Text::new("Renewal interval. Defaults to `retry`.", "续期间隔，默认与 `retry` 相同。")),
         span(
             "renew_deadline",
             Text::new(
-                "For how long a leader tries to renew before it stops; unless said, two thirds of the ttl.",
-                "leader 续期失败多久之后停止；不写则为 ttl 的三分之二。",
+                "How long the leader retries a renewal before stepping down. Defaults to 2/3 of the TTL.",
+                "leader 续期持续失败多久后退位，默认为 TTL 的 2/3。",
             ),
         ),
         span(
             "assumes",
             Text::new(
-                "The duration that a candidate assumes, whatever the record says; unless said, the record's.",
-                "候选者自己认定的租期，不管记录里写的是多少；不写则以记录为准。",
+                "Lease duration that candidates assume. Defaults to the duration stored in the Lease.",
+                "候选者假定的租期，默认使用 Lease 中记录的租期。",
             ),
         ),
         Parameter {
@@ -70,8 +66,8 @@ fn parameters() -> Vec<Parameter> {
             range: Range::Word(JUDGES),
             default: Some(Value::Word("observed".into())),
             summary: Text::new(
-                "By what a candidate judges that a term is over: when it saw the record change itself, or the time written in it.",
-                "候选者凭什么判断任期已过：自己看到记录变化的时刻，还是记录里写的时间。",
+                "Measure expiry from when the candidate observed the last change, or from the Lease's renewTime.",
+                "租期的起算点：候选者观察到最近一次变化的时刻，或 Lease 中的 renewTime。",
             ),
         },
         Parameter {
@@ -79,9 +75,10 @@ fn parameters() -> Vec<Parameter> {
             range: Range::Switch,
             default: Some(Value::Switch(true)),
             summary: Text::new(
-                "Whether a leader that stops writes nobody into the record; otherwise all wait for a whole lease.",
-                "leader 停止时是否把记录里的持有者清空；否则大家要等满一个租期。",
+                "Clear the holder on release. Otherwise, candidates wait for the lease to expire.",
+                "释放时是否清空持有者；否则候选者必须等待租约过期。",
             ),
         },
     ]
 }
+//@ change configure, kind spec, least min, most max

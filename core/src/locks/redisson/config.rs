@@ -1,14 +1,14 @@
-//! What never changes while a client lives: its parameters, made ready, and its commands.
+//! The configuration and commands of a Redisson client.
 
 use std::sync::{Arc, LazyLock};
 
-use super::source::{Line, Listing};
+use super::source::{Line, Source};
 use crate::history::{Code, Mode, Phase, Section};
 use crate::locks::{Identity, Params};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, NodeId};
 
-/// Which of the family's locks it is.
+/// A type of Redisson lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Flavor {
     /// RLock.
@@ -22,9 +22,9 @@ pub(super) enum Flavor {
     /// RSpinLock.
     Spin,
     /// One of a multi-lock's children.
-    Child,
+    MultiLockChild,
     /// One of the deprecated RedissonRedLock's children.
-    RedChild,
+    RedLockChild,
 }
 
 macro_rules! source {
@@ -37,8 +37,8 @@ macro_rules! source {
 }
 
 impl Flavor {
-    /// The lock as a person reads it.
-    pub fn code(self) -> &'static str {
+    /// Returns the pseudocode followed by the Lua scripts that it calls.
+    pub fn source(self) -> &'static str {
         match self {
             Flavor::Reentrant => source!("redisson", "acquire", "release-idempotent", "renew"),
             Flavor::Fair => source!("fair", "acquire-fair", "leave-queue", "release-fair", "renew"),
@@ -55,17 +55,17 @@ impl Flavor {
             ),
             Flavor::Fenced => source!("fenced", "acquire-fenced", "release", "renew"),
             Flavor::Spin => source!("spin", "acquire", "release-no-publish", "renew"),
-            Flavor::Child => source!("multi", "acquire", "release", "renew"),
-            Flavor::RedChild => source!("red-lock", "acquire", "release", "renew"),
+            Flavor::MultiLockChild => source!("multi", "acquire", "release", "renew"),
+            Flavor::RedLockChild => source!("red-lock", "acquire", "release", "renew"),
         }
     }
 
-    /// Its listing, taken apart once.
-    pub fn listing(self) -> &'static Listing {
+    /// Returns the parsed source, which is cached on first use.
+    pub fn listing(self) -> &'static Source {
         macro_rules! parsed {
             ($flavor:ident) => {{
-                static LISTING: LazyLock<Listing> = LazyLock::new(|| Listing::read(Flavor::$flavor.code()));
-                &LISTING
+                static SOURCE: LazyLock<Source> = LazyLock::new(|| Source::parse(Flavor::$flavor.source()));
+                &SOURCE
             }};
         }
         match self {
@@ -74,26 +74,26 @@ impl Flavor {
             Flavor::ReadWrite => parsed!(ReadWrite),
             Flavor::Fenced => parsed!(Fenced),
             Flavor::Spin => parsed!(Spin),
-            Flavor::Child => parsed!(Child),
-            Flavor::RedChild => parsed!(RedChild),
+            Flavor::MultiLockChild => parsed!(MultiLockChild),
+            Flavor::RedLockChild => parsed!(RedLockChild),
         }
     }
 }
 
-/// What a server is asked for.
+/// A request to Redis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Act {
     Acquire,
     Subscribe,
     Unsubscribe,
-    /// Wait until replicas have the lock.
+    /// Wait for replicas to acknowledge the lock.
     Confirm,
     /// Leave the queue of a fair lock.
     Leave,
     Release,
     Renew,
     Check,
-    /// Set a multi-lock's child to its real lease.
+    /// Replace the provisional lease of a multi-lock's child with the requested one.
     Expire,
 }
 
@@ -102,7 +102,7 @@ impl Act {
         self.place().0.phase()
     }
 
-    /// The section and the command of its line.
+    /// Returns the section and command by which to find this operation in the pseudocode.
     fn place(self) -> (Section, &'static str) {
         match self {
             Act::Acquire => (Section::Acquire, "EVAL"),
@@ -118,42 +118,43 @@ impl Act {
     }
 }
 
-/// Whose answer ends a watchdog's work.
+/// The condition that stops the watchdog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WatchdogStops {
-    /// Every unlock counts its registrations down, whatever comes of it.
+    /// Each unlock decrements the registration count, even if it fails. The watchdog stops at zero.
     Unlock,
-    /// Only a server's word that the lock is free.
+    /// The watchdog stops only when the server reports that the lock is free.
     Free,
 }
 
-/// A client's parameters, made ready.
+/// The configuration of a Redisson client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Setup {
     pub flavor: Flavor,
     pub identity: Identity,
     pub params: Params,
-    /// The lease that its caller gives; `None`: the watchdog keeps the lock up.
+    /// An explicit lease time, which disables the watchdog.
     pub lease: Option<Span>,
-    /// An acquire or release whose reply is late is sent once more.
+    /// Whether an acquire or release is resent after a timeout.
     pub resends: bool,
     pub watchdog_stops: WatchdogStops,
-    /// A renewal that failed leaves a registration without a timer.
+    /// Whether a failed renewal stops the timer but leaves the lock registered with the watchdog.
     pub goes_stale: bool,
-    /// What an inner unlock sets is the watchdog's lease, whatever the caller gave.
+    /// Whether a nested unlock resets the TTL to the watchdog timeout, even with an explicit lease.
     pub unlock_sets_watchdog: bool,
-    /// It is unlocked from another thread than it was locked from.
+    /// Whether the unlocking thread differs from the locking thread.
     pub other_thread: bool,
-    /// A plain lock is taken by those who exclude all others.
+    /// Whether writers use a plain `RLock` instead of the write lock.
     pub plain: bool,
+    /// Whether the server caches the result of an unlock, which makes resending it idempotent.
     pub latched: bool,
-    /// How many replicas its client believes to be connected; 0: it waits for none.
+    /// The number of replicas to pass to `WAIT`. Zero skips the command.
     pub replicas: u32,
     pub sync_timeout: Span,
     pub sync_delay: Span,
-    /// That no replica has confirmed fails the try.
+    /// Whether an attempt fails if no replica acknowledges it.
     pub sync_checked: bool,
-    /// A try that fails so is taken back.
+    /// Whether an unacknowledged attempt is rolled back.
     pub sync_undone: bool,
     pub waiter_timeout: Span,
 }
@@ -188,12 +189,12 @@ impl Setup {
         self.params.nodes[0]
     }
 
-    /// The time from one renewal to the next: a third of the watchdog's lease.
+    /// Returns the renewal interval: a third of the watchdog timeout.
     pub fn renew_every(&self) -> Span {
         Span(self.params.ttl.micros() / 3)
     }
 
-    /// The owner as the hash's field names it: client and thread. Who starts again is another owner.
+    /// Returns the hash field that identifies this client and thread. It changes when the client restarts.
     pub fn owner(&self, thread: u8) -> String {
         let name = &self.identity.name;
         match self.identity.acquisitions {
@@ -202,13 +203,13 @@ impl Setup {
         }
     }
 
-    /// The channel on which a release is announced; `None` where nobody announces it.
+    /// Returns the Pub/Sub channel for release notifications, if the lock uses one.
     pub fn channel(&self) -> Option<String> {
         let line = self.flavor.listing().line(Section::Acquire, "SUBSCRIBE", 0)?;
         Some(self.word(&line.words[1], &Call::default()))
     }
 
-    /// What is sent for an act, and the line that says so; `None` where the lock's listing knows no such act.
+    /// Builds the command for an operation, with its source line. Returns `None` if this lock has no such operation.
     pub fn command(&self, act: Act, call: &Call) -> Option<(Code, Arc<Command>)> {
         let (section, command) = act.place();
         let Line { code, words } = self.flavor.listing().line(section, command, self.side())?;
@@ -216,7 +217,7 @@ impl Setup {
         Some((*code, Arc::new(Command::new(words))))
     }
 
-    /// Which of several lines of the same kind is its own: a reader's, a writer's, a plain lock's.
+    /// Selects among the alternative lines of a read/write lock: reader, writer or plain lock.
     fn side(&self) -> usize {
         match self.flavor {
             Flavor::ReadWrite => match self.identity.mode {
@@ -228,7 +229,7 @@ impl Setup {
         }
     }
 
-    /// A word of a listing with its placeholders filled in.
+    /// Expands a script reference or the placeholders in an argument.
     fn word(&self, word: &str, call: &Call) -> String {
         if let Some(script) = self.flavor.listing().script(word) {
             return script.to_string();
@@ -238,7 +239,7 @@ impl Setup {
             let placeholder = before.rsplit_once('{').and_then(|(text, name)| Some((text, self.value(name, call)?)));
             match placeholder {
                 Some((text, value)) => filled.extend([text, &value]),
-                // A brace of the key's own, as in `{{key}}`.
+                // A literal brace, such as the Redis Cluster hash tag in `{{key}}`.
                 None => filled.extend([before, "}"]),
             }
             rest = after;
@@ -246,7 +247,7 @@ impl Setup {
         filled + rest
     }
 
-    /// What stands for a placeholder.
+    /// Returns the value of a placeholder, or `None` if it is unknown.
     fn value(&self, placeholder: &str, call: &Call) -> Option<String> {
         let lease = || call.lease_ms.unwrap_or_else(|| millis(self.lease.unwrap_or(self.params.ttl)));
         let number = match placeholder {
@@ -268,30 +269,31 @@ impl Setup {
     }
 }
 
-/// What is different each time a command is sent.
+/// The placeholder values that vary between requests.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Call {
     pub now: LocalTime,
-    /// A lease other than the caller's, in milliseconds: a multi-lock's child has one, and it may be below zero.
+    /// Overrides the lease time for a multi-lock's child. May be negative (`unbounded_wait = minus-one`).
     pub lease_ms: Option<i64>,
-    /// The thread that asks is not the one that has the lock.
+    /// Whether the request comes from a thread that does not own the lock.
     pub other_thread: bool,
-    /// Which of its releases it is, from 1.
+    /// The 1-based sequence number of the release, used in the unlock latch key.
     pub number: u32,
 }
 
-/// How long the answer to an unlock is remembered, for one that is sent again: four tries of 3 s, with 1 s between them.
+/// The TTL of the unlock latch. It covers four attempts, each with a 3 s timeout and a 1 s retry delay.
 const LATCH_MS: i64 = 16_000;
 
-/// How long a client waits for its replicas.
+/// The default timeout for `WAIT`.
 pub(super) const SYNC_TIMEOUT: Span = Span::from_secs(1);
 
-/// How long it waits before a try that no replica confirmed is repeated.
+/// The default delay before retrying an attempt that no replica acknowledged.
 pub(super) const SYNC_DELAY: Span = Span::from_secs(1);
 
-/// How long a waiter at the head of a fair lock's queue may leave the lock alone before it is dropped.
+/// The default time after which an unresponsive waiter is removed from the head of a fair lock's queue.
 pub(super) const WAITER_TIMEOUT: Span = Span::from_secs(300);
 
 pub(super) fn millis(span: Span) -> i64 {
     i64::try_from(span.as_millis()).unwrap_or(i64::MAX)
 }
+//@ Confirm WaitForReplicas, Leave LeaveQueue, place source_key, WatchdogStops WatchdogStop, goes_stale stale_registration, latched unlock_latch, sync_undone sync_rollback, earlier incarnation, side variant_index, Setup.word render, word argument, words args, Call RequestContext, call context, Call.number release_number, is is_set_to, wanted expected, listing parsed_source, Setup Config, Act Operation, act operation, switch flag

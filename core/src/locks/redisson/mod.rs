@@ -1,13 +1,14 @@
-//! Redisson's locks: a hash from owner to hold count, a watchdog that renews it, messages that wake who waits.
+//! Redisson's family of locks.
 //!
-//! *Idea.* The lock is a hash; its one field names client and thread, its value counts the holds, so its owner may enter again. Without a
-//! lease of the caller's the key lives for the watchdog's time, and the client renews it every third of that, for as long as its process runs.
-//! Who is refused is told how long the key will live at most, subscribes, asks once more, and then waits for a message or for that time.
+//! The lock is a Redis hash that maps its owner (`client:thread`) to a hold count, which makes it reentrant. Unless the
+//! caller specifies a lease time, a watchdog renews the key every TTL/3 for as long as the process runs. A failed
+//! acquire returns the key's remaining TTL. The client then subscribes to release notifications, retries once, and
+//! waits for a notification or for that TTL to elapse.
 //!
-//! *Variants.* One machine runs them all; they differ in their listings, and in little else: a fair lock's queue, a read/write lock's two
-//! sides, a fenced lock's counter, a spin lock's growing delay. [`Multi`] takes several of them as one.
+//! One state machine runs the reentrant, fair, read/write, fenced and spin locks, which differ mainly in their scripts.
+//! [`MultiLock`] combines several locks into one.
 //!
-//! Source: the behaviour of Redisson 4 as its source shows it; the scripts are written anew.
+//! The behavior follows the source code of Redisson 4. The Lua scripts are reimplementations.
 
 mod config;
 mod multi;
@@ -29,36 +30,34 @@ use crate::history::{LockEvent, Refusal, Token};
 use crate::time::{LocalTime, Span, between, later};
 use crate::wire::Reply;
 
-/// How often a lock that no replica confirms is tried.
+/// The maximum number of attempts when no replica acknowledges the lock.
 const CONFIRMED_TRIES: u32 = 4;
 
-/// A spin lock's longest delay is `1 ms << 7`.
+/// Caps a spin lock's backoff at 2^7 = 128 ms.
 const LONGEST_SPIN: u32 = 7;
 
 /// A client of one of Redisson's locks.
-///
-/// Two are equal when they stand at the same step, at the same local times.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Redisson {
     setup: Arc<Setup>,
-    /// How many releases it has sent: each has a name of its own.
+    /// The number of releases so far, which gives each one a unique latch key.
     releases: u32,
     work: Work,
-    /// How often its caller has been told "acquired" without having released.
+    /// The reentrancy depth as seen by the application.
     holds: u32,
-    /// It listens for releases.
+    /// Whether the client is subscribed to release notifications.
     listens: bool,
-    /// A message came while it was busy: the next refusal is not waited for.
+    /// Whether a notification arrived during a request. If so, the next failed attempt is retried immediately.
     woken: bool,
     watchdog: Watchdog,
-    /// The holds that the watchdog counts.
+    /// The number of holds registered with the watchdog.
     registered: u32,
-    /// A lease other than the caller's, in milliseconds (a multi-lock's child).
+    /// Overrides the lease time for a multi-lock's child.
     lease_ms: Option<i64>,
     outbox: Outbox,
 }
 
-/// What came of a request.
+/// The result of a request.
 #[derive(Clone, Copy, Debug)]
 enum Answer<'a> {
     Reply(&'a Reply),
@@ -71,7 +70,7 @@ impl Redisson {
         Redisson::at_rest(Arc::new(Setup::new(flavor, params, identity)))
     }
 
-    /// The same client after a crash: it knows nothing, and is another owner.
+    /// Returns the state after a crash and restart: an idle client with a new owner ID.
     pub fn restarted(&self) -> Redisson {
         let mut setup = Setup::clone(&self.setup);
         setup.identity.acquisitions += 1;
@@ -93,29 +92,31 @@ impl Redisson {
         }
     }
 
-    /// Writes what the client will do from here on into a hash, with local times and request numbers relative to now.
-    pub fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
-        self.work.hash_relative(now.monotonic, self.requests(), out);
-        self.watchdog.hash_relative(now.monotonic, self.requests(), out);
-        (self.holds, self.listens, self.woken, self.registered, self.lease_ms).hash(out);
-        if self.setup.latched {
-            self.releases.hash(out);
+    /// Hashes the state relative to `now`. See [`Client::hash_state`](super::Client::hash_state).
+    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        // The configuration is not hashed. Only its owner ID changes, and only on a restart.
+        let Redisson { setup, releases, work, holds, listens, woken, watchdog, registered, lease_ms, outbox } = self;
+        work.hash_state(now.monotonic, outbox.requests(), hasher);
+        watchdog.hash_state(now.monotonic, outbox.requests(), hasher);
+        (holds, listens, woken, registered, lease_ms).hash(hasher);
+        if setup.latched {
+            releases.hash(hasher);
         }
-        self.outbox.hash_relative(out);
+        outbox.hash_state(hasher);
     }
 
-    /// How many requests it has made so far.
+    /// Returns the number of requests sent so far.
     pub fn requests(&self) -> u32 {
         self.outbox.requests()
     }
 
-    /// From now on it asks for this lease, in milliseconds, instead of the caller's; nothing keeps it up.
+    /// Overrides the lease time of later requests. The watchdog does not renew such a lease.
     fn ask_for_lease(&mut self, millis: Option<i64>) {
         self.lease_ms = millis;
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
-        assert!(self.work.is_idle(), "contract 2: `Acquire` is given only to a client that is idle or holds");
+        assert!(self.work.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
         self.tell(LockEvent::Acquiring);
         let deadline = wait.map(|wait| later(now.monotonic, wait));
         self.ask(now, Attempt { deadline, began: now.monotonic, refused: 0, unconfirmed: 0 });
@@ -139,7 +140,7 @@ impl Redisson {
         }
     }
 
-    /// The server says that it has the lock.
+    /// Handles a grant from the master, waiting for replication if that is configured.
     fn given(&mut self, now: LocalTime, attempt: Attempt, token: Option<u64>) {
         if self.setup.replicas == 0 {
             return self.acquired(now, attempt, token);
@@ -152,7 +153,7 @@ impl Redisson {
             Answer::Reply(reply) => reply.integer().unwrap_or(0),
             Answer::TimedOut | Answer::Disconnected => 0,
         };
-        // One is enough, however many there are.
+        // Redisson accepts a single acknowledgment, regardless of the number of replicas.
         if replicas > 0 || !self.setup.sync_checked {
             return self.acquired(now, attempt, token);
         }
@@ -165,7 +166,7 @@ impl Redisson {
         }
     }
 
-    /// After a try that no replica confirmed.
+    /// Schedules a retry after an attempt that no replica acknowledged.
     fn try_again(&mut self, now: LocalTime, attempt: Attempt) {
         if attempt.unconfirmed >= CONFIRMED_TRIES {
             return self.give_up(now, Refusal::TimedOut);
@@ -191,7 +192,7 @@ impl Redisson {
         self.tell(event);
     }
 
-    /// Another has it, for at most `left` milliseconds; below zero: nobody knows for how long.
+    /// Handles a lock held by another client. `remaining` is its TTL in milliseconds, or negative if it has none.
     fn refused(&mut self, now: LocalTime, mut attempt: Attempt, left: i64) {
         if attempt.deadline.is_some_and(|deadline| deadline <= now.monotonic) {
             return self.give_up(now, Refusal::Held);
@@ -207,7 +208,7 @@ impl Redisson {
             self.ask(now, attempt);
         } else {
             let left = match u64::try_from(left) {
-                // It would ask again at once, and again.
+                // Avoid a busy loop.
                 Ok(0) => Some(self.setup.params.retry),
                 Ok(left) => Some(Span::from_millis(left)),
                 Err(_) => None,
@@ -227,11 +228,11 @@ impl Redisson {
         }
         self.listens = true;
         self.woken = false;
-        // A release between the refusal and the subscription was announced to nobody.
+        // Retry now, in case the lock was released before the subscription took effect.
         self.ask(now, attempt);
     }
 
-    /// The wait is over: by a message, or by its time.
+    /// Ends the wait after a notification or a timer.
     fn wake(&mut self, now: LocalTime, attempt: Attempt) {
         if attempt.deadline.is_some_and(|deadline| deadline <= now.monotonic) {
             return self.give_up(now, Refusal::Held);
@@ -251,7 +252,7 @@ impl Redisson {
 
     fn stop_listening(&mut self, now: LocalTime) {
         if std::mem::take(&mut self.listens) {
-            // Nothing depends on the answer.
+            // The response is ignored.
             self.send(now, Act::Unsubscribe);
         }
     }
@@ -260,7 +261,7 @@ impl Redisson {
         if let Work::Checking(sent) = std::mem::take(&mut self.work) {
             self.outbox.cancel(sent.request);
         }
-        assert!(self.holds > 0, "contract 2: `Release` is given only to one that holds or has lost its lock");
+        assert!(self.holds > 0, "LockClient rule 2: `Release` requires an earlier acquire");
         self.tell(LockEvent::Releasing);
         self.releases += 1;
         self.work = Work::Releasing(self.send(now, Act::Release));
@@ -274,7 +275,7 @@ impl Redisson {
         self.holds -= 1;
         self.count_down(answer);
         self.tell(match answer {
-            // What the server still counts, its caller does not learn.
+            // The event reflects the local hold count, which may differ from the server's.
             Answer::Reply(Reply::Integer(_)) if self.holds == 0 => LockEvent::Released,
             Answer::Reply(Reply::Integer(_)) => LockEvent::Descended { count: self.holds },
             Answer::Reply(Reply::Nil) => LockEvent::ReleaseFailed { why: Refusal::NotHolder },
@@ -282,7 +283,7 @@ impl Redisson {
         });
     }
 
-    /// One hold less for the watchdog, which does not ask what came of the release.
+    /// Unregisters a hold from the watchdog, and stops the watchdog when none remain.
     fn count_down(&mut self, answer: Answer) {
         if self.setup.other_thread {
             return;
@@ -298,7 +299,7 @@ impl Redisson {
     }
 
     fn check(&mut self, now: LocalTime) {
-        assert!(self.work.is_idle(), "contract 2: `Check` is given only to a client that holds and does nothing else");
+        assert!(self.work.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
         self.work = Work::Checking(self.send(now, Act::Check));
     }
 
@@ -312,7 +313,7 @@ impl Redisson {
         let why = match answer {
             Answer::Reply(Reply::Integer(1)) => {
                 self.watchdog = next;
-                // One that a release has overtaken extends nothing any more.
+                // Do not report a renewal that completes during a release.
                 if !matches!(self.work, Work::Releasing(_)) {
                     let valid_for = Some(self.left(fired, now));
                     self.tell(LockEvent::Extended { valid_for });
@@ -320,7 +321,7 @@ impl Redisson {
                 return;
             }
             Answer::Reply(Reply::Integer(_)) => {
-                // The hash is gone, or another's. The registration is dropped, and nobody is told.
+                // The lock has expired or changed owner. Redisson stops renewing without reporting it as lost.
                 self.registered = 0;
                 self.watchdog = Watchdog::Off;
                 Refusal::NotHolder
@@ -401,7 +402,7 @@ impl Redisson {
     fn send(&mut self, now: LocalTime, act: Act) -> Sent {
         let other_thread = act == Act::Release && self.setup.other_thread;
         let call = Call { now, lease_ms: self.lease_ms, other_thread, number: self.releases };
-        let (code, command) = self.setup.command(act, &call).expect("a test asks every listing for every act");
+        let (code, command) = self.setup.command(act, &call).expect("the pseudocode defines this operation");
         let request = self.outbox.send(self.setup.node(), act.phase(), code, command);
         Sent { request, at: now.monotonic }
     }
@@ -410,14 +411,14 @@ impl Redisson {
         self.outbox.tell(event);
     }
 
-    /// What is left of a lease that began at the earliest when its command was sent.
+    /// Returns the remaining lease time, conservatively measured from when the command was sent.
     fn left(&self, began: i64, now: LocalTime) -> Span {
         let lease = self.setup.lease.unwrap_or(self.setup.params.ttl);
         let lease = self.lease_ms.map_or(lease, |lease| Span::from_millis(u64::try_from(lease).unwrap_or(0)));
         lease - between(began, now.monotonic)
     }
 
-    /// The request that has waited too long for its reply.
+    /// Returns the request's ID if it has timed out.
     fn late(&self, now: LocalTime, sent: Option<&Sent>) -> Option<LockRequest> {
         sent.filter(|sent| self.late_at(sent).is_some_and(|at| at <= now.monotonic)).map(|sent| sent.request)
     }
@@ -450,7 +451,7 @@ impl LockClient for Redisson {
             Input::Disconnected { request } => self.answered(now, request, Answer::Disconnected),
             Input::Push { message, .. } => self.pushed(now, &message),
             Input::Timer => self.timer(now),
-            // It asks for no choice.
+            // This client makes no random choices.
             Input::Chosen(_) => {}
         }
     }
@@ -461,13 +462,13 @@ impl LockClient for Redisson {
 }
 
 impl Hash for Redisson {
-    fn hash<H: Hasher>(&self, out: &mut H) {
-        self.requests().hash(out);
-        self.hash_relative(LocalTime::default(), out);
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.requests().hash(hasher);
+        self.hash_state(LocalTime::default(), hasher);
     }
 }
 
-/// Why an answer that is none of those expected is a failure.
+/// Converts an unexpected response into a failure reason.
 fn unexpected(answer: Answer) -> Refusal {
     match answer {
         Answer::Reply(reply) => Refusal::Error(reply.error_code().unwrap_or(Refusal::UNEXPECTED).into()),
@@ -478,3 +479,4 @@ fn unexpected(answer: Answer) -> Refusal {
 
 #[cfg(test)]
 mod tests;
+//@ CONFIRMED_TRIES MAX_SYNC_ATTEMPTS, LONGEST_SPIN MAX_BACKOFF_EXPONENT, listens is_subscribed, woken notified, ask_for_lease override_lease, ask start_attempt, asked on_acquire_response, given on_granted, confirmed on_wait_response, try_again retry_unacknowledged, acquired finish_acquire, refused on_contention, left remaining, subscribed on_subscribe_response, give_up fail_acquire, stop_listening unsubscribe, released on_release_response, count_down unregister_hold, renewed on_renew_response, pushed on_push, kind message_type, is_mine is_notification, late timed_out, Redisson.until next_deadline, unexpected failure_reason, call context, why reason, setup config, work state, tell emit, at_rest idle, answer response, Answer Response, act operation, began started_at, fired fired_at, late_at timeout_at, answered on_response, work_answered on_foreground_response, timer on_timer

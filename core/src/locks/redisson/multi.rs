@@ -1,8 +1,9 @@
-//! Several locks as one: all of them, or for the deprecated RedissonRedLock more than half.
+//! Redisson's multi-lock, which needs all of its child locks, and the deprecated RedissonRedLock, which needs a
+//! majority.
 //!
-//! The children are taken in order, each by a client of its own that waits as it always does. One that is missed sends everything back, and
-//! after a pause it all begins again. Nothing looks at a clock in the end: whether the first child still has its lease when the last one is
-//! taken, nobody asks.
+//! Each child is an ordinary [`Redisson`] client, and the children are acquired in order. If too many fail, the rest
+//! are released and a new round starts after a delay. There is no final validity check, so the first child may have
+//! expired by the time the last one is acquired.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -15,37 +16,36 @@ use crate::locks::{Identity, Input, LockClient, LockRequest, Output, Params};
 use crate::time::{LocalTime, Span, between, later};
 use crate::wire::Reply;
 
-/// What a blocking lock allows each child in one round.
+/// The wait time per child in one round, if the caller sets no deadline.
 const BUDGET: Span = Span::from_millis(1_500);
 
-/// A client that takes several locks as one.
+/// A client that acquires several Redisson locks as a unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Multi {
     rules: Rules,
     children: Vec<Child>,
-    /// Requests that are its own and no child's.
+    /// The number of `PEXPIRE` requests, which the multi-lock sends directly rather than through a child.
     requests: u32,
-    /// Those without an answer yet.
+    /// The `PEXPIRE` requests in flight.
     open: Vec<LockRequest>,
     work: Work,
     holds: u32,
     due: VecDeque<Output>,
 }
 
-/// What never changes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Rules {
-    /// How many children are enough.
+    /// The number of children required to hold the lock.
     needed: usize,
-    /// Whether a child may wait only for its share of the time.
+    /// Whether the remaining wait time is divided among the children.
     shares_wait: bool,
     lease: Option<Span>,
     ttl: Span,
-    /// How long it waits for an answer of its own.
+    /// The timeout for `PEXPIRE` requests.
     timeout: Option<Span>,
-    /// The pause after a round that failed.
+    /// The delay after a failed round.
     retry: Span,
-    /// A wait without a bound counts as -1 ms when the children's first lease is computed from it.
+    /// Reproduces an old bug that computed the provisional lease from a wait time of -1 ms (meaning "forever").
     minus_one: bool,
 }
 
@@ -54,66 +54,66 @@ struct Child {
     client: Redisson,
     setup: Arc<Setup>,
     until: Option<i64>,
-    /// It has been taken in this round.
+    /// Whether the child was acquired in the current round.
     fresh: bool,
 }
 
-/// What the caller waits for.
+/// The state of the foreground operation. Times are microseconds on the client's monotonic clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Work {
     #[default]
     Idle,
-    /// A child is being taken.
+    /// Acquiring the child at the given index.
     Taking { round: Round, child: usize },
-    /// The children are being set to the caller's lease, until this local instant at the latest.
+    /// Applying the requested lease time to the children. The requests time out at `at`.
     Expiring { round: Round, at: Option<i64> },
-    /// What was taken is being given back; so many answers are missing.
+    /// Releasing the children acquired in a failed round.
     Undoing { round: Round, why: Why, missing: usize },
-    /// The next round begins at this local instant.
+    /// Waiting to start the next round at `at`.
     Pausing { round: Round, at: i64 },
-    /// The children are being released; so many answers are missing, and so many were not its own any more.
+    /// Releasing the children, and counting the releases that fail.
     Releasing { missing: usize, strange: usize },
-    /// The children are being asked whether they are still held.
+    /// Checking the children, and counting those that are still held.
     Checking { missing: usize, mine: usize },
 }
 
-/// A round in which every child is asked once.
+/// One pass over the children.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Round {
-    /// When the caller's wait is over.
+    /// The deadline of the whole acquire.
     deadline: Option<i64>,
-    /// When this round gives up.
+    /// The deadline of this round.
     until: i64,
     began: i64,
-    /// A lease that the children are taken with for now, in milliseconds.
+    /// The provisional lease time with which the children are acquired.
     lease_ms: Option<i64>,
 }
 
-/// What follows taking back.
+/// The action to take after rolling back a failed round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Why {
-    /// Another round.
+    /// Start another round.
     Again,
-    /// Nothing: the wait is over.
+    /// Fail because the deadline has passed.
     Held,
-    /// Nothing: a server did not answer.
+    /// Fail because a request timed out.
     TimedOut,
 }
 
 impl Multi {
-    /// A client of a multi-lock on one Redis: its children are `KEY:1`, `KEY:2` and so on, and all are needed.
+    /// Creates a multi-lock client that needs all of `KEY:1`, `KEY:2`, ... on one server.
     pub(super) fn of_keys(params: &Params, identity: Identity) -> Multi {
         let children = keys(params).map(|key| Params { key, ..params.clone() }).collect::<Vec<_>>();
         let needed = children.len();
-        Multi::new(Flavor::Child, children, needed, params, &identity)
+        Multi::new(Flavor::MultiLockChild, children, needed, params, &identity)
     }
 
-    /// A client of the deprecated RedissonRedLock: the same key on every node, and more than half are enough.
+    /// Creates a RedissonRedLock client that needs the same key on a majority of the nodes.
     pub(super) fn of_nodes(params: &Params, identity: Identity) -> Multi {
         let children: Vec<Params> =
             params.nodes.iter().map(|node| Params { nodes: vec![*node], ..params.clone() }).collect();
         let needed = children.len() / 2 + 1;
-        Multi::new(Flavor::RedChild, children, needed, params, &identity)
+        Multi::new(Flavor::RedLockChild, children, needed, params, &identity)
     }
 
     fn new(flavor: Flavor, children: Vec<Params>, needed: usize, params: &Params, identity: &Identity) -> Multi {
@@ -123,7 +123,7 @@ impl Multi {
         };
         let rules = Rules {
             needed,
-            shares_wait: flavor == Flavor::RedChild,
+            shares_wait: flavor == Flavor::RedLockChild,
             lease: params.span("lease"),
             ttl: params.ttl,
             timeout: params.timeout,
@@ -134,7 +134,7 @@ impl Multi {
         Multi { rules, children, requests: 0, open: Vec::new(), work: Work::Idle, holds: 0, due: VecDeque::new() }
     }
 
-    /// The same client after a crash: it knows nothing, and is another owner.
+    /// Returns the state after a crash and restart: an idle client with a new owner ID.
     pub fn restarted(&self) -> Multi {
         let child = |child: &Child| {
             let client = child.client.restarted();
@@ -151,30 +151,46 @@ impl Multi {
         }
     }
 
-    /// Writes what the client will do from here on into a hash, with local times and request numbers relative to now.
-    pub fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
-        for child in &self.children {
-            child.fresh.hash(out);
-            child.client.hash_relative(now, out);
+    /// Hashes the state relative to `now`. See [`Client::hash_state`](crate::locks::Client::hash_state).
+    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        let Multi {
+            rules: _,    // Constant.
+            requests: _, // Only used to allocate request IDs.
+            open: _,     // Covered only indirectly, by the driver's in-flight messages.
+            children,
+            work,
+            holds,
+            due,
+        } = self;
+        for child in children {
+            let Child {
+                setup: _, // Shared with `client`.
+                until: _, // Derived from `client`.
+                client,
+                fresh,
+            } = child;
+            fresh.hash(hasher);
+            client.hash_state(now, hasher);
         }
-        self.work.hash_relative(now.monotonic, out);
-        self.holds.hash(out);
-        self.due.hash(out);
+        work.hash_state(now.monotonic, hasher);
+        holds.hash(hasher);
+        due.hash(hasher);
     }
 
-    /// How many requests it has made so far, or could have.
+    /// Returns an upper bound on the request IDs used so far.
     pub fn requests(&self) -> u32 {
         let most = self.children.iter().map(|child| child.client.requests()).chain([self.requests]).max();
         self.number(self.children.len(), most.unwrap_or(0)).0
     }
 
-    /// A child's request as the outside knows it; the last column is its own.
+    /// Interleaves the request IDs of all senders. `sender` is a child's index, or the number of children for the
+    /// multi-lock's own requests.
     fn number(&self, column: usize, request: u32) -> LockRequest {
         LockRequest(request * (self.children.len() as u32 + 1) + column as u32)
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
-        assert!(self.work == Work::Idle, "contract 2: `Acquire` is given only to a client that is idle or holds");
+        assert!(self.work == Work::Idle, "LockClient rule 2: `Acquire` while another operation is in progress");
         self.tell(LockEvent::Acquiring);
         self.begin(now, wait.map(|wait| later(now.monotonic, wait)));
     }
@@ -210,7 +226,7 @@ impl Multi {
         self.give(now, child, Input::Acquire { wait: Some(wait) });
     }
 
-    /// All that is needed has been taken: set it to the lease that the caller wants, which begins now.
+    /// Replaces the provisional leases with the requested lease time, once enough children are acquired.
     fn expire(&mut self, now: LocalTime, round: Round) {
         let Some(lease) = self.rules.lease else { return self.acquired(now, round) };
         let round = Round { began: now.monotonic, ..round };
@@ -227,8 +243,7 @@ impl Multi {
     fn send_expire(&mut self, now: LocalTime, child: usize, lease: Span) {
         let setup = &self.children[child].setup;
         let call = Call { now, lease_ms: Some(millis(lease)), ..Call::default() };
-        let (code, command) =
-            setup.command(Act::Expire, &call).expect("a multi-lock's listing sets its children's lease");
+        let (code, command) = setup.command(Act::Expire, &call).expect("multi-lock pseudocode has a PEXPIRE line");
         let (to, phase) = (setup.node(), Act::Expire.phase());
         let request = self.number(self.children.len(), self.requests);
         self.requests += 1;
@@ -275,13 +290,13 @@ impl Multi {
 
     fn release(&mut self, now: LocalTime) {
         self.work = Work::Idle;
-        assert!(self.holds > 0, "contract 2: `Release` is given only to one that holds or has lost its lock");
+        assert!(self.holds > 0, "LockClient rule 2: `Release` requires an earlier acquire");
         self.tell(LockEvent::Releasing);
         let held = |child: &Child| child.client.holds > 0;
         self.release_children(now, held, |missing| Work::Releasing { missing, strange: 0 });
     }
 
-    /// Releases some of the children, each of them held; how many that are.
+    /// Releases the children that satisfy `predicate`, all of which must be held, and returns their number.
     fn release_children(
         &mut self,
         now: LocalTime,
@@ -303,7 +318,7 @@ impl Multi {
         }
     }
 
-    /// Gives a child an input and takes what it then wants.
+    /// Delivers an input to a child and processes its outputs.
     fn give(&mut self, now: LocalTime, child: usize, input: Input) {
         self.children[child].client.handle(now, input);
         let mut reports = Vec::new();
@@ -318,7 +333,7 @@ impl Multi {
                     self.due.push_back(Output::Cancel { request });
                 }
                 Output::Event(event) => reports.push(event),
-                Output::Choose { .. } => unreachable!("a child asks for no choice"),
+                Output::Choose { .. } => unreachable!("child locks make no random choices"),
                 Output::Wait { until } => {
                     self.children[child].until = until;
                     break;
@@ -396,7 +411,7 @@ impl Multi {
         if column < self.children.len() {
             return self.give(now, column, input(LockRequest(number)));
         }
-        // Whether a child was there to be set to the lease is not looked at.
+        // The result of PEXPIRE is ignored, even if the child's key no longer exists.
         self.open.retain(|open| *open != request);
         if let Work::Expiring { round, .. } = self.work
             && self.open.is_empty()
@@ -427,13 +442,12 @@ impl Multi {
     }
 }
 
-/// The keys of a multi-lock's children.
+/// Returns the keys of a multi-lock's children.
 pub(super) fn keys(params: &Params) -> impl Iterator<Item = Arc<str>> {
     let children = params.number("children").unwrap_or(CHILDREN);
     (1..=children).map(|child| Arc::from(format!("{}:{child}", params.key)))
 }
 
-/// How many children a multi-lock has unless said.
 pub(super) const CHILDREN: i64 = 3;
 
 impl LockClient for Multi {
@@ -452,7 +466,7 @@ impl LockClient for Multi {
                 }
             }
             Input::Timer => self.timer(now),
-            // No child asks for a choice.
+            // Child locks make no random choices.
             Input::Chosen(_) => {}
         }
     }
@@ -470,29 +484,31 @@ impl LockClient for Multi {
 }
 
 impl Hash for Multi {
-    fn hash<H: Hasher>(&self, out: &mut H) {
-        self.hash_relative(LocalTime::default(), out);
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.hash_state(LocalTime::default(), hasher);
     }
 }
 
 impl Work {
-    fn hash_relative(&self, now: i64, out: &mut impl Hasher) {
-        std::mem::discriminant(self).hash(out);
+    fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
+        std::mem::discriminant(self).hash(hasher);
         match self {
             Work::Idle => {}
-            Work::Taking { round, child } => (round.relative(now), child).hash(out),
-            Work::Expiring { round, at } => (round.relative(now), at.map(|at| at - now)).hash(out),
-            Work::Undoing { round, why, missing } => (round.relative(now), why, missing).hash(out),
-            Work::Pausing { round, at } => (round.relative(now), at - now).hash(out),
-            Work::Releasing { missing, strange } => (missing, strange).hash(out),
-            Work::Checking { missing, mine } => (missing, mine).hash(out),
+            Work::Taking { round, child } => (round.relative(now), child).hash(hasher),
+            Work::Expiring { round, at } => (round.relative(now), at.map(|at| at - now)).hash(hasher),
+            Work::Undoing { round, why, missing } => (round.relative(now), why, missing).hash(hasher),
+            Work::Pausing { round, at } => (round.relative(now), at - now).hash(hasher),
+            Work::Releasing { missing, strange } => (missing, strange).hash(hasher),
+            Work::Checking { missing, mine } => (missing, mine).hash(hasher),
         }
     }
 }
 
 impl Round {
     fn relative(self, now: i64) -> Round {
-        let deadline = self.deadline.map(|deadline| deadline.saturating_sub(now));
-        Round { deadline, until: self.until.saturating_sub(now), began: self.began.saturating_sub(now), ..self }
+        let Round { deadline, until, began, lease_ms } = self;
+        let deadline = deadline.map(|deadline| deadline.saturating_sub(now));
+        Round { deadline, until: until.saturating_sub(now), began: began.saturating_sub(now), lease_ms }
     }
 }
+//@ Multi MultiLock, BUDGET WAIT_PER_CHILD, Rules Policy, rules policy, open pending, due outputs, minus_one negative_wait_bug, fresh acquired, Taking Acquiring, Expiring SettingLease, Pausing BackingOff, missing outstanding, strange failures, Why AfterRollback, Again Retry, of_keys across_keys, of_nodes across_nodes, Multi.number request_id, column sender, columns senders, begin start_round, take acquire_child, expire apply_lease, Multi.acquired finish_acquire, undo fail_round, over deadline_passed, take_back roll_back, undone finish_rollback, which predicate, doomed selected, give drive_child, reports events, reported on_child_event, given_back on_child_released, looked on_child_checked, CHILDREN DEFAULT_CHILDREN, own deadline, late timed_out, left remaining, call context, why reason, setup config, Work State, work state, tell emit, began started_at, Undoing RollingBack, most max, answered on_response, timer on_timer

@@ -1,15 +1,15 @@
-//! A listing as the machine reads it: the lines that send a command, and the scripts.
+//! Extracts commands and scripts from the pseudocode of a Redisson lock.
 //!
-//! The listing is the single source: what a person reads beside the timeline is what is sent.
+//! The client builds its commands from the same text that users see, so the two cannot diverge.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::history::{Code, Section};
 
-/// A listing taken apart.
+/// The commands and scripts of one lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Listing {
+pub(super) struct Source {
     lines: Vec<Line>,
     scripts: BTreeMap<String, Arc<str>>,
 }
@@ -18,15 +18,15 @@ pub(super) struct Listing {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Line {
     pub code: Code,
-    /// The command's words with placeholders in braces, such as `{key}`; a script by its name, such as `@release`.
+    /// The command name and arguments, with unexpanded placeholders (`{key}`) and script references (`@release`).
     pub words: Vec<String>,
 }
 
-/// The commands that a line can send.
+/// The recognized commands. Lines without one are only descriptive.
 const COMMANDS: [&str; 6] = ["EVAL", "SUBSCRIBE", "UNSUBSCRIBE", "WAIT", "PEXPIRE", "HEXISTS"];
 
-impl Listing {
-    pub fn read(text: &str) -> Listing {
+impl Source {
+    pub fn parse(text: &str) -> Source {
         let (mut lines, mut scripts) = (Vec::new(), BTreeMap::new());
         let mut section = None;
         let mut script: Option<(String, String)> = None;
@@ -51,11 +51,11 @@ impl Listing {
             }
         }
         scripts.extend(script.map(kept));
-        Listing { lines, scripts }
+        Source { lines, scripts }
     }
 
-    /// The `index`-th line of a section that sends this command; the last, if there are fewer; `None` if there is none. A script is named by
-    /// its first letters: `EVAL @leave`.
+    /// Returns the `index`-th line of `section` that sends `command`, or the last one if there are fewer. `command` may
+    /// include a script name, as in `EVAL @leave`.
     pub fn line(&self, section: Section, command: &str, index: usize) -> Option<&Line> {
         let (name, script) = command.split_once(' ').map_or((command, None), |(name, script)| (name, Some(script)));
         let fits = |line: &&Line| {
@@ -66,7 +66,7 @@ impl Listing {
         all.get(index).or(all.last()).copied()
     }
 
-    /// A script's text, by its name with the `@`.
+    /// Returns the body of the script referenced as `@name`.
     pub fn script(&self, name: &str) -> Option<&Arc<str>> {
         self.scripts.get(name.strip_prefix('@')?)
     }
@@ -100,15 +100,16 @@ mod tests {
     fn a_listing_is_taken_apart_into_commands_and_scripts() {
         let text = "parameters:\n    WAIT for it\nacquire:\n    each: EVAL @a 1 {key}  -> nil: acquired\n    EVAL @b 0\n    \
                     SUBSCRIBE x{{key}}  # then\n\nscript a:\n    if x then\n        return 1\n    end\n\nscript b:\n    return 2\n";
-        let listing = Listing::read(text);
+        let listing = Source::parse(text);
         let words = |command, index| listing.line(Section::Acquire, command, index).map(|line| line.words.join(" "));
         assert_eq!(words("EVAL", 0).as_deref(), Some("EVAL @a 1 {key}"));
-        assert_eq!(words("EVAL", 7).as_deref(), Some("EVAL @b 0"), "the last, where there are fewer");
+        assert_eq!(words("EVAL", 7).as_deref(), Some("EVAL @b 0"), "falls back to the last match");
         assert_eq!(words("EVAL @b", 0).as_deref(), Some("EVAL @b 0"));
         assert_eq!(words("SUBSCRIBE", 0).as_deref(), Some("SUBSCRIBE x{{key}}"));
-        assert_eq!(words("WAIT", 0), None, "a line of no section sends nothing");
+        assert_eq!(words("WAIT", 0), None, "the parameters section has no commands");
         assert_eq!(listing.line(Section::Acquire, "EVAL", 0).map(|line| line.code.line), Some(4));
         assert_eq!(listing.script("@a").map(|body| &**body), Some("if x then\n    return 1\nend\n"));
         assert_eq!(listing.script("@c"), None);
     }
 }
+//@ listing source, words args, fits matches, kept finish_script, section_of parse_section, command_of parse_command, a_listing_is_taken_apart_into_commands_and_scripts extracts_commands_and_scripts

@@ -1,4 +1,4 @@
-//! Redisson's locks as a person chooses them.
+//! The descriptions and parameters of the Redisson locks.
 
 use super::config::{Flavor, SYNC_DELAY, SYNC_TIMEOUT, WAITER_TIMEOUT};
 use super::{Multi, Redisson, multi};
@@ -12,15 +12,14 @@ use crate::locks::{
 };
 use crate::time::Span;
 
-/// The whole family.
 pub(in crate::locks) fn kinds() -> Vec<Kind> {
     let reentrant = single(
         "redisson",
         &["rlock", "redisson-lock"],
         Flavor::Reentrant,
         Text::new(
-            "A hash from owner to hold count: reentrant, kept up by a watchdog, waiters woken by a message.",
-            "哈希里记着持有者与重入次数：可重入，看门狗续期，用消息唤醒等待者。",
+            "A reentrant lock stored as a hash of hold counts, with watchdog renewal and Pub/Sub notification of waiters.",
+            "用哈希记录持有者与重入次数：可重入，由看门狗续期，通过发布/订阅唤醒等待者。",
         ),
         explanation!("redisson").into(),
         |params, identity| Client::Redisson(Redisson::new(Flavor::Reentrant, params, identity)),
@@ -30,8 +29,8 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
         &["fair-lock", "rfairlock"],
         Flavor::Fair,
         Text::new(
-            "Redisson's lock with a queue: first come, first served, and the dead keep their place for minutes.",
-            "带队列的 Redisson 锁：先来先得，死掉的等待者也要占位好几分钟。",
+            "Redisson's lock with a FIFO queue. A crashed waiter can block the queue for minutes.",
+            "带先进先出队列的 Redisson 锁：崩溃的等待者可能阻塞队列数分钟。",
         ),
         explanation!("redisson-fair").into(),
         |params, identity| Client::Redisson(Redisson::new(Flavor::Fair, params, identity)),
@@ -41,7 +40,7 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
         &["read-write-lock", "rreadwritelock"],
         Flavor::ReadWrite,
         Text::new(
-            "Many readers or one writer; a writer may become a reader, a reader never a writer.",
+            "Many readers or one writer. A write lock can be downgraded, but a read lock cannot be upgraded.",
             "多个读者或一个写者；写锁可以降级为读锁，读锁不能升级为写锁。",
         ),
         explanation!("redisson-read-write").into(),
@@ -52,8 +51,8 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
         &["fenced-lock", "rfencedlock"],
         Flavor::Fenced,
         Text::new(
-            "Redisson's lock that hands out a growing number, with which the resource can refuse latecomers.",
-            "会发放递增号码的 Redisson 锁，资源可以凭号码拒绝迟到者。",
+            "Redisson's lock with fencing tokens, so the resource can reject stale writes.",
+            "发放防护令牌的 Redisson 锁，资源可据此拒绝过期写入。",
         ),
         explanation!("redisson-fenced").into(),
         |params, identity| Client::Redisson(Redisson::new(Flavor::Fenced, params, identity)),
@@ -63,8 +62,8 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
         &["spin-lock", "rspinlock"],
         Flavor::Spin,
         Text::new(
-            "Redisson's lock without messages: who is refused asks again after 1, 2, 4 ... 128 ms.",
-            "不用消息的 Redisson 锁：被拒后隔 1、2、4……128 毫秒再问。",
+            "Redisson's lock without Pub/Sub. Waiters poll with exponential backoff from 1 ms to 128 ms.",
+            "不使用发布/订阅的 Redisson 锁：等待者按 1 至 128 毫秒的指数退避轮询。",
         ),
         explanation!("redisson-spin").into(),
         |params, identity| Client::Redisson(Redisson::new(Flavor::Spin, params, identity)),
@@ -73,7 +72,7 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
         reentrant,
         Kind {
             promises: Promises { overtaking: Some(0), ..fair.promises },
-            // Behind a dead waiter the hint is 0 for minutes.
+            // While a crashed waiter blocks the queue, the returned TTL is 0 for minutes, so poll less often.
             defaults: Defaults { retry: Defaults::default().retry, ..fair.defaults },
             ..fair
         },
@@ -106,7 +105,7 @@ fn single(
         standing: Standing::Mechanism,
         summary,
         explanation,
-        code: flavor.code().into(),
+        code: flavor.source().into(),
         needs: Needs::Redis,
         promises: Promises { exclusion: true, fencing: false, overtaking: None },
         has_lease: true,
@@ -125,10 +124,10 @@ fn several() -> Kind {
     let kind = single(
         "redisson-multi",
         &["multi-lock", "rmultilock"],
-        Flavor::Child,
+        Flavor::MultiLockChild,
         Text::new(
-            "Several Redisson locks as one: all of them, or none.",
-            "把几把 Redisson 锁当作一把：要么全部拿到，要么一把不留。",
+            "Acquires several Redisson locks as a unit: all or none.",
+            "将多把 Redisson 锁作为整体获取：要么全部成功，要么全部释放。",
         ),
         explanation!("redisson-multi").into(),
         |params, identity| Client::Multi(Multi::of_keys(params, identity)),
@@ -144,10 +143,10 @@ fn red_lock() -> Kind {
     let kind = single(
         "redisson-red-lock",
         &["redissonredlock"],
-        Flavor::RedChild,
+        Flavor::RedLockChild,
         Text::new(
-            "The deprecated RedissonRedLock: more than half of the nodes, and nobody asks how long it took.",
-            "已废弃的 RedissonRedLock：过半节点即可，却没有人计算用了多久。",
+            "The deprecated RedissonRedLock: locks a majority of nodes but does not check the elapsed time.",
+            "已废弃的 RedissonRedLock：在多数派节点上加锁，但不检查耗时。",
         ),
         explanation!("redisson-red-lock").into(),
         |params, identity| Client::Multi(Multi::of_nodes(params, identity)),
@@ -164,12 +163,12 @@ fn red_lock() -> Kind {
 fn with_reading(kind: Kind, reading: fn(&Params) -> Reading) -> Kind {
     let implementation = match kind.implementation {
         Implementation::Machine { build, .. } => Implementation::Machine { build, reading },
-        listing @ Implementation::Listing(_) => listing,
+        interpreted @ Implementation::Listing(_) => interpreted,
     };
     Kind { implementation, ..kind }
 }
 
-/// The watchdog's 30 s, a response time-out of 3 s, owners by client and thread. `retry` is the pause where a server's hint is 0.
+/// Returns Redisson's defaults. `ttl` is the watchdog timeout, and `retry` applies when the server returns a TTL of 0.
 fn defaults() -> Defaults {
     Defaults {
         ttl: Span::from_secs(30),
@@ -196,77 +195,74 @@ fn parameters(flavor: Flavor) -> Vec<Parameter> {
             parameters.push(word("exclusive_as", &["write", "plain"], PLAIN));
         }
         Flavor::Fenced | Flavor::Spin => parameters.extend(bookkeeping()),
-        Flavor::Child => {
+        Flavor::MultiLockChild => {
             let (least, most) = (2, 9);
             let default = Some(Value::Number(multi::CHILDREN));
             parameters.push(Parameter {
                 name: "children".into(),
                 range: Range::Number { least, most },
                 default,
-                summary: Text::new("How many locks it takes as one.", "把几把锁当作一把。"),
+                summary: Text::new("Number of child locks.", "子锁的数量。"),
             });
             parameters.push(word("unbounded_wait", &["budget", "minus-one"], UNBOUNDED));
         }
-        Flavor::RedChild => {}
+        Flavor::RedLockChild => {}
     }
     parameters
 }
 
-/// How a client keeps its books, now and in versions that were reported.
+/// Returns the parameters that reproduce reported bugs in hold counting and renewal.
 fn bookkeeping() -> Vec<Parameter> {
     vec![
         switch(
             "resend",
             false,
-            [
-                "Whether an acquire or release whose reply is late is sent once more.",
-                "回复迟迟不来时，加锁或解锁命令是否重发一次。",
-            ],
+            ["Resend an acquire or release command after a timeout.", "获取或释放命令超时后是否重发。"],
         ),
         word(
             "watchdog_stops",
             &["unlock", "free"],
             [
-                "What ends a renewal: each unlock counts down, whatever comes of it; or only the server's word that the lock is free, as in old versions.",
-                "什么会停止续期：每次解锁都减一，不问结果；或只有服务器说锁已空闲才停（旧版本）。",
+                "When the watchdog stops: after the last unlock call, even if it fails, or only once the server reports the lock free (old versions).",
+                "看门狗何时停止：最后一次解锁调用之后（无论成败），或仅在服务器确认锁已空闲之后（旧版本）。",
             ],
         ),
         switch(
             "stale_registration",
             false,
             [
-                "Whether a renewal that failed keeps its entry without a timer, so that no later hold is renewed, as in old versions.",
-                "续期失败后登记是否仍在而定时器已停，使之后的持有再也不续期（旧版本）。",
+                "Leave a stale watchdog entry after a failed renewal, so later acquisitions are never renewed (old versions).",
+                "续期失败后是否残留看门狗注册项，导致之后获取的锁不再续期（旧版本）。",
             ],
         ),
         word(
             "unlock_sets",
             &["lease", "watchdog"],
             [
-                "What an inner unlock sets: the lease last asked for, or the watchdog's, as in old versions.",
-                "内层解锁把过期时间设成什么：最近一次要求的租约，或看门狗的租约（旧版本）。",
+                "TTL set by a nested unlock: the last requested lease time, or the watchdog timeout (old versions).",
+                "内层解锁设置的 TTL：最近一次请求的租约时长，或看门狗超时（旧版本）。",
             ],
         ),
         word(
             "unlock_thread",
             &["same", "another"],
             [
-                "Which thread unlocks: the one that locked, or another, as in asynchronous code.",
-                "由哪个线程解锁：加锁的那个，或另一个（异步代码里常见）。",
+                "Unlock from the thread that locked, or from another thread, as can happen in asynchronous code.",
+                "在加锁线程中解锁，或在其他线程中解锁（常见于异步代码）。",
             ],
         ),
     ]
 }
 
-/// How a client waits for its replicas.
+/// Returns the parameters specific to `RLock`: the unlock latch and replica acknowledgment.
 fn replicas() -> Vec<Parameter> {
     vec![
         switch(
             "unlock_latch",
             false,
             [
-                "Whether the answer to an unlock is kept under a key of its own, so that one sent twice counts once; the real one always does.",
-                "是否用单独的键记住解锁的结果，使重发的解锁只算一次；真实的 Redisson 总是这样做。",
+                "Cache each unlock result in a separate key, so a resent unlock is idempotent. Real Redisson always does this.",
+                "是否用单独的键缓存解锁结果，使重发的解锁幂等；真实的 Redisson 总是这样做。",
             ],
         ),
         Parameter {
@@ -274,50 +270,50 @@ fn replicas() -> Vec<Parameter> {
             range: Range::Number { least: 0, most: 5 },
             default: Some(Value::Number(0)),
             summary: Text::new(
-                "How many replicas the client believes to be connected and waits for; 0: a single server.",
-                "客户端认为连着几个副本、并等待它们确认；0 表示单机。",
+                "Number of replicas to WAIT for. Use 0 for a standalone server.",
+                "WAIT 等待确认的副本数；0 表示单机。",
             ),
         },
-        span("sync_timeout", Some(SYNC_TIMEOUT), ["How long it waits for them.", "等待副本确认的时间。"]),
+        span("sync_timeout", Some(SYNC_TIMEOUT), ["Timeout for replica acknowledgments.", "等待副本确认的超时时间。"]),
         span(
             "sync_delay",
             Some(SYNC_DELAY),
             [
-                "How long after a try that no replica confirmed the next one comes; there are four.",
-                "没有副本确认时，隔多久再试；一共四次。",
+                "Retry delay if no replica acknowledges the lock. The client makes at most four attempts.",
+                "没有副本确认时的重试间隔；最多尝试四次。",
             ],
         ),
         switch(
             "sync_checked",
             true,
-            ["Whether no confirmation at all fails the try.", "一个副本都没有确认时，是否算失败。"],
+            ["Fail the attempt if no replica acknowledges the lock.", "没有副本确认时，是否视为获取失败。"],
         ),
         switch(
             "sync_undone",
             true,
             [
-                "Whether a try that failed so is released before the next; some versions do not.",
-                "这样失败之后是否先释放再试；有些版本不释放。",
+                "Release an unacknowledged lock before retrying. Some versions do not.",
+                "重试前是否释放未获副本确认的锁；有些版本不释放。",
             ],
         ),
     ]
 }
 
 const LEASE: [&str; 2] = [
-    "The lease that the caller gives; unless said, `ttl`, which the watchdog renews every third of it.",
-    "调用者指定的租约；不写则为 `ttl`，由看门狗每隔三分之一续期一次。",
+    "Explicit lease time, which disables the watchdog. By default, the lease is `ttl` and is renewed every TTL/3.",
+    "显式指定的租约时长，设置后不启用看门狗。默认使用 `ttl`，每隔 TTL/3 续期。",
 ];
 const WAITER: [&str; 2] = [
-    "How long a waiter at the head of the queue may leave the lock alone before it is dropped.",
-    "排在队首的等待者多久不来取锁就被剔除。",
+    "Time after which an unresponsive waiter is removed from the head of the queue.",
+    "队首的等待者无响应多久后被移出队列。",
 ];
 const PLAIN: [&str; 2] = [
-    "What a client that excludes all others takes: the write side, or a plain lock of the same name.",
-    "排斥所有人的客户端用什么：写锁，或同名的普通锁。",
+    "Lock used by exclusive clients: the write lock, or a plain lock with the same name.",
+    "独占客户端使用的锁：写锁，或同名的普通锁。",
 ];
 const UNBOUNDED: [&str; 2] = [
-    "What a wait without a bound counts as when the children are first taken: 1.5 s a child, or the -1 ms of the API, as in old versions.",
-    "无限等待在先行加锁时按什么计算：每把子锁 1.5 秒，或照 API 的 -1 毫秒（旧版本）。",
+    "Wait time used to compute provisional leases when there is no deadline: 1.5 s per child, or -1 ms (old versions).",
+    "无限等待时，计算子锁临时租约所用的等待时间：每把子锁 1.5 秒，或 -1 毫秒（旧版本）。",
 ];
 
 fn switch(name: &str, default: bool, [en, zh]: [&str; 2]) -> Parameter {
@@ -334,3 +330,4 @@ fn span(name: &str, default: Option<Span>, [en, zh]: [&str; 2]) -> Parameter {
     let range = Range::Span { least: Span::from_millis(1), most: LONGEST_TTL };
     Parameter { name: name.into(), range, default: default.map(Value::Span), summary: Text::new(en, zh) }
 }
+//@ kinds specs, single base_spec, several multi_lock, at_master hash_on_master, reading holder_rule, with_reading with_holder_rule, places locations, place location, fields layout, bookkeeping common_parameters, replicas rlock_parameters, word keyword, words keywords, LEASE LEASE_SUMMARY, WAITER WAITER_TIMEOUT_SUMMARY, PLAIN EXCLUSIVE_AS_SUMMARY, UNBOUNDED UNBOUNDED_WAIT_SUMMARY, kind spec, least min, most max, switch flag

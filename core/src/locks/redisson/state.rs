@@ -1,44 +1,41 @@
-//! Where a client of the family stands.
+//! The mutable state of a Redisson client. Times are microseconds on the client's monotonic clock.
 
 use std::hash::{Hash, Hasher};
 
 use crate::history::Refusal;
 use crate::locks::LockRequest;
 
-/// What the caller waits for.
+/// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum Work {
-    /// Nothing.
     #[default]
     Idle,
-    /// The server is being asked for the lock.
+    /// The acquire script is in flight.
     Asking(Attempt, Sent),
-    /// The channel on which a release is announced is being subscribed to.
+    /// Subscribing to release notifications.
     Subscribing(Attempt, Sent),
-    /// The next try comes with a message, or at this local instant; `None`: only with a message.
+    /// Waiting for a notification or, if one is given, for the retry time.
     Waiting(Attempt, Option<i64>),
-    /// The server gave the lock, with this token; its replicas are being waited for.
+    /// The master granted the lock, with an optional fencing token, and `WAIT` is in flight.
     Confirming(Attempt, Option<u64>, Sent),
-    /// A try that no replica has confirmed is being taken back.
+    /// Releasing a lock that no replica acknowledged.
     Undoing(Attempt, Sent),
-    /// It gives up, and its place in the queue is being given up too.
+    /// Leaving a fair lock's queue after a failed acquire.
     Leaving(Refusal, Sent),
-    /// The lock is being given back.
     Releasing(Sent),
-    /// The server is being asked whether the lock is still held.
     Checking(Sent),
 }
 
-/// A try to get the lock.
+/// An attempt to acquire the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Attempt {
-    /// The local instant at which it gives up.
+    /// When to stop waiting for the lock.
     pub deadline: Option<i64>,
-    /// When its last command was sent.
+    /// When the acquire script was last sent.
     pub began: i64,
-    /// How often it was refused: a spin lock waits longer each time.
+    /// The number of times a spin lock was found held, which determines its backoff.
     pub refused: u32,
-    /// How often no replica confirmed.
+    /// The number of attempts that no replica acknowledged.
     pub unconfirmed: u32,
 }
 
@@ -49,17 +46,17 @@ pub(super) struct Sent {
     pub at: i64,
 }
 
-/// The timer that keeps a lock without a lease of its own up.
+/// The timer that renews a lock without an explicit lease time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Watchdog {
-    /// Nothing is registered with it.
+    /// No hold is registered.
     #[default]
     Off,
-    /// It fires at this local instant.
+    /// Scheduled for the given time.
     Due(i64),
-    /// It fired at `fired`, and its request is in flight.
+    /// A renewal is in flight.
     Running { sent: Sent, fired: i64 },
-    /// It is believed to run, and does not: it failed before.
+    /// Stopped after a failure but still registered, so it never restarts (`stale_registration`).
     Stale,
 }
 
@@ -68,7 +65,7 @@ impl Work {
         matches!(self, Work::Idle)
     }
 
-    /// The request that it waits for.
+    /// Returns the in-flight request, if any.
     pub fn sent(&self) -> Option<&Sent> {
         match self {
             Work::Idle | Work::Waiting(..) => None,
@@ -82,54 +79,57 @@ impl Work {
         }
     }
 
-    pub fn hash_relative(&self, now: i64, requests: u32, out: &mut impl Hasher) {
-        std::mem::discriminant(self).hash(out);
+    pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
+        std::mem::discriminant(self).hash(hasher);
         match self {
             Work::Idle | Work::Releasing(_) | Work::Checking(_) => {}
-            Work::Leaving(why, _) => why.hash(out),
+            Work::Leaving(why, _) => why.hash(hasher),
             Work::Confirming(attempt, token, _) => {
-                token.hash(out);
-                attempt.hash_relative(now, out);
+                token.hash(hasher);
+                attempt.hash_state(now, hasher);
             }
             Work::Waiting(attempt, until) => {
-                until.map(|until| until - now).hash(out);
-                attempt.hash_relative(now, out);
+                until.map(|until| until - now).hash(hasher);
+                attempt.hash_state(now, hasher);
             }
             Work::Asking(attempt, _) | Work::Subscribing(attempt, _) | Work::Undoing(attempt, _) => {
-                attempt.hash_relative(now, out);
+                attempt.hash_state(now, hasher);
             }
         }
         if let Some(sent) = self.sent() {
-            sent.hash_relative(now, requests, out);
+            sent.hash_state(now, requests, hasher);
         }
     }
 }
 
 impl Attempt {
-    fn hash_relative(&self, now: i64, out: &mut impl Hasher) {
-        self.deadline.map(|deadline| deadline.saturating_sub(now)).hash(out);
-        (self.began - now).hash(out);
-        // A spin lock's delay grows no further.
-        (self.refused.min(8), self.unconfirmed).hash(out);
+    fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
+        let Attempt { deadline, began, refused, unconfirmed } = *self;
+        deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
+        (began - now).hash(hasher);
+        // The backoff is capped, so higher counts are equivalent.
+        (refused.min(8), unconfirmed).hash(hasher);
     }
 }
 
 impl Sent {
-    pub fn hash_relative(&self, now: i64, requests: u32, out: &mut impl Hasher) {
-        (requests - self.request.0, self.at - now).hash(out);
+    pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
+        let Sent { request, at } = self;
+        (requests - request.0, at - now).hash(hasher);
     }
 }
 
 impl Watchdog {
-    pub fn hash_relative(&self, now: i64, requests: u32, out: &mut impl Hasher) {
-        std::mem::discriminant(self).hash(out);
+    pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
+        std::mem::discriminant(self).hash(hasher);
         match self {
             Watchdog::Off | Watchdog::Stale => {}
-            Watchdog::Due(at) => (at - now).hash(out),
+            Watchdog::Due(at) => (at - now).hash(hasher),
             Watchdog::Running { sent, fired } => {
-                (fired - now).hash(out);
-                sent.hash_relative(now, requests, out);
+                (fired - now).hash(hasher);
+                sent.hash_state(now, requests, hasher);
             }
         }
     }
 }
+//@ Asking Acquiring, Confirming AwaitingReplicas, Leaving LeavingQueue, refused spin_count, unconfirmed sync_failures, why reason, Work State, began started_at, fired fired_at, Undoing RollingBack, Sent PendingRequest

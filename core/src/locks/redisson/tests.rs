@@ -1,4 +1,4 @@
-//! Clients of the family on a stage: inputs by hand, answers by hand, outputs as a log.
+//! Tests of the Redisson clients with scripted replies.
 
 use expect_test::expect;
 
@@ -16,7 +16,7 @@ fn staged(lock: &str, extra: &[(&str, Value)]) -> Stage {
             format!("to {}: {}", to.0, words.join(" "))
         }
         Output::Send { to, command, .. } => format!("to {}: {command}", to.0),
-        other => unreachable!("{other:?} is not sent"),
+        other => unreachable!("{other:?} is not a request"),
     };
     let extra = extra.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
     Stage::of(client(lock, 5, |params| params.extra = extra), written)
@@ -49,7 +49,7 @@ fn every_listing_says_what_its_machine_sends() {
     let own = |flavor| match flavor {
         Flavor::Reentrant => vec![Act::Subscribe, Act::Unsubscribe, Act::Confirm],
         Flavor::Fair => vec![Act::Subscribe, Act::Unsubscribe, Act::Leave],
-        Flavor::Child | Flavor::RedChild => vec![Act::Subscribe, Act::Unsubscribe, Act::Expire],
+        Flavor::MultiLockChild | Flavor::RedLockChild => vec![Act::Subscribe, Act::Unsubscribe, Act::Expire],
         Flavor::ReadWrite | Flavor::Fenced => messages.to_vec(),
         Flavor::Spin => Vec::new(),
     };
@@ -59,20 +59,21 @@ fn every_listing_says_what_its_machine_sends() {
         Flavor::ReadWrite,
         Flavor::Fenced,
         Flavor::Spin,
-        Flavor::Child,
-        Flavor::RedChild,
+        Flavor::MultiLockChild,
+        Flavor::RedLockChild,
     ];
-    let params = find("redisson").expect("a shipped lock").default_params("lock".into(), vec![NodeId(0)]);
+    let params = find("redisson").expect("the lock is built in").default_params("lock".into(), vec![NodeId(0)]);
     for flavor in flavors {
         for mode in [Mode::Exclusive, Mode::Shared] {
             let setup = Setup::new(flavor, &params, Identity { mode, ..Identity::new("A") });
             for act in everywhere.into_iter().chain(own(flavor)) {
-                let (code, command) = setup.command(act, &Call::default()).expect("the listing knows the act");
-                let line = flavor.code().lines().nth(usize::from(code.line) - 1).expect("a line of the listing");
+                let (code, command) =
+                    setup.command(act, &Call::default()).expect("the pseudocode defines this operation");
+                let line = flavor.source().lines().nth(usize::from(code.line) - 1).expect("the line exists");
                 assert!(line.contains(&command.name()), "{flavor:?} {act:?}: {line}");
                 for word in command.words().iter().skip(2) {
                     let word = String::from_utf8_lossy(word).replace("{lock}", "");
-                    assert!(!word.contains(['{', '@']), "{flavor:?} {act:?}: {word} is filled in");
+                    assert!(!word.contains(['{', '@']), "{flavor:?} {act:?}: {word} was not expanded");
                 }
             }
         }
@@ -82,18 +83,18 @@ fn every_listing_says_what_its_machine_sends() {
 #[test]
 fn a_reader_a_writer_and_a_plain_lock_send_lines_of_their_own() {
     let line = |mode, plain: &str| {
-        let kind = find("redisson-read-write").expect("a shipped lock");
+        let kind = find("redisson-read-write").expect("the lock is built in");
         let mut params = kind.default_params("lock".into(), vec![NodeId(0)]);
         params.extra.insert("exclusive_as".into(), Value::Word(plain.into()));
         let setup = Setup::new(Flavor::ReadWrite, &params, Identity { mode, ..Identity::new("A") });
-        let line = |act| setup.command(act, &Call::default()).expect("the listing knows the act").0.line;
+        let line = |act| setup.command(act, &Call::default()).expect("the pseudocode defines this operation").0.line;
         [line(Act::Acquire), line(Act::Release), line(Act::Renew), line(Act::Check)]
     };
     let (reader, writer, plain) =
         (line(Mode::Shared, "write"), line(Mode::Exclusive, "write"), line(Mode::Exclusive, "plain"));
     for place in 0..4 {
         assert_eq!(writer[place], reader[place] + 1);
-        // What a plain lock asks to see whether it holds is what a reader asks.
+        // The `check` section has no line for a plain lock, so it falls back to the writer's.
         assert_eq!(plain[place], if place == 3 { writer[place] } else { writer[place] + 1 });
     }
 }
@@ -102,7 +103,7 @@ fn a_reader_a_writer_and_a_plain_lock_send_lines_of_their_own() {
 fn who_is_refused_subscribes_asks_once_more_and_is_woken_by_a_message() {
     let mut stage = staged("redisson", &[]);
     stage.acquire(None).replies(&[HELD, subscribed(), HELD]);
-    assert_eq!(stage.until, Some(5_000_000), "the hint bounds the wait");
+    assert_eq!(stage.until, Some(5_000_000), "the wait is bounded by the returned TTL");
     stage.now = 2_000_000;
     stage.message("another channel").message("redisson_lock__channel:{lock}").reply(Reply::Nil).says(expect![[r#"
         0s Acquiring
@@ -120,7 +121,7 @@ fn a_message_that_comes_while_it_asks_is_not_lost() {
     let mut stage = staged("redisson", &[]);
     stage.acquire(None).replies(&[HELD, subscribed()]);
     stage.message("redisson_lock__channel:{lock}").reply(HELD);
-    assert_eq!(stage.in_flight.len(), 1, "it asks again instead of waiting");
+    assert_eq!(stage.in_flight.len(), 1, "the client must retry immediately");
 }
 
 #[test]
@@ -130,7 +131,7 @@ fn a_hint_of_nothing_is_waited_for_nevertheless() {
     assert_eq!(stage.until, Some(1_000));
     let mut immortal = staged("redisson", &[]);
     immortal.acquire(None).replies(&[Reply::Integer(-1), subscribed(), Reply::Integer(-1)]);
-    assert_eq!(immortal.until, None, "a key without an end is waited for until a message comes");
+    assert_eq!(immortal.until, None, "without a TTL, only a notification ends the wait");
 }
 
 #[test]
@@ -149,7 +150,11 @@ fn a_bounded_wait_gives_up_once_and_leaves_the_queue() {
     assert_eq!(stage.until, None);
     let mut at_once = staged("redisson", &[]);
     at_once.give(Input::Acquire { wait: Some(Span::ZERO) }).reply(HELD);
-    assert!(at_once.log.ends_with("Refused { why: Held }\n"), "one try and no subscription: {}", at_once.log);
+    assert!(
+        at_once.log.ends_with("Refused { why: Held }\n"),
+        "expected one attempt and no subscription: {}",
+        at_once.log
+    );
 }
 
 #[test]
@@ -157,9 +162,9 @@ fn the_watchdog_counts_holds_and_stops_with_the_last() {
     let mut stage = staged("redisson", &[]);
     stage.acquire(None).reply(Reply::Nil).acquire(None).reply(Reply::Nil);
     stage.time_passes().reply(Reply::Integer(1));
-    stage.give(Input::Release).reply(Reply::Integer(0));
+    stage.release().reply(Reply::Integer(0));
     assert_eq!(stage.until, Some(20_000_000), "one hold is left");
-    stage.give(Input::Release).reply(Reply::Integer(1));
+    stage.release().reply(Reply::Integer(1));
     assert_eq!(stage.until, None);
     stage.says(expect![[r#"
         0s Acquiring
@@ -187,7 +192,7 @@ fn a_renewal_that_finds_nothing_is_dropped_and_one_that_fails_comes_again() {
     assert!(lost.log.ends_with("ExtendFailed { why: NotHolder }\n"), "{}", lost.log);
     let mut late = staged("redisson", &[]);
     late.acquire(None).reply(Reply::Nil).time_passes().time_passes();
-    assert_eq!((late.now, late.until), (13_000_000, Some(20_000_000)), "a time-out of 3 s, the next try at 20 s");
+    assert_eq!((late.now, late.until), (13_000_000, Some(20_000_000)), "times out after 3 s, retries at 20 s");
     assert!(
         late.log.contains("13s cancels ") && late.log.ends_with("13s ExtendFailed { why: TimedOut }\n"),
         "{}",
@@ -207,7 +212,7 @@ fn a_given_lease_has_no_watchdog() {
 fn a_stale_registration_is_never_served_again() {
     let mut stage = staged("redisson", &[("stale_registration", Value::Switch(true))]);
     stage.acquire(None).reply(Reply::Nil).time_passes().reply(Reply::Integer(0));
-    stage.give(Input::Release).reply(Reply::Nil).acquire(None).reply(Reply::Nil);
+    stage.release().reply(Reply::Nil).acquire(None).reply(Reply::Nil);
     assert_eq!(stage.until, None);
 }
 
@@ -282,7 +287,7 @@ fn a_multi_lock_with_a_lease_takes_its_children_for_twice_the_wait_first() {
     let lease = ("lease", Value::Span(Span::from_secs(7)));
     let mut stage = staged("redisson-multi", &[("children", Value::Number(2)), lease]);
     stage.acquire(None).replies(&[Reply::Nil, Reply::Nil, Reply::Integer(1), Reply::Integer(1)]);
-    stage.give(Input::Release).replies(&[Reply::Integer(1), Reply::Integer(1)]).says(expect![[r#"
+    stage.release().replies(&[Reply::Integer(1), Reply::Integer(1)]).says(expect![[r#"
         0s Acquiring
         0s to 0: EVAL 1 lock:1 6000 A:1
         0s to 0: EVAL 1 lock:2 6000 A:1
@@ -303,8 +308,8 @@ fn a_re_entry_that_fails_takes_back_only_itself() {
     stage.give(Input::Acquire { wait: Some(Span::ZERO) }).replies(&[Reply::Nil, HELD, Reply::Integer(0)]);
     assert!(stage.log.ends_with("Refused { why: Held }\n"), "{}", stage.log);
     stage.log.clear();
-    stage.give(Input::Release).replies(&[Reply::Integer(1), Reply::Integer(1)]);
-    assert!(stage.log.ends_with("Released\n"), "the outer hold was still there: {}", stage.log);
+    stage.release().replies(&[Reply::Integer(1), Reply::Integer(1)]);
+    assert!(stage.log.ends_with("Released\n"), "the outer hold must survive: {}", stage.log);
 }
 
 #[test]
@@ -324,7 +329,7 @@ fn a_red_lock_needs_more_than_half_of_its_nodes() {
         short.give(Input::Disconnected { request });
     }
     assert!(short.in_flight.is_empty() && !short.log.contains("Acquired"), "two of five: {}", short.log);
-    assert_eq!(short.until, Some(100_000), "another round after a pause");
+    assert_eq!(short.until, Some(100_000), "a new round starts after the retry delay");
 }
 
 #[test]
@@ -342,7 +347,7 @@ fn clients_that_differ_only_in_when_they_began_are_the_same() {
             stage.acquire(None).replies(&replies).fingerprint()
         };
         let (now, later) = match kind {
-            // A fair lock's script is told the time.
+            // The fair lock passes the absolute time to its script.
             "redisson-fair" => (played(0), played(0)),
             _ => (played(0), played(7_000_000)),
         };
@@ -361,3 +366,4 @@ fn who_starts_again_is_another_owner() {
         0s to 0: EVAL 1 lock 30000 A-1:1
     "#]]);
 }
+//@ place index, words args, word argument, everywhere common, own specific, subscribed subscribe_reply, immortal no_ttl, at_once no_wait, asked refused_at, played fingerprint_at, every_listing_says_what_its_machine_sends pseudocode_defines_every_operation, a_reader_a_writer_and_a_plain_lock_send_lines_of_their_own read_write_lock_selects_commands_by_mode, who_is_refused_subscribes_asks_once_more_and_is_woken_by_a_message waiter_subscribes_retries_and_wakes_on_notification, a_message_that_comes_while_it_asks_is_not_lost notification_during_a_request_is_not_lost, a_hint_of_nothing_is_waited_for_nevertheless zero_or_missing_ttl_does_not_cause_a_busy_loop, a_bounded_wait_gives_up_once_and_leaves_the_queue waiter_leaves_the_queue_at_its_deadline, the_watchdog_counts_holds_and_stops_with_the_last watchdog_stops_after_the_outermost_release, a_renewal_that_finds_nothing_is_dropped_and_one_that_fails_comes_again watchdog_stops_on_a_lost_lock_but_retries_after_a_timeout, a_given_lease_has_no_watchdog explicit_lease_disables_the_watchdog, a_stale_registration_is_never_served_again stale_registration_prevents_later_renewals, a_try_that_no_replica_confirms_is_taken_back_four_times unacknowledged_acquire_fails_after_four_attempts, an_acquire_whose_reply_is_late_is_sent_again_only_where_that_is_wanted timed_out_acquire_is_resent_only_if_configured, a_fenced_lock_hands_out_the_number_that_the_script_returns script_result_becomes_the_fencing_token, a_multi_lock_takes_its_children_in_order_and_gives_all_back_when_one_is_missed multi_lock_acquires_in_order_and_rolls_back_on_failure, a_multi_lock_with_a_lease_takes_its_children_for_twice_the_wait_first multi_lock_uses_a_provisional_lease_of_twice_the_wait_time, a_re_entry_that_fails_takes_back_only_itself failed_reentry_preserves_the_outer_hold, clients_that_differ_only_in_when_they_began_are_the_same state_hash_is_independent_of_absolute_time, who_starts_again_is_another_owner restarted_client_has_a_new_owner_id, why reason, stage harness, staged new_harness, setup config, act operation, began started_at, kind spec, ends expires_at, written format_request, clients_that_differ_only_in_when_they_began_are_the_same.kind lock

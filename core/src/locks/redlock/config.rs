@@ -1,4 +1,4 @@
-//! What never changes while a Redlock client lives: its parameters, made ready, and its commands.
+//! The configuration and commands of a Redlock client.
 
 use std::sync::Arc;
 
@@ -7,24 +7,24 @@ use crate::locks::{Identity, Params};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, NodeId, Reply};
 
-/// The lock as a person reads it; the lines that [`Act::code`] names are its lines.
+/// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
 pub(super) const CODE: &str = include_str!("redlock.txt");
 
-/// Compares and deletes in one step.
+/// Deletes the key if it contains the client's token.
 pub(super) const RELEASE: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then
     return redis.call('DEL', KEYS[1])
 end
 return 0
 ";
 
-/// Compares and lengthens in one step.
+/// Resets the key's TTL if it contains the client's token.
 pub(super) const EXTEND: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then
     return redis.call('PEXPIRE', KEYS[1], ARGV[2])
 end
 return 0
 ";
 
-/// As [`EXTEND`], but a key that is gone is set again: a lock that ended comes back.
+/// Like [`EXTEND`], but also recreates a missing key, which revives an expired lock.
 pub(super) const RECREATE: &str = "local holder = redis.call('GET', KEYS[1])
 if holder == ARGV[1] then
     return redis.call('PEXPIRE', KEYS[1], ARGV[2])
@@ -35,7 +35,7 @@ end
 return -1
 ";
 
-/// What every node is asked for.
+/// A request that is sent to each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Act {
     Lock,
@@ -65,81 +65,80 @@ impl Act {
     }
 }
 
-/// What an answer counts for.
+/// A node's response, as counted toward a quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Vote {
     For,
     Against,
-    /// No answer, or one that tells nothing: what the node did is unknown.
+    /// The node returned an error or did not reply, so its state is unknown.
     Unknown(Refusal),
 }
 
-/// Of which nodes a quorum is more than half.
+/// The set of nodes from which the quorum size is computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Electorate {
-    /// Those that are configured, whether they answer or not.
+    /// All configured nodes, including unreachable ones.
     Configured,
-    /// Those that answered: a mistake that two halves of a network can make at once.
+    /// Only the nodes that replied. This is unsafe: both sides of a partition can reach a quorum.
     Answering,
 }
 
-/// Where a failed try is taken back.
+/// The policy for releasing the keys of a failed attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CleanUp {
-    /// On every node: a reply may be lost where the command was not.
+    /// Release on all nodes, since a node may have set the key even though its reply was lost.
     Everywhere,
-    /// On the nodes that said yes.
+    /// Release only on the nodes that granted the lock.
     Granted,
-    /// On every node, but only after the last try.
+    /// Release on all nodes, but only after the final attempt.
     AtTheEnd,
-    /// Nowhere.
+    /// Leave the keys to expire.
     Never,
 }
 
-/// How a lease is extended.
+/// The settings for automatic renewal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Extension {
-    /// From one to the next.
     pub every: Span,
-    /// Whether a node that has lost the key sets it again.
+    /// Whether a renewal recreates missing keys.
     pub recreates: bool,
     pub on_failure: OnFailure,
 }
 
-/// What follows an extension that no quorum confirmed.
+/// The reaction to a failed renewal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OnFailure {
-    /// The next one, as if nothing had happened.
+    /// Retry at the next interval.
     Retry,
-    /// The lock is lost.
+    /// Report the lock as lost immediately.
     Lose,
-    /// The next one; the lock is lost when its time is over, or when a quorum says so.
+    /// Retry until the lease expires or so many nodes reject the renewal that a quorum is impossible.
     LoseAtTheEnd,
 }
 
-/// A client's parameters, made ready.
+/// The immutable configuration of a Redlock client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Setup {
     pub identity: Identity,
     pub params: Params,
-    /// All nodes at once, or one after the other.
+    /// Whether requests go to all nodes at once rather than sequentially.
     pub parallel: bool,
-    /// Whether the node that is asked first is chosen anew for each try.
+    /// Whether each attempt starts at a randomly chosen node.
     pub rotated: bool,
-    /// Whether the clock is read once more after the replies.
+    /// Whether the client checks the remaining validity after collecting the replies.
     pub checked: bool,
-    /// What clocks may be apart over one lease.
+    /// The allowance for clock drift, which is subtracted from the validity time.
     pub drift: Span,
-    /// What must be left of a lease for it to count.
+    /// The minimum remaining validity for an acquire to succeed.
     pub least_left: Span,
-    /// Whether validity is counted on the wall clock, which can be set.
+    /// Whether validity is measured on the wall clock, which can jump.
     pub on_wall_clock: bool,
-    /// Whether validity is counted from the first try, not from the one that succeeded.
+    /// Whether validity is measured from the first attempt rather than the successful one.
     pub from_first_try: bool,
     pub electorate: Electorate,
     /// Whether a round ends as soon as its outcome is certain.
     pub decides_early: bool,
-    /// Whether one node that does not answer fails a try that has its quorum.
+    /// Whether an error from any node fails the attempt, even with a quorum.
     pub error_is_fatal: bool,
     pub clean_up: CleanUp,
     /// Whether a release without a quorum is a failure.
@@ -189,24 +188,24 @@ impl Setup {
         self.params.nodes.len()
     }
 
-    /// More than half of the nodes that are configured.
+    /// Returns the size of a majority of the configured nodes.
     pub fn quorum(&self) -> usize {
         self.nodes() / 2 + 1
     }
 
-    /// All nodes in the order in which they are asked, where the one at `first` comes first.
+    /// Returns all nodes, rotated to start at index `first`.
     pub fn nodes_from(&self, first: usize) -> Vec<NodeId> {
         let mut nodes = self.params.nodes.clone();
         nodes.rotate_left(first % self.nodes());
         nodes
     }
 
-    /// The clock by which validity is counted.
+    /// Returns the time on the clock that measures validity, in microseconds.
     pub fn clock(&self, now: LocalTime) -> i64 {
         if self.on_wall_clock { now.wall } else { now.monotonic }
     }
 
-    /// What marks the acquisition of this number.
+    /// Returns the owner token for acquisition `number`.
     pub fn token(&self, number: u32) -> String {
         self.identity.token(self.params.token, number)
     }
@@ -222,7 +221,7 @@ impl Setup {
         })
     }
 
-    /// How a node's answer counts.
+    /// Classifies a node's reply.
     pub fn vote(&self, act: Act, number: u32, reply: &Reply) -> Vote {
         if let Some(code) = reply.error_code() {
             return Vote::Unknown(Refusal::Error(code.into()));
@@ -237,7 +236,8 @@ impl Setup {
     }
 }
 
-/// A share of a lease in percent, 0 to 100.
+/// Returns `percent` (0 to 100) of `ttl`.
 fn share(ttl: Span, percent: i64) -> Span {
     Span(ttl.micros() / 100 * u64::try_from(percent).unwrap_or(0))
 }
+//@ Lock Acquire, Free Release, Extend Renew, code source_line, Electorate QuorumBasis, electorate quorum_basis, Answering Responding, AtTheEnd AfterLastAttempt, Extension RenewalConfig, extension renewal, every interval, Lose ReportLost, LoseAtTheEnd RetryUntilExpiry, checked checks_validity, least_left min_validity, on_wall_clock uses_wall_clock, from_first_try from_first_attempt, release_is_counted release_needs_quorum, word keyword, is_for succeeded, share percent_of, Setup Config, Act Operation, act operation, Look Check, CODE PSEUDOCODE

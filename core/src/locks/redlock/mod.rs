@@ -1,10 +1,13 @@
-//! Redlock: a majority of Redis nodes that know nothing of each other.
+//! Redlock: a lock on a majority of independent Redis nodes.
 //!
-//! Every try asks all nodes for the same key with the same token, reads the clock *after* the replies, and has the lock if a quorum of the
-//! configured nodes said yes and something is left of the lease: `ttl - elapsed - drift`. Otherwise it releases everywhere, also where no yes
-//! came from, since a reply may be lost where the command was not. Source: the distributed-locks page of the Redis documentation.
+//! Each attempt sets the same key and owner token on all nodes. It succeeds if a majority of the configured nodes grant
+//! the lock and the validity time, `ttl - elapsed - drift`, is still positive *after* the replies arrive. Otherwise the
+//! client releases the key on all nodes, since a node may have set it even though its reply was lost.
 //!
-//! Libraries differ from it in switches: what each one is called and does stands in [`kind`], what a library sets, in its preset.
+//! Real libraries deviate from this algorithm. The parameters in `spec.rs` model those deviations, and each library's
+//! preset selects them.
+//!
+//! Source: "Distributed Locks with Redis" in the Redis documentation.
 
 mod config;
 mod renewal;
@@ -28,31 +31,29 @@ use crate::time::{LocalTime, Span, between, later};
 use crate::wire::NodeId;
 
 /// A Redlock client.
-///
-/// Two are equal when they stand at the same step, at the same local times, with the same tokens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Redlock {
     setup: Arc<Setup>,
     acquisitions: u32,
     work: Work,
-    /// The innermost last. Redlock is not reentrant: an inner acquire competes with the outer hold.
+    /// A stack with the innermost hold last. Redlock is not reentrant: a nested acquire competes with the outer hold.
     holds: Vec<Hold>,
     outbox: Outbox,
 }
 
 impl Redlock {
-    /// A client that holds nothing yet.
+    /// Creates an idle client.
     pub fn new(params: &Params, identity: Identity) -> Redlock {
         let acquisitions = identity.acquisitions;
         Redlock::at_rest(Arc::new(Setup::new(params, identity)), acquisitions)
     }
 
-    /// Whether it counts by its wall clock. No command of it asks for a server's.
+    /// Returns whether validity is measured on the client's wall clock. Redlock never reads a server's clock.
     pub fn tells_wall_clock(&self) -> bool {
         self.setup.on_wall_clock
     }
 
-    /// The same client after a crash: it knows nothing, but its next token is still a new one.
+    /// Returns the state after a crash and restart. Only the acquisition counter survives, to keep tokens unique.
     pub fn restarted(&self) -> Redlock {
         Redlock::at_rest(self.setup.clone(), self.acquisitions)
     }
@@ -61,25 +62,27 @@ impl Redlock {
         Redlock { setup, acquisitions, work: Work::Idle, holds: Vec::new(), outbox: Outbox::default() }
     }
 
-    /// Writes what the client will do from here on into a hash, with local times and request numbers relative to now.
-    pub fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
-        let clock = self.setup.clock(now);
-        self.acquisitions.hash(out);
-        self.work.hash_relative(now.monotonic, clock, self.requests(), out);
-        self.holds.len().hash(out);
-        for hold in &self.holds {
-            hold.hash_relative(now.monotonic, clock, self.requests(), out);
+    /// Hashes the state relative to `now`. See [`Client::hash_state`](super::Client::hash_state).
+    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        // The configuration is constant, so it is not hashed.
+        let Redlock { setup, acquisitions, work, holds, outbox } = self;
+        let clock = setup.clock(now);
+        acquisitions.hash(hasher);
+        work.hash_state(now.monotonic, clock, outbox.requests(), hasher);
+        holds.len().hash(hasher);
+        for hold in holds {
+            hold.hash_state(now.monotonic, clock, outbox.requests(), hasher);
         }
-        self.outbox.hash_relative(out);
+        outbox.hash_state(hasher);
     }
 
-    /// How many requests it has made so far.
+    /// Returns the number of requests sent so far.
     pub fn requests(&self) -> u32 {
         self.outbox.requests()
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
-        assert!(self.work.is_idle(), "contract 2: `Acquire` is given only to a client that is idle or holds");
+        assert!(self.work.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
         self.acquisitions += 1;
         let deadline = wait.map(|wait| later(now.monotonic, wait));
         self.tell(LockEvent::Acquiring);
@@ -101,12 +104,12 @@ impl Redlock {
         self.work = Work::Asking(attempt, ballot);
     }
 
-    /// All nodes that matter have answered, or have had their time: the last look at the clock, then the verdict.
+    /// Decides an attempt after its round is complete, by checking the quorum and the remaining validity.
     fn asked(&mut self, now: LocalTime, attempt: Attempt, ballot: Ballot) {
         if !ballot.has_quorum(&self.setup) {
             return self.undo(now, attempt, ballot.refusal(&self.setup), ballot.granted);
         }
-        let began = attempt.began.expect("a try that asks has begun");
+        let began = attempt.began.expect("the start time is set before the round begins");
         let left = self.left(began, now);
         if self.setup.checked {
             self.tell(LockEvent::Checked);
@@ -115,7 +118,7 @@ impl Redlock {
             }
         }
         if let Some(why) = ballot.trouble.filter(|_| self.setup.error_is_fatal) {
-            // An exception, on a path that gives nothing back.
+            // Models a library that throws an exception without releasing the keys.
             return self.tell(LockEvent::Refused { why });
         }
         self.holds.push(self.hold(now, attempt.number, left));
@@ -131,13 +134,13 @@ impl Redlock {
         Hold { number, ends: self.ends(now, left), renewal }
     }
 
-    /// When a client that minds counts its lock as lost.
+    /// Returns when to report the lock as lost, if the renewal policy tracks expiry.
     fn ends(&self, now: LocalTime, left: Span) -> Option<i64> {
         let minds = |extension: Extension| extension.on_failure == OnFailure::LoseAtTheEnd;
         self.setup.extension.filter(|extension| minds(*extension)).map(|_| later(now.monotonic, left))
     }
 
-    /// What is left of a lease whose first command was sent at `began`.
+    /// Returns the remaining validity of a lease whose first command was sent at `started_at`.
     fn left(&self, began: i64, now: LocalTime) -> Span {
         let until = later(began, self.setup.params.ttl - self.setup.drift);
         between(self.setup.clock(now), until)
@@ -189,9 +192,9 @@ impl Redlock {
         if let Work::Looking(ballot) = std::mem::take(&mut self.work) {
             self.cancel(&ballot);
         }
-        // A renewal that is in flight is not waited for: what is sent is sent, and its answers are ignored.
+        // Dropping the hold abandons any in-flight renewal, whose replies are then ignored.
         let hold = self.holds.pop();
-        let hold = hold.expect("contract 2: `Release` is given only to one that holds or has lost its lock");
+        let hold = hold.expect("LockClient rule 2: `Release` requires an earlier acquire");
         self.tell(LockEvent::Releasing);
         let ballot = self.ballot(now, Act::Free, hold.number, self.setup.nodes_from(0));
         self.work = Work::Releasing(ballot);
@@ -206,7 +209,7 @@ impl Redlock {
     }
 
     fn check(&mut self, now: LocalTime) {
-        assert!(self.work.is_idle(), "contract 2: `Check` is given only to a client that holds and does nothing else");
+        assert!(self.work.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
         let Some(number) = self.holds.last().map(|hold| hold.number) else {
             return self.tell(LockEvent::Looked { mine: false });
         };
@@ -220,7 +223,7 @@ impl Redlock {
         ballot
     }
 
-    /// Asks all nodes, or the next one.
+    /// Sends the round's command to all nodes, or to the next node in sequential mode.
     fn ask(&mut self, now: LocalTime, ballot: &mut Ballot) {
         while ballot.asked < ballot.nodes.len() && (self.setup.parallel || ballot.open.is_empty()) {
             let node = ballot.nodes[ballot.asked];
@@ -250,7 +253,7 @@ impl Redlock {
         }
     }
 
-    /// Asks the next node, or ends a round that is over.
+    /// Advances the foreground round and handles its result if it is complete.
     fn go_on(&mut self, now: LocalTime) {
         let mut work = std::mem::take(&mut self.work);
         if let Some(ballot) = work.ballot_mut()
@@ -269,6 +272,7 @@ impl Redlock {
         }
     }
 
+    /// Returns `true` if the round is complete. Otherwise sends its next request, if one is due.
     fn is_over(&mut self, now: LocalTime, ballot: &mut Ballot) -> bool {
         if ballot.is_over(&self.setup) {
             return true;
@@ -338,7 +342,7 @@ impl LockClient for Redlock {
             Input::Disconnected { request } => self.answered(now, request, |_, _| Vote::Unknown(Refusal::Disconnected)),
             Input::Timer => self.timer(now),
             Input::Chosen(index) => self.chosen(now, index),
-            // It subscribes to nothing.
+            // Redlock does not subscribe.
             Input::Push { .. } => {}
         }
     }
@@ -349,11 +353,12 @@ impl LockClient for Redlock {
 }
 
 impl Hash for Redlock {
-    fn hash<H: Hasher>(&self, out: &mut H) {
-        self.requests().hash(out);
-        self.hash_relative(LocalTime::default(), out);
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.requests().hash(hasher);
+        self.hash_state(LocalTime::default(), hasher);
     }
 }
 
 #[cfg(test)]
 mod tests;
+//@ Redlock.attempt start_attempt, ask_for_lock start_acquire_round, asked finish_attempt, Redlock.hold new_hold, Redlock.ends loss_deadline, minds tracks_expiry, extension settings, left validity, Redlock.delay schedule_retry, give_up fail_acquire, released finish_release, Redlock.ballot start_round, ask send_requests, go_on advance, is_over poll_round, work_until foreground_deadline, Redlock.until next_deadline, settle record_vote, place index, open pending, why reason, setup config, work state, tell emit, at_rest idle, act operation, began started_at, answered on_response, timer on_timer, chosen on_choice, delay_by schedule_retry_with_jitter, undo roll_back, waits is_waiting, tells_wall_clock depends_on_wall_clock, ballot round, ends expires_at

@@ -1,4 +1,4 @@
-//! The timer that extends a lease on a quorum of nodes, beside whatever the caller waits for.
+//! Background renewal of a Redlock lease. `index` selects an entry in the client's stack of holds.
 
 use super::Redlock;
 use super::config::{Act, OnFailure};
@@ -38,30 +38,30 @@ impl Redlock {
     fn extend(&mut self, now: LocalTime, place: usize) {
         let number = self.holds[place].number;
         let ballot = self.ballot(now, Act::Extend, number, self.setup.nodes_from(0));
-        let round = Round { fired: now.monotonic, began: self.setup.clock(now) };
-        self.holds[place].renewal = Renewal::Running(round, ballot);
+        let start = Round { fired: now.monotonic, began: self.setup.clock(now) };
+        self.holds[place].renewal = Renewal::Running(start, ballot);
     }
 
-    /// Asks the next node, or ends a round that is over.
+    /// Advances a renewal round and handles its result if it is complete.
     pub(super) fn renewal_goes_on(&mut self, now: LocalTime, place: usize) {
         let renewal = std::mem::replace(&mut self.holds[place].renewal, Renewal::Off);
-        let Renewal::Running(round, mut ballot) = renewal else { return };
+        let Renewal::Running(start, mut ballot) = renewal else { return };
         if !self.is_over(now, &mut ballot) {
-            self.holds[place].renewal = Renewal::Running(round, ballot);
+            self.holds[place].renewal = Renewal::Running(start, ballot);
             return;
         }
-        self.extended(now, place, round, &ballot);
+        self.extended(now, place, start, &ballot);
     }
 
-    /// A majority is not enough: it must have come while something was left of the new lease.
-    fn extended(&mut self, now: LocalTime, place: usize, round: Round, ballot: &Ballot) {
-        let left = self.left(round.began, now);
+    /// A renewal succeeds only if it reaches a quorum before the new lease would expire.
+    fn extended(&mut self, now: LocalTime, place: usize, start: Round, ballot: &Ballot) {
+        let left = self.left(start.began, now);
         let why = match ballot.has_quorum(&self.setup) {
             false => ballot.refusal(&self.setup),
             true if self.setup.checked && left == Span::ZERO => Refusal::Expired,
             true => {
                 self.holds[place].ends = self.ends(now, left);
-                self.extend_later(now, place, round);
+                self.extend_later(now, place, start);
                 return self.tell(LockEvent::Extended { valid_for: Some(left) });
             }
         };
@@ -69,16 +69,16 @@ impl Redlock {
         match (policy, &why) {
             (Some(OnFailure::Lose), _) | (Some(OnFailure::LoseAtTheEnd), Refusal::NotHolder) => self.lose(place),
             _ => {
-                self.extend_later(now, place, round);
+                self.extend_later(now, place, start);
                 self.tell(LockEvent::ExtendFailed { why });
             }
         }
     }
 
-    /// Extensions begin one interval apart, and one begins only after the one before has ended.
-    fn extend_later(&mut self, now: LocalTime, place: usize, round: Round) {
+    /// Schedules the next renewal one interval after the previous one started. Renewals never overlap.
+    fn extend_later(&mut self, now: LocalTime, place: usize, start: Round) {
         let Some(extension) = self.setup.extension else { return };
-        let at = later(round.fired, extension.every.max(Span(1))).max(now.monotonic);
+        let at = later(start.fired, extension.every.max(Span(1))).max(now.monotonic);
         self.holds[place].renewal = Renewal::Due(at);
     }
 
@@ -91,3 +91,4 @@ impl Redlock {
         self.tell(LockEvent::Lost);
     }
 }
+//@ renewal_timer on_renewal_timer, renewal_until renewal_deadline, extend start_renewal, renewal_goes_on advance_renewal, extended finish_renewal, extend_later schedule_renewal, lose mark_lost, place index, left validity, extension settings, why reason, began started_at, fired fired_at, ballot round, ends expires_at

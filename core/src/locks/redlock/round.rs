@@ -1,4 +1,4 @@
-//! One round of the same command on some nodes, and how the answers count.
+//! Tallies the responses to a command that is sent to several nodes.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -9,33 +9,31 @@ use crate::locks::LockRequest;
 use crate::time::{Span, later};
 use crate::wire::{Command, NodeId};
 
-/// A round in which each of some nodes is asked once.
+/// One request to each of a set of nodes, and the votes received so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Ballot {
     pub act: Act,
-    /// The acquisition that it is about.
+    /// The acquisition's sequence number.
     pub number: u32,
     pub command: Arc<Command>,
-    /// The nodes to ask, in order.
+    /// The target nodes, in sending order.
     pub nodes: Vec<NodeId>,
-    /// How many of them have been asked.
     pub asked: usize,
-    /// Requests without an answer yet.
     pub open: Vec<Open>,
-    /// The nodes that said yes.
+    /// The nodes on which the command succeeded.
     pub granted: Vec<NodeId>,
     against: usize,
-    /// Nodes of which it is not known what they did, and what the first of them said.
+    /// The number of nodes that returned an error or did not reply.
     unknown: usize,
     pub trouble: Option<Refusal>,
 }
 
-/// A request without an answer yet.
+/// A request in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Open {
     pub request: LockRequest,
     pub node: NodeId,
-    /// The local monotonic instant at which it was sent.
+    /// When the request was sent, on the client's monotonic clock.
     pub at: i64,
 }
 
@@ -50,13 +48,13 @@ impl Ballot {
         self.open.iter().any(|open| open.request == request)
     }
 
-    /// Takes a request off the list, with the node that it asked.
+    /// Removes a pending request and returns its node.
     pub fn settle(&mut self, request: LockRequest) -> Option<NodeId> {
         let place = self.open.iter().position(|open| open.request == request);
         place.map(|place| self.open.remove(place).node)
     }
 
-    /// Takes those off the list that have waited too long, and tells which.
+    /// Counts timed-out requests as unknown votes and returns their IDs.
     pub fn settle_late(&mut self, now: i64, timeout: Span) -> Vec<LockRequest> {
         let late = |open: &Open| later(open.at, timeout) <= now;
         let requests: Vec<LockRequest> = self.open.iter().filter(|open| late(open)).map(|open| open.request).collect();
@@ -79,7 +77,7 @@ impl Ballot {
         }
     }
 
-    /// Whether no further answer is waited for.
+    /// Returns whether the round needs no further responses.
     pub fn is_over(&self, setup: &Setup) -> bool {
         let all_answered = self.open.is_empty() && self.asked == self.nodes.len();
         let possible = setup.nodes() - self.against - self.unknown;
@@ -94,7 +92,7 @@ impl Ballot {
         self.granted.len() >= needed
     }
 
-    /// Why there is no quorum: enough nodes say that it is another's, or too few say anything.
+    /// Returns why the round has no quorum: too many nodes rejected the command, or too few replied.
     pub fn refusal(&self, setup: &Setup) -> Refusal {
         let possible = setup.nodes() - self.against;
         match self.act {
@@ -104,18 +102,31 @@ impl Ballot {
         }
     }
 
-    /// The first local instant at which a request has waited too long.
+    /// Returns the earliest deadline of any pending request.
     pub fn late_at(&self, timeout: Option<Span>) -> Option<i64> {
         let sent = self.open.iter().map(|open| open.at).min()?;
         timeout.map(|timeout| later(sent, timeout))
     }
 
-    pub fn hash_relative(&self, now: i64, requests: u32, out: &mut impl Hasher) {
-        (self.act, self.number, &self.nodes, self.asked).hash(out);
-        (&self.granted, self.against, self.unknown, &self.trouble).hash(out);
-        self.open.len().hash(out);
-        for open in &self.open {
-            (requests - open.request.0, open.node, open.at - now).hash(out);
+    pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
+        let Ballot {
+            command: _, // Derived from the operation and `number`.
+            act,
+            number,
+            nodes,
+            asked,
+            open,
+            granted,
+            against,
+            unknown,
+            trouble,
+        } = self;
+        (act, number, nodes, asked).hash(hasher);
+        (granted, against, unknown, trouble).hash(hasher);
+        open.len().hash(hasher);
+        for Open { request, node, at } in open {
+            (requests - request.0, node, at - now).hash(hasher);
         }
     }
 }
+//@ Ballot QuorumRound, asked sent_count, open pending, Open PendingRequest, trouble first_error, waits_for is_pending, settle complete, settle_late expire_requests, late has_timed_out, is_over is_complete, all_answered all_responded, refusal failure_reason, place index, why reason, setup config, act operation, late_at timeout_at

@@ -1,4 +1,4 @@
-//! Where a Redlock client stands.
+//! The mutable state of a Redlock client. Times are microseconds on the client's monotonic clock unless noted.
 
 use std::hash::{Hash, Hasher};
 
@@ -6,70 +6,67 @@ use super::round::Ballot;
 use crate::history::Refusal;
 use crate::time::Span;
 
-/// What the caller waits for.
+/// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum Work {
-    /// Nothing.
     #[default]
     Idle,
-    /// The node that is asked first is being chosen.
+    /// The driver is choosing the node to contact first.
     Ordering(Attempt),
-    /// The nodes are being asked for the lock.
     Asking(Attempt, Ballot),
-    /// What a failed try may have locked is being taken back.
+    /// Releasing the keys of a failed attempt.
     Undoing(Attempt, Refusal, Ballot),
-    /// The random part of the retry delay is being chosen; the reason is why this try failed.
+    /// The attempt failed, and the driver is choosing the retry jitter.
     Drawing(Attempt, Refusal),
-    /// The next try comes at this local instant.
+    /// Waiting to retry at the given time.
     Delaying(Attempt, i64),
-    /// The last try has failed, and what all of them may have locked is being taken back.
+    /// Releasing the keys of all attempts after the last one failed (`clean_up = at-the-end`).
     GivingUp(Refusal, Ballot),
-    /// The lock is being given back.
     Releasing(Ballot),
-    /// The nodes are being asked whether the lock is still held.
     Looking(Ballot),
 }
 
-/// A try to get the lock.
+/// An attempt to acquire the lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Attempt {
-    /// The acquisition that it belongs to: its token follows from it.
+    /// The acquisition's sequence number, which determines its owner token.
     pub number: u32,
-    /// The local instant after which no try begins.
+    /// The latest time at which a retry may start.
     pub deadline: Option<i64>,
-    /// When the first command that counts was sent, by the clock that counts validity; `None` between tries that count for themselves.
+    /// The start of the validity period, on the configured clock. Cleared between attempts, unless `counted_from =
+    /// first-try`.
     pub began: Option<i64>,
-    /// How long to wait after it, should it fail.
+    /// The retry delay if this attempt fails.
     pub delay: Span,
 }
 
-/// A lock that the client holds, as far as it knows or wants to know.
+/// The client's local record of a lock that it acquired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Hold {
-    /// The acquisition that it came from.
+    /// The acquisition's sequence number.
     pub number: u32,
-    /// The local monotonic instant at which the client counts it as lost, if it minds.
+    /// When to report the lock as lost, if the renewal policy tracks expiry.
     pub ends: Option<i64>,
     pub renewal: Renewal,
 }
 
-/// The timer that extends a lease.
+/// The state of a hold's renewal timer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Renewal {
-    /// There is none, or it has stopped.
+    /// Disabled or stopped.
     Off,
-    /// It fires at this local monotonic instant.
+    /// Scheduled for the given time.
     Due(i64),
-    /// It fired, and the nodes are being asked.
+    /// A renewal round is in progress.
     Running(Round, Ballot),
 }
 
-/// When an extension began.
+/// The start time of a renewal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Round {
     /// On the monotonic clock.
     pub fired: i64,
-    /// On the clock that counts validity.
+    /// On the clock that measures validity.
     pub began: i64,
 }
 
@@ -100,48 +97,50 @@ impl Work {
         }
     }
 
-    /// `clock` is the clock that counts validity, at `now`.
-    pub fn hash_relative(&self, now: i64, clock: i64, requests: u32, out: &mut impl Hasher) {
-        std::mem::discriminant(self).hash(out);
+    /// `clock` is the current time on the clock that measures validity.
+    pub fn hash_state(&self, now: i64, clock: i64, requests: u32, hasher: &mut impl Hasher) {
+        std::mem::discriminant(self).hash(hasher);
         if let Some(ballot) = self.ballot() {
-            ballot.hash_relative(now, requests, out);
+            ballot.hash_state(now, requests, hasher);
         }
         match self {
             Work::Idle | Work::Releasing(_) | Work::Looking(_) => {}
-            Work::Ordering(attempt) | Work::Asking(attempt, _) => attempt.hash_relative(now, clock, out),
+            Work::Ordering(attempt) | Work::Asking(attempt, _) => attempt.hash_state(now, clock, hasher),
             Work::Undoing(attempt, why, _) | Work::Drawing(attempt, why) => {
-                attempt.hash_relative(now, clock, out);
-                why.hash(out);
+                attempt.hash_state(now, clock, hasher);
+                why.hash(hasher);
             }
             Work::Delaying(attempt, at) => {
-                attempt.hash_relative(now, clock, out);
-                (at - now).hash(out);
+                attempt.hash_state(now, clock, hasher);
+                (at - now).hash(hasher);
             }
-            Work::GivingUp(why, _) => why.hash(out),
+            Work::GivingUp(why, _) => why.hash(hasher),
         }
     }
 }
 
 impl Attempt {
-    fn hash_relative(&self, now: i64, clock: i64, out: &mut impl Hasher) {
-        self.number.hash(out);
-        self.deadline.map(|deadline| deadline.saturating_sub(now)).hash(out);
-        self.delay.hash(out);
-        self.began.map(|began| began - clock).hash(out);
+    fn hash_state(&self, now: i64, clock: i64, hasher: &mut impl Hasher) {
+        let Attempt { number, deadline, began, delay } = self;
+        number.hash(hasher);
+        deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
+        delay.hash(hasher);
+        began.map(|began| began - clock).hash(hasher);
     }
 }
 
 impl Hold {
-    pub fn hash_relative(&self, now: i64, clock: i64, requests: u32, out: &mut impl Hasher) {
-        self.number.hash(out);
-        self.ends.map(|ends| ends.saturating_sub(now)).hash(out);
-        std::mem::discriminant(&self.renewal).hash(out);
-        match &self.renewal {
+    pub fn hash_state(&self, now: i64, clock: i64, requests: u32, hasher: &mut impl Hasher) {
+        let Hold { number, ends, renewal } = self;
+        number.hash(hasher);
+        ends.map(|ends| ends.saturating_sub(now)).hash(hasher);
+        std::mem::discriminant(renewal).hash(hasher);
+        match renewal {
             Renewal::Off => {}
-            Renewal::Due(at) => (at - now).hash(out),
-            Renewal::Running(round, ballot) => {
-                (round.fired - now, round.began - clock).hash(out);
-                ballot.hash_relative(now, requests, out);
+            Renewal::Due(at) => (at - now).hash(hasher),
+            Renewal::Running(Round { fired, began }, ballot) => {
+                (fired - now, began - clock).hash(hasher);
+                ballot.hash_state(now, requests, hasher);
             }
         }
     }
@@ -162,3 +161,4 @@ impl Renewal {
         }
     }
 }
+//@ Ordering ChoosingFirstNode, Asking Acquiring, GivingUp Aborting, Round RenewalStart, ballot_mut round_mut, why reason, Work State, began started_at, fired fired_at, Drawing ChoosingJitter, Delaying BackingOff, Undoing RollingBack, Looking Checking, ballot round, ends expires_at

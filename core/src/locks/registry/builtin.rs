@@ -1,4 +1,4 @@
-//! The locks that Locklab brings, in the order of the ladder: each is there because the one before it is not enough.
+//! The built-in locks, in teaching order: later locks fix the flaws of earlier ones.
 
 use super::libraries::LIBRARIES;
 use crate::history::Promises;
@@ -6,7 +6,7 @@ use crate::i18n::Text;
 use crate::locks::explanation::explanation;
 use crate::locks::{Kind, consul, etcd, kubernetes, redisson, redlock, zookeeper};
 
-/// Every lock. A lock that is a state machine in Rust adds its own `kind()` here.
+/// Builds the specs of all built-in locks and presets.
 pub(super) fn shipped() -> Vec<Kind> {
     let mut kinds: Vec<Kind> = LISTINGS.iter().map(ShippedListing::kind).collect();
     if let Some(none) = kinds.first_mut() {
@@ -18,13 +18,13 @@ pub(super) fn shipped() -> Vec<Kind> {
     let databases: Vec<Kind> = DATABASE_LOCKS.iter().map(ShippedListing::kind).collect();
     for library in LIBRARIES {
         let base = kinds.iter().chain(&databases).find(|kind| *kind.name == *library.stands_on);
-        kinds.push(library.kind(base.expect("a test builds every preset")));
+        kinds.push(library.kind(base.expect("built-in presets are valid")));
     }
     kinds.extend(databases);
     kinds
 }
 
-/// A lock that is a listing.
+/// A built-in lock written as a lock definition.
 struct ShippedListing {
     name: &'static str,
     aliases: &'static [&'static str],
@@ -35,7 +35,7 @@ struct ShippedListing {
 
 impl ShippedListing {
     fn kind(&self) -> Kind {
-        let kind = Kind::from_listing(self.name, self.code).expect("a test parses every shipped listing");
+        let kind = Kind::from_listing(self.name, self.code).expect("built-in definitions are valid");
         let text = |[en, zh]: [&str; 2]| Text::new(en, zh);
         Kind { aliases: self.aliases, summary: text(self.summary), explanation: text(self.explanation), ..kind }
     }
@@ -46,7 +46,7 @@ const LISTINGS: &[ShippedListing] = &[
         name: "none",
         aliases: &["no-lock"],
         code: include_str!("definitions/none.lock"),
-        summary: ["No lock at all, for contrast.", "没有锁，作为对照。"],
+        summary: ["No locking: a baseline for comparison.", "没有锁，作为对照。"],
         explanation: explanation!("none"),
     },
     ShippedListing {
@@ -54,8 +54,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &["v0"],
         code: include_str!("definitions/setnx-unchecked.lock"),
         summary: [
-            "SETNX whose reply nobody looks at, then DEL: it locks nobody out.",
-            "SETNX 之后不看返回值，最后 DEL：谁也没有被挡住。",
+            "SETNX without checking the reply, then DEL. Provides no mutual exclusion.",
+            "SETNX 之后不检查回复，最后 DEL：无法保证互斥。",
         ],
         explanation: explanation!("setnx-unchecked"),
     },
@@ -64,8 +64,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &["v1", "setnx"],
         code: include_str!("definitions/setnx-del.lock"),
         summary: [
-            "SETNX, work, DEL: the lock stays for ever when its holder dies.",
-            "SETNX、干活、DEL：持有者一死，锁就永远留在那里。",
+            "SETNX to acquire, DEL to release. If the holder crashes, the lock is never released.",
+            "用 SETNX 获取、DEL 释放：持有者崩溃后，锁永远不会释放。",
         ],
         explanation: explanation!("setnx-del"),
     },
@@ -74,8 +74,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &["v2"],
         code: include_str!("definitions/setnx-expire.lock"),
         summary: [
-            "SETNX, then EXPIRE: two commands, and a holder can die between them.",
-            "先 SETNX 再 EXPIRE：两条命令，持有者可能死在中间。",
+            "SETNX, then EXPIRE. A crash between the two commands leaves a lock that never expires.",
+            "先 SETNX 再 EXPIRE：持有者在两条命令之间崩溃，锁就永不过期。",
         ],
         explanation: explanation!("setnx-expire"),
     },
@@ -84,8 +84,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &["v3"],
         code: include_str!("definitions/set-nx-ex.lock"),
         summary: [
-            "SET NX EX in one step, plain DEL: whoever is late frees somebody else's lock.",
-            "SET NX EX 一步完成，释放用普通 DEL：迟到的人会删掉别人的锁。",
+            "Atomic SET NX EX, released with DEL. A client whose lease has expired can delete another client's lock.",
+            "用原子的 SET NX EX 获取、DEL 释放：租约已过期的客户端会误删他人的锁。",
         ],
         explanation: explanation!("set-nx-ex"),
     },
@@ -94,7 +94,7 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &[],
         code: include_str!("definitions/get-then-del.lock"),
         summary: [
-            "Compares in the client before it deletes: the lease can end between the two.",
+            "Checks the owner with GET before DEL. The lease can expire between the two commands.",
             "在客户端先比较再删除：租约可能正好在两步之间到期。",
         ],
         explanation: explanation!("get-then-del"),
@@ -104,8 +104,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &[],
         code: include_str!("definitions/fixed-value.lock"),
         summary: [
-            "Compares and deletes in one script, but everybody writes the same value.",
-            "用一个脚本比较并删除，但所有人写的是同一个值。",
+            "Atomic compare-and-delete, but all clients use the same value, so the owner check always passes.",
+            "用脚本原子地比较并删除，但所有客户端写入同一个值，持有者校验不起作用。",
         ],
         explanation: explanation!("fixed-value"),
     },
@@ -114,8 +114,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &["v4"],
         code: include_str!("definitions/token-lua.lock"),
         summary: [
-            "A unique token, compared and deleted in one script: the key is safe, the resource is not.",
-            "唯一令牌，用一个脚本比较并删除：键安全了，资源并没有。",
+            "A unique owner token with atomic compare-and-delete. Release is safe, but stale writes are still possible.",
+            "唯一的持有者令牌，用脚本原子地比较并删除：不会误删他人的锁，但仍可能发生过期写入。",
         ],
         explanation: explanation!("token-lua"),
     },
@@ -124,8 +124,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &["v5"],
         code: include_str!("definitions/watchdog.lock"),
         summary: [
-            "token-lua, and a timer in the client that extends the lease every third of it.",
-            "在 token-lua 之上，客户端用定时器每隔三分之一租约续期一次。",
+            "token-lua with a watchdog that renews the lease every TTL/3.",
+            "在 token-lua 之上增加看门狗，每隔 TTL/3 续期一次。",
         ],
         explanation: explanation!("watchdog"),
     },
@@ -134,8 +134,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &[],
         code: include_str!("definitions/watchdog-as-printed.lock"),
         summary: [
-            "A watchdog whose timer dies at its first error, as often printed.",
-            "常见写法的看门狗：定时器遇到第一个错误就死掉。",
+            "The watchdog as commonly published: it stops renewing after its first error.",
+            "常见写法的看门狗：第一次出错后就停止续期。",
         ],
         explanation: explanation!("watchdog-as-printed"),
     },
@@ -144,8 +144,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &[],
         code: include_str!("definitions/wait.lock"),
         summary: [
-            "token-lua that waits until so many replicas have the key: better odds, no guarantee.",
-            "在 token-lua 之上用 WAIT 等待若干副本确认：概率更好，仍无保证。",
+            "token-lua with WAIT for replica acknowledgments. A failover is less likely to lose the lock, but still can.",
+            "在 token-lua 之上用 WAIT 等待副本确认：降低故障转移丢锁的概率，但不能杜绝。",
         ],
         explanation: explanation!("wait"),
     },
@@ -154,8 +154,8 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &["v6", "fencing"],
         code: include_str!("definitions/fenced.lock"),
         summary: [
-            "Every grant hands out a greater number, with which the resource can refuse latecomers.",
-            "每次加锁都发一个更大的号码，资源可以凭它拒绝迟到者。",
+            "Issues an increasing fencing token with each grant, so the resource can reject stale writes.",
+            "每次授予锁都发放递增的防护令牌，资源可据此拒绝过期写入。",
         ],
         explanation: explanation!("fenced"),
     },
@@ -164,22 +164,22 @@ const LISTINGS: &[ShippedListing] = &[
         aliases: &["getset", "timestamp"],
         code: include_str!("definitions/setnx-timestamp.lock"),
         summary: [
-            "SETNX of the instant at which the lock ends, and GETSET once it is past: clients' clocks decide.",
-            "SETNX 写入锁的到期时刻，过了就用 GETSET 抢：由各客户端自己的时钟说了算。",
+            "SETNX stores an expiry timestamp, and GETSET takes over an expired lock. Depends on the clients' clocks.",
+            "用 SETNX 写入到期时间，过期后用 GETSET 接管：依赖各客户端的时钟。",
         ],
         explanation: explanation!("setnx-timestamp"),
     },
 ];
 
-/// Those of a session, of a transaction, and of a row.
+/// Database locks: session-scoped, transaction-scoped and row-based.
 const DATABASE_LOCKS: &[ShippedListing] = &[
     ShippedListing {
         name: "advisory-lock",
         aliases: &["advisory", "pg-advisory-lock"],
         code: include_str!("definitions/advisory-lock.lock"),
         summary: [
-            "PostgreSQL's session-level advisory lock: it lasts as long as the session that took it.",
-            "PostgreSQL 的会话级 advisory lock：加锁的会话活多久，锁就活多久。",
+            "PostgreSQL's session-level advisory lock, held until it is released or the session ends.",
+            "PostgreSQL 的会话级 advisory lock：一直持有到主动释放或会话结束。",
         ],
         explanation: explanation!("advisory-lock"),
     },
@@ -188,8 +188,8 @@ const DATABASE_LOCKS: &[ShippedListing] = &[
         aliases: &["pg-advisory-xact-lock"],
         code: include_str!("definitions/advisory-xact.lock"),
         summary: [
-            "PostgreSQL's transaction-level advisory lock: it ends with COMMIT, and a pooler cannot tear it apart.",
-            "PostgreSQL 的事务级 advisory lock：随 COMMIT 结束，连接池也拆不散它。",
+            "PostgreSQL's transaction-level advisory lock, released by COMMIT. Safe behind a connection pooler.",
+            "PostgreSQL 的事务级 advisory lock：随 COMMIT 释放，可安全地配合连接池使用。",
         ],
         explanation: explanation!("advisory-xact"),
     },
@@ -198,8 +198,8 @@ const DATABASE_LOCKS: &[ShippedListing] = &[
         aliases: &["pessimistic", "select-for-update", "row-lock"],
         code: include_str!("definitions/for-update.lock"),
         summary: [
-            "SELECT ... FOR UPDATE in a transaction: whoever wants the row waits for COMMIT.",
-            "事务里的 SELECT ... FOR UPDATE：谁要这一行，谁就等到 COMMIT。",
+            "SELECT ... FOR UPDATE in a transaction. Other clients block on the row until COMMIT.",
+            "事务中的 SELECT ... FOR UPDATE：其他客户端在该行上阻塞，直到 COMMIT。",
         ],
         explanation: explanation!("for-update"),
     },
@@ -208,8 +208,8 @@ const DATABASE_LOCKS: &[ShippedListing] = &[
         aliases: &["range-lock"],
         code: include_str!("definitions/for-update-range.lock"),
         summary: [
-            "FOR UPDATE with a WHERE that is too wide: it locks rows of others, too.",
-            "WHERE 写得太宽的 FOR UPDATE：把别人的行也锁住。",
+            "FOR UPDATE with an overly broad WHERE clause, which also locks unrelated rows.",
+            "WHERE 条件过宽的 FOR UPDATE：无关的行也会被锁住。",
         ],
         explanation: explanation!("for-update-range"),
     },
@@ -218,8 +218,8 @@ const DATABASE_LOCKS: &[ShippedListing] = &[
         aliases: &["unique-key-lock", "lock-table"],
         code: include_str!("definitions/lock-row.lock"),
         summary: [
-            "INSERT of a row with a unique key is the lock, DELETE its release: it stays when its holder dies.",
-            "插入一行带唯一键的记录就是加锁，DELETE 就是解锁：持有者死了它还在。",
+            "INSERT a row with a unique key to acquire, DELETE it to release. The row remains if the holder crashes.",
+            "插入带唯一键的行即获取锁，DELETE 即释放：持有者崩溃后该行仍然存在。",
         ],
         explanation: explanation!("lock-row"),
     },
@@ -228,9 +228,10 @@ const DATABASE_LOCKS: &[ShippedListing] = &[
         aliases: &["shedlock-jdbc", "lease-table"],
         code: include_str!("definitions/lease-row.lock"),
         summary: [
-            "A row with lock_until, taken by a conditional UPDATE and judged by the database's clock, as ShedLock does with usingDbTime.",
+            "A conditional UPDATE of a row's lock_until column, using the database clock (ShedLock with usingDbTime).",
             "带 lock_until 的一行，用条件 UPDATE 抢占，按数据库的时钟判断，即 ShedLock 的 usingDbTime 用法。",
         ],
         explanation: explanation!("lease-row"),
     },
 ];
+//@ shipped build_specs, ShippedListing BuiltInLock, LISTINGS REDIS_LOCKS, code source, kinds specs, kind spec, ends expires_at

@@ -1,4 +1,4 @@
-//! The locks of real libraries, as the switches that they set. Versions and sources stand in each one's explanation.
+//! Presets that model real lock libraries. Each lock's explanation cites the library version and sources.
 
 use super::preset::Preset;
 use crate::locks::explanation::explanation;
@@ -9,7 +9,7 @@ macro_rules! definition {
     };
 }
 
-/// Those on one Redis, then those on several.
+/// All presets: single-server locks first, then Redlock implementations.
 pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "distlock",
@@ -18,8 +18,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: None,
         settings: &[("ttl", "30s")],
         summary: [
-            "DistLock as it should be: errors are tried again, a lost lock is told, a release ends the timer.",
-            "修好的 DistLock：续期出错再试，丢锁会通知，释放即停掉定时器。",
+            "DistLock, corrected: retries failed renewals, reports a lost lock and stops its timer on release.",
+            "修正后的 DistLock：续期失败会重试，锁丢失时通知调用者，释放时停止定时器。",
         ],
         explanation: explanation!("distlock"),
     },
@@ -30,8 +30,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: definition!("distlock-as-printed"),
         settings: &[("ttl", "30s")],
         summary: [
-            "DistLock as often printed: every error is swallowed, and a timer that has just fired arms itself again after the release.",
-            "常见写法的 DistLock：续期的错误全部吞掉，正在触发的定时器会在释放之后再次启动。",
+            "DistLock as commonly published: ignores renewal errors, and an in-flight renewal restarts the timer after release.",
+            "常见写法的 DistLock：忽略续期错误，进行中的续期会在释放之后重新启动定时器。",
         ],
         explanation: explanation!("distlock-as-printed"),
     },
@@ -42,7 +42,7 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: None,
         settings: &[],
         summary: [
-            "The Lock of redis-py with a timeout: token-lua, polled every 100 ms, never renewed by itself.",
+            "redis-py's Lock with a timeout: the same as token-lua, polling every 100 ms, with no automatic renewal.",
             "redis-py 的 Lock（设了 timeout）：就是 token-lua，每 100 毫秒轮询一次，不会自动续期。",
         ],
         explanation: explanation!("redis-py"),
@@ -54,8 +54,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: definition!("redis-py-default"),
         settings: &[],
         summary: [
-            "The Lock of redis-py as constructed without a timeout: no lease at all.",
-            "redis-py 的 Lock 不设 timeout 时的默认行为：根本没有租约。",
+            "redis-py's Lock without a timeout (the default): the key never expires.",
+            "redis-py 的 Lock 不设 timeout（默认）：键永不过期。",
         ],
         explanation: explanation!("redis-py-default"),
     },
@@ -66,8 +66,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: definition!("python-redis-lock"),
         settings: &[("retry", "1ms")],
         summary: [
-            "Waiters sleep on a list, and the release pushes a signal: handed over at once.",
-            "等待者阻塞在一个列表上，释放时推入信号：交接没有延迟。",
+            "Waiters block on a list with BLPOP, and a release wakes one of them immediately.",
+            "等待者用 BLPOP 阻塞在列表上，释放锁时立即唤醒其中一个。",
         ],
         explanation: explanation!("python-redis-lock"),
     },
@@ -78,7 +78,7 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: definition!("bsm-redislock"),
         settings: &[],
         summary: [
-            "bsm/redislock: a value that begins with the caller's own token counts as its own.",
+            "bsm/redislock: the caller owns the lock if the stored value starts with its token.",
             "bsm/redislock：只要键里的值以调用者的令牌开头，就当作是自己的锁。",
         ],
         explanation: explanation!("bsm-redislock"),
@@ -90,8 +90,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: definition!("spring-registry"),
         settings: &[("ttl", "60s"), ("token", "per-client")],
         summary: [
-            "Spring Integration's RedisLockRegistry: one value for the whole process, and locking again lengthens the lease.",
-            "Spring Integration 的 RedisLockRegistry：整个进程共用一个值，再次加锁会延长租约。",
+            "Spring Integration's RedisLockRegistry: one owner token per process; reacquiring extends the lease.",
+            "Spring Integration 的 RedisLockRegistry：整个进程共用一个持有者令牌，再次加锁会延长租约。",
         ],
         explanation: explanation!("spring-registry"),
     },
@@ -102,8 +102,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: definition!("shedlock"),
         settings: &[],
         summary: [
-            "ShedLock on Redis as it comes: released by a DEL that asks for no owner.",
-            "ShedLock（Redis）的默认设置：释放时直接 DEL，不看锁属于谁。",
+            "ShedLock on Redis with default settings: releases with DEL, without checking the owner.",
+            "ShedLock（Redis）的默认设置：释放时直接 DEL，不校验持有者。",
         ],
         explanation: explanation!("shedlock"),
     },
@@ -114,7 +114,7 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: definition!("shedlock-keep-alive"),
         settings: &[("ttl", "30s")],
         summary: [
-            "ShedLock with KeepAlive: extended at half of lockAtMostFor, until the first error.",
+            "ShedLock with KeepAlive: renews every lockAtMostFor/2 and stops at the first error.",
             "ShedLock 加 KeepAlive：每过 lockAtMostFor 的一半续期一次，出错一次就不再续期。",
         ],
         explanation: explanation!("shedlock-keep-alive"),
@@ -126,7 +126,7 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: definition!("lease-row-app-clock"),
         settings: &[],
         summary: [
-            "ShedLock over JDBC as it comes: the lease in the row is written and judged by each application's own clock.",
+            "ShedLock over JDBC with default settings: each application sets and checks the expiry with its own clock.",
             "ShedLock（JDBC）的默认设置：行里的租约由各个应用用自己的时钟写入和判断。",
         ],
         explanation: explanation!("shedlock-app-clock"),
@@ -145,8 +145,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
             ("release", "ignored"),
         ],
         summary: [
-            "redlock-py: one node after the other, the wall clock, and one node's error fails all without giving back.",
-            "redlock-py：逐个节点加锁，用墙上时钟；有一个节点报错就整次失败，已拿到的锁也不归还。",
+            "redlock-py: locks nodes sequentially and uses the wall clock. Any node error fails the attempt without cleanup.",
+            "redlock-py：逐个节点加锁，使用墙上时钟；任一节点报错即失败，且不释放已获取的锁。",
         ],
         explanation: explanation!("redlock-py"),
     },
@@ -164,8 +164,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
             ("clock", "wall"),
         ],
         summary: [
-            "node-redlock 5: decided at the quorum, not released between tries, and the expiry is never compared with the present.",
-            "node-redlock 5：凑够过半就下结论，两次尝试之间不释放，算出的到期时间从不与当前时间比较。",
+            "node-redlock 5: returns once a quorum replies, does not release between attempts and skips the validity check.",
+            "node-redlock 5：达到多数派即返回，两次尝试之间不释放，也不检查剩余有效期。",
         ],
         explanation: explanation!("node-redlock"),
     },
@@ -176,7 +176,7 @@ pub(super) const LIBRARIES: &[Preset] = &[
         code: None,
         settings: &[("ttl", "8s"), ("retry", "50ms"), ("jitter", "200ms"), ("timeout", "400ms"), ("drift_base", "0ms")],
         summary: [
-            "redsync: waits for all nodes, takes off 1 % for drift, and never tops a bare quorum up.",
+            "redsync: waits for all nodes, allows 1% for clock drift and never retries nodes missing from its quorum.",
             "redsync：等所有节点的回复，漂移只扣 1%；刚好过半之后不会再补齐其余节点。",
         ],
         explanation: explanation!("redsync"),
@@ -194,8 +194,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
             ("renew_percent", "50"),
         ],
         summary: [
-            "RedLock.net: extends every half lease, sets the key again where it is gone, and goes on after failures.",
-            "RedLock.net：每过半个租约续期一次，键没了就重新写入，失败之后照样继续。",
+            "RedLock.net: renews every TTL/2, recreates missing keys and keeps renewing after failures.",
+            "RedLock.net：每隔 TTL/2 续期，重新创建缺失的键，续期失败后仍继续尝试。",
         ],
         explanation: explanation!("redlock-net"),
     },
@@ -217,9 +217,10 @@ pub(super) const LIBRARIES: &[Preset] = &[
             ("not_renewed", "lost-at-the-end"),
         ],
         summary: [
-            "Medallion's DistributedLock: must succeed within a tenth of the lease, extends itself, and says so when the lock is lost.",
-            "Medallion 的 DistributedLock：必须在租约的十分之一内拿到锁，自动续期，丢锁时会通知。",
+            "Medallion's DistributedLock: must acquire within 10% of the TTL, renews automatically and reports a lost lock.",
+            "Medallion 的 DistributedLock：必须在 TTL 的 10% 内获取锁，自动续期，锁丢失时通知调用者。",
         ],
         explanation: explanation!("medallion"),
     },
 ];
+//@ timer on_timer, waits is_waiting

@@ -1,4 +1,4 @@
-//! Every lock by name.
+//! Looks up built-in locks and presets by name.
 
 mod builtin;
 mod libraries;
@@ -6,7 +6,6 @@ mod preset;
 #[cfg(test)]
 mod tests;
 
-use std::fmt;
 use std::sync::LazyLock;
 
 pub use preset::{Difference, Preset};
@@ -14,28 +13,27 @@ pub use preset::{Difference, Preset};
 use self::builtin::shipped;
 use self::libraries::LIBRARIES;
 use super::Kind;
-use crate::i18n::{Language, Text, did_you_mean, nearest};
-use crate::tr;
+use crate::i18n::nearest;
 
-/// A name that no lock answers to.
+/// The error returned when no built-in lock has the requested name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct UnknownLock {
-    /// What was asked for.
+    /// The requested name.
     pub name: String,
-    /// The name most like it, if one is like it at all.
+    /// The closest known name, if any is similar.
     pub nearest: Option<&'static str>,
 }
 
-/// Every lock, in the order in which a reader should meet them.
+/// Returns all built-in locks and presets in display order.
 pub fn kinds() -> &'static [Kind] {
     static KINDS: LazyLock<Vec<Kind>> = LazyLock::new(shipped);
     &KINDS
 }
 
-/// A lock by its canonical name or an alias, in any case.
+/// Looks up a lock by its canonical name or an alias, ignoring ASCII case.
 ///
 /// # Errors
-/// No lock answers to the name.
+/// Fails if no lock has that name.
 pub fn find(name: &str) -> Result<&'static Kind, UnknownLock> {
     let wanted = name.trim().to_ascii_lowercase();
     let answers = |kind: &&Kind| names(kind).any(|name| name.eq_ignore_ascii_case(&wanted));
@@ -45,13 +43,13 @@ pub fn find(name: &str) -> Result<&'static Kind, UnknownLock> {
         .ok_or_else(|| UnknownLock { name: name.to_owned(), nearest: nearest(&wanted, kinds().iter().flat_map(names)) })
 }
 
-/// A lock's preset, if it is one.
+/// Returns the preset with this canonical name, if there is one.
 pub fn preset(name: &str) -> Option<&'static Preset> {
     LIBRARIES.iter().find(|preset| preset.name == name)
 }
 
 impl Preset {
-    /// What it sets, with what that means.
+    /// Returns the parameters that this preset overrides, with their descriptions.
     pub fn differences(&self) -> Vec<Difference> {
         let parameters = find(self.name).map_or(&[][..], |kind| &kind.parameters);
         let meaning = |name: &str| parameters.iter().find(|parameter| parameter.name == name);
@@ -63,28 +61,4 @@ impl Preset {
 fn names(kind: &Kind) -> impl Iterator<Item = &str> {
     std::iter::once(&*kind.name).chain(kind.aliases.iter().copied())
 }
-
-impl UnknownLock {
-    /// What is wrong and what is allowed.
-    pub fn message(&self) -> Text {
-        let name = &self.name;
-        let count = kinds().len();
-        tr!(
-            "unknown lock \"{name}\": none of the {count} locks has this name",
-            "没有锁 \"{name}\"：{count} 种锁里没有叫这个名字的",
-            name,
-            count = count.to_string()
-        )
-    }
-
-    /// What to do next.
-    pub fn hint(&self) -> Option<Text> {
-        self.nearest.map(did_you_mean)
-    }
-}
-
-impl fmt::Display for UnknownLock {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.message().in_language(Language::English))
-    }
-}
+//@ kinds all_specs, KINDS SPECS, answers matches, differences overrides, meaning find_parameter, kind spec

@@ -1,7 +1,4 @@
-//! A lock that is another one with other numbers: a real library as the switches that it sets.
-//!
-//! A preset stands on a lock that Locklab brings, and names what it does otherwise as a scenario would write it. Where its commands are
-//! others too, it brings a listing of its own.
+//! Presets: library locks expressed as a base lock plus parameter overrides.
 
 use std::sync::Arc;
 
@@ -9,43 +6,43 @@ use crate::i18n::Text;
 use crate::locks::{Implementation, Kind, Standing, TokenForm};
 use crate::time::Span;
 
-/// A library's lock, told by what it does otherwise than the lock that it stands on.
+/// A library's lock, described by its differences from a built-in base lock.
 #[derive(Clone, Copy, Debug)]
 pub struct Preset {
-    /// Its name.
+    /// The canonical name.
     pub name: &'static str,
-    /// Other names for it.
+    /// Alternative names.
     pub aliases: &'static [&'static str],
-    /// The lock that it stands on.
+    /// The canonical name of the base lock.
     pub stands_on: &'static str,
-    /// Its own listing, where its commands are others too.
+    /// A replacement lock definition, if the library sends different commands.
     pub(super) code: Option<&'static str>,
-    /// What it sets, by name, as `--set` writes it.
+    /// Parameter overrides as `(name, value)` pairs in `--set` syntax.
     pub settings: &'static [(&'static str, &'static str)],
     pub(super) summary: [&'static str; 2],
     pub(super) explanation: [&'static str; 2],
 }
 
-/// A parameter in which a preset differs.
+/// A parameter that a preset overrides.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// The parameter.
+    /// The parameter's name.
     pub name: &'static str,
-    /// What the preset sets.
+    /// The preset's value.
     pub value: &'static str,
-    /// What it is meant to be, from the parameter's own summary; empty for what every lock knows.
+    /// The parameter's description. Empty for parameters common to all locks.
     pub summary: Text,
 }
 
 impl Preset {
-    /// Whether its commands are others too.
+    /// Returns whether the preset replaces the definition of its base lock.
     pub fn has_code_of_its_own(&self) -> bool {
         self.code.is_some()
     }
 
-    /// The lock, made from the one that it stands on.
+    /// Builds the preset's spec from the spec of its base lock.
     pub(super) fn kind(&self, base: &Kind) -> Kind {
-        let own = |code| Kind::from_listing(self.name, code).expect("a test parses every shipped listing");
+        let own = |code| Kind::from_listing(self.name, code).expect("built-in definitions are valid");
         let mut kind = self.code.map_or_else(|| base.clone(), |code| Kind { defaults: base.defaults, ..own(code) });
         kind.name = self.name.into();
         (kind.aliases, kind.standing) = (self.aliases, Standing::Preset);
@@ -60,7 +57,8 @@ impl Preset {
         kind
     }
 
-    /// The code of a machine, with what is set here in place of the line that names its defaults, so that its lines keep their numbers.
+    /// Returns the base lock's pseudocode with the overrides in place of its defaults on line 2. Line numbers must stay
+    /// the same, because events refer to them.
     fn code_of(&self, base: &Kind) -> Arc<str> {
         let own = |name: &str| base.parameters.iter().any(|parameter| parameter.name == name);
         let settings: Vec<String> = self
@@ -69,14 +67,14 @@ impl Preset {
             .filter(|(name, _)| own(name))
             .map(|(name, value)| format!("{name} = {value}"))
             .collect();
-        let line = format!("    as {}, but {}", self.stands_on, settings.join(", "));
+        let line = format!("    {} defaults, except {}", self.stands_on, settings.join(", "));
         let lines = base.code.lines().enumerate().map(|(index, text)| if index == 1 { line.as_str() } else { text });
         lines.flat_map(|line| [line, "\n"]).collect::<String>().into()
     }
 }
 
 fn set(kind: &mut Kind, name: &str, value: &str) {
-    let span = || value.parse::<Span>().expect("a test builds every preset");
+    let span = || value.parse::<Span>().expect("built-in presets are valid");
     match name {
         "ttl" => kind.defaults.ttl = span(),
         "retry" => kind.defaults.retry = span(),
@@ -85,8 +83,9 @@ fn set(kind: &mut Kind, name: &str, value: &str) {
         "token" => kind.defaults.token = TokenForm::PerClient,
         own => {
             let found = kind.parameters.iter_mut().find(|parameter| parameter.name == own);
-            let parameter = found.expect("a test builds every preset");
-            parameter.default = Some(parameter.parse(value).expect("a test builds every preset"));
+            let parameter = found.expect("built-in presets are valid");
+            parameter.default = Some(parameter.parse(value).expect("built-in presets are valid"));
         }
     }
 }
+//@ stands_on base, code source, Difference PresetOverride, has_code_of_its_own has_custom_definition, kind.own parse, code_of.own is_lock_specific, set.own specific, code_of pseudocode, set override_default, kind spec

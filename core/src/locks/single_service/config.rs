@@ -1,26 +1,27 @@
-//! What every client of a lock on one service was made with.
+//! The configuration common to all single-service locks.
 
 use crate::locks::{Identity, Params, RENEW_EVERY};
 use crate::time::Span;
 
-/// Who a client is, and its parameters.
+/// A client's identity and parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Terms {
     pub identity: Identity,
     pub params: Params,
-    /// From one renewal to the next, at least a microsecond.
+    /// The renewal interval, at least 1 µs.
     pub renew_every: Span,
 }
 
 impl Terms {
-    /// The terms of a client that renews so often unless its parameters say otherwise.
+    /// Creates a configuration. `default_interval` applies if `params` does not set `renew_every`.
     pub fn new(params: &Params, identity: Identity, usual: Span) -> Terms {
         let renew_every = params.span(RENEW_EVERY).unwrap_or(usual).max(Span(1));
         Terms { identity, params: params.clone(), renew_every }
     }
 
-    /// The token of an acquisition.
+    /// Returns the owner token for acquisition `number`.
     pub fn token(&self, number: u32) -> String {
         self.identity.token(self.params.token, number)
     }
 }
+//@ Terms CommonConfig, usual default_interval

@@ -1,8 +1,7 @@
-//! A client of a lock on one service, as far as all such clients are alike.
+//! The generic client for locks on a single coordination service: etcd, ZooKeeper, Consul and Kubernetes.
 //!
-//! What the caller asks for, tries that fail and the delays between them, a lock that is entered once more, answers that come too late: all
-//! that is here. What is asked of the service, and what its answers mean, is each lock's own [`Protocol`]. Where a lock hangs on a session
-//! that its client keeps alive, [`OnSession`] says the rest.
+//! [`ServiceClient`] handles retries, timeouts and reentrancy. Each lock supplies its commands and interprets their
+//! replies by implementing [`Protocol`], and also [`SessionProtocol`] if it depends on a session with heartbeats.
 
 mod config;
 mod pending;
@@ -24,13 +23,11 @@ use crate::choices::ChoiceLabel;
 use crate::history::{LockEvent, Phase, Refusal, Token};
 use crate::time::{LocalTime, Span, later};
 
-/// A client of a lock on one service. `P` says which lock it is.
+/// A lock client that uses protocol `P`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OneService<P: Protocol> {
-    /// What never changes while it lives.
     pub(super) setup: Arc<P>,
     pub(super) desk: Desk<P::Question>,
-    /// What it knows of the service.
     pub(super) known: P::Known,
     pub(super) work: Work,
     pub(super) hold: Option<Hold>,
@@ -38,13 +35,13 @@ pub struct OneService<P: Protocol> {
 }
 
 impl<P: Protocol> OneService<P> {
-    /// A client that holds nothing yet.
+    /// Creates an idle client.
     pub fn new(setup: P) -> OneService<P> {
         let acquisitions = setup.terms().identity.acquisitions;
         OneService::at_rest(Arc::new(setup), acquisitions)
     }
 
-    /// The same client after a crash: it knows nothing, but its next acquisition still has a new number.
+    /// Returns the state after a crash and restart. Only the acquisition counter survives, to keep tokens unique.
     pub fn restarted(&self) -> OneService<P> {
         OneService::at_rest(self.setup.clone(), self.acquisitions)
     }
@@ -54,22 +51,30 @@ impl<P: Protocol> OneService<P> {
         OneService { setup, desk, known: P::Known::default(), work: Work::Idle, hold: None, acquisitions }
     }
 
-    /// Writes what the client will do from here on into a hash, with local times and request numbers relative to now.
-    pub fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
-        self.acquisitions.hash(out);
-        self.desk.hash_relative(now, out);
-        self.known.hash_relative(now, out);
-        self.work.hash_relative(now.monotonic, out);
-        self.hold.hash(out);
+    /// Hashes the state relative to `now`. See [`Client::hash_state`](super::Client::hash_state).
+    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        let OneService {
+            setup: _, // Constant.
+            desk,
+            known,
+            work,
+            hold,
+            acquisitions,
+        } = self;
+        acquisitions.hash(hasher);
+        desk.hash_state(now, hasher);
+        known.hash_state(now, hasher);
+        work.hash_state(now.monotonic, hasher);
+        hold.hash(hasher);
     }
 
-    /// How many requests it has made so far.
+    /// Returns the number of requests sent so far.
     pub fn requests(&self) -> u32 {
         self.desk.requests()
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
-        assert!(self.work == Work::Idle, "contract 2: `Acquire` is given only to a client that is idle or holds");
+        assert!(self.work == Work::Idle, "LockClient rule 2: `Acquire` while another operation is in progress");
         self.desk.tell(LockEvent::Acquiring);
         if self.hold.is_some_and(|hold| hold.lost) {
             self.hold = None;
@@ -88,13 +93,13 @@ impl<P: Protocol> OneService<P> {
         self.try_once(now, Attempt { number: self.acquisitions, deadline });
     }
 
-    /// From the first step that is still to be taken.
+    /// Starts an attempt, or resumes it at its first incomplete step.
     pub fn try_once(&mut self, now: LocalTime, attempt: Attempt) {
         self.work = Work::Acquiring(attempt);
         P::try_once(self, now, attempt);
     }
 
-    /// The service has given the lock.
+    /// Records a successful acquire and notifies the application.
     pub fn acquired(&mut self, attempt: Attempt, token: Option<Token>, valid_for: Option<Span>) {
         self.work = Work::Idle;
         self.hold = Some(Hold { number: attempt.number, depth: 1, lost: false });
@@ -107,7 +112,7 @@ impl<P: Protocol> OneService<P> {
         self.desk.tell(LockEvent::Refused { why });
     }
 
-    /// Another try, after the delay between two.
+    /// Schedules a retry, or fails the acquire if the retry would miss its deadline.
     pub fn delay(&mut self, now: LocalTime, attempt: Attempt, why: Refusal) {
         let jitter = self.setup.jitter_micros();
         if jitter == 0 || attempt.is_over(now.monotonic) {
@@ -128,7 +133,7 @@ impl<P: Protocol> OneService<P> {
 
     fn release(&mut self, now: LocalTime) {
         let Some(hold) = &mut self.hold else {
-            unreachable!("contract 2: `Release` is given only to one that holds or has lost its lock")
+            unreachable!("LockClient rule 2: `Release` requires an earlier acquire")
         };
         self.desk.drop_questions(|question| question.phase() == Phase::Check);
         self.desk.tell(LockEvent::Releasing);
@@ -142,13 +147,13 @@ impl<P: Protocol> OneService<P> {
         P::give_back(self, now);
     }
 
-    /// The hold is forgotten, whatever came of the release.
+    /// Drops the hold, whether or not the release succeeded, and emits `outcome`.
     pub fn released(&mut self, outcome: LockEvent) {
         (self.work, self.hold) = (Work::Idle, None);
         self.desk.tell(outcome);
     }
 
-    /// A holder learns that the lock is no longer its own.
+    /// Marks the lock as lost and notifies the application, at most once per hold.
     pub fn lose(&mut self) {
         if self.holds() {
             self.hold = self.hold.map(|hold| Hold { lost: true, ..hold });
@@ -157,15 +162,12 @@ impl<P: Protocol> OneService<P> {
     }
 
     fn check(&mut self, now: LocalTime) {
-        assert!(
-            self.work == Work::Idle,
-            "contract 2: `Check` is given only to a client that holds and does nothing else"
-        );
+        assert!(self.work == Work::Idle, "LockClient rule 2: `Check` while another operation is in progress");
         self.work = Work::Looking;
         P::look(self, now);
     }
 
-    /// A question has been answered, or will not be.
+    /// Dispatches a response to the protocol's handler for the operation's phase.
     pub fn answered(&mut self, now: LocalTime, question: P::Question, answer: &Answer) {
         if answer.ok().is_some() {
             P::heard(self, now);
@@ -183,7 +185,7 @@ impl<P: Protocol> OneService<P> {
                 let mine = P::is_mine(self, now, answer);
                 self.desk.tell(LockEvent::Looked { mine });
             }
-            Phase::Resource => unreachable!("a lock client asks nothing about the resource"),
+            Phase::Resource => unreachable!("lock clients never access the resource"),
         }
     }
 
@@ -208,7 +210,7 @@ impl<P: Protocol> OneService<P> {
         }
     }
 
-    /// Whether the caller counts on the lock. One that is giving it back no longer does.
+    /// Returns whether the client believes that it holds the lock and has not started to release it.
     pub fn holds(&self) -> bool {
         self.hold.is_some_and(|hold| !hold.lost) && self.work != Work::Releasing
     }
@@ -233,7 +235,7 @@ impl<P: Protocol> LockClient for OneService<P> {
             Input::Chosen(index) => return self.chosen(now, index),
             Input::Reply { request, reply } => (request, Answer::Reply(reply)),
             Input::Disconnected { request } => (request, Answer::None(Refusal::Disconnected)),
-            // It subscribes to nothing: what it waits for comes as an answer.
+            // Watch notifications arrive as replies, not as pushed messages.
             Input::Push { .. } => return,
         };
         if let Some(question) = self.desk.settle(request) {
@@ -247,8 +249,9 @@ impl<P: Protocol> LockClient for OneService<P> {
 }
 
 impl<P: Protocol> Hash for OneService<P> {
-    fn hash<H: Hasher>(&self, out: &mut H) {
-        self.requests().hash(out);
-        self.hash_relative(LocalTime::default(), out);
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.requests().hash(hasher);
+        self.hash_state(LocalTime::default(), hasher);
     }
 }
+//@ OneService ServiceClient, desk pending, known protocol_state, try_once try_acquire, acquired finish_acquire, refuse fail_acquire, delay schedule_retry, released finish_release, lose mark_lost, holds holds_lock, until next_deadline, why reason, setup config, work state, at_rest idle, answer response, question operation, answered on_response, timer on_timer, chosen on_choice, delay_by schedule_retry_with_jitter

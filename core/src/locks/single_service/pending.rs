@@ -1,4 +1,4 @@
-//! The requests of a client of one service: what each of them asks, and how long its answer is waited for.
+//! Tracks in-flight requests and their timeouts.
 
 use std::hash::{Hash, Hasher};
 
@@ -10,35 +10,34 @@ use crate::locks::{LockRequest, Output, Params};
 use crate::time::{LocalTime, Span, later};
 use crate::wire::{Command, NodeId, Reply};
 
-/// The requests of a client of one service, and its outputs. `Q` says what a request asks.
+/// A client's in-flight requests and queued outputs. `Op` identifies the operation of each request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Desk<Q> {
+pub struct Desk<Op> {
     node: NodeId,
     timeout: Option<Span>,
-    open: Vec<Open<Q>>,
+    open: Vec<Open<Op>>,
     outbox: Outbox,
 }
 
-/// A request without an answer yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Open<Q> {
+struct Open<Op> {
     request: LockRequest,
-    question: Q,
-    /// The local monotonic instant at which it has waited too long; `None`: it may wait for ever.
+    question: Op,
+    /// The deadline on the client's monotonic clock, if there is one.
     late_at: Option<i64>,
 }
 
-/// What became of a request.
+/// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// The service answered, be it with an error.
+    /// The service replied, possibly with an error.
     Reply(Reply),
-    /// It did not: whether the command ran is unknown.
+    /// The request timed out or the connection failed. The command may or may not have been executed.
     None(Refusal),
 }
 
 impl Answer {
-    /// Why there is no use in going on, if the service did not answer, or with an error.
+    /// Returns the reason for failure if there was no reply or an error reply.
     pub fn refusal(&self) -> Option<Refusal> {
         match self {
             Answer::None(why) => Some(why.clone()),
@@ -46,7 +45,7 @@ impl Answer {
         }
     }
 
-    /// The reply, unless it is an error.
+    /// Returns the reply, unless it is missing or an error.
     pub fn ok(&self) -> Option<&Reply> {
         match self {
             Answer::Reply(reply) if reply.error_code().is_none() => Some(reply),
@@ -55,14 +54,14 @@ impl Answer {
     }
 }
 
-impl<Q: Inquiry> Desk<Q> {
-    pub fn new(params: &Params) -> Desk<Q> {
+impl<Op: Inquiry> Desk<Op> {
+    pub fn new(params: &Params) -> Desk<Op> {
         let node = params.nodes.first().copied().unwrap_or_default();
         Desk { node, timeout: params.timeout, open: Vec::new(), outbox: Outbox::default() }
     }
 
-    /// Asks the service something, and waits for the answer no longer than the time-out, unless it is to come when something happens.
-    pub fn ask(&mut self, now: LocalTime, question: Q, command: Command) {
+    /// Sends a request. Watches are exempt from the request timeout.
+    pub fn ask(&mut self, now: LocalTime, question: Op, command: Command) {
         let timeout = self.timeout.filter(|_| !question.is_watch());
         let late_at = timeout.map(|timeout| later(now.monotonic, timeout));
         let request = self.outbox.send(self.node, question.phase(), question.code(), command.into());
@@ -77,24 +76,22 @@ impl<Q: Inquiry> Desk<Q> {
         self.outbox.choose(label, count);
     }
 
-    /// What a request asked that has just been answered; `None`: its answer is no longer wanted.
-    pub fn settle(&mut self, request: LockRequest) -> Option<Q> {
+    /// Removes a request and returns its operation, or `None` if it is no longer pending.
+    pub fn settle(&mut self, request: LockRequest) -> Option<Op> {
         let place = self.open.iter().position(|open| open.request == request)?;
         Some(self.open.remove(place).question)
     }
 
-    /// Whether such a question is open.
-    pub fn is_asking(&self, question: Q) -> bool {
+    pub fn is_asking(&self, question: Op) -> bool {
         self.open.iter().any(|open| open.question == question)
     }
 
-    /// Whether the service is to say when something happens.
     pub fn is_watching(&self) -> bool {
         self.open.iter().any(|open| open.question.is_watch())
     }
 
-    /// Drops the questions of which this is true.
-    pub fn drop_questions(&mut self, of: impl Fn(Q) -> bool) {
+    /// Cancels all requests whose operation satisfies `predicate`.
+    pub fn drop_questions(&mut self, of: impl Fn(Op) -> bool) {
         let outbox = &mut self.outbox;
         self.open.retain(|open| {
             let dropped = of(open.question);
@@ -105,36 +102,42 @@ impl<Q: Inquiry> Desk<Q> {
         });
     }
 
-    /// Drops a request that has waited too long, if there is one: what it asked.
-    pub fn take_late(&mut self, now: LocalTime) -> Option<Q> {
-        let is_late = |open: &Open<Q>| open.late_at.is_some_and(|late_at| late_at <= now.monotonic);
+    /// Cancels one request that has timed out, if any, and returns its operation.
+    pub fn take_late(&mut self, now: LocalTime) -> Option<Op> {
+        let is_late = |open: &Open<Op>| open.late_at.is_some_and(|late_at| late_at <= now.monotonic);
         let place = self.open.iter().position(is_late)?;
         let Open { request, question, .. } = self.open.remove(place);
         self.outbox.cancel(request);
         Some(question)
     }
 
-    /// The first local instant at which a request has waited too long.
+    /// Returns the earliest deadline of any pending request.
     pub fn late_at(&self) -> Option<i64> {
         self.open.iter().filter_map(|open| open.late_at).min()
     }
 
-    /// The next output; `None`: there is nothing to do but wait.
     pub fn take(&mut self) -> Option<Output> {
         self.outbox.take()
     }
 
-    /// How many requests have been made.
+    /// Returns the number of requests sent so far.
     pub fn requests(&self) -> u32 {
         self.outbox.requests()
     }
 
-    pub fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
-        for open in &self.open {
-            let left = open.late_at.map(|late_at| late_at - now.monotonic);
-            (self.requests() - open.request.0, open.question, left).hash(out);
+    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        let Desk {
+            node: _,    // Constant.
+            timeout: _, // Constant.
+            open,
+            outbox,
+        } = self;
+        for Open { request, question, late_at } in open {
+            let left = late_at.map(|late_at| late_at - now.monotonic);
+            (outbox.requests() - request.0, question, left).hash(hasher);
         }
-        out.write_u8(0xff);
-        self.outbox.hash_relative(out);
+        hasher.write_u8(0xff);
+        outbox.hash_state(hasher);
     }
 }
+//@ Desk PendingRequests, Open PendingRequest, open pending, Answer.None NoReply, refusal failure, ask send, settle complete, is_asking contains, drop_questions cancel_where, of predicate, take_late pop_timed_out, is_late has_timed_out, take pop_output, place index, left remaining, why reason, tell emit, Answer Response, question operation, late_at timeout_at

@@ -1,4 +1,4 @@
-//! What each lock on one service has for itself.
+//! The traits that a single-service lock implements.
 
 use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
@@ -7,32 +7,32 @@ use super::{Answer, Attempt, OneService, Terms};
 use crate::history::{Code, Phase};
 use crate::time::LocalTime;
 
-/// What a lock asks its service, and what the answers mean. The value is the lock's parameters, made ready.
+/// The service-specific part of a lock client, implemented on the lock's configuration type.
 pub trait Protocol: Clone + Debug + Eq {
-    /// What the service is asked.
+    /// The kinds of request that the lock sends.
     type Question: Inquiry;
 
-    /// What a client knows of the service.
+    /// The service-specific client state, such as a session.
     type Known: Known;
 
-    /// What an acquire by a client that holds the lock comes to.
+    /// The behavior of a nested acquire.
     const AGAIN: Again;
 
-    /// What the client was made with.
+    /// Returns the configuration common to all protocols.
     fn terms(&self) -> &Terms;
 
-    /// The greatest random part of the delay between two tries, in microseconds.
+    /// Returns the maximum retry jitter in microseconds.
     fn jitter_micros(&self) -> u32 {
         0
     }
 
-    /// The service has answered something, and not with an error.
+    /// Called for every non-error reply, before the handler for its phase.
     fn heard(_client: &mut OneService<Self>, _now: LocalTime) {}
 
-    /// Takes the first step of a try that is still to be taken.
+    /// Sends the request for the first incomplete step of an attempt.
     fn try_once(client: &mut OneService<Self>, now: LocalTime, attempt: Attempt);
 
-    /// An answer for a client that tries to get the lock.
+    /// Handles the response to an acquire request.
     fn acquiring(
         client: &mut OneService<Self>,
         now: LocalTime,
@@ -41,61 +41,62 @@ pub trait Protocol: Clone + Debug + Eq {
         answer: &Answer,
     );
 
-    /// Leaves nothing behind of an acquire that is given up.
+    /// Cleans up after a failed acquire.
     fn give_up(_client: &mut OneService<Self>, _now: LocalTime) {}
 
-    /// Does what has fallen due to keep the lock.
+    /// Renews the lock if a renewal is due, or detects that the lock has expired.
     fn keep(client: &mut OneService<Self>, now: LocalTime);
 
-    /// When that is due next, by the local monotonic clock.
+    /// Returns when [`Self::on_renewal_timer`] must next run, on the client's monotonic clock.
     fn keeps_at(client: &OneService<Self>) -> Option<i64>;
 
-    /// An answer to what was asked to keep the lock.
+    /// Handles the response to a renewal request.
     fn renewing(client: &mut OneService<Self>, now: LocalTime, question: Self::Question, answer: &Answer);
 
-    /// Begins to give the lock back.
+    /// Starts to release the lock.
     fn give_back(client: &mut OneService<Self>, now: LocalTime);
 
-    /// An answer to what was asked to give the lock back.
+    /// Handles the response to a release request.
     fn releasing(client: &mut OneService<Self>, now: LocalTime, question: Self::Question, answer: &Answer);
 
-    /// Asks whether the lock is still held.
+    /// Starts to check whether the lock is still held.
     fn look(client: &mut OneService<Self>, now: LocalTime);
 
-    /// Whether an answer to that says so.
+    /// Returns whether the response to a check confirms that this client holds the lock.
     fn is_mine(client: &OneService<Self>, now: LocalTime, answer: &Answer) -> bool;
 }
 
-/// Something that a service is asked.
+/// A kind of request to a service.
 pub trait Inquiry: Copy + Debug + Eq + Hash {
-    /// The line of the lock's listing that asks it.
+    /// Returns the pseudocode line that sends this request.
     fn code(self) -> Code;
 
-    /// What it is asked for.
+    /// Returns the phase whose handler receives the response.
     fn phase(self) -> Phase {
         self.code().section.phase()
     }
 
-    /// Whether the service answers when something happens, however long that takes.
+    /// Returns whether the request blocks until something changes on the service.
     fn is_watch(self) -> bool;
 }
 
-/// What a client knows of its service; by default nothing.
+/// Service-specific client state. A new or restarted client has the default value.
 pub trait Known: Clone + Debug + Default + Eq {
-    /// Forgets what a lost hold hung on.
+    /// Discards the state associated with a lost hold.
     fn forget_hold(&mut self);
 
-    /// Writes it into a hash, with local times relative to now.
-    fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher);
+    /// Hashes the state, with times relative to `now`.
+    fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher);
 }
 
-/// What an acquire by a client that holds the lock comes to.
+/// The behavior of an acquire by a client that already holds the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Again {
-    /// It is refused.
+    /// The acquire fails.
     Refused,
-    /// It enters once more: a counter in the client's memory.
+    /// The client increments a local hold count.
     Counted,
-    /// The service is asked, as by anybody.
+    /// The client sends the same requests as for a first acquire.
     Asked,
 }
+//@ Protocol.Known State, Known ProtocolState, AGAIN REENTRANCY, Again Reentrancy, Asked Forwarded, heard on_success, try_once try_acquire, acquiring on_acquire_response, give_up abort_acquire, keep on_renewal_timer, keeps_at renewal_deadline, renewing on_renew_response, give_back start_release, releasing on_release_response, look start_check, is_mine confirms_ownership, Inquiry ServiceOperation, code source_line, forget_hold clear_hold, answer response, Question Operation, question operation, terms common

@@ -1,4 +1,4 @@
-//! A session with the service, and the beat that keeps it alive.
+//! Sessions that the client keeps alive with heartbeats.
 
 use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
@@ -8,38 +8,39 @@ use crate::history::LockEvent;
 use crate::time::{LocalTime, Span, between, later};
 use crate::wire::{Command, Reply};
 
-/// What a client knows of its session, and, as `Own`, of what hangs on it.
+/// The client's view of its session, with lock-specific `Data`. Times are on the client's monotonic clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Session<Own> {
+pub struct Session<Data> {
     pub id: u64,
-    /// The local instant from which its time to live is counted.
+    /// When the service last confirmed the session. The client measures the TTL from here.
     heard: i64,
-    /// The local instant of the next beat; `None`: it is taken to be over, and kept alive no longer.
+    /// `None` once the client considers the session expired.
     beat: Option<i64>,
-    pub own: Own,
+    pub own: Data,
 }
 
-/// A lock that hangs on a session.
-pub trait OnSession: Protocol<Known = Option<Session<<Self as OnSession>::Own>>> {
-    /// What else a client knows of what hangs on its session.
-    type Own: Clone + Debug + Default + Eq + Hash;
+/// A protocol in which the lock lasts only as long as a session.
+pub trait OnSession: Protocol<Known = Option<Session<<Self as OnSession>::Data>>> {
+    /// Lock-specific state that is discarded with the session.
+    type Data: Clone + Debug + Default + Eq + Hash;
 
-    /// What keeps a session alive.
+    /// The operation that keeps a session alive.
     const BEAT: Self::Question;
 
-    /// What ends it; nobody waits for the answer.
+    /// The operation that closes a session. Its response is ignored.
     const CLOSE: Self::Question;
 
-    /// The command of [`OnSession::BEAT`].
+    /// Builds the command for [`Self::HEARTBEAT`].
     fn beat(&self, session: u64) -> Command;
 
-    /// The command of [`OnSession::CLOSE`].
+    /// Builds the command for [`Self::CLOSE`].
     fn close(&self, session: u64) -> Command;
 
-    /// For how long nothing is heard until the client takes its session to be over; `None`: it does not conclude that by itself.
+    /// Returns how long the client waits for a confirmation before it assumes that the session has expired. With
+    /// `None`, only the service can declare it expired.
     fn patience(client: &OneService<Self>) -> Option<Span>;
 
-    /// The session is over, or taken to be: a holder has lost its lock, and whoever waits needs another session.
+    /// Handles actual or assumed session expiry. A holder loses the lock, and a waiter retries with a new session.
     fn session_is_over(client: &mut OneService<Self>, now: LocalTime) {
         client.stop_beating();
         client.lose();
@@ -52,13 +53,13 @@ pub trait OnSession: Protocol<Known = Option<Session<<Self as OnSession>::Own>>>
 }
 
 impl<P: OnSession> OneService<P> {
-    /// The service has opened a session.
+    /// Records a new session and schedules its first heartbeat.
     pub fn opened(&mut self, now: LocalTime, id: u64) {
         let beat = Some(later(now.monotonic, self.setup.terms().renew_every));
-        self.known = Some(Session { id, heard: now.monotonic, beat, own: P::Own::default() });
+        self.known = Some(Session { id, heard: now.monotonic, beat, own: P::Data::default() });
     }
 
-    /// Asks about the session. A client without one has nothing that could be there.
+    /// Sends a request in the current session. Without a session, the request completes immediately with nil.
     pub fn ask_of_session(&mut self, now: LocalTime, question: P::Question, command: impl Fn(&P, u64) -> Command) {
         match &self.known {
             Some(session) => self.desk.ask(now, question, command(&self.setup, session.id)),
@@ -66,7 +67,7 @@ impl<P: OnSession> OneService<P> {
         }
     }
 
-    /// Keeps the session alive, or notices that nothing has been heard of it for too long.
+    /// Expires the session if it has timed out, or else sends a heartbeat if one is due.
     pub fn beat(&mut self, now: LocalTime) {
         if self.ends_at().is_some_and(|ends| ends <= now.monotonic) {
             return P::session_is_over(self, now);
@@ -74,14 +75,13 @@ impl<P: OnSession> OneService<P> {
         let every = self.setup.terms().renew_every.micros();
         let Some(session) = &mut self.known else { return };
         if let Some(beat) = session.beat.filter(|beat| *beat <= now.monotonic) {
-            // Beats that a stopped process has missed are not made up for.
+            // Skip the heartbeats that were missed during a pause.
             let missed = between(beat, now.monotonic).micros() / every;
             session.beat = Some(later(beat, Span(every.saturating_mul(missed + 1))));
             self.desk.ask(now, P::BEAT, self.setup.beat(session.id));
         }
     }
 
-    /// What came of a beat.
     pub fn beaten(&mut self, now: LocalTime, answer: &Answer) {
         match answer {
             Answer::Reply(reply) if reply.error_code().is_none() => {
@@ -97,7 +97,7 @@ impl<P: OnSession> OneService<P> {
         }
     }
 
-    /// The session's time to live is counted from now on.
+    /// Restarts the client's countdown of the session TTL.
     pub fn start_anew(&mut self, now: LocalTime) {
         if let Some(session) = &mut self.known {
             session.heard = now.monotonic;
@@ -117,7 +117,7 @@ impl<P: OnSession> OneService<P> {
         }
     }
 
-    /// Ends the session.
+    /// Cancels pending requests and closes the session.
     pub fn close(&mut self, now: LocalTime) {
         if let Some(session) = self.known.take() {
             self.desk.drop_questions(|question| question != P::CLOSE);
@@ -125,33 +125,33 @@ impl<P: OnSession> OneService<P> {
         }
     }
 
-    /// What is left of the session by the client's own clock.
+    /// Returns the session's remaining TTL according to the client's clock.
     pub fn valid_for(&self, now: LocalTime) -> Option<Span> {
         let session = self.known.as_ref()?;
         Some(between(now.monotonic, later(session.heard, self.setup.terms().params.ttl)))
     }
 
-    /// When the client next looks after its session.
+    /// Returns the time of the next heartbeat or the session timeout, whichever comes first.
     pub fn beats_at(&self) -> Option<i64> {
         let beat = self.known.as_ref().and_then(|session| session.beat);
         [beat, self.ends_at()].into_iter().flatten().min()
     }
 
-    /// When it takes the session to be over.
     fn ends_at(&self) -> Option<i64> {
         let session = self.known.as_ref().filter(|session| session.beat.is_some())?;
         Some(later(session.heard, P::patience(self)?))
     }
 }
 
-impl<Own: Clone + Debug + Eq + Hash> Known for Option<Session<Own>> {
+impl<Data: Clone + Debug + Eq + Hash> Known for Option<Session<Data>> {
     fn forget_hold(&mut self) {
         *self = None;
     }
 
-    fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
+    fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
         if let Some(Session { id, heard, beat, own }) = self {
-            (id, heard - now.monotonic, beat.map(|beat| beat - now.monotonic), own).hash(out);
+            (id, heard - now.monotonic, beat.map(|beat| beat - now.monotonic), own).hash(hasher);
         }
     }
 }
+//@ OnSession SessionProtocol, own data, heard confirmed_at, OnSession.beat heartbeat_command, OneService.beat on_heartbeat_timer, beat next_heartbeat, BEAT HEARTBEAT, OnSession.close close_command, OneService.close close_session, patience session_timeout, session_is_over on_session_expired, opened on_session_opened, ask_of_session send_in_session, beaten on_heartbeat_response, start_anew refresh_session, extended emit_renewal, stop_beating stop_heartbeats, beats_at session_deadline, ends_at session_timeout_at, every interval, why reason, answer response, question operation, ends expires_at

@@ -1,73 +1,71 @@
-//! What the caller of a lock on one service waits for, and what it holds.
+//! The mutable state of a single-service client. Times are microseconds on the client's monotonic clock.
 
 use std::hash::{Hash, Hasher};
 
 use crate::history::Refusal;
 
-/// What the caller waits for.
+/// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Work {
-    /// Nothing.
     #[default]
     Idle,
-    /// The service is being asked, or another holds the lock.
+    /// An acquire request or a watch is in flight.
     Acquiring(Attempt),
-    /// The random part of the delay before the next try is being chosen; the reason is why this one failed.
+    /// The attempt failed, and the driver is choosing the retry jitter.
     Drawing(Attempt, Refusal),
-    /// A try failed for this reason; the next one comes at this local instant.
+    /// The attempt failed, and the client retries at the given time.
     Delaying(Attempt, Refusal, i64),
-    /// The lock is being given back.
     Releasing,
-    /// The service is being asked whether the lock is still held.
     Looking,
 }
 
-/// An acquire.
+/// An attempt to acquire the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Attempt {
-    /// The acquisition that it is.
+    /// The acquisition's sequence number, which determines its owner token.
     pub number: u32,
-    /// The local instant after which it waits no longer.
+    /// When to stop waiting for the lock.
     pub deadline: Option<i64>,
 }
 
-/// What a client holds.
+/// The client's local record of a lock that it acquired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Hold {
-    /// The acquisition that began it.
+    /// The sequence number of the outermost acquisition.
     pub number: u32,
-    /// How often it has been entered without being left.
+    /// The reentrancy depth.
     pub depth: u32,
-    /// Its caller has been told that it is lost.
+    /// Whether the application has been notified that the lock is lost.
     pub lost: bool,
 }
 
 impl Work {
-    pub fn hash_relative(&self, now: i64, out: &mut impl Hasher) {
-        std::mem::discriminant(self).hash(out);
+    pub fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
+        std::mem::discriminant(self).hash(hasher);
         match self {
             Work::Idle | Work::Releasing | Work::Looking => {}
-            Work::Acquiring(attempt) => attempt.hash_relative(now, out),
+            Work::Acquiring(attempt) => attempt.hash_state(now, hasher),
             Work::Drawing(attempt, why) => {
-                attempt.hash_relative(now, out);
-                why.hash(out);
+                attempt.hash_state(now, hasher);
+                why.hash(hasher);
             }
             Work::Delaying(attempt, why, at) => {
-                attempt.hash_relative(now, out);
-                (why, at - now).hash(out);
+                attempt.hash_state(now, hasher);
+                (why, at - now).hash(hasher);
             }
         }
     }
 }
 
 impl Attempt {
-    /// Whether it waits no longer.
     pub fn is_over(&self, now: i64) -> bool {
         self.deadline.is_some_and(|deadline| deadline <= now)
     }
 
-    fn hash_relative(&self, now: i64, out: &mut impl Hasher) {
-        self.number.hash(out);
-        self.deadline.map(|deadline| deadline.saturating_sub(now)).hash(out);
+    fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
+        let Attempt { number, deadline } = self;
+        number.hash(hasher);
+        deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
     }
 }
+//@ is_over deadline_passed, why reason, Work State, Drawing ChoosingJitter, Delaying BackingOff, Looking Checking

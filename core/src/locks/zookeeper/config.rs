@@ -1,4 +1,4 @@
-//! What never changes while a ZooKeeper client lives: its parameters, made ready, and its commands.
+//! The configuration and commands of a ZooKeeper client.
 
 use crate::history::{Code, Section};
 use crate::locks::single_service::{Inquiry, Terms};
@@ -6,29 +6,29 @@ use crate::locks::{Identity, Params};
 use crate::time::Span;
 use crate::wire::Command;
 
-/// The lock as a person reads it; the lines that [`Question::code`] names are its lines.
+/// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
 pub(super) const CODE: &str = include_str!("zookeeper.txt");
 
-/// What the ensemble is asked.
+/// A request to the ensemble.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Question {
-    /// For a session.
+    /// Open a session.
     Connect,
-    /// For a place in the queue.
+    /// Create an ephemeral sequential znode.
     Create,
-    /// Who stands in the queue.
+    /// List the znodes in the queue.
     List,
-    /// To say when the place just ahead is gone.
+    /// Wait for the preceding znode to be deleted.
     Watch,
-    /// The own czxid, where the reply to the creation was lost.
+    /// Read the czxid of the client's znode, if the reply to `create` was lost.
     Own,
-    /// To take the session to be alive.
+    /// Keep the session alive.
     Ping,
-    /// To delete the own place.
+    /// Delete the client's znode.
     Delete,
-    /// To end the session; nobody waits for the answer.
+    /// Close the session. The response is ignored.
     Close,
-    /// Whether the own place is still there, because the caller asks.
+    /// Check whether the client's znode still exists.
     Look,
 }
 
@@ -53,21 +53,20 @@ impl Inquiry for Question {
     }
 }
 
-/// A client's parameters, made ready.
+/// The immutable configuration of a ZooKeeper client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setup {
     pub terms: Terms,
-    /// For how long nothing is heard of the ensemble until a holder takes its lock to be lost.
+    /// How long a holder waits without a reply before it considers the lock lost.
     pub patience: Span,
 }
 
-/// The states of a connection that a holder can listen to.
+/// The values of the `listens` parameter: Curator connection states.
 pub(super) const LISTENS: &[&str] = &["lost", "suspended"];
 
 impl Setup {
     pub fn new(params: &Params, identity: Identity) -> Setup {
-        // A client that hears nothing for two thirds of its session's time-out says so (in whole milliseconds). If it still hears nothing for
-        // a whole time-out more, it takes the session to be over.
+        // Curator reports SUSPENDED after 2/3 of the session timeout without a reply, and LOST one full timeout later.
         let suspended = Span::from_millis(params.ttl.as_millis() * 2 / 3);
         let listens_early = params.word("listens") == Some("suspended");
         Setup {
@@ -93,12 +92,12 @@ impl Setup {
         Command::new(["exists", "-w", path, &at(session)])
     }
 
-    /// What can be asked of a place: `exists` or `delete`.
+    /// Builds an `exists` or `delete` command.
     pub fn of_place(&self, verb: &str, session: u64, path: &str) -> Command {
         Command::new([verb, path, &at(session)])
     }
 
-    /// `ping` or `close`.
+    /// Builds a `ping` or `close` command.
     pub fn of_session(&self, verb: &str, session: u64) -> Command {
         Command::new([verb, &at(session)])
     }
@@ -107,7 +106,8 @@ impl Setup {
         format!("{}/{name}", self.terms.params.key)
     }
 
-    /// What the name of the place of an acquisition begins with: a client knows it again even if the reply to its creation was lost.
+    /// Returns the znode name prefix for an acquisition. It lets the client find its znode if the reply to `create` is
+    /// lost.
     pub fn name(&self, number: u32) -> String {
         format!("{}-{number}-", self.terms.identity.name)
     }
@@ -116,3 +116,4 @@ impl Setup {
 fn at(session: u64) -> String {
     format!("@{session}")
 }
+//@ Own ReadCzxid, patience loss_timeout, LISTENS CONNECTION_STATES, listens_early stops_on_suspended, of_place znode_command, of_session session_command, Setup.name znode_prefix, at session_arg, Setup Config, Question Operation, Look Check, terms common, CODE PSEUDOCODE

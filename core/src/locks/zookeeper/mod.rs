@@ -1,9 +1,10 @@
-//! The lock of the ZooKeeper recipe, as Curator's InterProcessMutex plays it.
+//! The ZooKeeper lock recipe, as implemented by Curator's `InterProcessMutex`.
 //!
-//! Everybody puts an ephemeral sequential znode below the lock. The lowest number holds it; everybody else watches only the one just ahead,
-//! so a release wakes one client and no herd. The znode lives as long as its client's session; when the session ends the ensemble deletes
-//! it, and the client learns that only when it hears of the ensemble again. Nobody interrupts the work meanwhile. Sources: the recipes page
-//! of ZooKeeper; Curator's documentation of its mutex and of connection states.
+//! Each client creates an ephemeral sequential znode under the lock's path, and the lowest sequence number holds the
+//! lock. Each waiter watches only its predecessor, which avoids a thundering herd. When a session expires, the ensemble
+//! deletes its znode. The client is not notified until it reconnects, and its critical section is not interrupted.
+//!
+//! Sources: "ZooKeeper Recipes and Solutions", and Curator's documentation of its mutex and connection states.
 
 mod config;
 mod position;
@@ -27,19 +28,18 @@ impl Protocol for Setup {
     type Question = Question;
     type Known = Option<Session<Queued>>;
 
-    /// Whoever is inside enters again without asking: a counter in its memory.
     const AGAIN: Again = Again::Counted;
 
     fn terms(&self) -> &Terms {
         &self.terms
     }
 
-    /// Whatever the ensemble answers shows that it knows the session.
+    /// Any successful reply proves that the session is alive.
     fn heard(client: &mut ZooKeeper, now: LocalTime) {
         client.start_anew(now);
     }
 
-    /// A session, a place, then who else stands there.
+    /// Opens a session, creates a znode, then lists the queue.
     fn try_once(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt) {
         let (question, command) = match &mut client.known {
             None => (Question::Connect, client.setup.connect()),
@@ -58,7 +58,7 @@ impl Protocol for Setup {
             Answer::Reply(reply) => reply,
         };
         if reply.error_code().is_some() && question != Question::Connect {
-            // The session is over, and with it the place: both are asked for anew.
+            // The session has expired and its znode is gone, so start over.
             client.known = None;
             return client.delay(now, attempt, Refusal::Expired);
         }
@@ -74,7 +74,7 @@ impl Protocol for Setup {
         }
     }
 
-    /// The place goes with its session.
+    /// Closing the session deletes the ephemeral znode.
     fn give_up(client: &mut ZooKeeper, now: LocalTime) {
         client.close(now);
     }
@@ -95,7 +95,7 @@ impl Protocol for Setup {
         ask_of_place(client, now, Question::Delete, "delete");
     }
 
-    /// A place that is gone already is none to complain about.
+    /// The release also succeeds if the znode was already deleted.
     fn releasing(client: &mut ZooKeeper, now: LocalTime, question: Question, answer: &Answer) {
         if question != Question::Delete {
             return;
@@ -118,7 +118,7 @@ impl Protocol for Setup {
 }
 
 impl OnSession for Setup {
-    type Own = Queued;
+    type Data = Queued;
 
     const BEAT: Question = Question::Ping;
     const CLOSE: Question = Question::Close;
@@ -131,13 +131,13 @@ impl OnSession for Setup {
         self.of_session("close", session)
     }
 
-    /// Only a holder concludes that its session is over because nothing is heard.
+    /// Only a holder times out locally. A waiter relies on the ensemble to report expiry.
     fn patience(client: &ZooKeeper) -> Option<Span> {
         client.holds().then_some(client.setup.patience)
     }
 }
 
-// Each step is `None` where a reply is none that it understands.
+// The following acquire steps return `None` if the reply is malformed.
 
 fn connected(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt, reply: &Reply) -> Option<()> {
     client.opened(now, u64::try_from(reply.integer()?).ok()?);
@@ -193,14 +193,14 @@ fn own(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt, reply: &Reply) 
     Some(())
 }
 
-/// The lowest place is the client's own: the lock is, too.
+/// Completes the acquire once the client's znode has the lowest sequence number.
 fn has_place(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt) {
     let czxid = client.known.as_ref().and_then(|session| session.own.place.as_ref()?.czxid);
     let valid_for = client.valid_for(now);
     client.acquired(attempt, czxid.map(Token::Number), valid_for);
 }
 
-/// Asks about the own place. A client whose session is gone has none.
+/// Sends a request for the client's znode. Without a znode, the request completes immediately with nil.
 fn ask_of_place(client: &mut ZooKeeper, now: LocalTime, question: Question, verb: &str) {
     let session = client.known.as_ref();
     let command = session.and_then(|session| {
@@ -213,7 +213,7 @@ fn ask_of_place(client: &mut ZooKeeper, now: LocalTime, question: Question, verb
     }
 }
 
-/// The number at the end of a sequential znode's name.
+/// Returns the zero-padded suffix of a sequential znode's name.
 fn number(name: &str) -> &str {
     name.rsplit_once('-').map_or(name, |(_, number)| number)
 }
@@ -221,3 +221,4 @@ fn number(name: &str) -> &str {
 fn is_gone(answer: &Answer) -> bool {
     matches!(answer, Answer::Reply(reply) if reply.error_code() == Some("NONODE"))
 }
+//@ understood handled, connected on_connected, created on_created, listed on_listed, own on_czxid, has_place on_queue_head, ask_of_place send_for_znode, place znode, mine prefix, ahead predecessor, number sequence_number, is_gone is_no_node, why reason, answer response, question operation, terms common

@@ -1,20 +1,21 @@
-//! What a ZooKeeper client knows of its place in the queue.
+//! A ZooKeeper client's position in the lock queue.
 
 use std::sync::Arc;
 
-/// Where a client stands with its place.
+/// The client's progress in joining the queue.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Queued {
-    /// Whether a place has been asked for: then one may be there, whatever has been answered.
+    /// Whether `create` was sent. If so, the znode may exist even though no reply arrived.
     pub asked: bool,
-    /// The place in the queue, as far as it is known.
+    /// The client's znode, once its path is known.
     pub place: Option<Place>,
 }
 
-/// A place in the queue.
+/// An ephemeral sequential znode.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Place {
     pub path: Arc<str>,
-    /// The transaction that created it; `None`: its reply was lost.
+    /// The ID of the transaction that created the znode, or `None` if the reply to `create` was lost.
     pub czxid: Option<u64>,
 }
+//@ Queued QueuePosition, asked create_sent, place znode, Place Znode

@@ -1,4 +1,4 @@
-//! The ZooKeeper lock as a person chooses it.
+//! The description and parameters of the `zookeeper` lock.
 
 use super::ZooKeeper;
 use super::config::{CODE, LISTENS, Setup};
@@ -10,14 +10,13 @@ use crate::locks::{
 };
 use crate::time::Span;
 
-/// The lock `zookeeper`.
 pub(in crate::locks) fn kind() -> Kind {
     Kind {
         name: "zookeeper".into(),
         aliases: &["zk", "curator"],
         summary: Text::new(
-            "Ephemeral sequential znodes: the lowest holds the lock, everybody else watches the one just ahead; czxid is a fencing token.",
-            "临时顺序节点：编号最小的持有锁，其余各自监视前一个；czxid 就是 fencing token。",
+            "Ephemeral sequential znodes: the lowest holds the lock and each waiter watches its predecessor. The czxid is the fencing token.",
+            "临时顺序节点：序号最小者持有锁，等待者各自监听前一个节点；czxid 即防护令牌。",
         ),
         explanation: explanation!("zookeeper").into(),
         code: CODE.into(),
@@ -32,8 +31,8 @@ pub(in crate::locks) fn kind() -> Kind {
                 range: Range::Span { least: Span::from_millis(1), most: LONGEST_TTL },
                 default: None,
                 summary: Text::new(
-                    "From one ping to the next; unless said, a third of the session's time-out.",
-                    "两次 ping 的间隔；不写则为会话超时的三分之一。",
+                    "Ping interval. Defaults to 1/3 of the session timeout.",
+                    "ping 间隔，默认为会话超时的 1/3。",
                 ),
             },
             Parameter {
@@ -41,8 +40,8 @@ pub(in crate::locks) fn kind() -> Kind {
                 range: Range::Word(LISTENS),
                 default: Some(Value::Word("lost".into())),
                 summary: Text::new(
-                    "Which state of the connection a holder takes for the loss of its lock: LOST, or already SUSPENDED.",
-                    "持有者把连接的哪种状态当作丢锁：LOST，还是更早的 SUSPENDED。",
+                    "Connection state at which the holder considers the lock lost: LOST, or the earlier SUSPENDED.",
+                    "持有者在哪种连接状态下认为锁已丢失：LOST，或更早的 SUSPENDED。",
                 ),
             },
         ],
@@ -52,3 +51,4 @@ pub(in crate::locks) fn kind() -> Kind {
         },
     }
 }
+//@ kind spec, least min, most max

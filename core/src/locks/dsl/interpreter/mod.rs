@@ -1,8 +1,8 @@
-//! Runs any listing as a lock client.
+//! Runs a lock definition as a [`LockClient`].
 //!
-//! What the caller waits for (acquire, release, check) is one sequence of lines; each hold's renewal is another, which runs beside it. A
-//! release does not wait for a renewal that is in flight: what is sent is sent, and its reply is ignored, unless the listing's timer arms itself
-//! again.
+//! One foreground operation (acquire, release or check) runs at a time, and each hold is renewed concurrently in the
+//! background. A release does not wait for an in-flight renewal. That renewal's reply is ignored, unless the
+//! definition's timer is `re-arming itself`.
 
 mod program;
 mod state;
@@ -21,43 +21,45 @@ use crate::locks::{Identity, Input, LockClient, LockRequest, Output, Params};
 use crate::time::{LocalTime, Span, between, later};
 use crate::wire::Reply;
 
-/// The parameter, known to every listing that renews, which overrides how often.
+/// The name of the parameter that overrides the renewal interval.
 pub const RENEW_EVERY: &str = "renew_every";
 
-/// The parameter, known to every listing that renews, which bounds how often one hold is extended.
+/// The name of the parameter that limits the number of renewals per acquisition.
 pub const MAX_RENEWALS: &str = "max_renewals";
 
-/// A lock client that runs a listing, line by line.
+/// A lock client that executes a lock definition line by line.
 ///
-/// Two are equal when they stand at the same line, at the same local times, with the same tokens. Cloning one copies no text.
+/// Cloning is cheap, because clones share the definition and its rendered commands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Interpreter {
     program: Arc<Program>,
     acquisitions: u32,
-    /// What its wall clock shows, in milliseconds; 0 for a lock that does not ask.
+    /// The wall-clock time in milliseconds, or 0 if the definition never reads the clock.
     wall: i64,
     work: Work,
-    /// The innermost last. Unless the listing counts entries, its lock is not reentrant: an inner acquire competes with the outer hold. Before
-    /// them all stand those that have been given back and renew nevertheless.
+    /// A stack with the innermost hold last. Unless the definition is reentrant, a nested acquire competes with the
+    /// outer hold. Released holds whose timers are still running stay at the bottom.
     holds: Vec<Hold>,
     outbox: Outbox,
 }
 
 impl Interpreter {
-    /// A client that holds nothing yet.
+    /// Creates an idle client.
     pub fn new(listing: Arc<Listing>, params: Params, identity: Identity) -> Interpreter {
         let acquisitions = identity.acquisitions;
         let program = Arc::new(Program::new(listing, params, identity));
         Interpreter::at_rest(program, acquisitions)
     }
 
-    /// Whether it reads its wall clock, or has a server tell its own or compare it with an instant.
+    /// Returns whether the definition may depend on a client's or a server's wall-clock time.
+    ///
+    /// This is a conservative substring search of the whole text, including scripts and comments.
     pub fn tells_wall_clock(&self) -> bool {
         let text = self.program.listing.text.to_ascii_uppercase();
         self.program.reads_clock || ["TIME", "EXPIREAT", "EXAT", "PXAT"].iter().any(|word| text.contains(word))
     }
 
-    /// The same client after a crash: it knows nothing, but its next token is still a new one.
+    /// Returns the state after a crash and restart. Only the acquisition counter survives, to keep tokens unique.
     pub fn restarted(&self) -> Interpreter {
         Interpreter::at_rest(self.program.clone(), self.acquisitions)
     }
@@ -67,25 +69,32 @@ impl Interpreter {
         Interpreter { program, acquisitions, wall: 0, work, holds, outbox }
     }
 
-    /// Writes what the client will do from here on into a hash, with local times and request numbers relative to now: two clients that
-    /// differ only in when and how often they tried before write the same.
-    pub fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
-        self.acquisitions.hash(out);
-        self.work.hash_relative(now.monotonic, self.requests(), out);
-        self.holds.len().hash(out);
-        for hold in &self.holds {
-            hold.hash_relative(now.monotonic, self.requests(), out);
+    /// Hashes the state relative to `now`. See [`Client::hash_state`](crate::locks::Client::hash_state).
+    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        let Interpreter {
+            program: _, // Constant.
+            wall: _,    // Overwritten by `handle` before each use.
+            acquisitions,
+            work,
+            holds,
+            outbox,
+        } = self;
+        acquisitions.hash(hasher);
+        work.hash_state(now.monotonic, outbox.requests(), hasher);
+        holds.len().hash(hasher);
+        for hold in holds {
+            hold.hash_state(now.monotonic, outbox.requests(), hasher);
         }
-        self.outbox.hash_relative(out);
+        outbox.hash_state(hasher);
     }
 
-    /// How many requests it has made so far.
+    /// Returns the number of requests sent so far.
     pub fn requests(&self) -> u32 {
         self.outbox.requests()
     }
 
     fn acquire(&mut self, now: i64, wait: Option<Span>) {
-        assert!(self.work.is_idle(), "contract 2: `Acquire` is given only to a client that is idle or holds");
+        assert!(self.work.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
         let acquisition = match self.entered() {
             Some(hold) => hold.acquisition.clone(),
             None => {
@@ -98,7 +107,7 @@ impl Interpreter {
         self.attempt(now, Attempt { acquisition, deadline, began: now, delay: self.program.params.retry });
     }
 
-    /// The hold that is entered once more, where entries are counted.
+    /// Returns the current hold if the lock is reentrant.
     fn entered(&mut self) -> Option<&mut Hold> {
         let counts = self.program.listing.counts_entries;
         self.holds.last_mut().filter(|hold| counts && !hold.released)
@@ -214,8 +223,7 @@ impl Interpreter {
             self.tell(LockEvent::Releasing);
             return self.tell(LockEvent::Descended { count });
         }
-        let hold =
-            self.holds.pop().expect("contract 2: `Release` is given only to one that holds or has lost its lock");
+        let hold = self.holds.pop().expect("LockClient rule 2: `Release` requires an earlier acquire");
         self.tell(LockEvent::Releasing);
         let first = self.program.listing.section(Section::Release).start;
         let acquisition = hold.acquisition.clone();
@@ -247,7 +255,7 @@ impl Interpreter {
     }
 
     fn check(&mut self, now: i64) {
-        assert!(self.work.is_idle(), "contract 2: `Check` is given only to a client that holds and does nothing else");
+        assert!(self.work.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
         let first = self.program.listing.section(Section::Check).start;
         self.check_line(now, first);
     }
@@ -256,7 +264,7 @@ impl Interpreter {
         let section = self.program.listing.section(Section::Check);
         let Some(hold) = self.holds.last() else { return self.tell(LockEvent::Looked { mine: false }) };
         if line == section.end {
-            // A lock without a way to ask can only say what it has heard.
+            // Without a `check` section, fall back to the client's local state.
             let mine = !section.is_empty() || !hold.lost;
             return self.tell(LockEvent::Looked { mine });
         }
@@ -320,9 +328,9 @@ impl Interpreter {
         }
     }
 
-    /// Renewals begin `renew_every` apart, and one begins only after the one before has ended.
+    /// Schedules the next renewal one interval after the previous one started. Renewals never overlap.
     fn renew_later(&mut self, now: i64, hold: usize, fired: i64) {
-        let every = self.program.renew_every.expect("only a listing that renews has a renewal running");
+        let every = self.program.renew_every.expect("a running renewal has an interval");
         self.holds[hold].renewal = Renewal::Due(later(fired, every).max(now));
     }
 
@@ -339,7 +347,7 @@ impl Interpreter {
                 self.renew_line(now, hold, sent.line + 1, fired, ignored || outcome == Outcome::Ignore);
             }
             Outcome::Done => self.renewed(now, hold, fired, ignored),
-            // Nobody is there to be told; what stays off is forgotten.
+            // The hold was already released, so emit nothing. `handle` removes it now that its timer is off.
             Outcome::Lost | Outcome::Stop if !told => {}
             Outcome::Lost => {
                 self.holds[hold].lost = true;
@@ -433,7 +441,7 @@ impl Interpreter {
         self.program.has_token.then(|| Token::Opaque(self.program.token(acquisition.number).into()))
     }
 
-    /// What is left of a lease that began at the earliest when its command was sent.
+    /// Returns the remaining lease time, conservatively measured from when the command was sent.
     fn valid_for(&self, sent: i64, now: i64) -> Option<Span> {
         self.program.lease.map(|lease| lease - between(sent, now))
     }
@@ -474,7 +482,7 @@ impl LockClient for Interpreter {
             Input::Disconnected { request } => self.answered(now, request, Answer::Disconnected),
             Input::Timer => self.timer(now),
             Input::Chosen(jitter) => self.chosen(now, jitter),
-            // A listing asks for no messages.
+            // Lock definitions cannot subscribe.
             Input::Push { .. } => {}
         }
         self.holds.retain(|hold| !hold.released || hold.renewal != Renewal::Off);
@@ -486,9 +494,9 @@ impl LockClient for Interpreter {
 }
 
 impl Hash for Interpreter {
-    fn hash<H: Hasher>(&self, out: &mut H) {
-        self.requests().hash(out);
-        self.hash_relative(LocalTime::default(), out);
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.requests().hash(hasher);
+        self.hash_state(LocalTime::default(), hasher);
     }
 }
 
@@ -496,3 +504,4 @@ impl Hash for Interpreter {
 mod option_tests;
 #[cfg(test)]
 mod tests;
+//@ entered reentrant_hold, counts reentrant, Interpreter.attempt start_attempt, acquired finish_acquire, acquire_answered on_acquire_response, undo_line rollback_line, undo_answered on_rollback_response, release_answered on_release_response, check_answered on_check_response, renew_answered on_renew_response, renewed finish_renewal, renew_later schedule_renewal, told notify, is_late has_timed_out, until next_deadline, keeps binding, kept variables, wall wall_ms, Interpreter.delay schedule_retry, every interval, why reason, work state, tell emit, at_rest idle, answer response, began started_at, fired fired_at, late_at timeout_at, listing definition, most max, answered on_response, work_answered on_foreground_response, timer on_timer, chosen on_choice, delay_by schedule_retry_with_jitter, undo roll_back, waits is_waiting, tells_wall_clock depends_on_wall_clock

@@ -1,4 +1,4 @@
-//! What a listing says of its timer and of its release.
+//! Tests of the options in `release` and `renew` section headers.
 
 use expect_test::expect;
 
@@ -38,10 +38,10 @@ fn a_timer_that_looks_at_its_clock_stops_once_the_lease_is_over() {
     staged_with("shedlock-keep-alive", |params| params.ttl = Span::from_secs(30))
         .acquire(None)
         .reply(ok())
-        .until(15_000)
+        .advance_to(15_000)
         .reply(ok())
         .asleep_until(60_000)
-        .until(200_000)
+        .advance_to(200_000)
         .shows(expect![[r#"
             0s Acquiring
             0s #0 Acquire line 3: SET lock A-1 NX PX 30000
@@ -51,3 +51,4 @@ fn a_timer_that_looks_at_its_clock_stops_once_the_lease_is_over() {
             1m ExtendFailed { why: Expired }
         "#]]);
 }
+//@ entries_that_the_process_counts_end_with_the_last_release reentrant_lock_is_freed_by_the_outermost_release, a_timer_that_looks_at_its_clock_stops_once_the_lease_is_over keep_alive_stops_renewing_an_expired_lease, why reason, staged new_harness

@@ -1,4 +1,4 @@
-//! A listing made ready for one client: words to commands, replies to outcomes.
+//! Renders a definition's commands and maps responses to outcomes.
 
 use std::sync::Arc;
 
@@ -8,29 +8,28 @@ use crate::locks::{Identity, Params, Value};
 use crate::time::{Span, between};
 use crate::wire::{Bytes, Command, NodeId, Reply};
 
-/// What never changes while a client lives.
+/// A lock definition bound to one client's parameters. Immutable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Program {
     pub listing: Arc<Listing>,
     pub identity: Identity,
     pub params: Params,
-    /// The values of the listing's parameters: its defaults, or what the scenario set.
+    /// The values of the declared parameters, after applying the scenario's overrides.
     values: Vec<Value>,
-    /// The words of each line that are the same in every acquisition: written once, so that commands share them.
+    /// Pre-rendered arguments by line. `None` marks an argument that varies between acquisitions.
     constant: Vec<Vec<Option<Bytes>>>,
-    /// Whether the lock's token is anybody's business: its acquire section mentions it.
+    /// Whether the `acquire` section uses `{token}`.
     pub has_token: bool,
-    /// The lease, where the listing has one.
+    /// The lease duration, if the lock expires.
     pub lease: Option<Span>,
-    /// From one renewal to the next.
     pub renew_every: Option<Span>,
-    /// How often one hold is extended at most.
+    /// The maximum number of renewals per acquisition.
     pub max_renewals: Option<u32>,
-    /// Whether the client's wall clock is anybody's business.
+    /// Whether the definition uses the client's wall clock.
     pub reads_clock: bool,
 }
 
-/// How a request ended.
+/// The result of a request.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Answer<'a> {
     Reply(&'a Reply),
@@ -38,18 +37,18 @@ pub(super) enum Answer<'a> {
     Disconnected,
 }
 
-/// What the placeholders of one acquisition stand for.
+/// The values of the placeholders that vary between acquisitions.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Spoken<'a> {
     pub number: u32,
     pub kept: Option<&'a [Reply]>,
     /// The client's wall clock in milliseconds.
     pub now: i64,
-    /// What it shows when a lease that began with this try ends.
+    /// The wall-clock expiry of the current attempt's lease, in milliseconds.
     pub until: i64,
 }
 
-/// The replies that an acquisition keeps under names, by their index.
+/// The replies saved with `name = COMMAND`, by variable index.
 pub(super) type Kept = Option<Arc<Vec<Reply>>>;
 
 impl Program {
@@ -90,22 +89,22 @@ impl Program {
         line.words.iter().map(constant).collect()
     }
 
-    /// Whether the lease is over, by the client's own clock, when a renewal begins that was due then.
+    /// Returns whether a renewal scheduled for `due` is so late that the lease has expired by the client's clock.
     pub fn is_over(&self, now: i64, due: i64) -> bool {
         self.lease.zip(self.renew_every).is_some_and(|(lease, every)| between(due, now) + every >= lease)
     }
 
-    /// Whom the listing asks.
+    /// Returns the node that receives all commands.
     pub fn node(&self) -> NodeId {
         self.params.nodes.first().copied().unwrap_or_default()
     }
 
-    /// What marks the acquisition of this number.
+    /// Returns the owner token for acquisition `number`.
     pub fn token(&self, number: u32) -> String {
         self.identity.token(self.params.token, number)
     }
 
-    /// The commands of an acquisition, by line; `None` where a line needs a reply that is not there yet.
+    /// Pre-renders the command of each line. An entry is `None` if it depends on the clock or on a saved reply.
     pub fn commands(&self, number: u32) -> Arc<[Option<Arc<Command>>]> {
         let token = self.token(number).into();
         let ready = |(index, line): (usize, &Line)| {
@@ -116,7 +115,7 @@ impl Program {
         self.listing.lines.iter().enumerate().map(ready).collect()
     }
 
-    /// The command of one line in an acquisition with this token.
+    /// Renders the command of one line.
     pub fn command(&self, line: usize, spoken: Spoken, token: &Bytes) -> Command {
         let word = |(word, constant): (&Word, &Option<Bytes>)| match (constant, word.parts()) {
             (Some(constant), _) => constant.clone(),
@@ -126,7 +125,7 @@ impl Program {
         self.listing.lines[line].words.iter().zip(&self.constant[line]).map(word).collect()
     }
 
-    /// What follows an answer, and why if it is not success.
+    /// Returns the outcome of a response, and the reason to report if that outcome is a failure.
     pub fn outcome(&self, line: &Line, answer: Answer, spoken: Spoken) -> (Outcome, Refusal) {
         let matches = |pattern: &Pattern| self.matches(pattern, answer, spoken);
         let case = line.cases.iter().find(|case: &&Case| case.patterns.iter().any(matches));
@@ -195,7 +194,8 @@ impl Program {
     }
 }
 
-/// What follows an answer that the line does not list. Unknown is treated as unknown: what may have been locked is released first.
+/// Returns the outcome of a response that matches no case. An acquire without a reply may have succeeded, so it is
+/// rolled back.
 fn unlisted(section: Section, why: &Refusal) -> Outcome {
     match (section, why) {
         (Section::Acquire, Refusal::TimedOut | Refusal::Disconnected) => Outcome::ReleaseThenRefused,
@@ -215,15 +215,16 @@ fn write_value(value: &Value, unit: Unit) -> String {
     }
 }
 
-/// At least 1: a lease of no seconds would delete the key at once.
+/// Rounds down, but not below 1, because a zero TTL would delete the key.
 fn whole_seconds(span: Span) -> u64 {
     (span.micros() / 1_000_000).max(1)
 }
 
-/// Timers count milliseconds, as a library's do; shorter spans stay exact.
+/// Rounds down to the millisecond resolution of real timers. Durations below 1 ms are unchanged.
 fn whole_millis(span: Span) -> Span {
     match span.as_millis() {
         0 => span,
         millis => Span::from_millis(millis),
     }
 }
+//@ Spoken Bindings, spoken bindings, Kept Variables, kept variables, chosen resolve, is_over lease_expired, ready prerender, waits is_dynamic, Program.word render, word argument, unlisted default_outcome, write_value format_value, every interval, wanted expected, until expires_at, why reason, answer response, Answer Response, listing definition, least min, most max

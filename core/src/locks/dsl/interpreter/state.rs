@@ -1,4 +1,4 @@
-//! Where an interpreter stands.
+//! The interpreter's mutable state. Times are microseconds on the client's monotonic clock unless noted.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -9,39 +9,38 @@ use crate::locks::LockRequest;
 use crate::time::Span;
 use crate::wire::{Command, Reply};
 
-/// What the caller waits for.
+/// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum Work {
-    /// Nothing.
     #[default]
     Idle,
-    /// A line of `acquire` is in flight.
+    /// An `acquire` command is in flight.
     Acquiring(Attempt, Sent),
-    /// The random part of the retry delay is being chosen; the reason is why this try failed.
+    /// The attempt failed, and the driver is choosing the retry jitter.
     Drawing(Attempt, Refusal),
-    /// The next try comes at this local instant.
+    /// Waiting to retry at the given time.
     Delaying(Attempt, i64),
-    /// A line of `release` is in flight that takes back what a failed try may have locked.
+    /// A `release` command is in flight to clean up after a failed attempt.
     Undoing(Attempt, After, Sent),
-    /// A line of `release` is in flight.
+    /// A `release` command is in flight.
     Releasing(Acquisition, Sent),
-    /// A line of `check` is in flight.
+    /// A `check` command is in flight.
     Checking(Sent),
 }
 
-/// A try to get the lock.
+/// An attempt to acquire the lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Attempt {
     pub acquisition: Acquisition,
-    /// The local instant after which no try begins.
+    /// The latest time at which a retry may start.
     pub deadline: Option<i64>,
-    /// When its first line was sent.
+    /// When the first command was sent.
     pub began: i64,
-    /// How long to wait after it, should it fail.
+    /// The retry delay if this attempt fails.
     pub delay: Span,
 }
 
-/// What follows taking back.
+/// The action to take after rolling back a failed attempt.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum After {
     Retry(Refusal),
@@ -56,39 +55,39 @@ pub(super) struct Sent {
     pub at: i64,
 }
 
-/// A lock that the client holds, as far as it knows or wants to know.
+/// The client's local record of a lock that it acquired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Hold {
     pub acquisition: Acquisition,
     pub lost: bool,
-    /// Whether it has been given back, and lives on only because a renewal was under way that arms its timer again.
+    /// Whether the lock was released while a re-arming renewal was in flight, leaving its timer running.
     pub released: bool,
     pub renewal: Renewal,
-    /// How often it was extended, where that is bounded.
+    /// The number of renewals. Counted only if `max_renewals` is set.
     pub extended: u32,
-    /// How often it was entered and not left; 1 where nobody counts.
+    /// The reentrancy depth. Always 1 for a non-reentrant lock.
     pub entries: u32,
 }
 
-/// The timer that extends a lease.
+/// The state of a hold's renewal timer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Renewal {
-    /// There is none, or it has stopped.
+    /// Disabled or stopped.
     Off,
-    /// It fires at this local instant.
+    /// Scheduled for the given time.
     Due(i64),
-    /// It fired, and a line of `renew` is in flight.
+    /// A `renew` command is in flight. `ignored` is set once a line has had the outcome `ignore`.
     Running { sent: Sent, fired: i64, ignored: bool },
 }
 
-/// One acquisition: its number, from which its token follows, and the replies that it keeps.
+/// The data of one acquisition. Its sequence number determines the owner token.
 #[derive(Clone, Debug)]
 pub(super) struct Acquisition {
     pub number: u32,
-    /// What the client's wall clock shows when a lease that began with this try ends, in milliseconds; 0 for a lock that does not ask.
+    /// The value of `{until_ms}` in wall-clock milliseconds, or 0 if the definition never reads the clock.
     pub until: i64,
     kept: Kept,
-    /// Follows from the number: written once, so that a try that fails writes nothing.
+    /// Cached commands, so that retries need not render them again.
     commands: Arc<[Option<Arc<Command>>]>,
 }
 
@@ -114,7 +113,7 @@ impl Acquisition {
         kept[index] = reply;
     }
 
-    /// Keeps the answer of a line that keeps its reply.
+    /// Saves the reply if the line assigns it to a variable.
     pub fn keep_answer(&mut self, index: Option<u8>, answer: Answer) {
         if let (Some(index), Answer::Reply(reply)) = (index, answer) {
             self.keep(index, reply.clone());
@@ -139,10 +138,16 @@ impl PartialEq for Acquisition {
 impl Eq for Acquisition {}
 
 impl Hash for Acquisition {
-    fn hash<H: Hasher>(&self, out: &mut H) {
-        // An instant that is written into a record stays what it is, here as there.
-        (self.number, self.until).hash(out);
-        self.kept.hash(out);
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let Acquisition {
+            commands: _, // Derived from `number`.
+            number,
+            until,
+            kept,
+        } = self;
+        // The expiry is hashed as an absolute time, because the server stores it as one.
+        (number, until).hash(hasher);
+        kept.hash(hasher);
     }
 }
 
@@ -151,7 +156,7 @@ impl Work {
         matches!(self, Work::Idle)
     }
 
-    /// The request that it waits for.
+    /// Returns the in-flight request, if any.
     pub fn sent(&self) -> Option<&Sent> {
         match self {
             Work::Idle | Work::Drawing(..) | Work::Delaying(..) => None,
@@ -161,73 +166,80 @@ impl Work {
         }
     }
 
-    pub fn hash_relative(&self, now: i64, requests: u32, out: &mut impl Hasher) {
-        std::mem::discriminant(self).hash(out);
+    pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
+        std::mem::discriminant(self).hash(hasher);
         match self {
             Work::Idle => {}
             Work::Acquiring(attempt, sent) => {
-                attempt.hash_relative(now, out);
-                // Only a running try looks back at its beginning.
-                (attempt.began - now).hash(out);
-                sent.hash_relative(now, requests, out);
+                attempt.hash_state(now, hasher);
+                (attempt.began - now).hash(hasher);
+                sent.hash_state(now, requests, hasher);
             }
             Work::Drawing(attempt, why) => {
-                attempt.hash_relative(now, out);
-                why.hash(out);
+                attempt.hash_state(now, hasher);
+                why.hash(hasher);
             }
             Work::Delaying(attempt, at) => {
-                attempt.hash_relative(now, out);
-                (at - now).hash(out);
+                attempt.hash_state(now, hasher);
+                (at - now).hash(hasher);
             }
             Work::Undoing(attempt, after, sent) => {
-                attempt.hash_relative(now, out);
-                after.hash(out);
-                sent.hash_relative(now, requests, out);
+                attempt.hash_state(now, hasher);
+                after.hash(hasher);
+                sent.hash_state(now, requests, hasher);
             }
             Work::Releasing(acquisition, sent) => {
-                acquisition.hash(out);
-                sent.hash_relative(now, requests, out);
+                acquisition.hash(hasher);
+                sent.hash_state(now, requests, hasher);
             }
-            Work::Checking(sent) => sent.hash_relative(now, requests, out),
+            Work::Checking(sent) => sent.hash_state(now, requests, hasher),
         }
     }
 }
 
 impl Attempt {
-    fn hash_relative(&self, now: i64, out: &mut impl Hasher) {
-        self.acquisition.hash(out);
-        self.deadline.map(|deadline| deadline.saturating_sub(now)).hash(out);
-        self.delay.hash(out);
+    fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
+        let Attempt {
+            began: _, // Only matters in the `Acquiring` state, which hashes it.
+            acquisition,
+            deadline,
+            delay,
+        } = self;
+        acquisition.hash(hasher);
+        deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
+        delay.hash(hasher);
     }
 }
 
 impl Sent {
-    fn hash_relative(&self, now: i64, requests: u32, out: &mut impl Hasher) {
-        self.line.hash(out);
-        (requests - self.request.0).hash(out);
-        (self.at - now).hash(out);
+    fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
+        let Sent { line, request, at } = self;
+        line.hash(hasher);
+        (requests - request.0).hash(hasher);
+        (at - now).hash(hasher);
     }
 }
 
 impl Hold {
-    pub fn hash_relative(&self, now: i64, requests: u32, out: &mut impl Hasher) {
-        self.acquisition.hash(out);
-        (self.lost, self.released, self.extended, self.entries).hash(out);
-        std::mem::discriminant(&self.renewal).hash(out);
-        match &self.renewal {
+    pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
+        let Hold { acquisition, lost, released, renewal, extended, entries } = self;
+        acquisition.hash(hasher);
+        (lost, released, extended, entries).hash(hasher);
+        std::mem::discriminant(renewal).hash(hasher);
+        match renewal {
             Renewal::Off => {}
-            Renewal::Due(at) => (at - now).hash(out),
+            Renewal::Due(at) => (at - now).hash(hasher),
             Renewal::Running { sent, fired, ignored } => {
-                sent.hash_relative(now, requests, out);
-                (fired - now).hash(out);
-                ignored.hash(out);
+                sent.hash_state(now, requests, hasher);
+                (fired - now).hash(hasher);
+                ignored.hash(hasher);
             }
         }
     }
 }
 
 impl Renewal {
-    /// The request that it waits for.
+    /// Returns the in-flight request, if any.
     pub fn sent(&self) -> Option<&Sent> {
         match self {
             Renewal::Off | Renewal::Due(_) => None,
@@ -235,3 +247,4 @@ impl Renewal {
         }
     }
 }
+//@ After AfterRollback, extended renewal_count, entries depth, kept variables, spoken bindings, keep save_reply, keep_answer save_response, until expires_at, why reason, Work State, answer response, began started_at, fired fired_at, Drawing ChoosingJitter, Delaying BackingOff, Undoing RollingBack, Sent PendingRequest

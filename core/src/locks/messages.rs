@@ -1,0 +1,92 @@
+//! Messages for lock lookup and parameter errors.
+
+use std::fmt;
+
+use super::{ParamError, ParamProblem, Range, UnknownLock};
+use crate::i18n::{Language, Text, did_you_mean};
+use crate::tr;
+
+impl UnknownLock {
+    /// Returns the error message.
+    pub fn message(&self) -> Text {
+        tr!("unknown lock \"{name}\"", "未知的锁 \"{name}\"", name = &self.name)
+    }
+
+    /// Suggests a similar lock name, if there is one.
+    pub fn hint(&self) -> Option<Text> {
+        self.nearest.map(did_you_mean)
+    }
+}
+
+impl fmt::Display for UnknownLock {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.message().in_language(Language::English))
+    }
+}
+
+impl ParamError {
+    /// Returns the error message, including the accepted names or values.
+    pub fn message(&self) -> Text {
+        let name = &self.name;
+        match &self.problem {
+            ParamProblem::Unknown { lock, allowed, .. } if allowed.is_empty() => tr!(
+                "lock {lock} has no parameter \"{name}\"; it takes no lock-specific parameters",
+                "锁 {lock} 没有参数 \"{name}\"；该锁没有专用参数",
+                lock,
+                name
+            ),
+            ParamProblem::Unknown { lock, allowed, .. } => tr!(
+                "lock {lock} has no parameter \"{name}\"; expected one of {allowed}",
+                "锁 {lock} 没有参数 \"{name}\"；可用的参数：{allowed}",
+                lock,
+                name,
+                allowed = Text::list(allowed)
+            ),
+            ParamProblem::Range(range) => {
+                tr!("\"{name}\" must be {range}", "\"{name}\" 必须是 {range}", name, range = range.describe())
+            }
+            ParamProblem::NotWholeSeconds => tr!(
+                "\"{name}\" must be whole seconds, because this lock sets its TTL in seconds",
+                "\"{name}\" 必须是整秒：该锁以秒为单位设置 TTL",
+                name
+            ),
+            ParamProblem::NotWholeMilliseconds => tr!(
+                "\"{name}\" must be whole milliseconds, the finest TTL resolution that servers support",
+                "\"{name}\" 必须是整毫秒：服务器的 TTL 精度最高为毫秒",
+                name
+            ),
+        }
+    }
+
+    /// Suggests a similar parameter name, if there is one.
+    pub fn hint(&self) -> Option<Text> {
+        let ParamProblem::Unknown { nearest: Some(nearest), .. } = &self.problem else { return None };
+        Some(did_you_mean(nearest))
+    }
+}
+
+impl fmt::Display for ParamError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.message().in_language(Language::English))
+    }
+}
+
+impl Range {
+    /// Describes the accepted values, such as "an integer from 1 to 15".
+    pub fn describe(&self) -> Text {
+        match self {
+            Range::Switch => Text::new("true or false", "true 或 false"),
+            Range::Number { least: i64::MIN, most: i64::MAX } => Text::new("an integer", "整数"),
+            Range::Number { least, most } => {
+                let (from, to) = (least.to_string(), most.to_string());
+                tr!("an integer from {from} to {to}", "{from} 到 {to} 的整数", from, to)
+            }
+            Range::Span { least, most } => {
+                let (from, to) = (least.to_string(), most.to_string());
+                tr!("a duration from {from} to {to}", "{from} 到 {to} 的时长", from, to)
+            }
+            Range::Word(keywords) => tr!("one of {keywords}", "{keywords} 之一", keywords = Text::list(*keywords)),
+        }
+    }
+}
+//@ least min, most max
