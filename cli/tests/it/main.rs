@@ -1,8 +1,4 @@
-//! The integration tests of the command line and of the core against real servers, in one binary.
+//! Integration tests that need no installed server. The others are in the `live` test target.
 
 mod command;
-mod database;
-mod live;
-mod redis_commands;
-mod redis_model;
-mod redis_server;
+mod hostile_servers;

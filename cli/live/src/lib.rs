@@ -1,0 +1,58 @@
+//! Runs Locklab scenarios against real servers, with real client processes and real faults.
+//!
+//! The simulator's event loop still controls time, message order and faults. This crate is a backend for that loop:
+//!
+//! ```text
+//! client process <--TCP--> proxy <--TCP--> Redis, PostgreSQL, etcd or ZooKeeper
+//!       ^                    ^                 ^
+//!       | pipe, signals      | delay, drop     | clock shim, kill, restart
+//!       +----------------- driver -------------+
+//! ```
+//!
+//! [`run`] executes a scenario, and [`probe`] reports which servers are installed. Clients and the cleanup supervisor
+//! are copies of the current executable, so its `main` must call [`run_helper_process`] first.
+
+mod client;
+mod clock;
+#[cfg(test)]
+mod conformance;
+mod deadline;
+mod driver;
+mod error;
+mod etcd;
+mod postgres;
+mod probe;
+mod process;
+mod proxy;
+mod redis;
+mod sql;
+mod sqlite;
+#[doc(hidden)]
+pub mod testing;
+mod url;
+mod zookeeper;
+
+use std::io;
+use std::process::ExitCode;
+
+pub use clock::source::Clock;
+pub use driver::{Named, Piece, Setting, play};
+pub use error::LiveError;
+pub use postgres::login::Login;
+pub use probe::{Checkup, checkup};
+use process::supervisor;
+pub use redis::endpoint::Access;
+pub use redis::external::Asked;
+
+/// Runs this process as a client or supervisor if the first argument selects one. Returns `None` otherwise.
+///
+/// Call this before parsing the command line. `arguments` excludes the program name.
+pub fn helper_process(mut arguments: impl Iterator<Item = String>) -> Option<ExitCode> {
+    match arguments.next()?.as_str() {
+        supervisor::SUBCOMMAND => supervisor::supervise(io::stdin()),
+        client::SUBCOMMAND => client::run(io::stdin().lock(), io::stdout().lock()),
+        _ => return None,
+    }
+    Some(ExitCode::SUCCESS)
+}
+//@ helper_process run_helper_process

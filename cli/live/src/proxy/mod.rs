@@ -1,0 +1,8 @@
+//! The network of a live run: loopback proxies that let the simulator delay, drop and duplicate messages.
+
+pub mod client;
+pub mod connection;
+pub mod link;
+pub mod relay;
+pub mod resource;
+mod resp;

@@ -1,0 +1,12 @@
+//! End-to-end tests of live runs. They need Redis, etcd, ZooKeeper, PostgreSQL and PgBouncer.
+//!
+//! Run them with `cargo test --test live`, or with `cargo xtask test --all`, which also installs the servers.
+
+mod cleanup;
+mod database;
+mod exact;
+mod external_postgres;
+mod external_redis;
+mod services;
+mod support;
+mod wall_clock;
