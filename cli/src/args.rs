@@ -43,7 +43,7 @@ pub enum Command {
     /// Play scenarios with a lock, judge what happens, draw it and tell why.
     Run(RunArguments),
     /// Play a run again, exactly, from its address.
-    Replay(ReplayArguments),
+    Replay(crate::commands::replay::ReplayArgs),
     /// Compare locks and their alternatives: what does each keep, against which fault? Every verdict opens its run.
     Compare(CompareArguments),
     /// Recommend a lock, or none, after a few questions; the reasons are runs.
@@ -59,7 +59,7 @@ pub enum Command {
     /// Make a broken run as small as possible.
     Shrink(ShrinkArguments),
     /// Judge and draw a recorded history.
-    CheckHistory(CheckHistoryArguments),
+    CheckHistory(crate::commands::check_history::CheckHistoryArgs),
     /// List the names of all locks, scenarios, faults, properties and more.
     List {
         /// Only these.
@@ -86,30 +86,6 @@ pub enum Command {
         /// Which shell.
         shell: Shell,
     },
-}
-
-/// `locklab replay`.
-#[derive(Debug, Args)]
-pub struct ReplayArguments {
-    /// The address of the run, as a report's last line shows it.
-    pub address: String,
-    /// Whether on real servers, and which.
-    #[command(flatten)]
-    pub live: LiveArguments,
-    /// How to report.
-    #[command(flatten)]
-    pub output: OutputArguments,
-}
-
-/// `locklab check-history`.
-#[derive(Debug, Args)]
-pub struct CheckHistoryArguments {
-    /// The history, as --format history writes it; - for the standard input.
-    #[arg(value_name = "FILE")]
-    pub file: PathBuf,
-    /// How to report.
-    #[command(flatten)]
-    pub output: OutputArguments,
 }
 
 /// What `locklab list` can list.

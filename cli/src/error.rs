@@ -1,20 +1,21 @@
-//! Why a command ends without doing what was asked, and its exit code.
+//! Errors and exit codes.
 
 use std::io::{self, ErrorKind, Write};
 use std::process::ExitCode;
 
+use locklab_core::api;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::scenario::FileErrors;
 use locklab_core::tr;
 
 use crate::output::terminal::{ALARM, FAINT, HINT};
 
-/// How a command that was carried out ended.
+/// The exit status of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// All came out as expected, or nothing was expected.
+    /// Exit code 0.
     AsExpected,
-    /// Something did not.
+    /// Exit code 1: a run failed, or a search did not confirm its properties.
     NotAsExpected,
 }
 
@@ -27,36 +28,36 @@ impl From<Ending> for ExitCode {
     }
 }
 
-/// Why a command was not carried out.
+/// An error that prevents a command from completing.
 #[derive(Debug)]
 pub enum Failure {
-    /// What was typed, or a file, is wrong: exit code 2.
+    /// An invalid argument or an unusable file. Exit code 2.
     Input {
-        /// What is wrong.
+        /// A description of the problem.
         message: Text,
-        /// What to do about it.
+        /// A suggested fix.
         hint: Option<Text>,
     },
-    /// A scenario, a listing or a model is wrong: exit code 2.
+    /// Errors in a scenario, lock definition or risk model. Exit code 2.
     File(FileErrors),
-    /// A server that is needed cannot be reached or started: exit code 3.
+    /// A server could not be reached or started. Exit code 3.
     Server {
-        /// What is missing.
+        /// A description of the problem.
         message: Text,
-        /// What to do about it.
+        /// A suggested fix.
         hint: Option<Text>,
     },
-    /// Several things are wrong at once; the gravest decides.
+    /// Several errors. The highest exit code is used.
     Several(Vec<Failure>),
 }
 
 impl Failure {
-    /// Something is wrong with what was typed or with a file.
+    /// Creates an input error without a hint.
     pub fn input(message: Text) -> Failure {
         Failure::Input { message, hint: None }
     }
 
-    /// The same failure with a hint.
+    /// Sets the hint of an input or server error.
     pub fn hint(self, text: Text) -> Failure {
         match self {
             Failure::Input { message, .. } => Failure::Input { message, hint: Some(text) },
@@ -65,7 +66,7 @@ impl Failure {
         }
     }
 
-    /// The exit code.
+    /// Returns the exit code.
     pub fn code(&self) -> u8 {
         match self {
             Failure::Input { .. } | Failure::File(_) => 2,
@@ -74,9 +75,9 @@ impl Failure {
         }
     }
 
-    /// Tells it on the standard error.
+    /// Prints the error to stderr and returns its exit code.
     pub fn tell(&self, language: Language) -> ExitCode {
-        // Nobody can be told when nobody listens.
+        // There is nowhere to report a failure to write to stderr.
         let _ = anstream::stderr().write_all(self.render(language).as_bytes());
         ExitCode::from(self.code())
     }
@@ -96,20 +97,35 @@ impl Failure {
     }
 }
 
-/// Why the system refused, in both languages where it is a common reason.
+impl From<api::Error> for Failure {
+    fn from(error: api::Error) -> Failure {
+        match error {
+            api::Error::File(errors) => Failure::File(errors),
+            api::Error::Invalid { message, hint } => Failure::Input { message, hint },
+        }
+    }
+}
+
+/// Collects results like [`Iterator::collect`], but reports every error instead of only the first.
+pub fn collect_all<T>(results: impl Iterator<Item = Result<T, Failure>>) -> Result<Vec<T>, Failure> {
+    let mut errors = Vec::new();
+    let values = results.filter_map(|result| result.map_err(|error| errors.push(error)).ok()).collect();
+    if errors.is_empty() { Ok(values) } else { Err(Failure::Several(errors)) }
+}
+
+/// Describes an I/O error. Common error kinds are translated.
 pub fn reason(error: &io::Error) -> Text {
     match error.kind() {
-        ErrorKind::NotFound => tr!("there is no such file or folder", "没有这个文件或文件夹"),
+        ErrorKind::NotFound => tr!("no such file or directory", "文件或目录不存在"),
         ErrorKind::PermissionDenied => tr!("permission denied", "没有权限"),
-        ErrorKind::IsADirectory => tr!("it is a folder", "它是一个文件夹"),
+        ErrorKind::IsADirectory => tr!("is a directory", "该路径是目录"),
         ErrorKind::StorageFull => tr!("the disk is full", "磁盘已满"),
-        ErrorKind::ReadOnlyFilesystem => tr!("the disk is read-only", "磁盘只读"),
+        ErrorKind::ReadOnlyFilesystem => tr!("the file system is read-only", "文件系统只读"),
         _ => Text::same(error.to_string()),
     }
 }
 
-/// A text that may quote what somebody typed or a file holds, without what would move a terminal's cursor, colour it or turn its lines round: such characters
-/// are shown as `\u{1b}`.
+/// Escapes control and bidirectional formatting characters as `\u{..}`, so that untrusted text is safe to print.
 pub fn harmless(text: &str) -> String {
     let turns =
         |char: char| matches!(char, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
@@ -173,3 +189,4 @@ mod tests {
         assert_eq!(harmless("锁 é"), "锁 é");
     }
 }
+//@ Ending Exit, ending exit, AsExpected Success, NotAsExpected Failure, Failure CliError, failure error, failures errors, Several Multiple, code exit_code, tell print, page rendered, reason describe_io_error, harmless escape_controls, turns is_bidi_control, is_harmful needs_escape, shown escape, Kind Level, kind level, word label, what_would_move_the_cursor_or_turn_a_line_round_is_shown control_and_bidi_characters_are_escaped

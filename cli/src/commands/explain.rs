@@ -15,11 +15,12 @@ use locklab_core::view::{self, Highlight};
 use crate::args::Topic;
 use crate::catalog::{self, Entry, FaultInfo, GuardInfo};
 use crate::error::{Ending, Failure};
+use crate::input;
 use crate::input::lock_file;
-use crate::input::{self, Source};
 use crate::output::Output;
 use crate::output::terminal::{self, FAINT, STRONG};
-use crate::runner::{Ground, NO_LOCKS, Stage};
+use locklab_core::api::LoadedScenario as Stage;
+use locklab_core::api::ScenarioSource as Source;
 
 /// Explains whatever has this name.
 pub fn explain(name: &str, language: Language) -> Result<Ending, Failure> {
@@ -167,7 +168,7 @@ impl Page {
     /// A scenario in a file of the reader's.
     fn own_scenario(&mut self, file: &str) -> Result<(), Failure> {
         let source = input::read(Path::new(file))?;
-        let scenario = Stage::new(&source, Vec::new(), NO_LOCKS)?.scenario;
+        let scenario = Stage::new(&source, Vec::new(), &[""; 0])?.scenario;
         self.title(&scenario.name, &scenario.title);
         self.paragraph(&scenario.question);
         if let Some(listing) = &scenario.lock.listing {
@@ -186,13 +187,13 @@ impl Page {
         self.title(&kind.name, &kind.summary);
         self.heading(&tr!("Code", "代码"));
         self.block(&kind.code);
-        let Some(plain) = library::find(lock_file::PLAIN) else { return Ok(()) };
-        let source = lock_file::told_of(Source::built_in(plain.name, plain.text), &kind)?;
+        let Some(plain) = library::find("basics/uncontended") else { return Ok(()) };
+        let source = Source::new(plain.name, plain.text).with_lock(&kind)?;
         // Long enough to show a renewal, be it every half of the lease, and within the lease of a lock that has none.
         let work = Change { key: "A.work".to_owned(), value: "5500ms".to_owned() };
         let stage = Stage::new(&source, vec![work], &[&kind.name])?;
-        let played = stage.play(&kind, stage.choices(None), &Ground::Models)?;
-        if let Some(judged) = played.judged() {
+        let played = stage.run(&kind, stage.choices(None))?;
+        if let Some(judged) = played.checked() {
             self.heading(&tr!("What it sends, with one client and no fault", "一个客户端、没有故障时它发送什么"));
             let scene = view::scene(&judged.history, Highlight::of(&judged.report, &judged.history.header));
             self.text.push_str(&view::timeline(&scene, self.language, self.width).to_string());

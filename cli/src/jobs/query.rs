@@ -6,7 +6,7 @@ use locklab_core::sim::Allowance;
 use locklab_core::tr;
 
 use crate::error::Failure;
-use crate::runner::Stage;
+use locklab_core::api::LoadedScenario as Stage;
 
 /// The faults that were asked for, or as many of each class as the scenario has.
 pub fn allowance(faults: Option<&str>, stage: &Stage) -> Result<Allowance, Failure> {

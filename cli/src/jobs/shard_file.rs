@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::error::{Ending, Failure};
-use crate::input::Source;
 use crate::jobs::shard::Shard;
 use crate::output::Output;
+use locklab_core::api::ScenarioSource as Source;
 
 /// The version of the format that this program writes and reads.
 pub const FORMAT: u32 = 2;

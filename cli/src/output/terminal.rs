@@ -1,43 +1,44 @@
-//! Where the words go: how wide it is, and in which colours.
+//! Terminal width, word wrapping and styles.
 //!
-//! Text is always written with its colours; `anstream` takes them out again where nobody would see them (no terminal, `NO_COLOR`, `CLICOLOR=0`).
+//! Text is always rendered with ANSI styles. `anstream` strips them if the output is not a terminal, or if `NO_COLOR`
+//! or `CLICOLOR=0` is set.
 
 use anstyle::{AnsiColor, Style};
 use locklab_core::view;
 use textwrap::{Options, WordSplitter};
 
-/// The width of a report that no terminal shows.
 const WIDTH: usize = 100;
 
-/// The narrowest report.
 const NARROWEST: usize = 40;
 
-/// Something broke, or is wrong.
+/// Violations and errors.
 pub const ALARM: Style = AnsiColor::Red.on_default().bold();
-/// Something is fine.
+/// Results that need attention but do not show data corruption.
+pub const WARNING: Style = AnsiColor::Yellow.on_default().bold();
+/// Successful results.
 pub const FINE: Style = AnsiColor::Green.on_default().bold();
-/// What to do.
+/// Hints and notes.
 pub const HINT: Style = AnsiColor::Cyan.on_default().bold();
-/// A heading.
+/// Headings and emphasis.
 pub const STRONG: Style = Style::new().bold();
-/// What is there for orientation.
+/// Secondary details.
 pub const FAINT: Style = Style::new().dimmed();
 
-/// The clients' colours, in turn: all told apart by people who do not see red and green apart.
+/// Client colors, assigned in rotation. They remain distinguishable with red-green color blindness.
 const CLIENTS: [AnsiColor; 4] = [AnsiColor::Blue, AnsiColor::Yellow, AnsiColor::Magenta, AnsiColor::Cyan];
 
-/// The width of the terminal on the standard output, else 100 columns.
+/// Returns the terminal width in columns (at least 40), or 100 if there is no terminal.
 pub fn width() -> usize {
     terminal_size::terminal_size().map_or(WIDTH, |(width, _)| usize::from(width.0).max(NARROWEST))
 }
 
-/// Words in lines that fit, the first behind `first`, the others behind `rest`. A name such as `no-stale-write` is looked for and copied: it stays whole.
+/// Wraps text to the terminal width. Hyphenated ids such as `no-stale-write` are never split, so they can be copied.
 pub fn wrapped(first: &str, rest: &str, words: &str) -> String {
     let options = Options::new(width()).initial_indent(first).subsequent_indent(rest);
     textwrap::fill(words, options.word_splitter(WordSplitter::NoHyphenation).break_words(false))
 }
 
-/// The colours of a piece of a timeline.
+/// Returns the terminal style for a timeline fragment.
 pub fn style(style: view::Style) -> Style {
     match style {
         view::Style::Plain => Style::new(),
@@ -62,3 +63,4 @@ mod tests {
         assert!(lines.split([',', ' ', '\n']).all(|name| !name.ends_with('-') || name == "-"), "{lines}");
     }
 }
+//@ WIDTH DEFAULT_WIDTH, NARROWEST MIN_WIDTH, ALARM ERROR, FINE SUCCESS, STRONG BOLD, FAINT DIM, CLIENTS CLIENT_COLORS, wrapped wrap, first prefix, rest indent, words text, a_name_is_not_broken_at_its_hyphens wrapping_does_not_split_at_hyphens

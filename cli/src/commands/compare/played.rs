@@ -14,13 +14,13 @@ use locklab_core::tr;
 use super::inquiry::Inquiry;
 use super::matrix::{Entry, Matrix, Opened, Row};
 use crate::error::Failure;
-use crate::input::Source;
 use crate::input::lock_file;
 use crate::jobs::interrupt::{Interrupt, Stop};
 use crate::jobs::shard::Shard;
 use crate::output::progress::ProgressLine;
 use crate::output::report;
-use crate::runner::{Ground, Stage};
+use locklab_core::api::LoadedScenario as Stage;
+use locklab_core::api::ScenarioSource as Source;
 
 /// Plays a share of the cells; each comes with its place, and with nothing where the end was asked for before. What is found does not depend on the number of processors.
 pub fn play(cells: &[Cell], shard: Shard, interrupt: &Interrupt, language: Language) -> Vec<(usize, Option<Found>)> {
@@ -66,12 +66,12 @@ pub fn matrix(
 fn open(witness: &Witness, lock: &Kind, language: Language) -> Result<Opened, Failure> {
     let scene = library::find(witness.scenario).expect("the scenes are built in");
     let changes = witness.changes.iter().map(|(key, value)| Change { key: key.clone(), value: value.clone() });
-    let scene = lock_file::told_of(Source::built_in(scene.name, scene.text), lock)?;
+    let scene = Source::new(scene.name, scene.text).with_lock(lock)?;
     let stage = Stage::new(&scene, changes.collect(), &[&lock.name])?;
-    let played = stage.play(lock, ChoicesAddress::Defaults, &Ground::Models)?;
+    let played = stage.run(lock, ChoicesAddress::Defaults)?;
     let cause =
-        played.judged().map_or(Vec::new(), |judged| locklab_core::explain::explain(&judged.history, &judged.report));
-    let address = played.address().map(|address| address.to_string()).unwrap_or_default();
+        played.checked().map_or(Vec::new(), |judged| locklab_core::explain::explain(&judged.history, &judged.report));
+    let address = played.replay_code().map(|address| address.to_string()).unwrap_or_default();
     Ok(Opened { address, cause, story: report::story(&played, language) })
 }
 

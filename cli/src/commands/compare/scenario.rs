@@ -14,10 +14,11 @@ use super::html::opening;
 use super::sheet::Sheet;
 use super::{CompareArguments, CompareFormat};
 use crate::error::Failure;
+use crate::input;
 use crate::input::lock_file;
-use crate::input::{self, Source};
 use crate::output::terminal::FAINT;
-use crate::runner::{self, Ground, Outcome, Played, Stage};
+use locklab_core::api::ScenarioSource as Source;
+use locklab_core::api::{self, LoadedScenario as Stage, Outcome, RunResult as Played};
 
 /// The figures that are costs, shown although they say nothing of safety.
 const COSTS: [&str; 5] = ["messages_per_acquisition", "commands", "wait_time", "longest_wait", "idle_time"];
@@ -36,13 +37,13 @@ pub fn compare(
     let sources = input::sources(&[PathBuf::from(file)])?;
     let [source] = <[Source; 1]>::try_from(sources)
         .map_err(|_| Failure::input(tr!("one scenario at a time", "一次只能对比一个场景")))?;
-    let changes = runner::changes(&arguments.settings)?;
+    let changes = api::parse_overrides(&arguments.settings)?;
     let mut stages = Vec::new();
     let mut played: Vec<Played> = Vec::new();
     for (source, locks) in lock_file::settled(source, &arguments.locks)? {
         let stage = Stage::new(&source, changes.clone(), &locks)?;
         for lock in stage.locks(&locks)? {
-            played.push(stage.play(&lock, stage.choices(None), &Ground::Models)?);
+            played.push(stage.run(&lock, stage.choices(None))?);
         }
         stages.push(stage);
     }
@@ -50,7 +51,7 @@ pub fn compare(
     let stage = stages.swap_remove(0);
     let mut sheet = sheet(&played, language);
     let title = stage.scenario.title.in_language(language).to_owned();
-    let changes = stage.changes.iter().map(|Change { key, value }| format!("{key}={value}"));
+    let changes = stage.overrides.iter().map(|Change { key, value }| format!("{key}={value}"));
     let name = Text::list([stage.scenario.name.to_string()].into_iter().chain(changes));
     let head = tr!("{title} ({name})", "{title}（{name}）", title, name = &name);
     if matches!(format, CompareFormat::Md | CompareFormat::Csv) {
@@ -96,14 +97,14 @@ fn sheet(played: &[Played], language: Language) -> Sheet {
     }
     for property in Property::ALL {
         let is_broken =
-            |played: &Played| played.judged().is_some_and(|judged| judged.report.verdict(property).is_broken());
+            |played: &Played| played.checked().is_some_and(|judged| judged.report.verdict(property).is_broken());
         if played.iter().any(is_broken) {
             let name = match language {
                 Language::English => property.name().to_owned(),
                 Language::Chinese => property.title().zh,
             };
             let word = |played: &Played| {
-                played.judged().map_or(String::from("-"), |judged| say(&judged.report.verdict(property).title()))
+                played.checked().map_or(String::from("-"), |judged| say(&judged.report.verdict(property).title()))
             };
             lines.push(line(&name, played, word));
         }
@@ -124,7 +125,7 @@ fn line(name: &str, played: &[Played], word: impl Fn(&Played) -> String) -> Vec<
 fn verdict(played: &Played) -> Text {
     match &played.outcome {
         Outcome::NotApplicable { .. } => tr!("not applicable", "不适用"),
-        Outcome::Judged(judged) => {
+        Outcome::Checked(judged) => {
             let Text { en, zh } = judged.report.run_verdict.title();
             Text::new(en.to_lowercase(), zh)
         }
@@ -134,14 +135,14 @@ fn verdict(played: &Played) -> Text {
 /// Why a lock was not played, where it was not.
 fn why_not(played: &Played) -> Option<&Text> {
     match &played.outcome {
-        Outcome::NotApplicable { why, .. } => Some(why),
-        Outcome::Judged(_) => None,
+        Outcome::NotApplicable { reason: why, .. } => Some(why),
+        Outcome::Checked(_) => None,
     }
 }
 
 /// Whether the data came to harm, where the run can tell: a lock may break without, since the resource refuses.
 fn data(played: &Played) -> Option<Text> {
-    let judged = played.judged()?;
+    let judged = played.checked()?;
     let is_judged = |rule: &Property| matches!(judged.report.verdict(*rule), Verdict::Holds | Verdict::Broken { .. });
     match judged.report.harm(&judged.history).is_empty() {
         false => Some(tr!("harmed", "受损")),
@@ -151,22 +152,22 @@ fn data(played: &Played) -> Option<Text> {
 
 /// Whether a figure is among those of safety that are not nothing.
 fn tells(played: &Played, name: &str) -> bool {
-    played.judged().is_some_and(|judged| judged.report.totals.of_safety().iter().any(|(info, _)| info.name == name))
+    played.checked().is_some_and(|judged| judged.report.totals.of_safety().iter().any(|(info, _)| info.name == name))
 }
 
 fn amount(played: &Played, name: &str) -> Option<Amount> {
-    played.judged().and_then(|judged| judged.report.totals.by_name(name).ok())
+    played.checked().and_then(|judged| judged.report.totals.by_name(name).ok())
 }
 
 fn document(stage: &Stage, played: &[Played]) -> String {
     let locks: Vec<Value> = played.iter().map(lock).collect();
-    let changes: BTreeMap<&str, &str> = stage.changes.iter().map(|change| (&*change.key, &*change.value)).collect();
+    let changes: BTreeMap<&str, &str> = stage.overrides.iter().map(|change| (&*change.key, &*change.value)).collect();
     let document = json!({ "format": 1, "scenario": &*stage.scenario.name, "changes": changes, "locks": locks });
     serde_json::to_string_pretty(&document).expect("it has string keys only") + "\n"
 }
 
 fn lock(played: &Played) -> Value {
-    let judged = played.judged();
+    let judged = played.checked();
     let verdicts: BTreeMap<&str, &str> = judged
         .into_iter()
         .flat_map(|judged| &judged.report.verdicts)
@@ -182,6 +183,6 @@ fn lock(played: &Played) -> Value {
         "verdicts": verdicts,
         "totals": totals,
         "why": why_not(played).map(Words::of),
-        "address": played.address().map(|address| address.to_string()),
+        "address": played.replay_code().map(|address| address.to_string()),
     })
 }

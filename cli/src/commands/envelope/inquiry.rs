@@ -11,9 +11,9 @@ use locklab_core::tr;
 
 use crate::commands::envelope::EnvelopeArguments;
 use crate::error::Failure;
-use crate::input::Source;
 use crate::jobs::query;
-use crate::runner::{self, Stage};
+use locklab_core::api::ScenarioSource as Source;
+use locklab_core::api::{self, LoadedScenario as Stage};
 
 /// The most points of a grid.
 const MOST_POINTS: u64 = 10_000;
@@ -46,7 +46,7 @@ impl<'a> Inquiry<'a> {
         source: &'a Source,
         lock: Option<String>,
     ) -> Result<Inquiry<'a>, Failure> {
-        let changes = runner::changes(&arguments.settings)?;
+        let changes = api::parse_overrides(&arguments.settings)?;
         let stage = Stage::new(source, changes, lock.as_slice())?;
         let lock = stage.lock(lock.as_deref().unwrap_or(&stage.scenario.lock.kind))?;
         let axis = Axis::from_name(&arguments.vary).map_err(wrong)?;

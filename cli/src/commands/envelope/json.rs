@@ -17,7 +17,7 @@ pub fn document(survey: &Survey<'_>) -> String {
                 "property": broken.property.name(),
                 "value": value,
                 "faults": broken.faults,
-                "address": broken.played.address().map(|address| address.to_string()),
+                "address": broken.played.replay_code().map(|address| address.to_string()),
             })
         })
         .collect();

@@ -62,7 +62,7 @@ pub fn page(survey: &Survey<'_>, language: Language) -> String {
             ))
         );
         let _ = writeln!(page, "    fault = {}", broken.faults);
-        if let Some(address) = broken.played.address() {
+        if let Some(address) = broken.played.replay_code() {
             let _ = writeln!(page, "    locklab replay {address}");
         }
     }

@@ -8,9 +8,9 @@ use locklab_core::replay::{Change, ChoicesAddress};
 
 use super::inquiry::Inquiry;
 use crate::error::Failure;
-use crate::input::Source;
 use crate::jobs::interrupt::Stop;
-use crate::runner::{Ground, Played, Stage};
+use locklab_core::api::ScenarioSource as Source;
+use locklab_core::api::{LoadedScenario as Stage, RunResult as Played};
 
 /// The answer over all properties in question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +55,7 @@ pub struct Break {
 impl Break {
     /// Whether its run brings the data to harm by what it breaks: what a reader cares about before all else.
     pub fn harms_data(&self) -> bool {
-        self.played.judged().is_some_and(|judged| judged.report.harm(&judged.history).contains(&self.property))
+        self.played.checked().is_some_and(|judged| judged.report.harm(&judged.history).contains(&self.property))
     }
 }
 
@@ -146,12 +146,12 @@ impl Found {
 pub fn played(source: &Source, stage: &Stage, lock: &Kind, search: &Search, attack: Attack) -> Result<Break, Failure> {
     let settings = attack.settings(search.plan(), &stage.scenario);
     let faults = settings.first().map(|(_, faults)| faults.clone()).unwrap_or_default();
-    let mut changes = stage.changes.clone();
+    let mut changes = stage.overrides.clone();
     changes.extend(settings.into_iter().map(|(key, value)| Change { key, value }));
     let choices = match attack.taken.is_empty() {
         true => ChoicesAddress::Defaults,
         false => ChoicesAddress::Taken(attack.taken.clone()),
     };
-    let played = Stage::new(source, changes, &[&lock.name])?.play(lock, choices, &Ground::Models)?;
+    let played = Stage::new(source, changes, &[&lock.name])?.run(lock, choices)?;
     Ok(Break { property: attack.property, attack, faults, played })
 }

@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::commands::explore::ExploreArguments;
 use crate::error::Failure;
-use crate::input::Source;
 use crate::jobs::query;
 use crate::jobs::shard_file::SourceText;
-use crate::runner::{self, Stage};
+use locklab_core::api::ScenarioSource as Source;
+use locklab_core::api::{self, LoadedScenario as Stage};
 
 /// Everything on which the answer depends, as it was typed: two shards of one search have the same question.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,7 +66,7 @@ pub struct Inquiry {
 impl Inquiry {
     /// Makes a question ready.
     pub fn new(question: Question) -> Result<Inquiry, Failure> {
-        let changes = runner::changes(&question.settings)?;
+        let changes = api::parse_overrides(&question.settings)?;
         if let Some(change) = changes.iter().find(|change| change.key.starts_with("fault.")) {
             return Err(of_no_account(&change.key));
         }

@@ -83,7 +83,7 @@ fn search(found: &Found) -> Search<'_> {
 }
 
 fn attack(broken: &Break) -> Attack<'_> {
-    let address = broken.played.judged().and_then(|judged| judged.address.as_ref());
+    let address = broken.played.checked().and_then(|judged| judged.replay_code.as_ref());
     Attack {
         faults: &broken.faults,
         fault_count: broken.attack.cost.faults(),

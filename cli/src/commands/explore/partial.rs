@@ -19,7 +19,7 @@ use super::inquiry::Inquiry;
 use crate::error::Failure;
 use crate::jobs::interrupt::Stop;
 use crate::jobs::shard_file::{Share, damaged};
-use crate::runner::Stage;
+use locklab_core::api::LoadedScenario as Stage;
 
 /// What one shard has found about one lock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -174,7 +174,7 @@ fn read_answer(property: Property, answer: &AnswerName, inquiry: &Inquiry, lock:
         });
     };
     let wrong = || tr!("its faults cannot be read: {fault}", "无法读取其中的故障：{fault}", fault);
-    let mut changes = inquiry.stage.changes.clone();
+    let mut changes = inquiry.stage.overrides.clone();
     changes.push(Change { key: "fault".into(), value: fault.clone() });
     let stage = Stage::new(&inquiry.source, changes, &[&lock.name]).map_err(|_| wrong())?;
     let plan = Plan::new(&stage.scenario, lock).map_err(|_| wrong())?;

@@ -22,7 +22,7 @@ use crate::output::Output;
 use crate::output::progress::ProgressLine;
 use crate::output::subject::subject;
 use crate::output::terminal::{ALARM, FAINT, STRONG};
-use crate::runner::Stage;
+use locklab_core::api::LoadedScenario as Stage;
 
 /// How many runs a thread plays between two looks at the clock.
 const AT_ONCE: u64 = 200;
@@ -191,7 +191,7 @@ fn document(hunts: &[Hunt], stage: &Stage, seed: u64) -> String {
                     "property": shrunk.property.name(),
                     "run": run,
                     "scenario": shrunk.text,
-                    "address": shrunk.played.address().map(|address| address.to_string()),
+                    "address": shrunk.played.replay_code().map(|address| address.to_string()),
                 })
             });
             let verdict = if hunt.found.is_empty() { "unknown" } else { "broken" };

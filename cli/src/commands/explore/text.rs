@@ -178,7 +178,7 @@ fn one(run: &[&Break], language: Language) -> String {
         );
         let _ = writeln!(lines, "    {}", words.in_language(language));
     }
-    if let Some(address) = broken.played.judged().and_then(|judged| judged.address.as_ref()) {
+    if let Some(address) = broken.played.checked().and_then(|judged| judged.replay_code.as_ref()) {
         let _ = writeln!(lines, "    locklab replay {address}");
     }
     lines

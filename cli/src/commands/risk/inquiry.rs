@@ -12,10 +12,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::commands::risk::RiskArguments;
 use crate::error::Failure;
-use crate::input::{self, Source};
+use crate::input;
 use crate::jobs::query;
 use crate::jobs::shard_file::SourceText;
-use crate::runner::{self, Stage};
+use locklab_core::api::ScenarioSource as Source;
+use locklab_core::api::{self, LoadedScenario as Stage};
 
 /// The largest model that is read, in bytes.
 const LARGEST_MODEL: u64 = 1 << 20;
@@ -96,7 +97,7 @@ impl Question {
 impl Inquiry {
     /// Makes a question ready.
     pub fn new(question: Question) -> Result<Inquiry, Failure> {
-        let changes = runner::changes(&question.settings)?;
+        let changes = api::parse_overrides(&question.settings)?;
         let source = question.scenario.source();
         let playing = question.lock.as_slice();
         let stage = Stage::new(&source, changes, playing)?;
@@ -110,7 +111,7 @@ impl Inquiry {
         for ttl in leases(stage.scenario.lock.ttl) {
             // A lock that takes whole seconds has no risk at half a second.
             let change = Change { key: "lock.ttl".into(), value: ttl.to_string() };
-            let changes = stage.changes.iter().cloned().chain([change]).collect();
+            let changes = stage.overrides.iter().cloned().chain([change]).collect();
             if let Ok(Ok(risk)) = Stage::new(&source, changes, playing).map(|stage| at(&stage)) {
                 curve.push((ttl, risk));
             }

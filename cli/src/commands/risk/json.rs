@@ -43,7 +43,7 @@ pub fn document(assessment: &Assessment) -> String {
         .examples
         .iter()
         .map(|(property, played)| {
-            json!({ "property": property.name(), "address": played.address().map(|address| address.to_string()) })
+            json!({ "property": property.name(), "address": played.replay_code().map(|address| address.to_string()) })
         })
         .collect();
     let Assessment { inquiry, .. } = assessment;

@@ -27,8 +27,8 @@ use crate::jobs::shard::Shard;
 use crate::jobs::shard_file::{Partial, Work};
 use crate::output::Output;
 use crate::output::format;
-use crate::runner::{Ground, Played, Stage};
 use inquiry::{Inquiry, Question};
+use locklab_core::api::{LoadedScenario as Stage, RunResult as Played};
 use sampling::{Sample, Sampler};
 
 /// The width of a drawing in pixels.
@@ -159,14 +159,14 @@ impl Assessment {
 /// A run of the sample as an ordinary run of the changed scenario.
 fn example(inquiry: &Inquiry, drawn: &Drawn) -> Result<Played, Failure> {
     let Inquiry { source, stage, lock, risk, .. } = inquiry;
-    let mut changes = stage.changes.clone();
+    let mut changes = stage.overrides.clone();
     if let Some((least, most)) = drawn.latency {
         changes.push(Change { key: "network.latency".into(), value: format!("{least}..{most}") });
     }
     let faults = scenario::written_faults(&drawn.faults, &risk.plan().header);
     changes.push(Change { key: "fault".into(), value: faults });
     let choices = ChoicesAddress::Taken(drawn.taken.clone());
-    Stage::new(source, changes, &[&lock.name])?.play(lock, choices, &Ground::Models)
+    Stage::new(source, changes, &[&lock.name])?.run(lock, choices).map_err(Failure::from)
 }
 
 fn processors() -> u64 {

@@ -77,7 +77,7 @@ pub fn page(assessment: &Assessment, language: Language) -> String {
 fn examples(assessment: &Assessment) -> Vec<(String, Vec<Property>)> {
     let mut runs: Vec<(String, Vec<Property>)> = Vec::new();
     for (property, played) in &assessment.examples {
-        let Some(address) = played.address().map(|address| address.to_string()) else { continue };
+        let Some(address) = played.replay_code().map(|address| address.to_string()) else { continue };
         match runs.iter_mut().find(|(known, _)| *known == address) {
             Some((_, properties)) => properties.push(*property),
             None => runs.push((address, vec![*property])),

@@ -1,92 +1,81 @@
-//! `locklab run`: plays scenarios and reports.
-
-mod unavailable;
+//! `locklab run`: runs scenarios and reports violations.
 
 mod args;
 pub use args::RunArguments;
 
+mod unavailable;
+
+use locklab_core::api::{self, LoadedScenario};
 use locklab_core::i18n::Language;
+use locklab_core::locks::Kind;
 use unicode_width::UnicodeWidthStr;
 
-use crate::commands::run::unavailable::Missed;
-use crate::error::{Ending, Failure};
-use crate::input;
-use crate::input::lock_file;
-use crate::input::options::OutputArguments;
-use crate::output::Output;
-use crate::output::page;
-use crate::output::report::{Agenda, Reporter};
-use crate::runner::{self, Ground, Played, Stage};
+use self::unavailable::Missed;
+use crate::error::{Ending, Failure, collect_all};
+use crate::input::{self, lock_file};
+use crate::output::report::{Batch, Reporter};
+use crate::output::{Output, page};
+use crate::runner::RunMode;
 
-/// Plays every scenario with every lock and reports.
-pub fn run(arguments: &RunArguments, language: Language) -> Result<Ending, Failure> {
-    let mut output = Output::new(&arguments.output)?;
-    let changes = runner::changes(&arguments.settings)?;
-    if arguments.open {
+/// Runs each scenario with each selected lock. All inputs are validated before the first run.
+pub fn run(args: &RunArguments, language: Language) -> Result<Ending, Failure> {
+    let output = Output::new(&args.output)?;
+    if args.open {
         page::check()?;
     }
-    let ground = Ground::of(&arguments.live, language)?;
-    let sources = input::sources(&arguments.files)?;
-    let settled = each(&sources, |source| lock_file::settled(source.clone(), &arguments.locks))?.concat();
-    let stages = each(&settled, |(source, locks)| Stage::new(source, changes.clone(), locks))?;
-    let pairs: Vec<_> = stages.iter().zip(&settled).collect();
-    let locks = each(&pairs, |(stage, (_, locks))| stage.locks(locks))?;
-    let agenda = Agenda {
-        scenarios: sources.len(),
-        runs: locks.iter().map(Vec::len).sum::<usize>() * arguments.runs as usize,
-        scenario_width: stages.iter().map(|stage| stage.scenario.name.width()).max().unwrap_or(0),
-        lock_width: locks.iter().flatten().map(|lock| lock.name.width()).max().unwrap_or(0),
-    };
-    let mut missed = Missed::default();
-    let mut reporter = Reporter::new(&arguments.output, language, agenda)?;
-    let mut last = None;
-    let mut judged = 0;
-    for (stage, locks) in stages.iter().zip(&locks) {
+    let mode = RunMode::new(&args.live, language)?;
+    let (cases, batch) = load_cases(args)?;
+    let mut reporter = Reporter::new(output, &args.output, batch, mode.replay_flags(), language)?;
+    let mut server_errors = Missed::default();
+    let mut last_code = None;
+    let mut executed = 0;
+    for Case { loaded, locks } in &cases {
         for lock in locks {
-            for round in 0..u64::from(arguments.runs) {
-                let seed = arguments.seed.map(|seed| seed.wrapping_add(round));
-                let played = match stage.play(lock, stage.choices(seed), &ground) {
-                    Ok(played) => played,
-                    Err(failure) => {
-                        missed.note(format!("{} ({})", stage.scenario.name, lock.name), failure)?;
-                        continue;
+            for repetition in 0..u64::from(args.runs) {
+                let seed = args.seed.map(|seed| seed.wrapping_add(repetition));
+                match mode.run(loaded, lock, loaded.choices(seed)) {
+                    Ok(result) => {
+                        last_code = result.replay_code().cloned();
+                        executed += usize::from(result.checked().is_some());
+                        reporter.add(&result)?;
                     }
-                };
-                last = played.address();
-                judged += usize::from(played.judged().is_some());
-                reporter.take(&played, &mut output)?;
+                    Err(error) => server_errors.note(format!("{} ({})", loaded.scenario.name, lock.name), error)?,
+                }
             }
         }
     }
-    let ending = match missed.failure(judged) {
-        // Where nothing was played there is nothing to sum up.
-        Some(failure) if judged == 0 => return Err(failure),
-        missed => {
-            let ending = reporter.finish(output)?;
-            missed.map_or(Ok(ending), Err)?
+    if let Some(error) = server_errors.failure(executed) {
+        if executed > 0 {
+            reporter.finish()?;
         }
-    };
-    ground.check_played(judged)?;
-    if arguments.open { page::open(last.as_ref(), language) } else { Ok(ending) }
-}
-
-/// Does something with each, and tells everything that went wrong, not only the first.
-fn each<T, U>(items: &[T], mut step: impl FnMut(&T) -> Result<U, Failure>) -> Result<Vec<U>, Failure> {
-    let mut done = Vec::new();
-    let mut failures = Vec::new();
-    for item in items {
-        match step(item) {
-            Ok(one) => done.push(one),
-            Err(failure) => failures.push(failure),
-        }
+        return Err(error);
     }
-    if failures.is_empty() { Ok(done) } else { Err(Failure::Several(failures)) }
+    let exit = reporter.finish()?;
+    mode.require_executed_run(executed)?;
+    if args.open { page::open(last_code.as_ref(), language) } else { Ok(exit) }
 }
 
-/// Reports runs that were played already.
-pub fn report(arguments: &OutputArguments, language: Language, played: Played) -> Result<Ending, Failure> {
-    let mut output = Output::new(arguments)?;
-    let mut reporter = Reporter::new(arguments, language, Agenda::ONE)?;
-    reporter.take(&played, &mut output)?;
-    reporter.finish(output)
+/// A scenario and the locks to run it with.
+struct Case {
+    loaded: LoadedScenario,
+    locks: Vec<Kind>,
+}
+
+fn load_cases(args: &RunArguments) -> Result<(Vec<Case>, Batch), Failure> {
+    let overrides = api::parse_overrides(&args.settings)?;
+    let sources = input::sources(&args.files)?;
+    let scenarios = sources.len();
+    let embedded = collect_all(sources.into_iter().map(|source| lock_file::settled(source, &args.locks)))?;
+    let cases = collect_all(embedded.iter().flatten().map(|(source, lock_names)| {
+        let loaded = LoadedScenario::new(source, overrides.clone(), lock_names)?;
+        Ok(Case { locks: loaded.locks(lock_names)?, loaded })
+    }))?;
+    let locks = cases.iter().flat_map(|case| &case.locks);
+    let batch = Batch {
+        scenarios,
+        runs: locks.clone().count() * args.runs as usize,
+        scenario_width: cases.iter().map(|case| case.loaded.scenario.name.width()).max().unwrap_or(0),
+        lock_width: locks.map(|lock| lock.name.width()).max().unwrap_or(0),
+    };
+    Ok((cases, batch))
 }

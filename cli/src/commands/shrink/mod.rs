@@ -14,18 +14,19 @@ use locklab_core::replay::{Address, ChoicesAddress};
 use locklab_core::scenario::library;
 use locklab_core::tr;
 
-use crate::commands::check_history;
-use crate::commands::replay;
 use crate::error::{Ending, Failure};
+use crate::input;
+use crate::input::history;
 use crate::input::lock_file;
-use crate::input::{self, Source};
+use crate::input::replay;
 use crate::jobs::interrupt::Interrupt;
 use crate::jobs::query;
 use crate::output::Output;
 use crate::output::progress::ProgressLine;
 use crate::output::report;
 use crate::output::terminal::{self, FAINT, STRONG};
-use crate::runner::{self, Ground, Played, Stage};
+use locklab_core::api::ScenarioSource as Source;
+use locklab_core::api::{self, LoadedScenario as Stage, RunResult as Played};
 
 /// A run that has been shrunk.
 #[derive(Debug)]
@@ -61,8 +62,8 @@ pub fn shrink(arguments: &ShrinkArguments, language: Language) -> Result<Ending,
         (Some(name), _) => query::properties(std::slice::from_ref(name), &[])?[0],
         (None, Some(property)) => property,
         (None, None) => {
-            let played = broken.stage.play(&broken.lock, broken.choices.clone(), &Ground::Models)?;
-            let first = played.judged().and_then(|judged| judged.report.broken().next());
+            let played = broken.stage.run(&broken.lock, broken.choices.clone())?;
+            let first = played.checked().and_then(|judged| judged.report.broken().next());
             first.ok_or_else(|| nothing_broken(&broken.lock))?
         }
     };
@@ -81,7 +82,7 @@ pub fn shrink(arguments: &ShrinkArguments, language: Language) -> Result<Ending,
             let words = tr!(
                 "this run breaks by its choices of order, which no scenario holds: play it with locklab replay {address}",
                 "这次运行的破坏取决于事件顺序的选择，场景文件里写不下：请用 locklab replay {address} 重放",
-                address = shrunk.played.address().map(|address| address.to_string()).unwrap_or_default()
+                address = shrunk.played.replay_code().map(|address| address.to_string()).unwrap_or_default()
             );
             crate::output::note::note(&words, language);
         }
@@ -119,22 +120,22 @@ pub fn shrunk(
     };
     let play = |text: &str, choices: ChoicesAddress| {
         let source = Source { shown: name.into(), name: name.into(), bytes: text.into(), is_built_in: false };
-        Stage::new(&source, Vec::new(), &[&lock.name])?.play(lock, choices, &Ground::Models)
+        Stage::new(&source, Vec::new(), &[&lock.name])?.run(lock, choices).map_err(Failure::from)
     };
     let alone = play(&text, ChoicesAddress::Defaults)?;
-    let expected = alone.judged().and_then(|judged| {
+    let expected = alone.checked().and_then(|judged| {
         with_expected(&text, &lock.name, &judged.report.broken().collect::<Vec<_>>(), &judged.history)
     });
     let text = expected.unwrap_or(text);
     // What it is expected to break was written by nobody but this search.
-    let played = play(&text, choices)?.expecting_nothing();
+    let played = play(&text, choices)?.without_expectation();
     Ok(Shrunk { property, played, text, tries: shrink.tries(), is_smallest })
 }
 
 impl Shrunk {
     /// Whether its scenario alone plays the run, with every default choice.
     fn plays_by_default(&self) -> bool {
-        self.played.address().is_none_or(|address| address.choices == ChoicesAddress::Defaults)
+        self.played.replay_code().is_none_or(|address| address.choices == ChoicesAddress::Defaults)
     }
 }
 
@@ -160,7 +161,7 @@ pub fn page(shrunk: &Shrunk, language: Language) -> String {
         );
         let _ = writeln!(page, "\n{}", terminal::wrapped("", "", &say(words)));
     }
-    if let Some(address) = shrunk.played.address() {
+    if let Some(address) = shrunk.played.replay_code() {
         let _ = writeln!(page, "\n    locklab replay {address}");
     }
     let effort = match shrunk.is_smallest {
@@ -189,10 +190,10 @@ fn broken(arguments: &ShrinkArguments) -> Result<Broken, Failure> {
         let lock = stage.lock(&address.lock)?;
         return Ok(Broken { source, stage, lock, choices: address.choices, property: None });
     }
-    if check_history::is_history(&arguments.run) {
-        return recorded(&check_history::read(&arguments.run)?, arguments);
+    if history::is_history(&arguments.run) {
+        return recorded(&history::read(&arguments.run)?, arguments);
     }
-    let changes = runner::changes(&arguments.settings)?;
+    let changes = api::parse_overrides(&arguments.settings)?;
     let (source, lock) = lock_file::settled_one(input::one(&arguments.run)?, arguments.lock.as_ref())?;
     let stage = Stage::new(&source, changes, lock.as_slice())?;
     let lock = stage.lock(lock.as_deref().unwrap_or(&stage.scenario.lock.kind))?;
@@ -215,12 +216,12 @@ fn recorded(history: &History, arguments: &ShrinkArguments) -> Result<Broken, Fa
             lock = &*history.header.lock
         ))
     })?;
-    let source = Source::built_in(found.name, found.text);
-    let changes = runner::changes(&arguments.settings)?;
+    let source = Source::new(found.name, found.text);
+    let changes = api::parse_overrides(&arguments.settings)?;
     let stage = Stage::new(&source, changes, &[&history.header.lock])?;
     let lock = stage.lock(&history.header.lock)?;
-    let recorded = Played::recorded(history.clone());
-    let property = recorded.judged().and_then(|judged| judged.report.broken().next());
+    let recorded = Played::from_history(history.clone());
+    let property = recorded.checked().and_then(|judged| judged.report.broken().next());
     let property = property.ok_or_else(|| nothing_broken(&lock))?;
     let choices = stage.choices(arguments.seed);
     Ok(Broken { source, stage, lock, choices, property: Some(property) })

@@ -61,7 +61,7 @@ const WORDS: [Words; 15] = [
         command: "replay",
         about: "根据地址原样重放一次运行",
         arguments: &[
-            ("address", "运行的地址，在报告的最后一行"),
+            ("code", "运行的地址，在报告的最后一行"),
             LIVE,
             CLOCK,
             TIME_SCALE,

@@ -1,230 +1,148 @@
-//! One run told in full: verdict, timeline, cause, figures, and how to play it again.
-
-use std::fmt::Write as _;
+//! The full text report of one run: the conclusion and its cause, then the evidence, then the key point.
 
 use anstyle::Style;
-use locklab_core::check::{Property, TOTALS, Verdict};
+use locklab_core::api::{CheckedRun, Outcome, RunResult, Timing};
+use locklab_core::check::{Property, Verdict};
 use locklab_core::history::Place;
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::{Localize, Text};
 use locklab_core::replay::Change;
 use locklab_core::tr;
-use locklab_core::view::{Highlight, scene, timeline};
 use unicode_width::UnicodeWidthStr;
 
-use super::{Voice, words};
+use super::{Options, messages};
+use crate::output::document::{Document, pad};
 use crate::output::subject::subject;
-use crate::output::terminal::{self, ALARM, FAINT, FINE, STRONG};
-use crate::runner::{Judged, Outcome, Played};
+use crate::output::terminal::{ALARM, FAINT, FINE, STRONG, WARNING};
 
-/// The page.
-pub fn page(played: &Played, voice: Voice) -> String {
-    let mut page = Page { voice, text: String::new() };
-    page.opening(played);
-    match &played.outcome {
-        Outcome::NotApplicable { why, .. } => page.paragraph("", "", why),
-        Outcome::Judged(judged) => {
-            page.verdicts(judged);
-            page.unstruck(judged);
-            page.differences(judged);
-            page.timeline(judged);
-            page.cause(judged);
-            page.figures(judged);
-            page.lesson(played);
-            page.again(judged);
+const LABEL_WIDTH: usize = 11;
+const MAX_VALUE_WIDTH: usize = 24;
+
+/// Renders the report.
+pub fn render(result: &RunResult, options: &Options) -> String {
+    let mut doc = Document::new(options.language);
+    headline(&mut doc, result);
+    doc.line(&subject(&result.title, &result.scenario, &result.lock, options.language));
+    match &result.outcome {
+        Outcome::NotApplicable { reason, .. } => doc.paragraph(reason),
+        Outcome::Checked(run) => {
+            setup(&mut doc, run);
+            findings(&mut doc, run, options.verbose);
+            explanation(&mut doc, run);
+            doc.heading(&tr!("Timeline", "时间线"));
+            doc.timeline(run);
+            metrics(&mut doc, run, options);
+            key_point(&mut doc, result);
+            replay_command(&mut doc, run, options);
         }
     }
-    page.text
+    doc.finish()
 }
 
-/// A page in the making.
-struct Page {
-    voice: Voice,
-    text: String,
+fn headline(doc: &mut Document, result: &RunResult) {
+    let (mut text, style) = messages::headline(result);
+    if let Some(data) = result.checked().and_then(|run| run.report.data_summary(&run.history)) {
+        text = tr!("{text}: {data}", "{text}：{data}", text, data);
+    }
+    let (suffix, suffix_style) = match result.as_expected() {
+        Some(true) => (tr!(" (as expected)", "（符合预期）"), FAINT),
+        Some(false) => (tr!(" (not as expected)", "（不符合预期）"), ALARM),
+        None => (Text::default(), Style::new()),
+    };
+    let (text, suffix) = (doc.localize(&text), doc.localize(&suffix));
+    doc.line(&format!("{style}{text}{style:#}{suffix_style}{suffix}{suffix_style:#}"));
 }
 
-impl Page {
-    /// The verdict, then what was played.
-    fn opening(&mut self, played: &Played) {
-        let (verdict, style) = words::verdict(played);
-        let (verdict, expected) = (self.localize(&verdict), self.localize(&words::expected(played)));
-        let _ = writeln!(self.text, "{style}{verdict}{expected}{style:#}");
-        let subject = subject(&played.title, &played.scenario, &played.lock, self.voice.language);
-        let _ = writeln!(self.text, "{subject}");
-        if let Some(judged) = played.judged() {
-            let question = judged.history.header.question.clone();
-            self.paragraph("", "", &question);
-            self.changes(judged);
-            let place = &judged.history.header.played_on;
-            if *place != Place::Simulator {
-                let on = tr!(
-                    "Played on {on}. Each client was a real process.",
-                    "运行环境：{on}。每个客户端是一个真实的进程。",
-                    on = place.words()
-                );
-                self.paragraph("", "", &on);
-            }
-        }
+fn setup(doc: &mut Document, run: &CheckedRun) {
+    let header = &run.history.header;
+    doc.paragraph(&header.question);
+    let overrides: Vec<String> = run.replay_code.iter().flat_map(|code| &code.changes).map(Change::to_string).collect();
+    if !overrides.is_empty() {
+        doc.paragraph(&Change::told(&Text::same(overrides.join(", "))));
     }
-
-    /// What differs from the scenario, whose title and question speak of the scenario as it was written.
-    fn changes(&mut self, judged: &Judged) {
-        let changes = judged.address.iter().flat_map(|address| &address.changes);
-        let changes: Vec<String> = changes.map(Change::to_string).collect();
-        if !changes.is_empty() {
-            self.paragraph("", "", &Change::told(&Text::same(changes.join(", "))));
-        }
-    }
-
-    /// The properties by verdict: what is broken with what it would have meant to keep it. Those that do not apply are not told.
-    fn verdicts(&mut self, judged: &Judged) {
-        self.text.push('\n');
-        if let Some(data) = judged.report.data_summary(&judged.history) {
-            self.labelled(&tr!("data", "后果"), STRONG, "", &tr!("{data}", "数据{data}", data));
-        }
-        self.broken(judged);
-        self.with_verdict(judged, &tr!("unknown", "无法判定"), ALARM, |verdict| *verdict == Verdict::Unknown);
-        self.with_verdict(judged, &tr!("held", "成立"), FINE, |verdict| *verdict == Verdict::Holds);
-    }
-
-    fn broken(&mut self, judged: &Judged) {
-        let names: Vec<(Property, String)> =
-            judged.report.broken().map(|property| (property, self.localize(&property.called()))).collect();
-        let width = names.iter().map(|(_, name)| name.width()).max().unwrap_or(0) + 2;
-        for (index, (property, name)) in names.iter().enumerate() {
-            let label = if index == 0 { tr!("broken", "被破坏") } else { Text::default() };
-            let lead = format!("{name}{}", " ".repeat(width - name.width()));
-            self.labelled(&label, ALARM, &lead, &property.sentence());
-        }
-    }
-
-    fn with_verdict(&mut self, judged: &Judged, label: &Text, style: Style, of: fn(&Verdict) -> bool) {
-        if let Some(names) = words::properties(judged, of) {
-            self.labelled(label, style, "", &names);
-        }
-    }
-
-    /// The faults that did nothing: whoever reads only the verdict must not think that the lock withstood them.
-    fn unstruck(&mut self, judged: &Judged) {
-        for unstruck in &judged.report.unstruck {
-            self.labelled(&tr!("unstruck", "未发生"), STRONG, "", &unstruck.why);
-        }
-    }
-
-    /// What differs from what was expected.
-    fn differences(&mut self, judged: &Judged) {
-        for difference in judged.comparison.iter().flat_map(|comparison| &comparison.differences) {
-            self.labelled(&tr!("differs", "差异"), ALARM, "", difference);
-        }
-    }
-
-    fn timeline(&mut self, judged: &Judged) {
-        let highlights = Highlight::of(&judged.report, &judged.history.header);
-        let scene = scene(&judged.history, highlights);
-        self.text.push('\n');
-        for line in timeline(&scene, self.voice.language, self.voice.width).lines {
-            for fragment in line.fragments {
-                let style = terminal::style(fragment.style);
-                let _ = write!(self.text, "{style}{}{style:#}", fragment.text);
-            }
-            self.text.push('\n');
-        }
-    }
-
-    /// Why, as a chain of sentences.
-    fn cause(&mut self, judged: &Judged) {
-        if locklab_core::explain::explain(&judged.history, &judged.report).is_empty() {
-            return;
-        }
-        self.heading(&tr!("Why", "原因"));
-        for (number, sentence) in (1..).zip(&locklab_core::explain::explain(&judged.history, &judged.report)) {
-            self.paragraph(&format!("{number:>3}. "), "     ", sentence);
-        }
-    }
-
-    fn figures(&mut self, judged: &Judged) {
-        let figures = words::figures(judged);
-        if figures.is_empty() {
-            return;
-        }
-        self.heading(&tr!("Figures", "指标"));
-        let names = figures.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-        let values: Vec<String> = figures.iter().map(|(_, value)| self.localize(value)).collect();
-        let widest = values.iter().map(|value| value.width()).max().unwrap_or(0).min(24);
-        for ((name, _), value) in figures.iter().zip(&values) {
-            let gap = " ".repeat(widest.saturating_sub(value.width()));
-            let first = format!("  {name:<names$}  {value}{gap}  ");
-            let indent = " ".repeat(first.width());
-            let meaning =
-                TOTALS.iter().find(|total| total.name == *name).map(|total| total.meaning()).unwrap_or_default();
-            self.faint_paragraph(&first, &indent, &meaning);
-        }
-    }
-
-    /// What to take home, where the run has come out as the scenario tells it; of another run only: what the scenario is there to teach.
-    fn lesson(&mut self, played: &Played) {
-        if !self.localize(&played.lesson).is_empty() {
-            self.heading(&match played.as_expected() {
-                Some(true) => tr!("Take home", "记住"),
-                Some(false) | None => tr!("What this scenario is there to teach", "这个场景要说明的"),
-            });
-            self.paragraph("  ", "  ", &played.lesson);
-        }
-    }
-
-    fn again(&mut self, judged: &Judged) {
-        let Some(again) = &judged.again else { return };
-        let words = self.localize(&tr!("Play it again", "重放"));
-        let digest = match judged.is_exact {
-            true => tr!(" (digest {digest})", "（摘要 {digest}）", digest = judged.history.digest().short()),
-            // No two runs in real time are alike.
-            false => Text::default(),
-        };
-        let digest = self.localize(&digest);
-        // One word of a shell, however long: it is never broken into lines.
-        let _ = writeln!(self.text, "\n{STRONG}{words}{STRONG:#}{FAINT}{digest}{FAINT:#}\n  {again}");
-    }
-
-    fn heading(&mut self, words: &Text) {
-        let words = self.localize(words);
-        let _ = writeln!(self.text, "\n{STRONG}{words}{STRONG:#}");
-    }
-
-    /// A label in a column of its own, and beside it what leads a paragraph, which keeps clear of both.
-    fn labelled(&mut self, label: &Text, style: Style, lead: &str, words: &Text) {
-        let label = self.localize(label);
-        let column = match self.voice.language {
-            Language::English => 9,
-            Language::Chinese => 10,
-        };
-        let gap = " ".repeat(column_gap(column, &label));
-        let rest = " ".repeat(column + lead.width());
-        let body = self.wrapped(&format!("{label}{gap}{lead}"), &rest, words);
-        let rest = body.strip_prefix(label.as_str()).unwrap_or(&body);
-        let _ = writeln!(self.text, "{style}{label}{style:#}{rest}");
-    }
-
-    fn paragraph(&mut self, first: &str, rest: &str, words: &Text) {
-        let body = self.wrapped(first, rest, words);
-        if !body.is_empty() {
-            let _ = writeln!(self.text, "{body}");
-        }
-    }
-
-    fn faint_paragraph(&mut self, first: &str, rest: &str, words: &Text) {
-        let body = self.wrapped(first, rest, words);
-        let (head, tail) = body.split_at(first.len().min(body.len()));
-        let _ = writeln!(self.text, "{head}{FAINT}{tail}{FAINT:#}");
-    }
-
-    fn wrapped(&self, first: &str, rest: &str, words: &Text) -> String {
-        terminal::wrapped(first, rest, words.in_language(self.voice.language))
-    }
-
-    fn localize(&self, text: &Text) -> String {
-        text.in_language(self.voice.language).to_owned()
+    if header.played_on != Place::Simulator {
+        doc.paragraph(&tr!(
+            "Ran on {environment}. Each client was a separate process.",
+            "运行环境：{environment}。每个客户端都是独立的进程。",
+            environment = header.played_on.words()
+        ));
     }
 }
 
-fn column_gap(column: usize, label: &str) -> usize {
-    column.saturating_sub(label.width()).max(1)
+/// Lists the verdicts of the applicable properties, ineffective faults, and differences from the expectation.
+fn findings(doc: &mut Document, run: &CheckedRun, verbose: bool) {
+    doc.line("");
+    for property in run.report.broken() {
+        let (name, id) = (property.violation(), property.name());
+        finding(doc, &tr!("Violation:", "违例："), ALARM, &tr!("{name} [{id}]", "{name} [{id}]", name, id));
+        if verbose {
+            let rule = property.sentence();
+            doc.item(&pad("", LABEL_WIDTH), &tr!("Property: {rule}", "性质：{rule}", rule));
+        }
+    }
+    let with_verdict = |verdict: Verdict| {
+        messages::listed(Property::ALL.into_iter().filter(|property| *run.report.verdict(*property) == verdict))
+    };
+    finding(doc, &tr!("Unknown:", "无法判定："), WARNING, &with_verdict(Verdict::Unknown));
+    finding(doc, &tr!("Satisfied:", "成立："), FINE, &with_verdict(Verdict::Holds));
+    // Without this warning, a reader could conclude that the lock tolerated the fault.
+    for fault in &run.report.unstruck {
+        finding(doc, &tr!("Warning:", "警告："), WARNING, &fault.why);
+    }
+    for difference in run.expectation.differences() {
+        finding(doc, &tr!("Mismatch:", "不符预期："), ALARM, difference);
+    }
+}
+
+fn finding(doc: &mut Document, label: &Text, style: Style, text: &Text) {
+    doc.item(&format!("{style}{}{style:#}", pad(doc.localize(label), LABEL_WIDTH)), text);
+}
+
+fn explanation(doc: &mut Document, run: &CheckedRun) {
+    if run.explanation.is_empty() {
+        return;
+    }
+    doc.heading(&if run.report.run_verdict.is_violation() { tr!("Cause", "原因") } else { tr!("Summary", "概要") });
+    for (number, sentence) in (1..).zip(&run.explanation) {
+        doc.item(&format!("{number:>3}. "), sentence);
+    }
+}
+
+fn metrics(doc: &mut Document, run: &CheckedRun, options: &Options) {
+    let rows: Vec<_> =
+        run.report.totals.telling().into_iter().map(|(info, value)| (info, value.localize(options.language))).collect();
+    let Some(name_width) = rows.iter().map(|(info, _)| info.name.len()).max() else { return };
+    let value_width = rows.iter().map(|(_, value)| value.width()).max().unwrap_or(0).min(MAX_VALUE_WIDTH);
+    doc.heading(&tr!("Metrics", "指标"));
+    for (info, value) in rows {
+        let name = pad(info.name, name_width);
+        if options.verbose {
+            doc.item(&format!("  {name}  {}  ", pad(&value, value_width)), &info.meaning());
+        } else {
+            doc.line(&format!("  {name}  {value}"));
+        }
+    }
+}
+
+fn key_point(doc: &mut Document, result: &RunResult) {
+    if doc.localize(&result.lesson).is_empty() {
+        return;
+    }
+    // The text describes the scenario's intended result, which other runs may not have.
+    doc.heading(&match result.as_expected() {
+        Some(true) => tr!("Key point", "要点"),
+        Some(false) | None => tr!("About this scenario", "场景说明"),
+    });
+    doc.item("  ", &result.lesson);
+}
+
+fn replay_command(doc: &mut Document, run: &CheckedRun, options: &Options) {
+    let Some(command) = options.replay_command(run) else { return };
+    let heading = tr!("Replay", "重放");
+    let suffix = match run.timing {
+        Timing::Deterministic => tr!(" (digest {digest})", "（摘要 {digest}）", digest = run.history.digest().short()),
+        Timing::WallClock => Text::default(),
+    };
+    // The command is never wrapped, so that it can be pasted into a shell.
+    let (heading, suffix) = (doc.localize(&heading), doc.localize(&suffix));
+    doc.line(&format!("\n{STRONG}{heading}{STRONG:#}{FAINT}{suffix}{FAINT:#}\n  {command}"));
 }

@@ -1,13 +1,12 @@
-//! The report for programs, as `docs/json.md` describes it. Times are in microseconds.
+//! The JSON report, specified in `docs/json.md`. Times are in microseconds.
 
-use locklab_core::check::{Amount, TOTALS, Unstruck, Verdict, Violation};
+use locklab_core::api::{CheckedRun, Outcome, RunResult};
+use locklab_core::check::{Amount, RunVerdict, TOTALS, Unstruck, Violation};
 use locklab_core::history::{Header, VERSION as HISTORY_VERSION};
 use locklab_core::i18n::Text;
 use locklab_core::time::Time;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
-
-use crate::runner::{Judged, Outcome, Played};
 
 /// The version of this format.
 const VERSION: u32 = 1;
@@ -20,21 +19,51 @@ struct Document {
     runs: Vec<Run>,
 }
 
-/// One run.
-#[derive(Debug, Serialize)]
+/// An element of the `runs` array.
+#[derive(Debug, Default, Serialize)]
 pub struct Run {
     scenario: String,
     lock: String,
+    conclusion: Option<RunVerdict>,
     verdicts: Vec<PropertyVerdict>,
     totals: Map<String, Value>,
+    passed: Option<bool>,
     expected: Option<bool>,
-    differences: Vec<Value>,
-    unstruck: Vec<Value>,
-    cause: Vec<Value>,
-    not_applicable: Option<Value>,
-    played_on: Option<String>,
+    differences: Vec<Text>,
+    ineffective_faults: Vec<Value>,
+    cause: Vec<Text>,
+    not_applicable: Option<Text>,
+    environment: Option<String>,
     digest: Option<String>,
     replay: Option<String>,
+}
+
+impl Run {
+    /// Converts a result to its JSON representation.
+    pub fn new(result: &RunResult) -> Run {
+        let base = Run {
+            scenario: result.scenario.clone(),
+            lock: result.lock.clone(),
+            passed: result.passed(),
+            expected: result.as_expected(),
+            ..Run::default()
+        };
+        match &result.outcome {
+            Outcome::NotApplicable { reason, .. } => Run { not_applicable: Some(reason.clone()), ..base },
+            Outcome::Checked(run) => Run {
+                conclusion: Some(run.report.run_verdict),
+                verdicts: verdicts(run),
+                totals: totals(run),
+                differences: run.expectation.differences().to_vec(),
+                ineffective_faults: run.report.unstruck.iter().map(ineffective_fault).collect(),
+                cause: run.explanation.clone(),
+                environment: Some(run.history.header.played_on.to_string()),
+                digest: Some(run.history.digest().to_string()),
+                replay: run.replay_code.as_ref().map(ToString::to_string),
+                ..base
+            },
+        }
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -44,7 +73,7 @@ struct PropertyVerdict {
     evidence: Vec<Evidence>,
 }
 
-/// One violation, its parties by name.
+/// A violation with its ids resolved to names.
 #[derive(Debug, Serialize)]
 struct Evidence {
     from: u64,
@@ -56,64 +85,28 @@ struct Evidence {
     event: usize,
 }
 
-/// The whole document.
-pub fn document(runs: Vec<Run>) -> String {
+/// Renders the JSON document.
+pub fn render(runs: Vec<Run>) -> String {
     let document =
         Document { version: VERSION, locklab: env!("CARGO_PKG_VERSION"), history_version: HISTORY_VERSION, runs };
-    let text = serde_json::to_string_pretty(&document).expect("names and numbers are always JSON");
+    let text = serde_json::to_string_pretty(&document).expect("the report has only string keys");
     format!("{text}\n")
 }
 
-/// What is told of one run.
-pub fn run(played: &Played) -> Run {
-    let empty = Run {
-        scenario: played.scenario.clone(),
-        lock: played.lock.clone(),
-        verdicts: Vec::new(),
-        totals: Map::new(),
-        expected: played.as_expected(),
-        differences: Vec::new(),
-        unstruck: Vec::new(),
-        cause: Vec::new(),
-        not_applicable: None,
-        played_on: None,
-        digest: None,
-        replay: None,
-    };
-    match &played.outcome {
-        Outcome::NotApplicable { why, .. } => Run { not_applicable: Some(both(why)), ..empty },
-        Outcome::Judged(judged) => Run {
-            verdicts: verdicts(judged),
-            totals: totals(judged),
-            differences: judged.comparison.iter().flat_map(|comparison| &comparison.differences).map(both).collect(),
-            unstruck: judged.report.unstruck.iter().map(unstruck).collect(),
-            cause: locklab_core::explain::explain(&judged.history, &judged.report).iter().map(both).collect(),
-            played_on: Some(judged.history.header.played_on.to_string()),
-            digest: Some(judged.history.digest().to_string()),
-            replay: judged.address.as_ref().map(ToString::to_string),
-            ..empty
-        },
-    }
-}
-
-fn verdicts(judged: &Judged) -> Vec<PropertyVerdict> {
-    let header = &judged.history.header;
-    let each = judged.report.verdicts.iter().map(|(property, verdict)| {
-        let evidence = match verdict {
-            Verdict::Broken { evidence } => evidence.iter().map(|violation| found(violation, header)).collect(),
-            Verdict::Holds | Verdict::Unknown | Verdict::NotApplicable => Vec::new(),
-        };
-        PropertyVerdict { property: property.name(), verdict: verdict.name(), evidence }
+fn verdicts(run: &CheckedRun) -> Vec<PropertyVerdict> {
+    let entries = run.report.verdicts.iter().map(|(property, verdict)| PropertyVerdict {
+        property: property.name(),
+        verdict: verdict.name(),
+        evidence: verdict.violations().iter().map(|violation| evidence(violation, &run.history.header)).collect(),
     });
-    each.collect()
+    entries.collect()
 }
 
-/// A fault that did nothing.
-fn unstruck(found: &Unstruck) -> Value {
-    json!({ "fault": found.fault, "why": both(&found.why) })
+fn ineffective_fault(ineffective: &Unstruck) -> Value {
+    json!({ "fault": ineffective.fault, "reason": ineffective.why })
 }
 
-fn found(violation: &Violation, header: &Header) -> Evidence {
+fn evidence(violation: &Violation, header: &Header) -> Evidence {
     Evidence {
         from: violation.from.0,
         until: instant(violation.until),
@@ -125,8 +118,8 @@ fn found(violation: &Violation, header: &Header) -> Evidence {
     }
 }
 
-fn totals(judged: &Judged) -> Map<String, Value> {
-    let totals = &judged.report.totals;
+fn totals(run: &CheckedRun) -> Map<String, Value> {
+    let totals = &run.report.totals;
     let value = |name: &str| totals.by_name(name).map_or(Value::Null, |amount| amount_value(&amount));
     TOTALS.iter().map(|total| (total.name.to_owned(), value(total.name))).collect()
 }
@@ -138,15 +131,12 @@ fn amount_value(amount: &Amount) -> Value {
         Amount::Intervals(intervals) => {
             intervals.iter().map(|(from, until)| json!([from.0, instant(*until)])).collect()
         }
-        Amount::Ratio(ratio) => json!({ "of": ratio.of, "by": ratio.by }),
+        Amount::Ratio(ratio) => json!({ "numerator": ratio.of, "denominator": ratio.by }),
     }
 }
 
-/// An instant; none where there is no end.
+/// Returns `None` for an interval that never ends.
 fn instant(at: Time) -> Option<u64> {
     (at != Time::NEVER).then_some(at.0)
 }
-
-fn both(text: &Text) -> Value {
-    json!({ "en": text.en, "zh": text.zh })
-}
+//@ instant end_time, amount_value metric_value

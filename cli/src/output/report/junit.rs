@@ -1,92 +1,47 @@
-//! The report for build servers: JUnit's XML, one test case a run.
+//! The JUnit XML report for CI systems, with one test case per run.
 
-use std::fmt::Write as _;
+use locklab_core::api::{ExpectationResult, Outcome, RunResult};
+use locklab_core::i18n::Text;
+use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
-use locklab_core::i18n::Language;
+use super::{Options, messages};
 
-use super::words;
-use crate::runner::{Outcome, Played};
-
-/// Test cases, one a run.
-#[derive(Debug, Default)]
-pub struct Cases {
-    xml: String,
-    count: usize,
-    failed: usize,
-    skipped: usize,
-}
-
-impl Cases {
-    /// Adds a run.
-    pub fn add(&mut self, played: &Played, language: Language) {
-        self.count += 1;
-        self.failed += usize::from(played.as_expected() == Some(false));
-        self.skipped += usize::from(is_skipped(played));
-        case(played, language, &mut self.xml);
-    }
-
-    /// The whole document.
-    pub fn document(&self) -> String {
-        let Cases { xml, count, failed, skipped } = self;
-        let counts = format!("tests=\"{count}\" failures=\"{failed}\" errors=\"0\" skipped=\"{skipped}\"");
-        format!(
-            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"locklab\" {counts}>\n  <testsuite name=\"locklab\" \
-             {counts}>\n{xml}  </testsuite>\n</testsuites>\n"
-        )
-    }
-}
-
-fn case(played: &Played, language: Language, xml: &mut String) {
-    let _ =
-        writeln!(xml, "    <testcase classname=\"{}\" name=\"{}\">", escaped(&played.scenario), escaped(&played.lock));
-    match &played.outcome {
-        Outcome::NotApplicable { why, .. } => {
-            let element = if is_skipped(played) { "skipped" } else { "failure" };
-            let _ = writeln!(xml, "      <{element} message=\"{}\"/>", escaped(why.in_language(language)));
+/// Converts a run to a test case. The class name is the scenario and the test name is the lock.
+pub fn test_case(result: &RunResult, options: &Options) -> TestCase {
+    let join = |texts: &[Text], separator| {
+        let parts: Vec<&str> = texts.iter().map(|text| text.in_language(options.language)).collect();
+        strip_noncharacters(&parts.join(separator))
+    };
+    let status = match result.passed() {
+        Some(false) => TestCaseStatus::non_success(NonSuccessKind::Failure),
+        None if result.checked().is_none() => TestCaseStatus::skipped(),
+        Some(true) | None => TestCaseStatus::success(),
+    };
+    let headline = join(&[messages::headline(result).0, messages::headline_details(result)], "");
+    let mut case = TestCase::new(strip_noncharacters(&result.lock), status);
+    case.set_classname(strip_noncharacters(&result.scenario));
+    // `quick_junit` ignores the message and description of a successful test.
+    case.status.set_message(&headline);
+    if let Outcome::Checked(run) = &result.outcome {
+        if let ExpectationResult::Unmet(differences) = &run.expectation {
+            case.status.set_message(join(differences, "; "));
         }
-        Outcome::Judged(judged) => {
-            let differences: Vec<&str> = judged
-                .comparison
-                .iter()
-                .flat_map(|comparison| &comparison.differences)
-                .map(|difference| difference.in_language(language))
-                .collect();
-            if !differences.is_empty() {
-                let cause: Vec<String> = locklab_core::explain::explain(&judged.history, &judged.report)
-                    .iter()
-                    .map(|sentence| sentence.in_language(language).to_owned())
-                    .collect();
-                let (message, cause) = (escaped(&differences.join("; ")), escaped(&cause.join("\n")));
-                let _ = writeln!(xml, "      <failure message=\"{message}\">{cause}</failure>");
-            }
-            let (verdict, broken) = (words::verdict(played).0, words::broken(judged));
-            let replay = judged.again.as_ref().map(|again| format!("\n{again}")).unwrap_or_default();
-            let said = format!("{}{}{replay}", verdict.in_language(language), broken.in_language(language));
-            let _ = writeln!(xml, "      <system-out>{}</system-out>", escaped(&said));
-        }
+        case.status.set_description(join(&run.explanation, "\n"));
+        case.set_system_out(format!("{headline}\n{}", options.replay_command(run).unwrap_or_default()));
     }
-    xml.push_str("    </testcase>\n");
+    case
 }
 
-fn is_skipped(played: &Played) -> bool {
-    matches!(played.outcome, Outcome::NotApplicable { was_expected: false, .. })
+/// Renders the XML document.
+pub fn render(cases: Vec<TestCase>) -> String {
+    let mut suite = TestSuite::new("locklab");
+    suite.add_test_cases(cases);
+    Report::new("locklab").add_test_suite(suite).to_string().expect("writing XML to memory cannot fail")
 }
 
-/// Text that means itself in XML; characters that XML cannot hold are left out.
-fn escaped(text: &str) -> String {
-    let mut out = String::new();
-    for char in text.chars() {
-        match char {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            '\n' | '\t' => out.push(char),
-            char if char < ' ' || matches!(char, '\u{fffe}' | '\u{ffff}') => {}
-            char => out.push(char),
-        }
-    }
-    out
+/// Removes the two noncharacters that XML forbids. `quick_junit` removes only control characters.
+fn strip_noncharacters(text: &str) -> String {
+    text.replace(['\u{fffe}', '\u{ffff}'], "")
 }
 
 #[cfg(test)]
@@ -94,7 +49,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_xml_cannot_hold_is_left_out() {
-        assert_eq!(escaped("a<b> & \"c\"\u{1b}[0m\n锁"), "a&lt;b&gt; &amp; &quot;c&quot;[0m\n锁");
+    fn markup_is_escaped_and_forbidden_characters_are_removed() {
+        let name = strip_noncharacters("a<b> & \"c\"\u{1b}[0m\u{ffff}锁");
+        let xml = render(vec![TestCase::new(name, TestCaseStatus::success())]);
+        assert!(xml.contains("name=\"a&lt;b&gt; &amp; &quot;c&quot;锁\""), "{xml}");
     }
 }

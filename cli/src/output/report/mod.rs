@@ -1,157 +1,171 @@
-//! Reports of runs, in every form.
+//! Writes run results in each output format.
 
 mod brief;
-mod drawing;
 mod full;
 mod json;
 mod junit;
-mod words;
 
-pub use words::listed;
+mod messages;
+pub use messages::listed;
 
+use locklab_core::api::{CheckedRun, Outcome, RunResult};
 use locklab_core::i18n::Language;
-use locklab_core::tr;
+use locklab_core::view::{self, Highlight, svg};
 
 use crate::error::{Ending, Failure};
 use crate::input::options::{Format, OutputArguments};
-use crate::output::Output;
-use crate::output::format;
-use crate::output::terminal;
-use crate::runner::Played;
+use crate::output::{Output, format};
 
-/// Takes runs one by one and reports them.
-#[derive(Debug)]
+/// Reports runs as they finish. JSON and JUnit output is buffered until [`Reporter::finish`].
 pub struct Reporter {
-    form: Form,
-    voice: Voice,
-    agenda: Agenda,
-    /// Whether each run is told in full.
-    verbose: bool,
-    /// How many were taken.
-    taken: usize,
-    /// How many of them were not as expected.
-    failed: usize,
-    /// How many of them could not be played so, where nothing else was expected.
-    not_applicable: usize,
+    output: Output,
+    format: Format,
+    options: Options,
+    batch: Batch,
+    counts: Counts,
+    json_runs: Vec<json::Run>,
+    test_cases: Vec<quick_junit::TestCase>,
 }
 
-/// What will be played.
+/// The size of a batch of runs, which determines the layout of its text report.
 #[derive(Clone, Copy, Debug)]
-pub struct Agenda {
-    /// How many scenarios.
+pub struct Batch {
+    /// The number of scenarios.
     pub scenarios: usize,
-    /// How many runs.
+    /// The number of planned runs.
     pub runs: usize,
-    /// The columns of the longest scenario's name.
+    /// The width of the longest scenario name, in terminal columns.
     pub scenario_width: usize,
-    /// The columns of the longest lock's name.
+    /// The width of the longest lock name, in terminal columns.
     pub lock_width: usize,
 }
 
-/// How a report speaks.
-#[derive(Clone, Copy, Debug)]
-pub struct Voice {
-    /// The language.
-    pub language: Language,
-    /// The columns.
-    pub width: usize,
+struct Options {
+    language: Language,
+    verbose: bool,
+    replay_flags: String,
 }
 
-/// The form of a report, with what can only be written at its end.
-#[derive(Debug)]
-enum Form {
-    Text,
-    Json(Vec<json::Run>),
-    Junit(junit::Cases),
-    Svg,
-    Html,
-    History,
+impl Options {
+    fn replay_command(&self, run: &CheckedRun) -> Option<String> {
+        run.replay_code.as_ref().map(|code| format!("locklab replay {code}{}", self.replay_flags))
+    }
 }
 
-impl Agenda {
-    /// One run.
-    pub const ONE: Agenda = Agenda { scenarios: 1, runs: 1, scenario_width: 0, lock_width: 0 };
+#[derive(Default)]
+struct Counts {
+    passed: usize,
+    failed: usize,
+    without_expectation: usize,
+    not_applicable: usize,
+}
+
+impl Counts {
+    fn total(&self) -> usize {
+        self.passed + self.failed + self.without_expectation + self.not_applicable
+    }
 }
 
 impl Reporter {
-    /// Before the first run. Some forms can tell one run only.
-    pub fn new(arguments: &OutputArguments, language: Language, agenda: Agenda) -> Result<Reporter, Failure> {
-        let form = match format::wanted(arguments.format, arguments.output.as_deref())? {
-            Format::Text => Form::Text,
-            Format::Json => Form::Json(Vec::new()),
-            Format::Junit => Form::Junit(junit::Cases::default()),
-            Format::Svg | Format::Html | Format::History if agenda.runs != 1 => return Err(one_run_only(agenda.runs)),
-            Format::Svg => Form::Svg,
-            Format::Html => Form::Html,
-            Format::History => Form::History,
-        };
-        let voice = Voice { language, width: terminal::width() };
-        Ok(Reporter { form, voice, agenda, verbose: arguments.verbose, taken: 0, failed: 0, not_applicable: 0 })
-    }
-
-    /// Takes a run.
-    pub fn take(&mut self, played: &Played, output: &mut Output) -> Result<(), Failure> {
-        self.taken += 1;
-        self.failed += usize::from(played.as_expected() == Some(false));
-        self.not_applicable += usize::from(played.judged().is_none() && played.as_expected().is_none());
-        let text = match &mut self.form {
-            Form::Text => self.text(played),
-            Form::Json(runs) => {
-                runs.push(json::run(played));
-                return Ok(());
-            }
-            Form::Junit(cases) => {
-                cases.add(played, self.voice.language);
-                return Ok(());
-            }
-            Form::Svg => drawing::svg(played, self.voice.language)?,
-            Form::Html => drawing::html(played, self.voice.language)?,
-            Form::History => drawing::history(played)?,
-        };
-        output.write(&text)
-    }
-
-    /// After the last run.
-    pub fn finish(self, mut output: Output) -> Result<Ending, Failure> {
-        match self.form {
-            Form::Text if self.agenda.runs > 1 => {
-                let Reporter { agenda, taken, failed, not_applicable, .. } = &self;
-                output.write(&brief::summary(agenda, *taken, *failed, *not_applicable, self.voice))?;
-            }
-            Form::Json(runs) => output.write(&json::document(runs))?,
-            Form::Junit(cases) => output.write(&cases.document())?,
-            Form::Text | Form::Svg | Form::Html | Form::History => {}
+    /// Creates a reporter that appends `replay_flags` to each replay command.
+    ///
+    /// Fails if the format supports only one run and the batch has several.
+    pub fn new(
+        output: Output,
+        args: &OutputArguments,
+        batch: Batch,
+        replay_flags: String,
+        language: Language,
+    ) -> Result<Reporter, Failure> {
+        let format = format::wanted(args.format, args.output.as_deref())?;
+        if matches!(format, Format::Svg | Format::Html | Format::History) && batch.runs != 1 {
+            return Err(messages::single_run_format(batch.runs));
         }
-        output.finish()?;
-        Ok(if self.failed == 0 { Ending::AsExpected } else { Ending::NotAsExpected })
+        let options = Options { language, verbose: args.verbose, replay_flags };
+        let counts = Counts::default();
+        Ok(Reporter { output, format, options, batch, counts, json_runs: Vec::new(), test_cases: Vec::new() })
     }
 
-    /// A run as text: in full where a reader wants to see it, else in brief.
-    fn text(&self, played: &Played) -> String {
-        let is_alone = self.agenda.scenarios == 1;
-        let opens = is_alone && self.taken == 1;
-        if self.verbose || opens || played.as_expected() == Some(false) {
-            let gap = if self.taken > 1 { "\n" } else { "" };
-            let end = if self.agenda.runs > self.taken { "\n" } else { "" };
-            return format!("{gap}{}{end}", full::page(played, self.voice));
+    /// Adds a run to the report.
+    pub fn add(&mut self, result: &RunResult) -> Result<(), Failure> {
+        match result.passed() {
+            Some(true) => self.counts.passed += 1,
+            Some(false) => self.counts.failed += 1,
+            None if result.checked().is_some() => self.counts.without_expectation += 1,
+            None => self.counts.not_applicable += 1,
         }
-        let line = brief::line(played, &self.agenda, self.voice);
-        // Locks side by side on one scenario: what each let through and what it stopped.
-        let figures = if is_alone { brief::figures(played, self.voice) } else { String::new() };
-        line + &figures
+        let language = self.options.language;
+        match self.format {
+            Format::Text => self.output.write(&self.render_text(result))?,
+            Format::Json => self.json_runs.push(json::Run::new(result)),
+            Format::Junit => self.test_cases.push(junit::test_case(result, &self.options)),
+            Format::Svg => {
+                let run = require_checked(result)?;
+                let scene = view::scene(&run.history, Highlight::of(&run.report, &run.history.header));
+                self.output.write(&svg::svg(&scene, &svg::Options { language, ..svg::Options::default() }))?;
+            }
+            Format::Html => {
+                let run = require_checked(result)?;
+                self.output.write(&view::html(&run.history, &run.report, language))?;
+            }
+            Format::History => self.output.write(&require_checked(result)?.history.to_lines())?,
+        }
+        Ok(())
+    }
+
+    /// Completes the report and returns the exit status.
+    pub fn finish(mut self) -> Result<Ending, Failure> {
+        match self.format {
+            Format::Text if self.batch.runs > 1 => {
+                self.output.write(&brief::summary(&self.batch, &self.counts, &self.options))?
+            }
+            Format::Json => self.output.write(&json::render(self.json_runs))?,
+            Format::Junit => self.output.write(&junit::render(self.test_cases))?,
+            Format::Text | Format::Svg | Format::Html | Format::History => {}
+        }
+        self.output.finish()?;
+        Ok(if self.counts.failed == 0 { Ending::AsExpected } else { Ending::NotAsExpected })
+    }
+
+    /// Renders failed runs, and the first run of a single scenario, in full. Other runs get one line without `-v`.
+    fn render_text(&self, result: &RunResult) -> String {
+        let single_scenario = self.batch.scenarios == 1;
+        let position = self.counts.total();
+        if self.options.verbose || (single_scenario && position == 1) || result.passed() == Some(false) {
+            let before = if position > 1 { "\n" } else { "" };
+            let after = if position < self.batch.runs { "\n" } else { "" };
+            return format!("{before}{}{after}", full::render(result, &self.options));
+        }
+        let mut text = brief::line(result, &self.batch, self.options.language);
+        if single_scenario {
+            text.extend(brief::safety_metrics(result, self.options.language));
+        }
+        text
     }
 }
 
-/// A run told in full, as a part of a larger report.
-pub fn story(played: &Played, language: Language) -> String {
-    full::page(played, Voice { language, width: terminal::width() })
+/// Writes the report for a single run and returns the exit status.
+pub fn write_one(
+    result: &RunResult,
+    args: &OutputArguments,
+    replay_flags: String,
+    language: Language,
+) -> Result<Ending, Failure> {
+    let batch = Batch { scenarios: 1, runs: 1, scenario_width: 0, lock_width: 0 };
+    let mut reporter = Reporter::new(Output::new(args)?, args, batch, replay_flags, language)?;
+    reporter.add(result)?;
+    reporter.finish()
 }
 
-fn one_run_only(runs: usize) -> Failure {
-    Failure::input(tr!(
-        "this form tells one run, but {runs} were asked for",
-        "这种格式只能描述一次运行，而这里有 {runs} 次",
-        runs = runs as u64
-    ))
-    .hint(tr!("name one scenario, and one lock with --lock", "请只写一个场景，并用 --lock 指定一个锁"))
+/// Renders the full text report of a simulated run, for inclusion in another report.
+pub fn story(result: &RunResult, language: Language) -> String {
+    full::render(result, &Options { language, verbose: false, replay_flags: String::new() })
 }
+
+fn require_checked(result: &RunResult) -> Result<&CheckedRun, Failure> {
+    match &result.outcome {
+        Outcome::Checked(run) => Ok(run),
+        Outcome::NotApplicable { reason, .. } => Err(Failure::input(reason.clone())),
+    }
+}
+//@ story render_run

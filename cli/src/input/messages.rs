@@ -1,0 +1,75 @@
+//! Error messages for input files.
+
+use std::io;
+use std::path::Path;
+
+use locklab_core::i18n::{Text, did_you_mean};
+use locklab_core::scenario::library;
+use locklab_core::tr;
+
+use crate::error::{Failure, reason};
+
+pub fn not_found(name: &str) -> Failure {
+    Failure::input(tr!("no file or built-in scenario named {name}", "找不到名为 {name} 的文件或内置场景", name))
+        .hint(library::nearest(name).map_or_else(list_hint, did_you_mean))
+}
+
+pub fn unreadable(path: &Path, error: &io::Error) -> Failure {
+    let (path, cause) = (path.display().to_string(), reason(error));
+    Failure::input(tr!("cannot read {path}: {cause}", "无法读取 {path}：{cause}", path, cause))
+}
+
+pub fn too_large(path: &Path, limit: u64) -> Failure {
+    let path = path.display().to_string();
+    Failure::input(tr!("{path} is too large (limit: {limit} bytes)", "{path} 过大（上限 {limit} 字节）", path, limit))
+}
+
+pub fn not_utf8(path: &str) -> Failure {
+    Failure::input(tr!("{path} is not valid UTF-8", "{path} 不是有效的 UTF-8 文本", path))
+        .hint(tr!("a lock definition must be a text file", "锁定义必须是文本文件"))
+}
+
+pub fn is_directory(path: &Path) -> Failure {
+    let pattern = path.join("**").join("*.toml").display().to_string();
+    let path = path.display().to_string();
+    Failure::input(tr!("{path} is a directory, not a scenario", "{path} 是目录，不是场景文件", path)).hint(tr!(
+        "to run every scenario in it: locklab run {pattern}",
+        "运行其中的所有场景：locklab run {pattern}",
+        pattern
+    ))
+}
+
+pub fn invalid_pattern(pattern: &str, error: &glob::PatternError) -> Failure {
+    let error = error.to_string();
+    Failure::input(tr!(
+        "invalid glob pattern {pattern}: {error}",
+        "无效的通配符模式 {pattern}：{error}",
+        pattern,
+        error
+    ))
+}
+
+pub fn no_match(pattern: &str) -> Failure {
+    let hint = if pattern.starts_with("scenarios/") {
+        tr!(
+            "outside the Locklab repository, use a built-in name such as expiry/gc-pause (see locklab list scenarios)",
+            "在 Locklab 仓库之外请使用内置场景的名称，如 expiry/gc-pause（见 locklab list scenarios）"
+        )
+    } else {
+        list_hint()
+    };
+    Failure::input(tr!("no file matches {pattern}", "没有文件匹配 {pattern}", pattern)).hint(hint)
+}
+
+pub fn multiple_scenarios() -> Failure {
+    Failure::input(tr!("this command accepts only one scenario", "此命令只接受一个场景"))
+}
+
+pub fn multiple_lock_files() -> Failure {
+    Failure::input(tr!("this command accepts only one lock file", "此命令只接受一个锁定义文件"))
+        .hint(tr!("run it once per file; built-in locks are not limited", "请对每个文件分别运行；内置锁的数量不受限制"))
+}
+
+fn list_hint() -> Text {
+    tr!("to see the built-in scenarios: locklab list scenarios", "查看内置场景：locklab list scenarios")
+}
