@@ -115,21 +115,12 @@ impl<Question: Serialize, Found: Serialize + Share> Partial<Question, Found> {
 impl SourceText {
     /// The text of a scenario.
     pub fn of(source: &Source) -> SourceText {
-        SourceText {
-            name: source.name.clone(),
-            text: String::from_utf8_lossy(&source.bytes).into_owned(),
-            is_built_in: source.is_built_in,
-        }
+        SourceText { name: source.name.clone(), text: source.text.clone(), is_built_in: source.is_built_in() }
     }
 
     /// The scenario.
     pub fn source(&self) -> Source {
-        Source {
-            shown: self.name.clone(),
-            name: self.name.clone(),
-            bytes: self.text.clone().into_bytes(),
-            is_built_in: self.is_built_in,
-        }
+        Source { label: self.name.clone(), name: self.name.clone(), text: self.text.clone() }
     }
 }
 

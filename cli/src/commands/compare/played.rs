@@ -14,7 +14,6 @@ use locklab_core::tr;
 use super::inquiry::Inquiry;
 use super::matrix::{Entry, Matrix, Opened, Row};
 use crate::error::Failure;
-use crate::input::lock_file;
 use crate::jobs::interrupt::{Interrupt, Stop};
 use crate::jobs::shard::Shard;
 use crate::output::progress::ProgressLine;

@@ -160,7 +160,7 @@ impl<'a> Inquiry<'a> {
         let plan = Plan::new(&base.scenario, &self.lock).map_err(|error| Failure::input(error.why))?;
         let (faults, set) = point(settings, self.faults, &base.scenario, base.text(), &plan).map_err(wrong)?;
         let set = set.into_iter().map(|(key, value)| Change { key, value });
-        let changes = base.changes.iter().cloned().chain(set).collect();
+        let changes = base.overrides.iter().cloned().chain(set).collect();
         let stage = Stage::new(self.source, changes, &[&self.lock.name])?;
         let search = Search::against(&stage.scenario, &self.lock, faults, &self.properties)
             .map_err(|error| Failure::input(error.why))?;

@@ -119,7 +119,7 @@ pub fn shrunk(
         CaseChoices::Taken(taken) => ChoicesAddress::Taken(taken),
     };
     let play = |text: &str, choices: ChoicesAddress| {
-        let source = Source { shown: name.into(), name: name.into(), bytes: text.into(), is_built_in: false };
+        let source = Source::new(name, text);
         Stage::new(&source, Vec::new(), &[&lock.name])?.run(lock, choices).map_err(Failure::from)
     };
     let alone = play(&text, ChoicesAddress::Defaults)?;
@@ -184,8 +184,8 @@ pub fn page(shrunk: &Shrunk, language: Language) -> String {
 fn broken(arguments: &ShrinkArguments) -> Result<Broken, Failure> {
     let shown = arguments.run.display().to_string();
     if shown.starts_with("L1-") {
-        let address: Address = replay::parse(&shown)?;
-        let (source, _) = replay::source(&address.scenario)?;
+        let (spec, address): (_, Address) = replay::load(&shown, Language::English)?;
+        let source = spec.scenario;
         let stage = Stage::new(&source, address.changes, &[&address.lock])?;
         let lock = stage.lock(&address.lock)?;
         return Ok(Broken { source, stage, lock, choices: address.choices, property: None });
