@@ -24,28 +24,18 @@
 //! "Holds" means: for these clients, steps, faults and the lengths that [`Search::bounds`] lists, never for all. Two different states have the same 64-bit fingerprint with a chance of about
 //! n²/2⁶⁵ for n states: one in forty million for a million states.
 
-mod allowance;
-mod attack;
-mod bounds;
+mod budget;
 mod cost;
+mod counterexample;
 pub mod envelope;
-mod fingerprint;
-mod frontier;
-mod onlooker;
-mod question;
 pub mod risk;
-mod runs;
 mod search;
 pub mod shrink;
-mod state;
-mod summary;
+mod sink;
 mod swarm;
-mod visited;
 
-pub use allowance::{AllowanceError, allowance_of, class_of, lengths_of, parse_allowance};
-pub use attack::Attack;
+pub use budget::{AllowanceError, allowance_of, class_of, lengths_of, parse_allowance};
 pub use cost::Cost;
-pub use question::Answer;
-pub use search::{Adversity, Bounds, Progress, Reductions, Search};
-pub use summary::{PARTS, Summary};
+pub use counterexample::Attack;
+pub use search::{Adversity, Answer, Bounds, PARTS, Progress, Reductions, Search, Summary};
 pub use swarm::Swarm;

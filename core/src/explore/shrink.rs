@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, Value};
 
-use super::onlooker::Onlooker;
+use super::sink::Onlooker;
 use crate::check::{Judge, Property, happened, happenings};
 use crate::choices::{Choices, Taken};
 use crate::history::{EndReason, History};

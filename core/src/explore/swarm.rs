@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::onlooker::{Onlooker, Watch};
+use super::sink::{Onlooker, Watch};
 use super::{Attack, Cost};
 use crate::check::{Judge, Property};
 use crate::choices::Choices;

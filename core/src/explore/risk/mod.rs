@@ -17,7 +17,7 @@ mod model;
 mod quantiles;
 mod statistics;
 mod strata;
-mod words;
+mod messages;
 
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
@@ -30,9 +30,9 @@ pub use model::{Model, SECONDS_OF_A_YEAR};
 pub use quantiles::{Band, Quantiles};
 pub use statistics::{Count, Estimate, decades, wilson};
 pub use strata::{Kind, Stratum, Strike};
-pub use words::shown;
+pub use messages::shown;
 
-use super::onlooker::Onlooker;
+use super::sink::Onlooker;
 use super::{Adversity, Answer, Search};
 use crate::check::{Judge, Property};
 use crate::choices::{Choices, Taken};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Cost;
-use super::onlooker::Onlooker;
+use super::sink::Onlooker;
 use crate::check::{Judge, Property, Verdict};
 use crate::choices::{Choices, Taken};
 use crate::history::{EndReason, History};

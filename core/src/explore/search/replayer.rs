@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use super::onlooker::Onlooker;
+use crate::explore::sink::Onlooker;
 use crate::sim::{Model, Progress, World};
 
 /// A world that a judge looks on at. It is large, and changes hands often.

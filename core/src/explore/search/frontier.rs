@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use super::Cost;
-use super::runs::Place;
+use crate::explore::Cost;
+use super::replayer::Place;
 use crate::choices::{Asked, ChoiceLabel};
 
 /// What turning off costs.

@@ -1,6 +1,6 @@
 //! The states that have been met, each with the least cost at which it was.
 
-use super::Cost;
+use crate::explore::Cost;
 
 /// A table of fingerprints: 16 bytes a slot, four fifths of them taken at most, and about two thirds at least once it has grown.
 ///

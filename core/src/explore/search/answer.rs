@@ -1,8 +1,8 @@
 //! What a search is asked, and what it answers.
 
-use super::attack::Unconfirmed;
-use super::runs::Judged;
-use super::{Attack, Cost};
+use crate::explore::counterexample::Unconfirmed;
+use super::replayer::Judged;
+use crate::explore::{Attack, Cost};
 use crate::check::Property;
 use crate::history::EndReason;
 

@@ -1,6 +1,6 @@
 //! What a search has found, or all the parts of one.
 
-use super::{Answer, Cost};
+use crate::explore::{Answer, Cost};
 use crate::check::Property;
 
 /// How many parts a search is divided into, however many threads or machines there are: what is found must not depend on them.

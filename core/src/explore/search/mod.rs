@@ -1,15 +1,27 @@
 //! The exhaustive search.
 
+mod answer;
+mod bounds;
+mod fingerprint;
+mod frontier;
+mod replayer;
+mod state;
+mod summary;
+mod visited;
+
+pub use answer::Answer;
+pub use summary::{PARTS, Summary};
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::frontier::{Frontier, Stretch, Trail, Turn};
-use super::onlooker::{Onlooker, Watch};
-use super::question::Question;
-use super::runs::{Judged, Place, Run, Runs, Walker, step};
-use super::state::State;
-use super::visited::Visited;
-use super::{Answer, Attack, Cost, Summary};
+use frontier::{Frontier, Stretch, Trail, Turn};
+use crate::explore::sink::{Onlooker, Watch};
+use answer::Question;
+use replayer::{Judged, Place, Run, Runs, Walker, step};
+use state::State;
+use visited::Visited;
+use super::{Attack, Cost};
 use crate::check::{Judge, Property};
 use crate::choices::{Asked, ChoiceLabel, Choices};
 use crate::history::{EndReason, Event, What};
@@ -257,7 +269,7 @@ impl Search {
 
     /// What the search covers, sentence by sentence: an answer "holds" means these, and nothing beyond.
     pub fn bounds(&self) -> Bounds {
-        super::bounds::bounds(&self.plan, self.adversity)
+        bounds::bounds(&self.plan, self.adversity)
     }
 
     /// Settles the questions to which nothing that waits can give a simpler answer; with the last one, the search is over.

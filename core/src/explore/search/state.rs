@@ -7,7 +7,7 @@
 use std::hash::{Hash, Hasher};
 
 use super::fingerprint::Fingerprint;
-use super::runs::Judged;
+use super::replayer::Judged;
 use super::visited::Visited;
 use crate::sim::Allowance;
 
