@@ -7,6 +7,8 @@
 //! The split depends only on the request. Unless a task is stopped, the report is therefore the same for every number
 //! of threads and on every platform.
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 
 use super::Error;
@@ -98,4 +100,16 @@ pub fn run_job(job: &mut impl Job, checkpoint: Checkpoint<'_>) {
         let outputs: Vec<_> = batch.into_iter().map(|task| job.execute(task, checkpoint)).collect();
         outputs.into_iter().for_each(|output| job.record(output));
     }
+}
+
+/// Removes a batch of run numbers from the front of `remaining` and splits it into tasks.
+pub(super) fn take_runs(remaining: &mut Range<u64>) -> Vec<Range<u64>> {
+    const RUNS_PER_TASK: u64 = 10;
+    const TASKS_PER_BATCH: usize = 256;
+    let next_task = || {
+        let task = remaining.start..remaining.start.saturating_add(RUNS_PER_TASK).min(remaining.end);
+        remaining.start = task.end;
+        (!task.is_empty()).then_some(task)
+    };
+    std::iter::from_fn(next_task).take(TASKS_PER_BATCH).collect()
 }

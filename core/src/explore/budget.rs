@@ -1,30 +1,34 @@
-//! Which faults a search may place: `pause=1,crash=1`, or the scenario's own.
+//! Parses fault budgets such as `pause=1,crash=1`, and derives them from scenarios.
 
+use std::fmt;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+
+use super::messages;
 use crate::history::Trouble;
-use crate::i18n::{Language, Text, nearest_or_all};
+use crate::i18n::{Language, Text};
 use crate::scenario::{Fault, FaultKind, Leg, Scenario};
 use crate::sim::{Allowance, FaultClass, Lengths};
 use crate::time::Span;
-use crate::tr;
 
-/// Why faults cannot be searched for.
+/// An invalid fault budget.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", message.in_language(Language::English))]
 pub struct AllowanceError {
-    /// What is wrong.
+    /// A description of the problem.
     pub message: Text,
-    /// What to do.
+    /// A suggested fix.
     pub hint: Text,
 }
 
-/// The most faults of one class: more is no search that ends.
+/// The maximum number of faults per class. Larger searches would not finish in practice.
 const MOST: u8 = 9;
 
-/// Reads `pause=1,crash=1,clock-step=2`; an empty text and `none` allow nothing.
+/// Parses a budget such as `pause=1,crash=1,clock-step=2`. An empty string or `none` allows no faults.
 ///
 /// # Errors
 ///
-/// A name that is no class of fault or was there before, `none` beside others, or a count that is not 0 to 9.
+/// Fails if a class is unknown or repeated, a count is not in `0..=9`, or `none` is combined with other faults.
 pub fn parse_allowance(text: &str) -> Result<Allowance, AllowanceError> {
     let mut allowance = Allowance::default();
     let mut told = Vec::new();
@@ -34,16 +38,14 @@ pub fn parse_allowance(text: &str) -> Result<Allowance, AllowanceError> {
     }
     for part in parts {
         if part == "none" {
-            return Err(none_among_others());
+            return Err(messages::none_with_other_faults());
         }
         let (name, count) = part.split_once('=').map_or((part, "1"), |(name, count)| (name.trim(), count.trim()));
-        let class = FaultClass::from_name(name).ok_or_else(|| unknown(name))?;
-        let count = count.parse().ok().filter(|count| *count <= MOST).ok_or_else(|| AllowanceError {
-            message: tr!("\"{count}\" is not a number of faults", "\"{count}\" 不是故障次数", count),
-            hint: tr!("write 0 to 9, such as {name}=1", "请写 0 到 9，例如 {name}=1", name),
-        })?;
+        let class = FaultClass::from_name(name).ok_or_else(|| messages::unknown_class(name))?;
+        let count =
+            count.parse().ok().filter(|count| *count <= MOST).ok_or_else(|| messages::invalid_count(name, count))?;
         if told.contains(&class) {
-            return Err(twice(class));
+            return Err(messages::duplicate_class(name));
         }
         told.push(class);
         allowance = allowance.with(class, count);
@@ -51,31 +53,21 @@ pub fn parse_allowance(text: &str) -> Result<Allowance, AllowanceError> {
     Ok(allowance)
 }
 
-/// The kinds and counts of a scenario's own faults.
+/// Returns a budget with as many faults of each class as the scenario has.
 ///
 /// # Errors
 ///
-/// A kind that a search cannot place by itself.
+/// Fails if the scenario has a kind of fault that a search cannot inject.
 pub fn allowance_of(scenario: &Scenario) -> Result<Allowance, AllowanceError> {
     let mut allowance = Allowance::default();
     for (_, class) in classed(scenario) {
-        let class = class.ok_or_else(|| AllowanceError {
-            message: tr!(
-                "a search cannot place every kind of fault of this scenario by itself",
-                "场景里有一类故障，搜索无法自行安排"
-            ),
-            hint: tr!(
-                "say which faults it may place, such as --faults pause=1; there are {all}",
-                "请说明可以安排哪些故障，例如 --faults pause=1；可用的有 {all}",
-                all = all()
-            ),
-        })?;
+        let class = class.ok_or_else(messages::unsupported_fault)?;
         allowance = allowance.with(class, (allowance.of(class) + 1).min(MOST));
     }
     Ok(allowance)
 }
 
-/// The lengths of a scenario's own faults, the longest of each class; a class of which one lasts for ever has none.
+/// Returns the longest duration of each fault class in the scenario. A class with a permanent fault is unconstrained.
 pub fn lengths_of(scenario: &Scenario) -> Lengths {
     let mut lengths = Lengths::default();
     for (_, class) in FaultClass::ALL {
@@ -99,13 +91,14 @@ fn length_of(kind: &FaultKind) -> Option<Span> {
     }
 }
 
-/// A scenario's faults with their classes.
 fn classed(scenario: &Scenario) -> impl Iterator<Item = (&Fault, Option<FaultClass>)> {
     let keeps_data = scenario.servers.keep_data(scenario.servers.topology.as_ref());
     scenario.faults.iter().map(move |fault| (fault, class_of(fault, keeps_data)))
 }
 
-/// The class of a fault; `None` for one that a search does not place by itself. `keeps_data`: whether a server does over a restart of which nothing is said.
+/// Returns the class of a fault, or `None` if a search cannot inject it.
+///
+/// `keeps_data` is the server's persistence setting, which applies unless the fault overrides it.
 pub fn class_of(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
     Some(match &fault.kind {
         FaultKind::Pause { task: false, .. } => FaultClass::Pause,
@@ -135,30 +128,24 @@ pub fn class_of(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
     })
 }
 
-fn unknown(name: &str) -> AllowanceError {
-    AllowanceError {
-        message: tr!("\"{name}\" is no fault that a search places", "搜索里没有 \"{name}\" 这种故障", name),
-        hint: nearest_or_all(name, &FaultClass::ALL.map(|(known, _)| known)),
+/// Formats the budget in the syntax of [`parse_allowance`].
+impl fmt::Display for Allowance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let parts: Vec<String> = self.each().map(|(class, count)| format!("{}={count}", class.name())).collect();
+        if parts.is_empty() { f.write_str("none") } else { f.write_str(&parts.join(",")) }
     }
 }
 
-fn none_among_others() -> AllowanceError {
-    AllowanceError {
-        message: tr!("\"none\" allows no fault, and others are there", "\"none\" 表示没有故障，却又写了别的故障"),
-        hint: tr!("write it alone, or leave it out", "请单独写它，或去掉它"),
+impl Serialize for Allowance {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
     }
 }
 
-fn twice(class: FaultClass) -> AllowanceError {
-    let name = class.name();
-    AllowanceError {
-        message: tr!("\"{name}\" is there twice", "\"{name}\" 写了两次", name),
-        hint: tr!("say once how many, such as {name}=2", "请只写一次总数，例如 {name}=2", name),
+impl<'de> Deserialize<'de> for Allowance {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        parse_allowance(&String::deserialize(deserializer)?).map_err(de::Error::custom)
     }
-}
-
-fn all() -> Text {
-    Text::list(FaultClass::ALL.map(|(name, _)| name))
 }
 
 #[cfg(test)]
@@ -167,14 +154,15 @@ mod tests {
 
     #[test]
     fn an_allowance_is_read_or_refused_with_the_nearest_name() {
-        let allowance = parse_allowance("pause=2, crash").expect("it is one");
+        let allowance = parse_allowance("pause=2, crash").expect("valid budget");
         assert_eq!((allowance.of(FaultClass::Pause), allowance.of(FaultClass::Crash)), (2, 1));
         assert_eq!(parse_allowance("none"), Ok(Allowance::default()));
         assert!(parse_allowance("none,pause=1").is_err());
-        let wrong = parse_allowance("pauze=1").expect_err("it is none");
+        let wrong = parse_allowance("pauze=1").expect_err("unknown class");
         assert_eq!(wrong.hint.en, "did you mean \"pause\"?");
-        let twice = parse_allowance("pause=1,crash=1,pause=2").expect_err("which of both?");
-        assert_eq!(twice.message.en, "\"pause\" is there twice");
+        let twice = parse_allowance("pause=1,crash=1,pause=2").expect_err("duplicate class");
+        assert_eq!(twice.message.en, "duplicate fault kind \"pause\"");
         assert!(parse_allowance("pause=x").is_err() && parse_allowance("pause=10").is_err());
     }
 }
+//@ AllowanceError BudgetError, MOST MAX_FAULTS_PER_CLASS, parse_allowance parse_budget, allowance budget, told seen, allowance_of scenario_budget, lengths_of scenario_durations, lengths durations, own matching, of other, length_of fault_duration, classed classify_faults, class_of fault_class, wrong unknown, twice duplicate, an_allowance_is_read_or_refused_with_the_nearest_name parses_budgets_and_rejects_invalid_ones

@@ -1,21 +1,24 @@
-//! How simple a run is.
+//! The order in which runs are searched and counterexamples are ranked.
 
-use crate::i18n::Text;
+use serde::{Deserialize, Serialize};
+
 use crate::time::Time;
-use crate::tr;
 
-/// How simple a run is: fewest faults first, then fewest choices, then shortest. Packed into one number, which compares in that order.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// The complexity of a run, ordered by number of faults, then number of non-default choices, then time.
+///
+/// The three are packed into one integer to keep the visited set small. A cost with zero time identifies a *layer*.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(from = "Unpacked", into = "Unpacked")]
 pub struct Cost(u64);
 
 const TIME_BITS: u32 = 44;
 const CHOICE_BITS: u32 = 12;
 
 impl Cost {
-    /// Before the first step.
+    /// The cost of the initial state.
     pub const NOTHING: Cost = Cost(0);
 
-    /// The cost of a run. More than 255 faults, 4,095 choices or 203 days count as that many.
+    /// Creates a cost. The components saturate at 255 faults, 4,095 choices and 203 days.
     pub fn new(faults: u32, choices: u32, length: Time) -> Cost {
         let faults = u64::from(faults.min((1 << (64 - TIME_BITS - CHOICE_BITS)) - 1));
         let choices = u64::from(choices.min((1 << CHOICE_BITS) - 1));
@@ -23,55 +26,44 @@ impl Cost {
         Cost(faults << (TIME_BITS + CHOICE_BITS) | choices << TIME_BITS | length)
     }
 
-    /// The same faults and choices in a run of this length.
+    /// Returns this cost with its time replaced.
     pub(super) fn lasting(self, length: Time) -> Cost {
         Cost::new(self.faults(), self.choices(), length)
     }
 
-    /// How many faults.
+    /// Returns the number of faults.
     pub fn faults(self) -> u32 {
         (self.0 >> (TIME_BITS + CHOICE_BITS)) as u32
     }
 
-    /// How many choices that were not the default.
+    /// Returns the number of non-default choices.
     pub fn choices(self) -> u32 {
         (self.0 >> TIME_BITS) as u32 & ((1 << CHOICE_BITS) - 1)
     }
 
-    /// How long the run is.
+    /// Returns the simulated time.
     pub fn length(self) -> Time {
         Time(self.0 & ((1 << TIME_BITS) - 1))
     }
+}
 
-    /// What a search has looked at in full that has come to runs with as many faults and choices.
-    pub fn done_before(self) -> Text {
-        let with = match self.faults() {
-            0 => tr!("without a fault", "没有故障"),
-            1 => tr!("with one fault", "有 1 个故障"),
-            faults => tr!("with {faults} faults", "有 {faults} 个故障", faults),
-        };
-        let whole = match self.faults() {
-            0 => None,
-            1 => Some(tr!("every run without a fault", "没有故障的全部运行")),
-            faults => Some(tr!("every run with fewer than {faults} faults", "少于 {faults} 个故障的全部运行", faults)),
-        };
-        let begun = match self.choices() {
-            0 => None,
-            1 => Some(tr!("the runs {with} and with no other choice", "{with}且没有其他选择的运行", with)),
-            choices => Some(tr!(
-                "the runs {with} and with fewer than {choices} other choices",
-                "{with}且其他选择少于 {choices} 个的运行",
-                with,
-                choices
-            )),
-        };
-        match (whole, begun) {
-            (Some(whole), Some(begun)) => {
-                tr!("{whole}, and {begun}", "{whole}，以及{begun}", whole, begun)
-            }
-            (Some(done), None) | (None, Some(done)) => done,
-            (None, None) => tr!("not even the run without a fault", "连没有故障的运行都还没查完"),
-        }
+/// The serialized form of a [`Cost`].
+#[derive(Serialize, Deserialize)]
+struct Unpacked {
+    faults: u32,
+    choices: u32,
+    micros: u64,
+}
+
+impl From<Cost> for Unpacked {
+    fn from(cost: Cost) -> Unpacked {
+        Unpacked { faults: cost.faults(), choices: cost.choices(), micros: cost.length().0 }
+    }
+}
+
+impl From<Unpacked> for Cost {
+    fn from(cost: Unpacked) -> Cost {
+        Cost::new(cost.faults, cost.choices, Time(cost.micros))
     }
 }
 
@@ -91,11 +83,12 @@ mod tests {
     #[test]
     fn what_has_been_looked_at_is_said_in_words() {
         let told = |faults, choices| Cost::new(faults, choices, Time::START).done_before().en;
-        assert_eq!(told(0, 0), "not even the run without a fault");
-        assert_eq!(told(1, 0), "every run without a fault");
-        let one = "every run without a fault, and the runs with one fault and with no other choice";
+        assert_eq!(told(0, 0), "no runs yet");
+        assert_eq!(told(1, 0), "all fault-free runs");
+        let one = "all fault-free runs, and runs with 1 fault and default scheduling";
         assert_eq!(told(1, 1), one);
-        let two = "every run with fewer than 2 faults, and the runs with 2 faults and with fewer than 3 other choices";
+        let two = "all runs with fewer than 2 faults, and runs with 2 faults and fewer than 3 scheduling changes";
         assert_eq!(told(2, 3), two);
     }
 }
+//@ NOTHING ZERO, lasting with_time, length time, told coverage, chosen with_choice, hard two_faults, fewer_faults_come_before_fewer_choices_before_a_shorter_run orders_by_faults_then_choices_then_time, what_has_been_looked_at_is_said_in_words describes_the_completed_layers

@@ -94,6 +94,11 @@ impl Attack {
     }
 }
 
+impl AsRef<Cost> for Attack {
+    fn as_ref(&self) -> &Cost {
+        &self.cost
+    }
+}
 fn play(plan: &Plan, faults: &[Fault], taken: &[Taken], until: Option<Time>) -> History {
     let (Recorder { events }, _) = play_for(Recorder::default(), plan, faults, taken, until);
     History { header: plan.header.clone(), events }

@@ -1,5 +1,6 @@
 //! A figure of a scenario along which an envelope is looked for.
 
+use serde::{Deserialize, Serialize};
 use toml_edit::{DocumentMut, Item};
 
 use super::{Outcome, Stretch};
@@ -10,7 +11,8 @@ use crate::time::Span;
 use crate::tr;
 
 /// A figure of a scenario that can be varied.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Axis {
     /// How long a client stops.
     Pause,

@@ -19,15 +19,19 @@ pub use point::point;
 use std::collections::BTreeMap;
 
 use super::{Answer, Search};
+use serde::{Deserialize, Serialize};
 
 /// What one point came to for one property.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Outcome {
     /// Nothing breaks it there; or nothing puts it to the test.
+    #[serde(rename = "holds")]
     Held,
     /// Something breaks it there.
+    #[serde(rename = "broken")]
     Broken,
     /// The search did not come to its end.
+    #[serde(rename = "unknown")]
     Unknown,
 }
 
@@ -47,7 +51,7 @@ pub fn outcomes(search: &Search) -> Vec<Outcome> {
 }
 
 /// Neighbouring points that came out alike for one property. The next stretch begins one unit after it, or where the next sample lies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stretch {
     /// Its first point.
     pub from: u64,

@@ -1,9 +1,11 @@
 //! Estimates and what they are worth: only + - * / and square roots, so that every machine computes the same.
 
+use serde::{Deserialize, Serialize};
 /// An estimated probability with its 95 % interval.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Estimate {
     /// The estimate; `None`: it was never seen, and only a bound is known.
+    #[serde(rename = "estimate")]
     pub probability: Option<f64>,
     /// The lower bound.
     pub low: f64,

@@ -1,10 +1,11 @@
 //! What a search is asked, and what it answers.
 
-use crate::explore::counterexample::Unconfirmed;
 use super::replayer::Judged;
-use crate::explore::{Attack, Cost};
 use crate::check::Property;
+use crate::explore::counterexample::Unconfirmed;
+use crate::explore::{Attack, Cost};
 use crate::history::EndReason;
+use serde::{Deserialize, Serialize};
 
 /// One property in question.
 #[derive(Clone, Debug)]
@@ -21,10 +22,12 @@ pub(super) struct Question {
 }
 
 /// The answer for one property.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Answer<C = Attack> {
     /// It can be broken: so, at the simplest.
-    Broken(Box<Attack>),
+    #[serde(rename = "broken")]
+    Broken(Box<C>),
     /// It holds in every state within the bounds.
     Holds,
     /// In no state was it put to the test.

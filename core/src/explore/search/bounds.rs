@@ -1,175 +1,177 @@
-//! What a search covers, said in sentences.
+//! The bounds of a search, which define the runs that its verdict covers.
 
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::Adversity;
 use crate::choices::Choices;
+use crate::explore::envelope::Axis;
 use crate::history::{Event, Phase, What};
-use crate::i18n::Text;
 use crate::locks::RENEW_EVERY;
-use crate::sim::{Allowance, FaultClass, Lengths, Plan, simulate};
+use crate::sim::{Allowance, FaultClass, Lengths, Plan, ProfileTruncation, simulate};
 use crate::time::Span;
-use crate::tr;
 
-/// How many steps of a run without faults are looked at for a renewal.
-const LONGEST_LOOK: u64 = 2_000;
+/// The number of steps of the fault-free run that are scanned for a renewal.
+const RENEWAL_SCAN_STEPS: u64 = 2_000;
 
-/// The bounds of a search.
-pub(super) fn bounds(plan: &Plan, adversity: Adversity) -> Vec<Text> {
-    let names = Text::list(&plan.names);
-    let mut bounds = vec![tr!(
-        "clients {names}, each with the steps and start of the scenario",
-        "客户端 {names}，步骤与启动时刻同场景",
-        names
-    )];
-    bounds.extend(impatient(plan));
-    bounds.extend(unrenewed(plan));
-    bounds.push(tr!(
-        "every order of simultaneous events of different machines",
-        "不同机器上同时发生的事件，所有先后顺序"
-    ));
-    match adversity {
-        Adversity::Placed(allowance, lengths) => faults(plan, allowance, lengths, &mut bounds),
-        Adversity::Own => {
-            bounds.push(tr!("the scenario's own faults, at their own moments", "场景自己的故障，在场景写明的时刻发生"))
-        }
+/// One limit on the runs that a search explores. See [`Bound::description`] for the precise meaning.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "bound", content = "value", rename_all = "kebab-case")]
+pub enum Bound {
+    /// Only these clients run, with the steps and start times of the scenario.
+    Clients(Vec<String>),
+    /// Simultaneous events on different machines occur in every order.
+    EventOrder,
+    /// Only the scenario's faults are injected.
+    ScriptedFaults,
+    /// No fault is injected.
+    NoFaults,
+    /// Each run has at most these faults.
+    Faults(Allowance),
+    /// Faults start next to events.
+    FaultStarts,
+    /// Faults end, and delayed messages arrive, at a finite set of candidate times.
+    FaultEnds,
+    /// Faults can also outlast all other activity.
+    PermanentFaults,
+    /// A pause suspends the whole process.
+    ProcessPauses,
+    /// Crashed clients do not restart.
+    PermanentCrashes,
+    /// Partitions separate a client from a server.
+    ClientPartitions,
+    /// Clocks jump to lease expiries, or by this amount.
+    ClockSteps(Span),
+    /// Messages are delayed by at most this amount.
+    MaxDelay(Span),
+    /// Faults of this class have a fixed duration or size.
+    FixedDuration(FaultClass, Span),
+    /// Only the ends of latency ranges are tried.
+    LatencyExtremes,
+    /// Only the ends of jitter ranges are tried.
+    JitterExtremes,
+    /// An envelope fixes this parameter at each point.
+    Varied(Axis),
+    /// A client may give up before another client's lease can expire.
+    ShortWait {
+        /// The client's name.
+        client: String,
+        /// Its acquire timeout.
+        wait: Span,
+        /// The shortest TTL in the scenario.
+        ttl: Span,
+    },
+    /// The lock supports renewal, but the fault-free run never renews.
+    NoRenewal,
+    /// The timing profile covers only the start of the fault-free run.
+    ProfileStepsTruncated,
+    /// The timing profile omits some timer durations or lease margins.
+    ProfileTimingsTruncated,
+}
+
+/// Lists the bounds of a search, with the warnings last.
+pub(super) fn bounds(plan: &Plan, faults: Adversity, truncation: ProfileTruncation) -> Vec<Bound> {
+    let mut bounds = vec![Bound::Clients(plan.names.iter().map(ToString::to_string).collect()), Bound::EventOrder];
+    match faults {
+        Adversity::Own => bounds.push(Bound::ScriptedFaults),
+        Adversity::Placed(budget, _) if budget.is_spent() => bounds.push(Bound::NoFaults),
+        Adversity::Placed(budget, durations) => bounds.extend(fault_bounds(plan, budget, durations)),
     }
-    let ranges = std::iter::once(&plan.network.default).chain(plan.network.links.iter().map(|(_, _, link)| link));
-    if ranges.into_iter().any(|link| link.latency_max > link.latency) {
-        bounds.push(tr!(
-            "a message takes the shortest or the longest time of its link",
-            "消息耗时取该链路的最短或最长时间"
-        ));
+    let mut links = std::iter::once(&plan.network.default).chain(plan.network.links.iter().map(|(_, _, link)| link));
+    if links.any(|link| link.latency_max > link.latency) {
+        bounds.push(Bound::LatencyExtremes);
     }
     if plan.params.iter().any(|params| params.jitter > Span::ZERO) {
-        bounds.push(tr!("a retry waits without jitter or with all of it", "重试的随机抖动取零或最大值"));
+        bounds.push(Bound::JitterExtremes);
+    }
+    bounds.extend(short_waits(plan));
+    bounds.extend(is_renewal_unused(plan).then_some(Bound::NoRenewal));
+    if bounds.contains(&Bound::FaultStarts) {
+        bounds.extend(truncation.steps.then_some(Bound::ProfileStepsTruncated));
+        bounds.extend((truncation.waits || truncation.margins).then_some(Bound::ProfileTimingsTruncated));
     }
     bounds
 }
 
-/// Who gives up before a lease that was just given can end: a search does not find then what such a client would do behind its holder's back.
-fn impatient(plan: &Plan) -> impl Iterator<Item = Text> {
-    let lease = plan.params.iter().map(|params| params.ttl).min().unwrap_or_default();
-    let clients = plan.names.iter().zip(&plan.clients);
-    clients.filter_map(move |(name, client)| Some((name, client.worker.wait.filter(|wait| *wait < lease)?))).map(
-        move |(name, wait)| {
-            tr!(
-                "{name} waits for the lock at most {wait}, less than a lease of {lease}: it may be gone before one ends",
-                "{name} 最多等锁 {wait}，短于 {lease} 的租约：可能等不到它到期就走了",
-                name = &**name,
-                wait,
-                lease
-            )
-        },
-    )
+fn fault_bounds(plan: &Plan, budget: Allowance, durations: Lengths) -> Vec<Bound> {
+    use FaultClass::{ClockStep, Crash, Delay, Failover, Partition, Pause, Restart, RestartEmpty};
+    let allows = |class| budget.of(class) > 0;
+    let varies = |class| allows(class) && durations.of(class).is_none();
+    let end_varies = [Pause, Failover, Restart, RestartEmpty, Partition].into_iter().any(varies);
+    let general = [
+        Some(Bound::Faults(budget)),
+        Some(Bound::FaultStarts),
+        (end_varies || varies(Delay)).then_some(Bound::FaultEnds),
+        end_varies.then_some(Bound::PermanentFaults),
+        allows(Pause).then_some(Bound::ProcessPauses),
+        allows(Crash).then_some(Bound::PermanentCrashes),
+        allows(Partition).then_some(Bound::ClientPartitions),
+        varies(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),
+        varies(Delay).then_some(Bound::MaxDelay(plan.max_delay_and_clock_step())),
+    ];
+    let fixed = durations.each().filter(|(class, _)| allows(*class));
+    general.into_iter().flatten().chain(fixed.map(|(class, duration)| Bound::FixedDuration(class, duration))).collect()
 }
 
-/// Where the plain run is over before a lease is renewed: then most of what a renewal can do wrong is not searched.
-fn unrenewed(plan: &Plan) -> Option<Text> {
-    let has = |name: &str| plan.kind.parameters.iter().any(|parameter| parameter.name == name);
-    // Redisson renews what its caller gives no lease.
-    let renews = has(RENEW_EVERY) || has("lease") && plan.params.iter().all(|params| params.span("lease").is_none());
-    let is_renewal = |event: &Event| matches!(event.what, What::Sent { phase: Phase::Renew, .. });
-    let is_renewed = || {
-        let run = simulate(Arc::new(plan.clone()), Choices::scripted(), LONGEST_LOOK);
-        run.is_ok_and(|run| run.history.events.iter().any(is_renewal))
-    };
-    (renews && !is_renewed()).then(|| {
-        tr!(
-            "the plain run is over before a lease is renewed: to search renewals well, let somebody work longer",
-            "普通的一次运行在续期之前就结束了：要充分搜索续期，请让客户端工作更久"
-        )
+fn short_waits(plan: &Plan) -> impl Iterator<Item = Bound> {
+    let ttl = plan.params.iter().map(|params| params.ttl).min().unwrap_or_default();
+    plan.names.iter().zip(&plan.clients).filter_map(move |(name, client)| {
+        let wait = client.worker.wait.filter(|wait| *wait < ttl)?;
+        Some(Bound::ShortWait { client: name.to_string(), wait, ttl })
     })
 }
 
-fn faults(plan: &Plan, allowance: Allowance, lengths: Lengths, bounds: &mut Vec<Text>) {
-    let each: Vec<String> = allowance.each().map(|(class, count)| format!("{}={count}", class.name())).collect();
-    bounds.push(match each.is_empty() {
-        true => tr!("no faults", "没有故障"),
-        false => tr!(
-            "faults: at most {each}, each striking after any milestone, command, reply or execution, or just before anything that happens to its machine",
-            "故障：最多 {each}，可发生在任一里程碑、命令、回复或执行之后，或其机器上任何事情发生之前",
-            each = Text::list(&each)
-        ),
-    });
-    let far = Span(plan.params.iter().map(|params| params.ttl.0).max().unwrap_or(0).saturating_mul(2));
-    let lasts =
-        [FaultClass::Pause, FaultClass::Failover, FaultClass::Restart, FaultClass::RestartEmpty, FaultClass::Partition];
-    let open = |class: FaultClass| allowance.of(class) > 0 && lengths.of(class).is_none();
-    let (any_lasts, any_is_late) = (lasts.iter().any(|class| open(*class)), open(FaultClass::Delay));
-    if any_lasts || any_is_late {
-        bounds.push(tr!(
-            "what lasts ends, and what is late comes, 1 µs after, or exactly at, each later instant at which something happens (where clients only ask again and again: the first times); 1 µs before a lease ends; or where what a client then waits for comes 1 µs before or after that or what another client waits for",
-            "持续的故障结束、延迟的消息到达于：之后每个有事发生的时刻或其后 1 微秒（客户端只是反复询问时，只取前几次）；租约到期前 1 微秒；或使客户端随后等待的时刻恰在租约到期、或另一客户端等待的时刻前后 1 微秒的时刻"
-        ));
-    }
-    if any_lasts {
-        bounds.push(tr!(
-            "a fault that lasts can also end 1 ms after everything, or never",
-            "持续的故障也可在一切结束后 1 毫秒才结束，或永不结束"
-        ));
-    }
-    if allowance.of(FaultClass::Crash) > 0 {
-        bounds.push(tr!("a client that crashes does not come back", "崩溃的客户端不再回来"));
-    }
-    if open(FaultClass::ClockStep) {
-        bounds.push(tr!(
-            "a clock steps to 1 ms before, exactly to, or 1 ms past each pending end of a lease, or by {far} forward or back",
-            "时钟跳到每个租约到期前 1 毫秒、恰好到期、或到期后 1 毫秒，或前后各跳 {far}",
-            far
-        ));
-    }
-    if any_is_late {
-        bounds.push(tr!("a delayed message is at most {far} late", "延迟的消息最多晚 {far}", far));
-    }
-    for (class, length) in lengths.each().filter(|(class, _)| allowance.of(*class) > 0) {
-        let name = class.name();
-        bounds.push(match class {
-            FaultClass::ClockStep => {
-                tr!("{name}: by {length}, forward or back", "{name}：前后各跳 {length}", name, length)
-            }
-            _ => tr!("{name}: just {length}", "{name}：恰好 {length}", name, length),
-        });
-    }
+fn is_renewal_unused(plan: &Plan) -> bool {
+    let has = |name: &str| plan.kind.parameters.iter().any(|parameter| parameter.name == name);
+    // Redisson starts its watchdog only if the caller passes no lease time.
+    let renews = has(RENEW_EVERY) || has("lease") && plan.params.iter().all(|params| params.span("lease").is_none());
+    let is_renewal = |event: &Event| matches!(event.what, What::Sent { phase: Phase::Renew, .. });
+    renews
+        && !simulate(Arc::new(plan.clone()), Choices::scripted(), RENEWAL_SCAN_STEPS)
+            .is_ok_and(|run| run.history.events.iter().any(is_renewal))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::explore::Search;
     use crate::scenario::{Scenario, library, set};
 
-    /// The bounds of a search of `expiry/gc-pause` in which each client waits so long.
-    fn told(wait: Option<Span>) -> Vec<Text> {
-        let text = library::find("expiry/gc-pause").expect("it is shipped").text;
-        let mut scenario = Scenario::parse("a pause", text).expect("it is right");
-        scenario.clients.iter_mut().for_each(|client| client.wait = wait);
-        let lock = crate::locks::find("token-lua").expect("it is shipped");
-        bounds(&Plan::new(&scenario, lock).expect("it can be told"), Adversity::Own)
+    fn gc_pause(setting: &str) -> Scenario {
+        let text = set(library::find("expiry/gc-pause").unwrap().text, setting).unwrap();
+        Scenario::parse("gc-pause", &text).unwrap()
+    }
+
+    fn search_bounds(scenario: &Scenario, lock: &str) -> Vec<Bound> {
+        let budget = Allowance::default().with(FaultClass::Pause, 1);
+        Search::new(scenario, crate::locks::find(lock).unwrap(), budget, &[]).unwrap().bounds()
     }
 
     #[test]
-    fn who_gives_up_before_a_lease_can_end_is_named() {
-        let impatient = |wait| told(wait).iter().filter(|bound| bound.en.contains("less than a lease of")).count();
-        assert_eq!(impatient(Some(Span::from_secs(3))), 2);
-        assert_eq!(impatient(Some(Span::from_secs(10))), 0);
-        assert_eq!(impatient(None), 0);
+    fn warns_about_acquire_timeouts_below_the_ttl() {
+        for (wait, warnings) in [(Some(3), 2), (Some(10), 0), (None, 0)] {
+            let mut scenario = gc_pause("ttl=10s");
+            scenario.clients.iter_mut().for_each(|client| client.wait = wait.map(Span::from_secs));
+            let bounds = search_bounds(&scenario, "token-lua");
+            assert_eq!(bounds.iter().filter(|bound| matches!(bound, Bound::ShortWait { .. })).count(), warnings);
+        }
     }
 
     #[test]
-    fn a_renewal_that_only_a_fault_brings_is_named() {
-        let is_told = |lock: &str, work: Span| {
-            let text = library::find("expiry/gc-pause").expect("it is shipped").text;
-            let text = set(text, &format!("A.work={work}")).expect("it works");
-            let mut scenario = Scenario::parse("a pause", &text).expect("it is right");
-            scenario.faults.clear();
-            let lock = crate::locks::find(lock).expect("it is shipped");
-            let plan = Plan::new(&scenario, lock).expect("it can be told");
-            bounds(&plan, Adversity::Own).iter().any(|bound| bound.en.contains("before a lease is renewed"))
-        };
-        assert!(is_told("watchdog", Span::from_secs(3)));
-        assert!(!is_told("watchdog", Span::from_secs(4)));
-        assert!(!is_told("token-lua", Span::from_secs(3)));
-        assert!(is_told("redisson", Span::from_secs(3)));
-        assert!(!is_told("redisson", Span::from_secs(12)));
+    fn warns_if_the_fault_free_run_never_renews() {
+        let warns = |lock, setting| search_bounds(&gc_pause(setting), lock).contains(&Bound::NoRenewal);
+        assert!(warns("watchdog", "A.work=3s"));
+        assert!(!warns("watchdog", "A.work=4s"));
+        assert!(!warns("token-lua", "A.work=3s"));
+        assert!(warns("redisson", "A.work=3s"));
+        assert!(!warns("redisson", "A.work=12s"));
+    }
+
+    #[test]
+    fn warns_if_the_timing_profile_is_truncated() {
+        let warns = |setting| search_bounds(&gc_pause(setting), "token-lua").contains(&Bound::ProfileStepsTruncated);
+        assert!(warns("retry=1ms"));
+        assert!(!warns("retry=1s"));
     }
 }

@@ -10,25 +10,27 @@ mod summary;
 mod visited;
 
 pub use answer::Answer;
+pub use bounds::Bound;
 pub use summary::{PARTS, Summary};
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use frontier::{Frontier, Stretch, Trail, Turn};
-use crate::explore::sink::{Onlooker, Watch};
-use answer::Question;
-use replayer::{Judged, Place, Run, Runs, Walker, step};
-use state::State;
-use visited::Visited;
 use super::{Attack, Cost};
 use crate::check::{Judge, Property};
 use crate::choices::{Asked, ChoiceLabel, Choices};
+use crate::explore::sink::{Onlooker, Watch};
 use crate::history::{EndReason, Event, What};
-use crate::i18n::Text;
 use crate::locks::Kind;
 use crate::scenario::Scenario;
-use crate::sim::{Allowance, Habits, Lengths, Model, NotApplicable, Plan, Progress as Stride, World, patience};
+use crate::sim::{
+    Allowance, Habits, Lengths, Model, NotApplicable, Plan, ProfileTruncation, Progress as Stride, World, patience,
+};
+use answer::Question;
+use frontier::{Frontier, Stretch, Trail, Turn};
+use replayer::{Judged, Place, Run, Runs, Walker, step};
+use state::State;
+use visited::Visited;
 
 /// A search over every order of simultaneous events and every placement of some faults.
 #[derive(Clone, Debug)]
@@ -36,6 +38,7 @@ pub struct Search {
     plan: Arc<Plan>,
     adversity: Adversity,
     reductions: Reductions,
+    truncation: ProfileTruncation,
     runs: Runs,
     walker: Walker,
     /// Turns that have not been taken.
@@ -79,9 +82,6 @@ pub enum Progress {
     /// Every question is answered.
     Over,
 }
-
-/// What a search searches, said in sentences.
-pub type Bounds = Vec<Text>;
 
 /// How many steps a run is followed before others of its layer; then twice as many, and so on.
 const LONGEST_RUN: u32 = 256;
@@ -148,6 +148,7 @@ impl Search {
         let Ok(mut world) =
             World::new(plan.clone(), Model::new(plan.clone()), Onlooker::new(judge), Choices::enumerated());
         let habits = Habits::of(&plan)?;
+        let truncation = habits.truncation();
         if let Adversity::Placed(allowance, lengths) = adversity {
             world.beset(allowance, lengths, if reductions == Reductions::On { habits } else { habits.patient() });
         }
@@ -156,6 +157,7 @@ impl Search {
             plan,
             adversity,
             reductions,
+            truncation,
             runs: Runs::default(),
             walker: Walker::new(world.clone()),
             frontier: Frontier::new(),
@@ -268,8 +270,8 @@ impl Search {
     }
 
     /// What the search covers, sentence by sentence: an answer "holds" means these, and nothing beyond.
-    pub fn bounds(&self) -> Bounds {
-        bounds::bounds(&self.plan, self.adversity)
+    pub fn bounds(&self) -> Vec<Bound> {
+        bounds::bounds(&self.plan, self.adversity, self.truncation)
     }
 
     /// Settles the questions to which nothing that waits can give a simpler answer; with the last one, the search is over.

@@ -1,0 +1,86 @@
+//! Turns a counterexample into an ordinary run with a replay code.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Error, LoadedScenario, Outcome, RunResult, RunSpec, ScenarioSource};
+use crate::check::Property;
+use crate::choices::Taken;
+use crate::explore::{Attack, Cost};
+use crate::locks::Kind;
+use crate::replay::{Address, Change, ChoicesAddress};
+use crate::scenario::Scenario;
+use crate::sim::Plan;
+
+/// A counterexample that has been replayed and checked as an ordinary run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CounterexampleReport {
+    /// The faults as a TOML array, suitable for `--set fault=...`.
+    pub faults: String,
+    /// The number of faults and non-default choices, and the time at which the violation begins.
+    pub cost: Cost,
+    /// Whether the violation corrupts data in this run.
+    pub corrupts_data: bool,
+    /// The code that reproduces the run.
+    pub replay_code: Address,
+}
+
+impl CounterexampleReport {
+    /// Replays the run to obtain its history. `source` is needed for scenarios too large for a replay code.
+    ///
+    /// # Errors
+    /// Fails if the replay code does not describe a valid run.
+    pub fn replay(&self, source: &ScenarioSource) -> Result<RunResult, Error> {
+        let (spec, _) = RunSpec::from_replay_code::<Error>(&self.replay_code, |_| Ok(source.clone()))?;
+        super::run(&spec)
+    }
+}
+
+/// A counterexample expressed as scenario overrides.
+///
+/// Shard files store this form, so the scenario parser validates their faults when they are merged.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Witness {
+    cost: Cost,
+    /// The first override sets the faults.
+    pub overrides: Vec<Change>,
+    pub choices: ChoicesAddress,
+}
+
+impl Witness {
+    pub fn new(counterexample: &Attack, plan: &Plan, scenario: &Scenario) -> Witness {
+        let settings = counterexample.settings(plan, scenario);
+        Witness {
+            cost: counterexample.cost,
+            overrides: settings.into_iter().map(|(key, value)| Change { key, value }).collect(),
+            choices: recorded_choices(counterexample.taken.clone()),
+        }
+    }
+
+    pub fn report(
+        &self,
+        property: Property,
+        loaded: &LoadedScenario,
+        lock: &Kind,
+    ) -> Result<CounterexampleReport, Error> {
+        match loaded.with_overrides(self.overrides.clone(), lock)?.run(lock, self.choices.clone())?.outcome {
+            Outcome::Checked(run) => Ok(CounterexampleReport {
+                faults: self.overrides.first().map(|faults| faults.value.clone()).unwrap_or_default(),
+                cost: self.cost,
+                corrupts_data: run.report.harm(&run.history).contains(&property),
+                replay_code: run.replay_code.expect("a simulated run has a replay code"),
+            }),
+            Outcome::NotApplicable { reason, .. } => Err(Error::new(reason)),
+        }
+    }
+}
+
+impl AsRef<Cost> for Witness {
+    fn as_ref(&self) -> &Cost {
+        &self.cost
+    }
+}
+
+/// Normalizes an empty list of non-default choices to the default choices.
+pub(super) fn recorded_choices(choices: Vec<Taken>) -> ChoicesAddress {
+    if choices.is_empty() { ChoicesAddress::Defaults } else { ChoicesAddress::Taken(choices) }
+}

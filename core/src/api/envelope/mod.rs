@@ -1,0 +1,147 @@
+//! Finds the parameter values at which a verdict changes.
+//!
+//! Each task is a full search at one point. The first batch covers the initial grid, and later batches bisect between
+//! neighbors with different verdicts.
+
+mod messages;
+mod report;
+mod request;
+
+pub use report::{AxisValue, EnvelopeReport, EnvelopeRow, PropertyIntervals, Threshold};
+pub use request::{EnvelopeFaults, EnvelopeRequest, SecondAxis};
+
+use std::collections::BTreeMap;
+
+use super::explore::advance_until;
+use super::{Checkpoint, Error, Job, Step, StopReason};
+use crate::explore::envelope::{Envelope, Outcome, critical};
+use crate::explore::{Answer, Bound, lengths_of};
+use request::Sweep;
+
+/// The [`Job::time_divisor`] of each attempt at a point.
+///
+/// Points differ in cost by orders of magnitude. One that times out is retried with more time after the cheap ones.
+const TIME_DIVISORS: [u32; 3] = [128, 16, 2];
+
+/// A parameter sweep. Its unit of work is a point.
+#[derive(Debug)]
+pub struct EnvelopeJob {
+    sweep: Sweep,
+    range: (u64, u64),
+    bounds: Vec<Bound>,
+    rows: Vec<Row>,
+    retries: Vec<PointTask>,
+    stopped: Option<StopReason>,
+    error: Option<Error>,
+}
+
+/// The state of the sweep for one value of the second parameter.
+#[derive(Debug)]
+struct Row {
+    against: Option<AxisValue>,
+    envelope: Envelope,
+    /// The answer for each property at each searched value.
+    answers: BTreeMap<u64, Vec<Answer>>,
+}
+
+/// The search at one point.
+#[derive(Clone, Copy, Debug)]
+pub struct PointTask {
+    row: usize,
+    value: u64,
+    attempt: usize,
+}
+
+/// The output of a [`PointTask`].
+#[derive(Debug)]
+pub struct PointOutput {
+    task: PointTask,
+    answers: Vec<Answer>,
+    stopped: Option<StopReason>,
+}
+
+impl EnvelopeJob {
+    /// Prepares a sweep.
+    ///
+    /// # Errors
+    /// Fails if the spec or a range is invalid, or if a parameter does not apply to the scenario.
+    pub fn new(request: &EnvelopeRequest) -> Result<EnvelopeJob, Error> {
+        let sweep = Sweep::new(request)?;
+        let (from, to, step) = sweep.grid(request)?;
+        let resolution = sweep.resolution(sweep.axis);
+        let mut rows = Vec::new();
+        for against in sweep.rows(request.against)? {
+            // Reject out-of-range values before spending time on any search.
+            sweep.search_at(against, from)?;
+            sweep.search_at(against, to)?;
+            let (loaded, search) = sweep.search(against.as_slice())?;
+            let candidates = critical(search.plan(), lengths_of(&loaded.scenario));
+            let envelope = Envelope::new(from, to, step, resolution, &candidates);
+            rows.push(Row { against, envelope, answers: BTreeMap::new() });
+        }
+        let bounds = sweep.bounds(from)?;
+        Ok(EnvelopeJob { sweep, range: (from, to), bounds, rows, retries: Vec::new(), stopped: None, error: None })
+    }
+
+    fn record_point(&mut self, PointOutput { task, mut answers, stopped }: PointOutput) {
+        let row = &mut self.rows[task.row];
+        // A retry can be stopped sooner than the previous attempt.
+        for (answer, previous) in answers.iter_mut().zip(row.answers.remove(&task.value).unwrap_or_default()) {
+            if *answer == Answer::Unknown {
+                *answer = previous;
+            }
+        }
+        row.envelope.settle(task.value, answers.iter().map(Outcome::from).collect());
+        row.answers.insert(task.value, answers);
+        if stopped == Some(StopReason::Time) && task.attempt + 1 < TIME_DIVISORS.len() {
+            self.retries.push(PointTask { attempt: task.attempt + 1, ..task });
+        } else {
+            self.stopped = stopped.or(self.stopped);
+        }
+    }
+}
+
+impl Job for EnvelopeJob {
+    type Task = PointTask;
+    type Output = Result<PointOutput, Error>;
+    type Report = EnvelopeReport;
+
+    fn next_batch(&mut self) -> Vec<PointTask> {
+        if self.error.is_some() {
+            return Vec::new();
+        }
+        let mut tasks = Vec::new();
+        for (row, Row { envelope, .. }) in self.rows.iter().enumerate() {
+            tasks.extend(envelope.pending().into_iter().map(|value| PointTask { row, value, attempt: 0 }));
+        }
+        if tasks.is_empty() {
+            let attempt = self.retries.iter().map(|task| task.attempt).min();
+            tasks.extend(self.retries.extract_if(.., |task| Some(task.attempt) == attempt));
+        }
+        tasks
+    }
+
+    fn execute(&self, task: PointTask, checkpoint: Checkpoint<'_>) -> Self::Output {
+        if let stopped @ Some(_) = checkpoint(Step::new(u64::from(task.attempt == 0))) {
+            return Ok(PointOutput { task, answers: vec![Answer::Unknown; self.sweep.properties.len()], stopped });
+        }
+        let (_, mut search) = self.sweep.search_at(self.rows[task.row].against, task.value)?;
+        let stopped = advance_until(&mut search, u64::MAX, &mut |step| checkpoint(Step { work: 0, ..step }));
+        Ok(PointOutput { task, answers: search.answers().map(|(_, answer)| answer).collect(), stopped })
+    }
+
+    fn record(&mut self, output: Self::Output) {
+        match output {
+            Ok(point) => self.record_point(point),
+            Err(error) => self.error = Some(error),
+        }
+    }
+
+    fn report(&self) -> Result<EnvelopeReport, Error> {
+        self.error.clone().map_or_else(|| EnvelopeReport::new(self), Err)
+    }
+
+    fn time_divisor(&self, task: &PointTask) -> u32 {
+        TIME_DIVISORS[task.attempt]
+    }
+}

@@ -1,0 +1,137 @@
+//! The result of an envelope.
+
+use serde::{Deserialize, Serialize};
+
+use super::{EnvelopeJob, Row, Sweep};
+use crate::api::counterexample::Witness;
+use crate::api::{CounterexampleReport, Error, StopReason};
+use crate::check::Property;
+use crate::explore::envelope::{Axis, Outcome, Stretch};
+use crate::explore::{Answer, Bound};
+use crate::i18n::Text;
+use crate::time::Span;
+
+/// The verdicts along a parameter. Values are in microseconds, or in ppm for drift.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EnvelopeReport {
+    /// The scenario's name.
+    pub scenario: String,
+    /// The scenario's title.
+    pub title: Text,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The scenario's TTL, before any parameter is varied.
+    pub ttl: Span,
+    /// The varied parameter.
+    pub axis: Axis,
+    /// The lowest value.
+    pub from: u64,
+    /// The highest value.
+    pub to: u64,
+    /// The number of points with a verdict for every property.
+    pub points: u64,
+    /// One row for each value of the second parameter, or a single row if there is none.
+    pub rows: Vec<EnvelopeRow>,
+    /// The first violation of each property, in the row that matches the scenario or else in the first row.
+    pub thresholds: Vec<Threshold>,
+    /// The bounds of the search at each point.
+    pub bounds: Vec<Bound>,
+    /// The reason why some point was stopped early, if any was.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<StopReason>,
+}
+
+/// A parameter with a fixed value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AxisValue {
+    /// The parameter.
+    pub axis: Axis,
+    /// The value in microseconds, or in ppm for drift.
+    pub value: u64,
+}
+
+/// One sweep over the range.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EnvelopeRow {
+    /// The value of the second parameter, if any.
+    pub against: Option<AxisValue>,
+    /// The results, in the order of the request.
+    pub properties: Vec<PropertyIntervals>,
+}
+
+/// The verdicts of one property over the range.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PropertyIntervals {
+    /// The checked property.
+    pub property: Property,
+    /// The intervals with a constant verdict, in increasing order.
+    pub intervals: Vec<Stretch>,
+}
+
+/// The lowest value at which a property is violated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Threshold {
+    /// The violated property.
+    pub property: Property,
+    /// The value of the varied parameter.
+    pub value: u64,
+    /// The value of the second parameter, if any.
+    pub against: Option<AxisValue>,
+    /// The cheapest counterexample found at this point.
+    pub counterexample: CounterexampleReport,
+}
+
+impl EnvelopeReport {
+    pub(super) fn new(job: &EnvelopeJob) -> Result<EnvelopeReport, Error> {
+        let sweep = &job.sweep;
+        let scenario = &sweep.loaded.scenario;
+        let rows = job.rows.iter().map(|row| {
+            let result = |(index, &property)| PropertyIntervals { property, intervals: row.envelope.stretches(index) };
+            EnvelopeRow { against: row.against, properties: sweep.properties.iter().enumerate().map(result).collect() }
+        });
+        let matches_scenario = |fixed: AxisValue| fixed.axis.own_value(scenario) == Some(fixed.value);
+        let main_row = job.rows.iter().find(|row| row.against.is_some_and(matches_scenario)).unwrap_or(&job.rows[0]);
+        Ok(EnvelopeReport {
+            scenario: scenario.name.to_string(),
+            title: scenario.title.clone(),
+            lock: sweep.lock.name.to_string(),
+            ttl: scenario.lock.ttl,
+            axis: sweep.axis,
+            from: job.range.0,
+            to: job.range.1,
+            points: job.rows.iter().map(|row| row.envelope.decided() as u64).sum(),
+            rows: rows.collect(),
+            thresholds: thresholds(sweep, main_row)?,
+            bounds: job.bounds.clone(),
+            stopped: job.stopped,
+        })
+    }
+
+    /// Returns the results of all rows, grouped by property.
+    pub fn by_property(&self) -> impl Iterator<Item = (Option<AxisValue>, &PropertyIntervals)> {
+        let count = self.rows.first().map_or(0, |row| row.properties.len());
+        (0..count).flat_map(|index| self.rows.iter().map(move |row| (row.against, &row.properties[index])))
+    }
+
+    /// Returns whether every interval has a known verdict.
+    pub fn is_complete(&self) -> bool {
+        self.by_property()
+            .flat_map(|(_, result)| &result.intervals)
+            .all(|interval| interval.outcome != Outcome::Unknown)
+    }
+}
+
+fn thresholds(sweep: &Sweep, row: &Row) -> Result<Vec<Threshold>, Error> {
+    let mut thresholds = Vec::new();
+    for (index, &property) in sweep.properties.iter().enumerate() {
+        for (&value, answers) in &row.answers {
+            let Answer::Broken(found) = &answers[index] else { continue };
+            let (loaded, search) = sweep.search_at(row.against, value)?;
+            let witness = Witness::new(found, search.plan(), &loaded.scenario);
+            let counterexample = witness.report(property, &loaded, &sweep.lock)?;
+            thresholds.push(Threshold { property, value, against: row.against, counterexample });
+            break;
+        }
+    }
+    Ok(thresholds)
+}

@@ -1,0 +1,169 @@
+//! The inputs of an envelope, with their validation and defaults.
+
+use serde::{Deserialize, Serialize};
+
+use super::{AxisValue, messages};
+use crate::api::{Error, LoadedScenario, RunSpec, properties};
+use crate::check::Property;
+use crate::explore::envelope::{Axis, point};
+use crate::explore::{Adversity, Bound, Search, allowance_of, lengths_of};
+use crate::locks::Kind;
+use crate::replay::Change;
+use crate::sim::{Allowance, Plan};
+
+const MAX_GRID_POINTS: u64 = 10_000;
+
+/// A request to find the thresholds along a parameter. Values are in microseconds, or in ppm for drift.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EnvelopeRequest {
+    /// The scenario and lock. The spec's choices are ignored.
+    pub spec: RunSpec,
+    /// The parameter to vary.
+    pub axis: Axis,
+    /// The lowest value. The default depends on the axis and the TTL.
+    pub from: Option<u64>,
+    /// The highest value. The default depends on the axis and the TTL.
+    pub to: Option<u64>,
+    /// The spacing of the initial grid. Defaults to 1/16 of the range.
+    pub step: Option<u64>,
+    /// A second parameter. The sweep is repeated for each of its values.
+    pub against: Option<SecondAxis>,
+    /// The faults to inject at each point.
+    pub faults: EnvelopeFaults,
+    /// The properties to check, or [`Property::USUAL`] if empty.
+    pub properties: Vec<Property>,
+}
+
+/// The second parameter of a two-dimensional envelope.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SecondAxis {
+    /// The parameter.
+    pub axis: Axis,
+    /// The inclusive range. Defaults to the axis's default range plus the scenario's own value.
+    pub range: Option<(u64, u64)>,
+    /// The number of evenly spaced values, clamped to `2..=100`.
+    pub rows: u64,
+}
+
+/// The faults that an envelope injects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum EnvelopeFaults {
+    /// One fault of the varied class or, if the axis is not a fault, the kinds and counts of the scenario's faults.
+    Default,
+    /// An explicit budget, which must include the varied class.
+    Budget(Allowance),
+    /// The scenario's faults at their scripted times.
+    Scripted,
+}
+
+impl EnvelopeRequest {
+    /// Creates a request with the default options.
+    pub fn new(spec: RunSpec, axis: Axis) -> EnvelopeRequest {
+        let faults = EnvelopeFaults::Default;
+        EnvelopeRequest { spec, axis, from: None, to: None, step: None, against: None, faults, properties: Vec::new() }
+    }
+}
+
+impl SecondAxis {
+    /// The default for [`SecondAxis::rows`].
+    pub const DEFAULT_ROWS: u64 = 9;
+
+    /// Creates a second axis with the default values.
+    pub fn new(axis: Axis) -> SecondAxis {
+        SecondAxis { axis, range: None, rows: Self::DEFAULT_ROWS }
+    }
+}
+
+/// A validated request, from which the search at any point can be built.
+#[derive(Debug)]
+pub(super) struct Sweep {
+    pub loaded: LoadedScenario,
+    pub lock: Kind,
+    pub axis: Axis,
+    pub properties: Vec<Property>,
+    plan: Plan,
+    faults: Adversity,
+}
+
+impl Sweep {
+    pub fn new(request: &EnvelopeRequest) -> Result<Sweep, Error> {
+        let (loaded, lock) = request.spec.load()?;
+        let searched = |budget| Adversity::Placed(budget, lengths_of(&loaded.scenario));
+        let faults = match (request.faults, request.axis.class()) {
+            (EnvelopeFaults::Scripted, _) => Adversity::Own,
+            (EnvelopeFaults::Default, Some(class)) => searched(Allowance::default().with(class, 1)),
+            (EnvelopeFaults::Default, None) => searched(allowance_of(&loaded.scenario)?),
+            (EnvelopeFaults::Budget(budget), Some(class)) if budget.of(class) == 0 => {
+                return Err(messages::class_not_in_budget(class.name()));
+            }
+            (EnvelopeFaults::Budget(budget), _) => searched(budget),
+        };
+        let plan = Plan::new(&loaded.scenario, &lock)?;
+        let properties = properties::select(&request.properties, &Property::USUAL);
+        Ok(Sweep { loaded, lock, axis: request.axis, properties, plan, faults })
+    }
+
+    /// Returns the initial grid as `(from, to, step)`.
+    pub fn grid(&self, request: &EnvelopeRequest) -> Result<(u64, u64, u64), Error> {
+        let (default_from, default_to) = self.axis.usual_range(&self.plan);
+        let from = request.from.unwrap_or_else(|| default_from.next_multiple_of(self.resolution(self.axis)));
+        let to = request.to.unwrap_or(default_to);
+        let width = range_width(from, to)?;
+        let step = request.step.unwrap_or((width / 16).max(1));
+        if step == 0 || width / step > MAX_GRID_POINTS {
+            return Err(messages::too_many_points(MAX_GRID_POINTS));
+        }
+        Ok((from, to, step))
+    }
+
+    /// Returns the value of the second parameter for each row, or a single `None` if there is no such parameter.
+    pub fn rows(&self, second: Option<SecondAxis>) -> Result<Vec<Option<AxisValue>>, Error> {
+        let Some(SecondAxis { axis, range, rows }) = second else { return Ok(vec![None]) };
+        if axis == self.axis {
+            return Err(messages::same_axis());
+        }
+        let (from, to) = range.unwrap_or_else(|| axis.usual_range(&self.plan));
+        let rows = rows.clamp(2, 100);
+        let step = range_width(from, to)? / (rows - 1);
+        let resolution = self.resolution(axis);
+        let mut values: Vec<u64> =
+            (0..rows).map(|row| ((from + step * row) / resolution * resolution).max(from)).collect();
+        if range.is_none() {
+            values.extend(axis.own_value(&self.loaded.scenario));
+        }
+        values.sort_unstable();
+        values.dedup();
+        Ok(values.into_iter().map(|value| Some(AxisValue { axis, value })).collect())
+    }
+
+    pub fn resolution(&self, axis: Axis) -> u64 {
+        axis.unit_in(&self.loaded.scenario, |value| self.search(&[AxisValue { axis, value }]).is_ok())
+    }
+
+    /// Returns the bounds of the search at `value`, with the varied parameter left open.
+    pub fn bounds(&self, value: u64) -> Result<Vec<Bound>, Error> {
+        let mut bounds = self.search_at(None, value)?.1.bounds();
+        bounds.retain(|bound| !matches!(bound, Bound::FixedDuration(class, _) if Some(*class) == self.axis.class()));
+        bounds.push(Bound::Varied(self.axis));
+        Ok(bounds)
+    }
+
+    /// Builds the scenario and the search for one point of a row.
+    pub fn search_at(&self, row: Option<AxisValue>, value: u64) -> Result<(LoadedScenario, Search), Error> {
+        self.search(&[row.as_slice(), &[AxisValue { axis: self.axis, value }]].concat())
+    }
+
+    /// Builds the scenario and the search with the given parameters fixed.
+    pub fn search(&self, values: &[AxisValue]) -> Result<(LoadedScenario, Search), Error> {
+        let values: Vec<_> = values.iter().map(|fixed| (fixed.axis, fixed.value)).collect();
+        let (faults, settings) = point(&values, self.faults, &self.loaded.scenario, self.loaded.text(), &self.plan)?;
+        let overrides = settings.into_iter().map(|(key, value)| Change { key, value });
+        let loaded = self.loaded.with_overrides(overrides, &self.lock)?;
+        let search = Search::against(&loaded.scenario, &self.lock, faults, &self.properties)?;
+        Ok((loaded, search))
+    }
+}
+
+fn range_width(from: u64, to: u64) -> Result<u64, Error> {
+    if from < to { Ok(to - from) } else { Err(messages::empty_range()) }
+}

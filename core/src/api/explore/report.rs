@@ -1,0 +1,135 @@
+//! Ranks the counterexamples of a search and derives its overall verdict.
+
+use serde::{Deserialize, Serialize};
+
+use super::ExploreJob;
+use crate::api::counterexample::Witness;
+use crate::api::{CounterexampleReport, Error, StopReason};
+use crate::check::{Property, RunVerdict};
+use crate::explore::{Answer, Bound, Cost, Summary};
+use crate::history::Guard;
+use crate::i18n::Text;
+
+/// The result of searching one scenario with one lock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExploreReport {
+    /// The scenario's name.
+    pub scenario: String,
+    /// The scenario's title.
+    pub title: Text,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The verdict over all requested properties.
+    pub verdict: SearchVerdict,
+    /// The verdict refined by the effect on the data. "Data safe" covers all runs within the bounds.
+    pub conclusion: RunVerdict,
+    /// Whether a client acquired the lock in any run, or no client needs it.
+    pub lock_acquired: bool,
+    /// The number of states visited. A state that several parts reach counts once per part.
+    pub states: u64,
+    /// The number of unexplored frontier entries, which is zero for a complete search.
+    pub frontier: u64,
+    /// The last cost layer. All cheaper layers were explored completely.
+    pub reached: Cost,
+    /// The reason why the search stopped early, if it did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<StopReason>,
+    /// The limits of the verdict.
+    pub bounds: Vec<Bound>,
+    /// Violations that corrupt data, then other violations, each by increasing cost, then the remaining properties.
+    pub properties: Vec<PropertyResult>,
+}
+
+/// The result for one property.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PropertyResult {
+    /// The checked property.
+    pub property: Property,
+    /// Its verdict.
+    pub answer: SearchVerdict,
+    /// The cheapest counterexample found, if the property is violated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub counterexample: Option<CounterexampleReport>,
+}
+
+/// The verdict of a search. When verdicts are combined, the greatest wins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SearchVerdict {
+    /// No run exercised the property.
+    NotApplicable,
+    /// No run within the bounds violates the property.
+    Holds,
+    /// The search stopped early or could not confirm a violation.
+    Unknown,
+    /// A counterexample exists.
+    #[serde(rename = "broken")]
+    Violated,
+}
+
+impl ExploreReport {
+    pub(super) fn new(job: &ExploreJob, summary: Summary<Witness>, stopped: Option<StopReason>) -> Result<Self, Error> {
+        let mut properties = Vec::new();
+        for (property, answer) in summary.answers {
+            let (answer, witness) = match answer {
+                Answer::Broken(witness) => (SearchVerdict::Violated, Some(witness)),
+                Answer::Holds => (SearchVerdict::Holds, None),
+                Answer::NotApplicable => (SearchVerdict::NotApplicable, None),
+                Answer::Unknown => (SearchVerdict::Unknown, None),
+            };
+            let counterexample = witness.map(|witness| witness.report(property, &job.loaded, &job.lock)).transpose()?;
+            properties.push(PropertyResult { property, answer, counterexample });
+        }
+        properties.sort_by_key(|result| {
+            let rank = result.counterexample.as_ref().map(|example| (!example.corrupts_data, example.cost));
+            (rank.is_none(), rank)
+        });
+        let verdict = properties.iter().map(|result| result.answer).max().unwrap_or(SearchVerdict::NotApplicable);
+        Ok(ExploreReport {
+            scenario: job.loaded.scenario.name.to_string(),
+            title: job.loaded.scenario.title.clone(),
+            lock: job.lock.name.to_string(),
+            verdict,
+            conclusion: match verdict {
+                SearchVerdict::NotApplicable => RunVerdict::NotTested,
+                SearchVerdict::Holds => RunVerdict::NoViolations,
+                SearchVerdict::Unknown => RunVerdict::Unknown,
+                SearchVerdict::Violated => effect_on_data(&properties, job.root.plan().header.resource.guard),
+            },
+            lock_acquired: summary.is_ever_got,
+            states: summary.states,
+            frontier: summary.waiting,
+            reached: summary.reached,
+            stopped,
+            bounds: job.bounds(),
+            properties,
+        })
+    }
+
+    /// Returns the properties that have the given verdict.
+    pub fn properties_with(&self, verdict: SearchVerdict) -> Vec<Property> {
+        self.properties.iter().filter(|result| result.answer == verdict).map(|result| result.property).collect()
+    }
+
+    /// Returns the counterexamples, most important first.
+    pub fn counterexamples(&self) -> impl Iterator<Item = (Property, &CounterexampleReport)> {
+        self.properties.iter().filter_map(|result| Some((result.property, result.counterexample.as_ref()?)))
+    }
+}
+
+/// Classifies a search that found a violation.
+///
+/// A harmless counterexample says nothing about other runs, so "data safe" requires a verdict on every data property.
+fn effect_on_data(results: &[PropertyResult], guard: Guard) -> RunVerdict {
+    if results.iter().flat_map(|result| &result.counterexample).any(|example| example.corrupts_data) {
+        return RunVerdict::DataCorrupted;
+    }
+    let data_verdict = |property| match results.iter().find(|result| result.property == property) {
+        // A version check makes every accepted stale write harmless.
+        _ if property == Property::NoStaleWrite && guard == Guard::Version => SearchVerdict::NotApplicable,
+        Some(result) => result.answer,
+        None => SearchVerdict::Unknown,
+    };
+    let is_safe = Property::OF_DATA.into_iter().map(data_verdict).max() == Some(SearchVerdict::Holds);
+    if is_safe { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
+}

@@ -1,0 +1,68 @@
+//! The inputs of a search.
+
+use serde::{Deserialize, Serialize};
+
+use super::messages;
+use crate::api::{Error, LoadedScenario, RunSpec, properties};
+use crate::check::Property;
+use crate::explore::{Search, allowance_of};
+use crate::sim::{Allowance, NotApplicable};
+
+/// A request to model-check one scenario with one lock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExploreRequest {
+    /// The scenario and lock. The spec's choices are ignored.
+    pub spec: RunSpec,
+    /// The fault budget. Defaults to the kinds and counts of the scenario's faults.
+    pub faults: Option<Allowance>,
+    /// The properties to check, or all of them if empty.
+    pub properties: Vec<Property>,
+    /// The number of expanded states after which the search is split into parts. Affects the state count.
+    pub split_after: u64,
+}
+
+impl ExploreRequest {
+    /// The default for [`ExploreRequest::split_after`].
+    pub const DEFAULT_SPLIT_AFTER: u64 = 65_536;
+
+    /// Creates a request with the default options.
+    pub fn new(spec: RunSpec) -> ExploreRequest {
+        ExploreRequest { spec, faults: None, properties: Vec::new(), split_after: Self::DEFAULT_SPLIT_AFTER }
+    }
+
+    /// Returns one request per lock, or the reason why that lock cannot be searched.
+    ///
+    /// An empty `lock_names` selects the scenario's locks.
+    ///
+    /// # Errors
+    /// Fails if the request is invalid or a lock is unknown.
+    pub fn for_locks(&self, lock_names: &[String]) -> Result<Vec<Result<ExploreRequest, NotApplicable>>, Error> {
+        let loaded = LoadedScenario::new(&self.spec.scenario, self.spec.overrides.clone(), lock_names)?;
+        let (budget, _) = self.resolve(&loaded)?;
+        let requests = loaded.locks(lock_names)?.into_iter().map(|lock| {
+            Search::new(&loaded.scenario, &lock, budget, &[])?;
+            let spec = RunSpec { lock: Some(lock.name.to_string()), ..self.spec.clone() };
+            Ok(ExploreRequest { spec, ..self.clone() })
+        });
+        Ok(requests.collect())
+    }
+
+    /// Rejects overrides of individual faults, such as `fault.1.for`, because the search replaces those faults.
+    ///
+    /// Call this for overrides that were entered for the search, but not for those inherited from an earlier run.
+    ///
+    /// # Errors
+    /// Fails if there is such an override.
+    pub fn reject_fault_overrides(&self) -> Result<(), Error> {
+        match self.spec.overrides.iter().find(|change| change.key.starts_with("fault.")) {
+            Some(change) => Err(messages::ignored_override(&change.key)),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the fault budget and the properties, with defaults applied.
+    pub(in crate::api) fn resolve(&self, loaded: &LoadedScenario) -> Result<(Allowance, Vec<Property>), Error> {
+        let budget = self.faults.map_or_else(|| allowance_of(&loaded.scenario), Ok)?;
+        Ok((budget, properties::select(&self.properties, &Property::ALL)))
+    }
+}

@@ -1,0 +1,25 @@
+//! Selects the properties that a job checks.
+
+use super::{Error, messages};
+use crate::check::Property;
+
+/// Parses property names.
+///
+/// # Errors
+/// Fails if a name is unknown.
+pub fn parse_properties(names: &[String]) -> Result<Vec<Property>, Error> {
+    let parse =
+        |name: &String| name.parse::<Property>().map_err(|error| messages::unknown_property(name).hint(error.hint()));
+    names.iter().map(parse).collect()
+}
+
+/// Returns `requested` without duplicates, or `default` if it is empty.
+pub(super) fn select(requested: &[Property], default: &[Property]) -> Vec<Property> {
+    let mut selected = Vec::new();
+    for property in if requested.is_empty() { default } else { requested } {
+        if !selected.contains(property) {
+            selected.push(*property);
+        }
+    }
+    selected
+}

@@ -1,0 +1,79 @@
+//! User-visible text and the chart for risk estimates.
+
+use super::{PropertyRisk, RiskReport, StratumReport, TtlPoint};
+use crate::explore::envelope::Axis;
+use crate::explore::risk::decades;
+use crate::i18n::{Language, Text};
+use crate::tr;
+use crate::view::chart::{Curve, CurvePoint, Unit};
+
+impl RiskReport {
+    /// Builds a log-scale chart of one property's risk against the TTL.
+    pub fn chart(&self, risk: &PropertyRisk, language: Language) -> Curve {
+        let points = risk.ttl.iter().map(|&TtlPoint { micros, acquisition: estimate }| CurvePoint {
+            at: micros,
+            height: estimate.probability.filter(|_| !estimate.is_vague()).map(decades),
+            low: (estimate.low > 0.0).then(|| decades(estimate.low)),
+            high: decades(estimate.most()),
+            words: estimate.in_one_number(),
+        });
+        let title = tr!(
+            "{title} ({lock}): probability of {violation} per acquisition",
+            "{title}（{lock}）：每次获取锁发生{violation}的概率",
+            title = self.title,
+            lock = self.lock,
+            violation = risk.property.violation()
+        );
+        let title = title.in_language(language).to_owned();
+        Curve { title, axis: Axis::Ttl.title(), unit: Unit::Micros, points: points.collect() }
+    }
+
+    /// Describes a stratum's contribution to each risk, such as "stale write 30%".
+    pub fn contribution(&self, stratum: &StratumReport) -> Text {
+        if stratum.excluded.iter().all(|excluded| *excluded) {
+            return tr!("ruled out by exhaustive search", "已由穷举搜索排除");
+        }
+        if stratum.violations.iter().all(|count| *count == 0) {
+            return tr!("no violations observed", "未观察到违例");
+        }
+        let shares = self.properties.iter().zip(&stratum.shares).filter(|(_, share)| **share > 0.0);
+        Text::joined(shares.map(|(risk, share)| {
+            let percent = if *share < 0.01 { "<1%".to_owned() } else { format!("{:.0}%", share * 100.0) };
+            Text::from_fn(|language| format!("{} {percent}", risk.property.violation().in_language(language)))
+        }))
+    }
+
+    /// Returns the sample size and the caveats of the estimate.
+    pub fn notes(&self) -> Vec<Text> {
+        let mut notes = vec![tr!(
+            "{runs} runs, seed {seed}, {acquisitions} acquisitions per run. The 95% confidence intervals (CI) cover \
+             sampling error only, not errors in the model.",
+            "{runs} 次运行，种子 {seed}，每次运行获取锁 {acquisitions} 次。95% 置信区间只反映抽样误差，不包含模型本身的误差。",
+            runs = self.runs,
+            seed = self.seed.to_string(),
+            acquisitions = self.acquisitions_per_run
+        )];
+        if self.failovers_ignored {
+            notes.push(tr!(
+                "The model's failovers were ignored because the scenario has no replicas.",
+                "场景中没有副本，已忽略模型中的故障转移。"
+            ));
+        }
+        if let Some(reason) = self.stopped {
+            notes.push(tr!(
+                "Incomplete ({reason}): {runs} runs were requested. The chart omits TTLs that were not fully sampled.",
+                "未完成（{reason}）：原定 {runs} 次运行。图表省略了未完成抽样的 TTL。",
+                reason = reason.description(),
+                runs = self.requested_runs
+            ));
+        }
+        if let count @ 1.. = self.unfinished_runs {
+            notes.push(tr!("Runs that hit the step limit: {count}.", "{count} 次运行达到了步数上限。", count));
+        }
+        notes
+    }
+}
+
+pub(super) fn missing_log() -> Text {
+    tr!("log files are not available here; use `percentiles` instead", "此处无法读取日志文件，请改用 `percentiles`")
+}

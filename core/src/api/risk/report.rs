@@ -1,0 +1,203 @@
+//! The result of a risk estimate.
+
+use serde::{Deserialize, Serialize};
+
+use super::RiskJob;
+use crate::api::{Error, StopReason};
+use crate::check::Property;
+use crate::explore::risk::{Estimate, Tally};
+use crate::i18n::Text;
+use crate::replay::{Address, Change, ChoicesAddress};
+use crate::scenario;
+use crate::time::Span;
+
+/// The estimated violation rates of one scenario with one lock.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RiskReport {
+    /// The scenario's name.
+    pub scenario: String,
+    /// The scenario's title.
+    pub title: Text,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The model's title. May be empty.
+    pub model: String,
+    /// The origin of the model's data. May be empty.
+    pub source: String,
+    /// The number of runs in the main sample.
+    pub runs: u64,
+    /// The number of runs requested, which can exceed `runs` if the job was stopped.
+    pub requested_runs: u64,
+    /// The number of runs that hit the step limit.
+    pub unfinished_runs: u64,
+    /// The random seed.
+    pub seed: u64,
+    /// The number of acquisitions in a fault-free run.
+    pub acquisitions_per_run: u64,
+    /// The duration of a fault-free run.
+    #[serde(rename = "run_micros")]
+    pub run_duration: Span,
+    /// Whether the model's failovers were ignored because the scenario has no replicas.
+    pub failovers_ignored: bool,
+    /// The estimates, in the order of the request.
+    pub properties: Vec<PropertyRisk>,
+    /// The main sample, broken down by the faults in a run.
+    pub strata: Vec<StratumReport>,
+    /// The reason why sampling stopped early, if it did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<StopReason>,
+}
+
+/// The estimates for one property.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PropertyRisk {
+    /// The checked property.
+    pub property: Property,
+    /// The probability of a violation per acquisition.
+    pub acquisition: Estimate,
+    /// The expected number of violations per year.
+    pub year: Estimate,
+    /// The acquisitions per year that can violate the property.
+    pub acquisitions_per_year: u64,
+    /// The estimate at increasing sample sizes.
+    pub convergence: Vec<ConvergencePoint>,
+    /// The estimate at increasing TTLs. Empty if no alternative TTL was sampled.
+    pub ttl: Vec<TtlPoint>,
+    /// The index of the stratum that could hide the most unobserved risk.
+    pub most_uncertain_stratum: Option<usize>,
+    /// The first sampled run that violates the property, if any.
+    pub replay_code: Option<Address>,
+}
+
+/// An intermediate estimate.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ConvergencePoint {
+    /// The number of runs so far.
+    pub runs: u64,
+    /// The probability of a violation per acquisition.
+    pub acquisition: Estimate,
+}
+
+/// The estimate for one TTL.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct TtlPoint {
+    /// The TTL in microseconds.
+    pub micros: u64,
+    /// The probability of a violation per acquisition.
+    pub acquisition: Estimate,
+}
+
+/// The results of one stratum. Its vectors are parallel to [`RiskReport::properties`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct StratumReport {
+    /// A description of the faults in the stratum's runs.
+    pub title: Text,
+    /// The probability that a run belongs to the stratum.
+    pub weight: f64,
+    /// The number of sampled runs.
+    pub runs: u64,
+    /// The number of runs that violated each property.
+    pub violations: Vec<u64>,
+    /// The stratum's fraction of each property's observed risk, from 0 to 1.
+    pub shares: Vec<f64>,
+    /// Whether an exhaustive search ruled out a violation of each property.
+    pub excluded: Vec<bool>,
+}
+
+impl RiskReport {
+    pub(super) fn new(
+        job: &RiskJob,
+        main: &[Tally],
+        other_ttls: &[Tally],
+        stopped: Option<StopReason>,
+    ) -> Result<Self, Error> {
+        let sampler = &job.main;
+        let mut total = sampler.tally();
+        main.iter().for_each(|stage| total.add(stage));
+        let indices = || 0..sampler.properties().len();
+        let properties = indices().map(|index| {
+            let property = sampler.properties()[index];
+            let acquisition = sampler.of_an_acquisition(&total, index);
+            Ok(PropertyRisk {
+                property,
+                acquisition,
+                year: sampler.of_a_year(&total, index),
+                acquisitions_per_year: sampler.exposed(property) as u64,
+                convergence: convergence(job, main, index),
+                ttl: ttl_curve(job, other_ttls, index, acquisition),
+                most_uncertain_stratum: sampler.least_known(&total, index),
+                replay_code: total.first[index].map_or(Ok(None), |run| replay_code(job, run))?,
+            })
+        });
+        let strata = sampler.strata().iter().enumerate().map(|(index, stratum)| StratumReport {
+            title: stratum.kind.title(),
+            weight: stratum.weight,
+            runs: total.runs[index],
+            violations: total.broken[index].clone(),
+            shares: indices().map(|property| sampler.share(&total, index, property).unwrap_or(0.0)).collect(),
+            excluded: indices().map(|property| sampler.is_excluded(index, property)).collect(),
+        });
+        Ok(RiskReport {
+            scenario: job.loaded.scenario.name.to_string(),
+            title: job.loaded.scenario.title.clone(),
+            lock: job.lock.name.to_string(),
+            model: job.model.title.clone(),
+            source: job.model.source.clone(),
+            runs: total.runs.iter().sum(),
+            requested_runs: job.runs,
+            unfinished_runs: total.endless,
+            seed: job.seed,
+            acquisitions_per_run: sampler.acquisitions(),
+            run_duration: sampler.window(),
+            failovers_ignored: job.model.failovers.is_some() && !sampler.plan().is_replicated,
+            properties: properties.collect::<Result<_, Error>>()?,
+            strata: strata.collect(),
+            stopped,
+        })
+    }
+
+    /// Returns the stratum behind the most imprecise estimate, and a sample size that would fix it.
+    ///
+    /// At that size, the bound on unobserved risk drops to the observed risk. Returns `None` if it is already close.
+    pub fn suggested_runs(&self) -> Option<(&StratumReport, u64)> {
+        let imprecise = self.properties.iter().filter(|risk| risk.acquisition.is_vague());
+        let factors =
+            imprecise.filter_map(|risk| Some((risk, risk.acquisition.unseen / risk.acquisition.probability?)));
+        let (risk, factor) = factors.max_by(|a, b| a.1.total_cmp(&b.1))?;
+        let runs = ((self.runs as f64 * factor) as u64).max(1);
+        let rounded = runs.checked_next_multiple_of(10_u64.pow(runs.ilog10())).unwrap_or(runs);
+        Some((&self.strata[risk.most_uncertain_stratum?], rounded))
+    }
+}
+
+fn convergence(job: &RiskJob, stages: &[Tally], property: usize) -> Vec<ConvergencePoint> {
+    let mut sum = job.main.tally();
+    let points = stages.iter().map(|stage| {
+        sum.add(stage);
+        ConvergencePoint { runs: sum.runs.iter().sum(), acquisition: job.main.of_an_acquisition(&sum, property) }
+    });
+    points.collect()
+}
+
+fn ttl_curve(job: &RiskJob, tallies: &[Tally], property: usize, main_estimate: Estimate) -> Vec<TtlPoint> {
+    let mut curve = Vec::new();
+    for ((ttl, sampler), tally) in job.other_ttls.iter().zip(tallies) {
+        curve.push(TtlPoint { micros: ttl.0, acquisition: sampler.of_an_acquisition(tally, property) });
+    }
+    if !curve.is_empty() {
+        curve.push(TtlPoint { micros: job.loaded.scenario.lock.ttl.0, acquisition: main_estimate });
+        curve.sort_by_key(|point| point.micros);
+    }
+    curve
+}
+
+/// Repeats a sampled run as an ordinary run with overrides, and returns its replay code.
+fn replay_code(job: &RiskJob, run: u64) -> Result<Option<Address>, Error> {
+    let sampled = job.main.drawn(run);
+    let latency =
+        sampled.latency.map(|(min, max)| Change { key: "network.latency".into(), value: format!("{min}..{max}") });
+    let faults =
+        Change { key: "fault".into(), value: scenario::written_faults(&sampled.faults, &job.main.plan().header) };
+    let loaded = job.loaded.with_overrides(latency.into_iter().chain([faults]), &job.lock)?;
+    Ok(loaded.run(&job.lock, ChoicesAddress::Taken(sampled.taken))?.replay_code().cloned())
+}

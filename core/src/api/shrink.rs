@@ -1,0 +1,89 @@
+//! Reduces a counterexample to a small, self-contained scenario.
+
+use serde::{Deserialize, Serialize};
+
+use super::counterexample::recorded_choices;
+use super::{Checkpoint, Error, RunResult, RunSpec, ScenarioSource, Step, messages, run};
+use crate::check::Property;
+use crate::explore::shrink::{Case, CaseChoices, NotBroken, Shrink, with_expected};
+use crate::replay::ChoicesAddress;
+
+/// A request to shrink a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShrinkRequest {
+    /// The run to shrink.
+    pub spec: RunSpec,
+    /// The property that must remain violated. Defaults to the first one that the run violates.
+    pub property: Option<Property>,
+}
+
+/// A shrunk counterexample.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ShrinkReport {
+    /// The violated property.
+    pub property: Property,
+    /// The TOML text of the reduced scenario. Its `[expect]` table describes the run with default choices.
+    pub scenario: String,
+    /// The reduced run.
+    pub result: RunResult,
+    /// The number of candidates tried.
+    pub attempts: u64,
+    /// Whether shrinking reached a local minimum instead of being stopped.
+    pub is_minimal: bool,
+}
+
+impl ShrinkReport {
+    /// Returns whether the run depends on choices that a scenario file cannot express.
+    pub fn needs_replay_code(&self) -> bool {
+        self.result.replay_code().is_some_and(|code| code.choices != ChoicesAddress::Defaults)
+    }
+}
+
+/// Shrinks a run, calling `checkpoint` before each candidate. Shrinking is sequential, so it needs no [`Job`](super::Job).
+///
+/// # Errors
+/// Fails if the spec is invalid or the run does not violate the property.
+pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<ShrinkReport, Error> {
+    let (loaded, lock) = request.spec.load()?;
+    let property = request.property.map_or_else(|| first_violation(&run(&request.spec)?), Ok)?;
+    let choices = match request.spec.resolve_choices(&loaded) {
+        ChoicesAddress::Defaults => CaseChoices::Taken(Vec::new()),
+        ChoicesAddress::Seed(seed) => CaseChoices::Seed(seed),
+        ChoicesAddress::Taken(choices) => CaseChoices::Taken(choices),
+    };
+    let name = &loaded.source.name;
+    let case = Case { text: loaded.text().to_owned(), choices };
+    let mut shrinker = Shrink::new(name, lock.clone(), property, &case).map_err(|error| match error {
+        NotBroken::Holds => messages::not_reproduced(&lock.name, property),
+        NotBroken::NotPlayed => messages::nothing_to_shrink(&lock.name),
+    })?;
+    let mut is_minimal = false;
+    while !is_minimal && checkpoint(Step::new(1)).is_none() {
+        is_minimal = !shrinker.advance(1);
+    }
+
+    let Case { text, choices } = shrinker.best().clone();
+    let choices = match choices {
+        CaseChoices::Seed(seed) => ChoicesAddress::Seed(seed),
+        CaseChoices::Taken(choices) => recorded_choices(choices),
+    };
+    let run_text = |text: &str, choices| {
+        let spec = RunSpec::new(ScenarioSource::new(name, text));
+        run(&RunSpec { lock: Some(lock.name.to_string()), choices: Some(choices), ..spec })
+    };
+    let scenario = run_text(&text, ChoicesAddress::Defaults)?
+        .checked()
+        .and_then(|run| with_expected(&text, &lock.name, &run.report.broken().collect::<Vec<_>>(), &run.history))
+        .unwrap_or(text);
+    // The expectation was generated above, so meeting it is not worth reporting.
+    let result = run_text(&scenario, choices)?.without_expectation();
+    Ok(ShrinkReport { property, scenario, result, attempts: shrinker.tries(), is_minimal })
+}
+
+/// Returns the first property that a run violates.
+///
+/// # Errors
+/// Fails if the run has no violations.
+pub fn first_violation(result: &RunResult) -> Result<Property, Error> {
+    result.checked().and_then(|run| run.report.broken().next()).ok_or_else(|| messages::nothing_to_shrink(&result.lock))
+}

@@ -1,0 +1,116 @@
+//! Looks for counterexamples in random runs. A swarm cannot show that a property holds.
+
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+use super::counterexample::Witness;
+use super::explore::ExploreRequest;
+use super::job::take_runs;
+use super::shrink::ShrinkRequest;
+use super::{Checkpoint, Error, Job, LoadedScenario, RunSpec, Step, StopReason};
+use crate::check::Property;
+use crate::explore::{Attack, Swarm};
+use crate::i18n::Text;
+
+/// A random search. Its unit of work is a run.
+#[derive(Debug)]
+pub struct SwarmJob {
+    spec: RunSpec,
+    loaded: LoadedScenario,
+    swarm: Swarm,
+    remaining: Range<u64>,
+    /// The properties that have no counterexample yet.
+    unviolated: Vec<Property>,
+    report: SwarmReport,
+}
+
+/// The result of a random search.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SwarmReport {
+    /// The scenario's name.
+    pub scenario: String,
+    /// The scenario's title.
+    pub title: Text,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The number of runs checked.
+    pub runs: u64,
+    /// The number of the first run that violates each property, with a request to shrink that run.
+    pub counterexamples: Vec<(u64, ShrinkRequest)>,
+    /// The reason why the search stopped early, if it did.
+    pub stopped: Option<StopReason>,
+}
+
+impl SwarmJob {
+    /// Prepares up to `runs` random runs. The job ends early once every property has a counterexample.
+    ///
+    /// # Errors
+    /// Fails if the spec is invalid, or if the lock or the faults are incompatible with the scenario.
+    pub fn new(request: &ExploreRequest, runs: u64, seed: u64) -> Result<SwarmJob, Error> {
+        let (loaded, lock) = request.spec.load()?;
+        let (budget, unviolated) = request.resolve(&loaded)?;
+        let swarm = Swarm::new(&loaded.scenario, &lock, budget, seed)?;
+        let report = SwarmReport {
+            scenario: loaded.scenario.name.to_string(),
+            title: loaded.scenario.title.clone(),
+            lock: lock.name.to_string(),
+            runs: 0,
+            counterexamples: Vec::new(),
+            stopped: None,
+        };
+        Ok(SwarmJob { spec: request.spec.clone(), loaded, swarm, remaining: 0..runs, unviolated, report })
+    }
+
+    fn record_run(&mut self, run: u64, counterexamples: Vec<Attack>) {
+        if self.unviolated.is_empty() {
+            return;
+        }
+        self.report.runs += 1;
+        for counterexample in counterexamples {
+            let Some(index) = self.unviolated.iter().position(|other| *other == counterexample.property) else {
+                continue;
+            };
+            let property = Some(self.unviolated.remove(index));
+            let witness = Witness::new(&counterexample, self.swarm.plan(), &self.loaded.scenario);
+            let mut spec = RunSpec { choices: Some(witness.choices), ..self.spec.clone() };
+            spec.overrides.extend(witness.overrides);
+            self.report.counterexamples.push((run, ShrinkRequest { spec, property }));
+        }
+    }
+}
+
+impl Job for SwarmJob {
+    type Task = Range<u64>;
+    type Output = Result<Vec<(u64, Vec<Attack>)>, StopReason>;
+    type Report = SwarmReport;
+
+    fn next_batch(&mut self) -> Vec<Range<u64>> {
+        if self.unviolated.is_empty() || self.report.stopped.is_some() {
+            return Vec::new();
+        }
+        take_runs(&mut self.remaining)
+    }
+
+    fn execute(&self, runs: Range<u64>, checkpoint: Checkpoint<'_>) -> Self::Output {
+        match checkpoint(Step::new(runs.end - runs.start)) {
+            Some(reason) => Err(reason),
+            None => Ok(runs.map(|run| (run, self.swarm.run(run, &self.unviolated))).collect()),
+        }
+    }
+
+    fn record(&mut self, output: Self::Output) {
+        match output {
+            Ok(runs) => runs.into_iter().for_each(|(run, counterexamples)| self.record_run(run, counterexamples)),
+            Err(reason) => self.report.stopped = Some(reason),
+        }
+    }
+
+    fn report(&self) -> Result<SwarmReport, Error> {
+        Ok(self.report.clone())
+    }
+
+    fn total_work(&self) -> Option<u64> {
+        Some(self.remaining.end)
+    }
+}
