@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::explore::AllowanceError;
+use crate::explore::envelope::AxisError;
 use crate::i18n::{Language, Text};
 use crate::replay::AddressError;
 use crate::scenario::{FileErrors, SetError};
@@ -65,5 +67,17 @@ impl From<NotApplicable> for Error {
 impl From<AddressError> for Error {
     fn from(error: AddressError) -> Error {
         Error::new(error.message()).hint(error.hint())
+    }
+}
+
+impl From<AllowanceError> for Error {
+    fn from(error: AllowanceError) -> Error {
+        Error::new(error.message).hint(error.hint)
+    }
+}
+
+impl From<AxisError> for Error {
+    fn from(error: AxisError) -> Error {
+        Error::new(error.message).hint(error.hint)
     }
 }

@@ -12,11 +12,31 @@
 //! # Ok::<(), api::Error>(())
 //! ```
 
+pub mod envelope;
+pub mod explore;
+pub mod risk;
+pub mod shrink;
+pub mod swarm;
+
+mod counterexample;
+pub use counterexample::CounterexampleReport;
+
 mod error;
 pub use error::Error;
+
+mod job;
+pub use job::{Checkpoint, Job, Step, StopReason, run_job};
+
+mod messages;
+
+mod properties;
+pub use properties::parse_properties;
 
 mod run;
 pub use run::{
     CheckedRun, ExpectationResult, LoadedScenario, Outcome, PreparedRun, ReplayWarning, RunResult, RunSpec,
     ScenarioSource, Timing, history_checksum, parse_overrides, run,
 };
+
+mod shard;
+pub use shard::Shard;

@@ -139,7 +139,8 @@ impl<'a> Inquiry<'a> {
 
     /// What each point searches, said in sentences; `value` is any that the varied figure can have.
     pub fn bounds(&self, value: u64) -> Result<Vec<Text>, Failure> {
-        let mut bounds = self.search(&[(self.axis, value)])?.1.bounds();
+        let mut bounds =
+            self.search(&[(self.axis, value)])?.1.bounds().iter().map(|bound| bound.description()).collect::<Vec<_>>();
         if let (Some(class), Adversity::Placed(..)) = (self.axis.class(), self.faults) {
             let own = format!("{}: ", class.name());
             bounds.retain(|bound| !bound.en.starts_with(&own));

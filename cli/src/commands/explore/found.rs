@@ -122,7 +122,7 @@ impl Found {
             },
             broken,
             others,
-            bounds: search.bounds(),
+            bounds: search.bounds().iter().map(|bound| bound.description()).collect(),
             is_without_faults: matches!(search.adversity(), Adversity::Placed(allowed, _) if allowed.is_spent()),
             states: summary.states,
             waiting: summary.waiting,

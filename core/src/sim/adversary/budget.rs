@@ -1,7 +1,10 @@
 //! Fault classes and the fault budget of a search.
 
+use serde::{Deserialize, Serialize};
+
 /// A kind of fault that a search can inject.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum FaultClass {
     /// A client process is paused.
     Pause,
