@@ -1,44 +1,44 @@
-//! The one source of nondeterminism.
+//! The only source of nondeterminism in a run.
 //!
-//! Wherever a run could go on in more than one way (a delay within its range, the order of simultaneous events, jitter, loss) it asks
-//! [`Choices`] for an index. Index 0 is always the default: shortest delay, file order, nothing lost. A written timeline takes every default,
-//! a seed draws, a search enumerates, a replay repeats.
+//! At each choice point (a message delay, the order of simultaneous events, jitter, message loss) the simulator gets an
+//! index from [`Choices`]. Index 0 is the default: the shortest delay, scenario order, no loss. The same interface
+//! serves scripted runs, random runs, exhaustive search and replay.
 
 use std::sync::Arc;
 
-use rand_core::{RngCore, SeedableRng};
+use rand::{Rng, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
-/// What is being chosen; shown when a run is told choice by choice.
+/// The kind of a choice point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ChoiceLabel {
-    /// Which of several simultaneous events comes first.
+    /// The order of simultaneous events.
     Order,
-    /// A message's delay: microseconds above the link's shortest.
+    /// A message delay, in microseconds above the link's minimum.
     Delay,
     /// Whether a message is lost (1) or not (0).
     Loss,
     /// Whether a message arrives twice (1) or once (0).
     Duplicate,
-    /// A client's jitter: microseconds added to its retry delay.
+    /// Retry jitter, in microseconds.
     Jitter,
-    /// The node that a client asks first.
+    /// The node that a client contacts first.
     NodeOrder,
-    /// Where a searched fault strikes.
+    /// The fault that a search injects at this point, if any.
     Fault,
-    /// How long a searched pause, delay or step is: an index into the bounds printed with the verdict.
+    /// The duration of a fault that a search injected, as an index into the candidate durations.
     Length,
 }
 
-/// One choice that was not the default: the how-manieth it was, and its index.
+/// A non-default choice, recorded for replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Taken {
-    /// Counts all choices of the run from 0.
+    /// The position of the choice point in the run, starting at 0.
     pub at: u32,
-    /// The index chosen, above 0.
+    /// The chosen index. Never 0.
     pub index: u32,
 }
 
@@ -52,7 +52,7 @@ enum Source {
     Enumerated { answers: SmallVec<[u32; 4]>, asked: SmallVec<[Asked; 4]> },
 }
 
-/// How often a run of a swarm takes what is not the default, in units of 2^-32.
+/// The rates of non-default choices in a swarm run. A value of `n` means a probability of `1/n`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Rates {
     fault: u32,
@@ -60,59 +60,63 @@ struct Rates {
     order: u32,
 }
 
-/// A question that a search was asked.
+/// A choice point that a search encountered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Asked {
-    /// What was chosen.
+    /// The kind of choice.
     pub label: ChoiceLabel,
-    /// How many there were.
+    /// The number of alternatives.
     pub count: u32,
 }
 
-/// Answers every question of a run, and remembers what was not the default.
+/// Resolves the choice points of a run and records the non-default choices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choices {
     source: Source,
-    asked: u32,
+    position: u32,
     taken: SmallVec<[Taken; 4]>,
 }
 
 impl Choices {
-    /// Takes every default.
+    /// Always chooses the default.
     pub fn scripted() -> Choices {
         Choices::from(Source::Default)
     }
 
-    /// Draws from xoshiro256++ seeded by SplitMix64, as its authors' reference does.
+    /// Chooses uniformly at random, using xoshiro256++.
     pub fn seeded(seed: u64) -> Choices {
         Choices::from(Source::Seeded(Box::new(Xoshiro256PlusPlus::seed_from_u64(seed))))
     }
 
-    /// Draws like a seed, but a message's delay from a distribution: (probability in units of 2^-32, index), both rising, the first 0. Between two of them it is even.
+    /// Like [`Choices::seeded`], but samples message delays from a piecewise linear distribution.
+    ///
+    /// `delays` holds ascending `(cumulative probability, index)` pairs, starting at probability 0. Probabilities are
+    /// in units of 2^-32.
     pub fn sampled(seed: u64, delays: Arc<[(u32, u32)]>) -> Choices {
         Choices::from(Source::Sampled { generator: Box::new(Xoshiro256PlusPlus::seed_from_u64(seed)), delays })
     }
 
-    /// Draws the choices of one run of a swarm: how often a fault strikes, how soon it ends and how often the order is turned are drawn first, each as a power of two.
+    /// Chooses randomly for one run of a swarm test. Each run first draws its own rates of fault injection, recovery
+    /// and reordering, all powers of two.
     pub fn swarm(seed: u64, run: u64) -> Choices {
-        let start = Xoshiro256PlusPlus::seed_from_u64(seed).next_u64().wrapping_add(run);
+        let start = Xoshiro256PlusPlus::seed_from_u64(seed).random::<u64>().wrapping_add(run);
         let mut generator = Box::new(Xoshiro256PlusPlus::seed_from_u64(start));
-        let mut rate = |most: u32| 1 << (31 - below(&mut generator, most));
+        let mut rate = |max_exponent: u32| 2 << below(&mut generator, max_exponent);
         let rates = Rates { fault: rate(8), length: rate(6), order: rate(4) };
         Choices::from(Source::Swarm { generator, rates })
     }
 
-    /// Repeats a run: these choices, in rising order of `at`, and defaults elsewhere.
+    /// Replays recorded choices, which must be sorted by `at`. All other choice points get the default.
     pub fn replayed(taken: Vec<Taken>) -> Choices {
         Choices::from(Source::Replayed { taken, next: 0 })
     }
 
-    /// Takes what a search says, through [`Choices::prepare`], and remembers what was asked.
+    /// Lets a search supply the choices through [`Choices::prepare`], and logs the choice points.
     pub fn enumerated() -> Choices {
         Choices::from(Source::Enumerated { answers: SmallVec::new(), asked: SmallVec::new() })
     }
 
-    /// For a search: the answers to the next questions, then defaults; forgets what was asked before.
+    /// Queues the indexes for the next choice points of a search and clears the log. Later points get the default.
     pub fn prepare(&mut self, answers: &[u32]) {
         if let Source::Enumerated { answers: next, asked } = &mut self.source {
             next.clear();
@@ -121,7 +125,7 @@ impl Choices {
         }
     }
 
-    /// What a search has been asked since it prepared its answers.
+    /// Returns the choice points encountered since the last call to [`Choices::prepare`].
     pub fn asked(&self) -> &[Asked] {
         match &self.source {
             Source::Enumerated { asked, .. } => asked,
@@ -133,16 +137,16 @@ impl Choices {
         }
     }
 
-    /// An index below `count`; 0 without asking anybody when `count` is 0 or 1.
+    /// Returns an index in `0..count`. A `count` below 2 is not a choice point and yields 0.
     ///
-    /// Where a searched fault strikes and how long it lasts is no choice of the run that is found: there the faults are the scenario's.
+    /// Fault choices are not recorded, because a counterexample is replayed with its faults written into the scenario.
     pub fn choose(&mut self, label: ChoiceLabel, count: u32) -> u32 {
         if count < 2 {
             return 0;
         }
-        let at = self.asked;
+        let at = self.position;
         let counts = !matches!(label, ChoiceLabel::Fault | ChoiceLabel::Length);
-        self.asked += u32::from(counts);
+        self.position += u32::from(counts);
         let index = match &mut self.source {
             Source::Default => 0,
             Source::Seeded(generator) => below(generator, count),
@@ -155,7 +159,7 @@ impl Choices {
                 };
                 match rate {
                     None => below(generator, count),
-                    Some(rate) if (generator.next_u64() >> 32) < u64::from(rate) => 1 + below(generator, count - 1),
+                    Some(rate) if generator.random_ratio(1, rate) => 1 + below(generator, count - 1),
                     Some(_) => 0,
                 }
             }
@@ -182,30 +186,31 @@ impl Choices {
         index
     }
 
-    /// Takes the default where there is no other way worth taking. It counts as a choice all the same, since a replay, which knows less, asks for it.
+    /// Takes the default at a choice point that a search has pruned. The point is still counted, so that positions
+    /// match in a replay, which does not prune.
     pub fn pass(&mut self, count: u32) -> u32 {
-        self.asked += u32::from(count > 1);
+        self.position += u32::from(count > 1);
         0
     }
 
-    /// The choices so far that were not the default.
+    /// Returns the non-default choices made so far.
     pub fn taken(&self) -> &[Taken] {
         &self.taken
     }
 
     fn from(source: Source) -> Choices {
-        Choices { source, asked: 0, taken: SmallVec::new() }
+        Choices { source, position: 0, taken: SmallVec::new() }
     }
 }
 
-/// A number below `count` from the generator's high bits (multiply-shift; its bias is below 2^-32).
+/// Samples `0..count`. The fixed-width type gives the same stream on wasm32 and on 64-bit targets.
 fn below(generator: &mut Xoshiro256PlusPlus, count: u32) -> u32 {
-    ((u128::from(generator.next_u64()) * u128::from(count)) >> 64) as u32
+    generator.random_range(0..u64::from(count)) as u32
 }
 
-/// An index from a table of a distribution.
+/// Samples by inverse transform, interpolating linearly between the entries of `table`.
 fn distributed(generator: &mut Xoshiro256PlusPlus, table: &[(u32, u32)]) -> u32 {
-    let drawn = (generator.next_u64() >> 32) as u32;
+    let drawn: u32 = generator.random();
     let above = table.partition_point(|(probability, _)| *probability <= drawn);
     let Some((from, low)) = above.checked_sub(1).map(|index| table[index]) else { return 0 };
     let (to, high) = table.get(above).copied().unwrap_or((u32::MAX, low));
@@ -230,7 +235,7 @@ mod tests {
 
     #[test]
     fn delays_follow_their_distribution() {
-        // Half below 10, nine tenths below 20, the rest up to 1,000.
+        // p50 = 10, p90 = 20, maximum = 1,000.
         let part = |tenths: u64| ((tenths << 32) / 10) as u32;
         let table: Arc<[(u32, u32)]> = vec![(0, 0), (part(5), 10), (part(9), 20), (u32::MAX, 1_000)].into();
         let mut choices = Choices::sampled(3, table);
@@ -247,3 +252,4 @@ mod tests {
         assert_eq!(drawn, [811, 747, 100, 746, 184, 590, 986, 523]);
     }
 }
+//@ ChoiceLabel ChoiceKind, label kind, Length Duration, length duration, Taken Choice, taken recorded, Asked ChoicePoint, Choices.asked choice_points, asked choice_points, answers indexes, generator rng, counts is_recorded, pass skip, Choices.from new, distributed sample_cdf, drawn sample, a_replay_of_what_a_seed_took_takes_the_same replay_reproduces_seeded_choices, a_seed_means_the_same_numbers_for_ever seeded_stream_is_stable

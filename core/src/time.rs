@@ -1,7 +1,7 @@
-//! Virtual time: integer microseconds, and the clocks that misread it.
+//! Virtual time and imperfect clocks, in integer microseconds.
 //!
-//! There is one true time in a run, [`Time`], counted from its start. Nobody inside the run can read it. Every client and
-//! server reads a [`LocalClock`], which may be ahead, drift or step.
+//! [`Time`] is the global time of a run. Clients and servers cannot observe it: each reads its own [`LocalClock`],
+//! which may be offset, drift or jump.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
@@ -9,36 +9,36 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// A length of time in microseconds, never negative.
+/// A duration in microseconds. Addition and subtraction saturate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Span(pub u64);
 
 impl Span {
-    /// No time at all.
+    /// The zero duration.
     pub const ZERO: Span = Span(0);
 
-    /// A span of whole milliseconds.
+    /// Creates a span from milliseconds.
     pub const fn from_millis(millis: u64) -> Span {
         Span(millis * 1_000)
     }
 
-    /// A span of whole seconds.
+    /// Creates a span from seconds.
     pub const fn from_secs(secs: u64) -> Span {
         Span(secs * 1_000_000)
     }
 
-    /// Microseconds.
+    /// Returns the span in microseconds.
     pub const fn micros(self) -> u64 {
         self.0
     }
 
-    /// Whole milliseconds, rounded down.
+    /// Returns the span in milliseconds, rounded down.
     pub const fn as_millis(self) -> u64 {
         self.0 / 1_000
     }
 }
 
-/// Shortest exact form with a unit: `10s`, `1.5s`, `250ms`, `12us`, `2h`.
+/// Formats in the shortest exact form: `10s`, `1.5s`, `250ms`, `12us`, `2h`.
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let micros = self.0;
@@ -65,24 +65,24 @@ impl fmt::Display for Span {
     }
 }
 
-/// Why a text is not a span of time.
+/// An error from parsing a [`Span`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SpanError {
-    /// It does not begin with digits such as `10` or `1.5`.
-    #[error("a span of time begins with a number, such as 10s")]
+    /// The input does not start with a number such as `10` or `1.5`.
+    #[error("a duration must start with a number, as in 10s")]
     NoNumber,
-    /// The unit is missing or none of ours.
-    #[error("a span of time ends with a unit: us, ms, s, m, h or d")]
+    /// The unit is missing or unknown.
+    #[error("a duration must end with a unit: us, ms, s, m, h or d")]
     NoUnit,
-    /// It is not a whole number of microseconds.
-    #[error("nothing shorter than a microsecond is told apart")]
+    /// The value is not a whole number of microseconds.
+    #[error("a duration must be a whole number of microseconds")]
     TooFine,
-    /// It does not fit.
-    #[error("a span of time is at most 100000d")]
+    /// The value exceeds 100,000 days.
+    #[error("a duration must be at most 100000d")]
     TooLong,
 }
 
-/// A number and its unit, without a space: `10s`, `1.5s`, `250ms`, `12us`, `5m`, `2h`, `100d`.
+/// Parses a number followed directly by a unit: `10s`, `1.5s`, `250ms`, `12us`, `5m`, `2h`, `100d`.
 impl FromStr for Span {
     type Err = SpanError;
 
@@ -117,7 +117,7 @@ impl FromStr for Span {
     }
 }
 
-/// An instant of the run's true time: microseconds since its start.
+/// An instant of global time, in microseconds since the start of the run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Time(pub u64);
 
@@ -128,7 +128,7 @@ impl Time {
     /// Later than any instant of a run.
     pub const NEVER: Time = Time(u64::MAX);
 
-    /// The span since `earlier`, zero when `earlier` is in fact later.
+    /// Returns the time elapsed since `earlier`, saturating at zero.
     pub const fn since(self, earlier: Time) -> Span {
         Span(self.0.saturating_sub(earlier.0))
     }
@@ -174,7 +174,7 @@ impl Sub for Span {
     }
 }
 
-/// Seconds since the start with at most six decimals: `12.5s`.
+/// Formats as seconds with at most six decimals: `12.5s`.
 impl fmt::Display for Time {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (whole, part) = (self.0 / 1_000_000, self.0 % 1_000_000);
@@ -186,38 +186,36 @@ impl fmt::Display for Time {
     }
 }
 
-/// The instant of a local clock that is so much later than another of its instants.
+/// Adds a span to a local clock reading in microseconds, saturating on overflow.
 pub fn later(now: i64, by: Span) -> i64 {
     now.saturating_add(i64::try_from(by.micros()).unwrap_or(i64::MAX))
 }
 
-/// The span from one instant of a local clock to another, zero when the other is in fact earlier.
+/// Returns the span between two local clock readings in microseconds, saturating at zero.
 pub fn between(from: i64, to: i64) -> Span {
     Span(u64::try_from(to.saturating_sub(from)).unwrap_or(0))
 }
 
-/// What one machine's clocks show at one instant, in microseconds.
-///
-/// `wall` may jump (a clock step); `monotonic` only runs, perhaps too fast or too slow (drift).
+/// A reading of one machine's clocks. Both can drift, but only `wall` can jump.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LocalTime {
-    /// The calendar clock, in microseconds since the run's epoch; can be negative after a step back.
+    /// The wall clock, in microseconds since the run's epoch. May be negative after a backward jump.
     pub wall: i64,
     /// The monotonic clock, in microseconds since the run's start.
     pub monotonic: i64,
 }
 
 impl LocalTime {
-    /// The wall clock in whole milliseconds, rounded down, as a server reads it.
+    /// Returns the wall clock in milliseconds, rounded down as servers do.
     pub const fn wall_millis(self) -> i64 {
         self.wall.div_euclid(1_000)
     }
 }
 
-/// One machine's clock: its error against true time.
+/// A machine's clock, modeled by its deviation from global time.
 ///
-/// `wall = true + offset + drift`, `monotonic = true + drift`. Drift is parts per million and is accumulated from the instant it was set,
-/// so changing it never makes a clock jump.
+/// `wall = global + offset + drift` and `monotonic = global + drift`. Drift accumulates from the instant at which its
+/// rate is set, so changing the rate never makes the clock jump.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LocalClock {
     offset: i64,
@@ -227,40 +225,40 @@ pub struct LocalClock {
 }
 
 impl LocalClock {
-    /// What this clock shows at `now`.
+    /// Reads the clock at global time `now`.
     pub fn read(&self, now: Time) -> LocalTime {
         let monotonic = now.0 as i64 + self.drifted + self.drift_at(now);
         LocalTime { wall: monotonic + self.offset, monotonic }
     }
 
-    /// The wall clock's error against true time, in microseconds.
+    /// Returns the wall clock minus global time, in microseconds.
     pub fn error(&self, now: Time) -> i64 {
         self.read(now).wall - now.0 as i64
     }
 
-    /// The rate error, in parts per million.
+    /// Returns the drift rate in parts per million.
     pub const fn drift_ppm(&self) -> i64 {
         self.drift_ppm
     }
 
-    /// Moves the wall clock by `by` microseconds; the monotonic clock does not notice.
+    /// Moves the wall clock by `by` microseconds. The monotonic clock is unaffected.
     pub fn step(&mut self, by: i64) {
         self.offset += by;
     }
 
-    /// Sets the rate error from `now` on, in parts per million (positive: runs fast).
+    /// Sets the drift rate from `now` on, in parts per million (positive is fast).
     pub fn set_drift(&mut self, now: Time, ppm: i64) {
         self.drifted += self.drift_at(now);
         self.drift_since = now;
         self.drift_ppm = ppm;
     }
 
-    /// The first true instant, not before `now`, at which the wall clock shows at least `wall`.
+    /// Returns the earliest global time, not before `now`, at which the wall clock reads at least `wall`.
     pub fn when_wall(&self, now: Time, wall: i64) -> Time {
         self.when(now, wall - self.offset)
     }
 
-    /// The first true instant, not before `now`, at which the monotonic clock shows at least `monotonic`.
+    /// Returns the earliest global time, not before `now`, at which the monotonic clock reads at least `monotonic`.
     pub fn when_monotonic(&self, now: Time, monotonic: i64) -> Time {
         self.when(now, monotonic)
     }
@@ -275,7 +273,7 @@ impl LocalClock {
         }
         let since = i128::from(self.drift_since.0);
         let rate = i128::from(1_000_000 + self.drift_ppm).max(1);
-        // true + (true - since) * ppm / 1e6 >= wanted, solved for true and rounded up, then corrected for truncation.
+        // Solve t + (t - since) * ppm / 1e6 >= target for t, then correct for integer rounding.
         let guess = since + ((wanted - since) * 1_000_000 + rate - 1).div_euclid(rate);
         let mut time = Time(u64::try_from(guess).unwrap_or(u64::MAX)).max(now);
         while self.read(time).monotonic < monotonic && time < Time(i64::MAX as u64) {
@@ -356,3 +354,4 @@ mod tests {
         assert_eq!(clock.read(Time(1)), LocalTime { wall: 60_000_001, monotonic: 1 });
     }
 }
+//@ TooFine TooPrecise, later add_span, between span_between, wanted target, drifted accumulated_drift, size unit_micros, when_wall time_at_wall, when_monotonic time_at_monotonic, when time_at, spans_are_read_as_they_are_printed spans_round_trip_and_invalid_input_is_rejected, a_drifting_clock_finds_the_instant_that_it_will_show time_at_wall_inverts_a_drifting_clock

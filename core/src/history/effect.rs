@@ -1,4 +1,4 @@
-//! What the protected resource answered.
+//! Operations on the protected resource, and their outcomes.
 
 use std::sync::Arc;
 
@@ -6,85 +6,89 @@ use serde::{Deserialize, Serialize};
 
 use crate::wire::{ClientId, RequestId};
 
-/// A cell of the resource, such as one order; counted from 0.
+/// The index of a cell: an independently updated part of the resource, such as one order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct CellId(pub u8);
 
-/// What a client shows to the resource to prove its grant.
+/// The token that a client presents to the resource as proof of its grant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Token {
-    /// A number that grows with every grant.
+    /// A fencing token, which increases with every grant.
     Number(u64),
-    /// Something without an order, such as a UUID.
+    /// An unordered value, such as a UUID.
     Opaque(Arc<str>),
 }
 
-/// A request that the resource answered, in the order of acceptance.
+/// A request that the resource processed. Effects are recorded in processing order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Effect {
-    /// Who asked.
+    /// The sender.
     pub client: ClientId,
-    /// In which hold; 0 outside any.
+    /// The sender's critical section, numbered from 1, or 0 if it was not in one.
     pub hold: u32,
-    /// Which of the client's requests.
+    /// The request id.
     pub request: RequestId,
-    /// Which cell.
+    /// The target cell.
     pub cell: CellId,
-    /// What was asked.
+    /// The requested operation.
     pub operation: Operation,
-    /// The token shown, if any.
+    /// The token sent with the request, if any.
     pub token: Option<Token>,
-    /// What came of it.
+    /// The result.
     pub outcome: Outcome,
 }
 
-/// A request to write, in which hold of whom.
+/// Identifies a write by its client, critical section number and request id.
 pub type Written = (ClientId, u32, RequestId);
 
 impl Effect {
-    /// The request to write that it carries out, if it arrives twice the same; `None`: it is none, or outside any hold, where another life of the client may ask by the same number.
+    /// Returns an id that is equal for duplicate deliveries of a write.
+    ///
+    /// Returns `None` for other operations, and for writes outside a critical section, whose request ids a restarted
+    /// client may reuse.
     pub fn written(&self) -> Option<Written> {
         (self.operation == Operation::Write && self.hold > 0).then_some((self.client, self.hold, self.request))
     }
 }
 
-/// What is asked of the resource.
+/// An operation on the resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Operation {
-    /// Look at the value.
+    /// Reads the value.
     Read,
-    /// Store what was computed from the value read (a read-modify-write).
+    /// Stores a value computed from an earlier read (read-modify-write).
     Write,
-    /// Check and change in one atomic step at the resource; needs no read before it.
+    /// Checks and updates the value atomically, without an earlier read.
     Atomic,
-    /// A call to a third party that cannot check anything.
+    /// Calls a third party that performs no checks.
     Call,
 }
 
-/// What the resource did.
+/// The result of an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
-    /// It accepted.
+    /// The resource accepted the request.
     Accepted(Effected),
-    /// Its guard refused.
+    /// The guard rejected the request.
     Refused {
-        /// The greatest token seen so far, the current version, or the key that is not new.
+        /// The conflicting value: the highest token seen, the current version, or the duplicate key.
         because: Arc<str>,
     },
-    /// There was nothing left to take.
+    /// The stock is exhausted.
     SoldOut,
 }
 
-/// The value after an accepted request.
+/// The state of a cell after an accepted request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Effected {
-    /// The version that a write was computed from (an atomic step: the version just before it).
+    /// The version that a write was based on. For an atomic operation, the preceding version.
     pub base: u32,
-    /// The version now; counts accepted writes of the cell.
+    /// The current version: the number of writes that the cell has accepted.
     pub version: u32,
-    /// The value now, as a person reads it.
+    /// The current value, formatted for display.
     pub value: Arc<str>,
 }
+//@ Written WriteId, written write_id, Effected VersionedValue, Outcome.Refused Rejected, because conflict, Token.Number Fencing

@@ -1,4 +1,4 @@
-//! One thing that happened.
+//! The events that make up a history.
 
 use std::sync::Arc;
 
@@ -8,25 +8,26 @@ use super::{CellId, Effect, FaultEvent, GrantEvent, LockEvent, Machine, Mode, Op
 use crate::time::Time;
 use crate::wire::{ClientId, Command, LockId, NodeId, Record, Reply, RequestId};
 
-/// Something that happened, and when (true time, which nobody in the run can read).
+/// A timestamped event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
-    /// True time.
+    /// Global time, which clients and servers cannot observe.
     pub at: Time,
-    /// What it was.
+    /// The event's type and data.
     pub what: What,
 }
 
-const _: () = assert!(size_of::<Event>() <= 64, "an event fits into a cache line: a run keeps many");
+const _: () = assert!(size_of::<Event>() <= 64, "histories hold many events, so each should fit in a cache line");
 
-/// What happened.
+/// The type and data of an [`Event`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[expect(missing_docs, reason = "the fields are named by their types")]
+#[expect(missing_docs, reason = "the variants document their fields")]
 pub enum What {
-    /// A client put a command on the wire.
+    /// A client sent a command.
     Sent { client: ClientId, node: NodeId, request: RequestId, phase: Phase, code: Option<Code>, command: Arc<Command> },
-    /// A server ran a command. `client` is `None` for an operator. `reply` is `None` while the command blocks (WAIT, BLPOP).
+    /// A server executed a command. `client` is `None` for an operator, and `reply` is `None` if the command blocks
+    /// (WAIT, BLPOP).
     Executed {
         client: Option<ClientId>,
         node: NodeId,
@@ -37,45 +38,46 @@ pub enum What {
     },
     /// A client received a reply.
     Got { client: ClientId, node: NodeId, request: RequestId, phase: Phase, reply: Arc<Reply> },
-    /// A request was not answered: lost, refused, or too late.
+    /// A request got no reply.
     Missed { client: ClientId, node: NodeId, request: RequestId, why: LossReason },
     /// A server pushed a message to a client (pub/sub, watch).
     Pushed { client: ClientId, node: NodeId, message: Arc<Reply> },
-    /// A client did something that no server sees.
+    /// A client changed its local state.
     Client { client: ClientId, event: ClientEvent },
-    /// A service's record changed.
+    /// A record on a server changed.
     Key { node: NodeId, key: Arc<str>, change: KeyChange, record: Option<Arc<Record>>, by: Option<ClientId> },
-    /// By the service's records, who holds a lock changed.
+    /// Ownership of a lock changed, according to the lock service.
     Grant { lock: LockId, event: GrantEvent },
-    /// The resource answered a request.
+    /// The resource processed a request.
     Effect(Arc<Effect>),
-    /// A fault struck or ended.
+    /// A fault was injected or ended.
     Fault(FaultEvent),
-    /// A fault of the scenario (`fault` counts from 1) did nothing: its moment `at` never came, or it `came` when there was nothing to strike.
+    /// The scenario's fault number `fault` (starting at 1) had no effect. Either its trigger `at` never occurred, or it
+    /// was `triggered` but had no target.
     Unstruck { fault: u32, at: Arc<str>, came: bool },
-    /// A machine's wall clock is off by this much from now on, in microseconds.
+    /// A machine's wall clock now differs from global time by `error` microseconds.
     Clock { machine: Machine, error: i64 },
-    /// The run is over.
+    /// The run ended.
     End(EndReason),
 }
 
-/// What a command is for. Phase triggers name these, so they mean the same for every lock.
+/// The purpose of a command. Fault triggers refer to phases, so that a scenario works with any lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
-    /// To get the lock.
+    /// Acquiring the lock.
     Acquire,
-    /// To keep the lock.
+    /// Renewing the lease.
     Renew,
-    /// To give the lock back.
+    /// Releasing the lock.
     Release,
-    /// To look at the lock before an effect.
+    /// Verifying ownership before accessing the resource.
     Check,
-    /// To read or change the resource, when it lives on a server.
+    /// Accessing a resource that is stored on a server.
     Resource,
 }
 
-/// A part of a listing.
+/// A section of a lock definition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Section {
@@ -90,7 +92,7 @@ pub enum Section {
 }
 
 impl Section {
-    /// Its name in a listing.
+    /// Returns the section's keyword.
     pub const fn name(self) -> &'static str {
         match self {
             Section::Acquire => "acquire",
@@ -100,7 +102,7 @@ impl Section {
         }
     }
 
-    /// What the commands of its lines are for.
+    /// Returns the phase of the section's commands.
     pub fn phase(self) -> Phase {
         match self {
             Section::Acquire => Phase::Acquire,
@@ -111,92 +113,94 @@ impl Section {
     }
 }
 
-/// Where in the lock's code a client stands.
+/// A position in a lock definition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Code {
     /// The section.
     pub section: Section,
-    /// The line of the header's listing, counted from 1.
+    /// The line in the header's lock definition, starting at 1.
     pub line: u16,
 }
 
-/// Why a request was not answered.
+/// The reason that a request got no reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LossReason {
-    /// The request was lost: the server never ran it.
+    /// The request was lost, so the server never executed it.
     RequestLost,
-    /// The reply was lost: the server did run it.
+    /// The server executed the request, but the reply was lost.
     ReplyLost,
-    /// The link is cut or the server is down: the connection is refused or reset, and the client knows.
+    /// The client saw its connection refused or reset, because of a partition or an outage.
     Disconnected,
-    /// The client gave up waiting and dropped the connection.
+    /// The client timed out and closed the connection.
     TimedOut,
 }
 
-/// Something that a client did or learned, by its own account.
+/// An event as observed by a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[expect(missing_docs, reason = "the fields are named by their types")]
+#[expect(missing_docs, reason = "the variants document their fields")]
 pub enum ClientEvent {
-    /// It begins its steps; `run` counts its runs from 1.
+    /// The client started its steps. `run` is the iteration, starting at 1.
     Started { run: u32 },
-    /// It does its next step, as the scenario writes it (`read`, `3s`, `write`).
+    /// The client began a step, given in scenario syntax (`read`, `3s`, `write`).
     Step { step: Arc<str> },
-    /// Its caller was told "acquired": it is inside its section from now on. `hold` counts its holds from 1; a re-entry keeps the hold.
+    /// The client entered the critical section. `hold` numbers its critical sections from 1; a reentrant acquisition
+    /// does not start a new one.
     Entered { lock: LockId, hold: u32, mode: Mode },
-    /// It is no longer inside.
+    /// The client left the critical section.
     Left { lock: LockId, hold: u32, why: LeaveReason },
-    /// What its lock client reports.
+    /// The lock implementation reported an event.
     Lock { lock: LockId, event: LockEvent },
-    /// It asked the resource (the answer is an [`Effect`]).
+    /// The client sent a request to the resource, which records the result as an [`Effect`].
     Asked { request: RequestId, operation: Operation, cell: CellId },
-    /// It heard the resource's answer.
+    /// The client received the resource's reply.
     Answered { request: RequestId, accepted: bool },
-    /// It did not hear in time, or the link is cut.
+    /// A request to the resource timed out or hit a partition.
     Unanswered { request: RequestId },
-    /// It has done all its steps; `done` is false where it gave up (no lock, refused, sold out).
+    /// The client finished. `done` is false if it gave up (lock not acquired, write rejected, or sold out).
     Finished { done: bool },
 }
 
-/// Why a client is no longer inside its section.
+/// The reason that a client left the critical section.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LeaveReason {
-    /// It starts to release.
+    /// The client began to release the lock.
     Releasing,
-    /// It crashed.
+    /// The client crashed.
     Died,
-    /// It was told that the lock is lost, and stopped.
+    /// The client learned that it had lost the lock and aborted its work.
     Stopped,
 }
 
-/// How a record changed.
+/// A change to a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyChange {
-    /// It was absent and is there now.
+    /// The record was created.
     Created,
-    /// Its value or its expiry changed.
+    /// The value or the expiry changed.
     Changed,
-    /// A command deleted it.
+    /// A command deleted the record.
     Deleted,
-    /// Its time was over.
+    /// The TTL expired.
     Expired,
-    /// The server made room.
+    /// The server evicted the record to free memory.
     Evicted,
-    /// The server restarted or was promoted without it.
+    /// The record was lost in a restart or a failover.
     Vanished,
 }
 
-/// Why a run is over.
+/// The reason that a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum EndReason {
-    /// Nothing was left to happen.
+    /// No events were pending.
     Quiet,
-    /// The scenario's `until`.
+    /// The run reached the scenario's `until` time.
     Until,
-    /// The bound on events: the run would not end.
+    /// The run reached the event limit.
     Bound,
 }
+//@ What EventKind, what kind, Got Received, Missed RequestFailed, why reason, Unstruck IneffectiveFault, came triggered, Code CodeLocation, code location, Asked ResourceRequest, Answered ResourceReply, Unanswered ResourceTimeout, Died Crashed, Stopped Aborted, Vanished Lost, Quiet Idle, Until TimeLimit, Bound EventLimit

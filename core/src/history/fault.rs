@@ -1,4 +1,4 @@
-//! A fault that struck, or ended.
+//! Fault injection and recovery events.
 
 use std::sync::Arc;
 
@@ -7,67 +7,69 @@ use serde::{Deserialize, Serialize};
 use crate::time::Span;
 use crate::wire::{ClientId, Command, NodeId, RequestId};
 
-/// A machine with a clock of its own.
+/// A machine in a run. Each has its own clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Machine {
-    /// A client's.
+    /// A client.
     Client(ClientId),
-    /// A server's.
+    /// A server.
     Node(NodeId),
-    /// The resource's.
+    /// The host of the protected resource.
     Resource,
 }
 
-/// A fault that struck, or ended.
+/// The start or end of a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[expect(missing_docs, reason = "the fields are named by their types")]
+#[expect(missing_docs, reason = "the variants document their fields")]
 pub enum FaultEvent {
-    /// A client stops: its whole process, or (`task`) only its work while its timers go on. `length` is known where the scenario says it.
+    /// A client was paused. If `task` is set, only its worker is paused and background timers keep running. `duration`
+    /// is present if the scenario specifies it.
     Paused { client: ClientId, task: bool, length: Option<Span> },
-    /// It goes on; what fell due meanwhile happens now.
+    /// A client resumed. Timers and messages that became due during the pause are handled now.
     Resumed { client: ClientId },
-    /// A client dies.
+    /// A client crashed.
     Crashed { client: ClientId },
-    /// It starts again from its first step.
+    /// A client restarted from its first step.
     Restarted { client: ClientId },
-    /// A server stops: it answers nothing and its connections are gone.
+    /// A server went down and its connections were closed.
     Down { node: NodeId },
-    /// A server is back, with its data or without.
+    /// A server restarted, with or without its data.
     Up { node: NodeId, data_kept: bool },
-    /// A replica becomes the master; clients ask it from now on.
+    /// A replica was promoted to master, and clients switched to it.
     Promoted { node: NodeId },
-    /// Two machines cannot reach each other.
+    /// The network between two machines was partitioned.
     Cut { from: Machine, to: Machine },
-    /// They can again.
+    /// A partition healed.
     Healed { from: Machine, to: Machine },
-    /// Something happens to one request (`to` a server or the resource).
+    /// A fault affected a request to a server or to the resource.
     Request { client: ClientId, to: Machine, request: RequestId, trouble: Trouble },
-    /// Something happens to one reply.
+    /// A fault affected a reply.
     Reply { client: ClientId, to: Machine, request: RequestId, trouble: Trouble },
-    /// A wall clock jumps by so many microseconds.
+    /// A wall clock jumped by `by` microseconds.
     Stepped { machine: Machine, by: i64 },
-    /// A clock runs too fast (positive) or too slow, in parts per million.
+    /// A clock began to drift by `ppm` parts per million (positive is fast).
     Drifts { machine: Machine, ppm: i64 },
-    /// A server is slow: each command takes so long from now on (zero: no longer slow).
+    /// A server now takes `by` to execute each command. Zero ends the slowdown.
     Slowed { node: NodeId, by: Span },
     /// A server evicted a key.
     Evicted { node: NodeId, key: Arc<str> },
-    /// A server's script cache was emptied.
+    /// A server's script cache was flushed.
     ScriptsFlushed { node: NodeId },
     /// An operator ran a command.
     Operator { node: NodeId, command: Arc<Command> },
 }
 
-/// What happens to one message.
+/// A fault that affects a single message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Trouble {
-    /// It never arrives.
+    /// The message is dropped.
     Lost,
-    /// It arrives so much later.
+    /// The message is delayed by this duration.
     Delayed(Span),
-    /// It arrives twice.
+    /// The message is delivered twice.
     Doubled,
 }
+//@ Trouble MessageFault, trouble fault, Doubled Duplicated, Cut Partitioned, Stepped ClockJumped, Drifts ClockDrifted, length duration

@@ -1,4 +1,4 @@
-//! Who holds a lock, by the records of the service that decides.
+//! Lock ownership according to the lock service.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,31 +6,32 @@ use super::Mode;
 use crate::time::Time;
 use crate::wire::ClientId;
 
-/// Counts the grants of one lock from 1, whoever got them: its generation.
+/// The sequence number of a grant of one lock, across all clients, starting at 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct GrantId(pub u32);
 
-/// A change of who holds a lock.
+/// A change in lock ownership.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[expect(missing_docs, reason = "the fields are named by their types")]
+#[expect(missing_docs, reason = "the variants document their fields")]
 pub enum GrantEvent {
-    /// A lease began. `ends` is the first instant at which it is over if nothing else happens; `None`: it does not end by itself.
+    /// A grant began. `expires_at` is the first instant at which it is no longer valid, or `None` if it has no TTL.
     Granted { grant: GrantId, holder: ClientId, mode: Mode, ends: Option<Time> },
-    /// Its end moved. `by` is who moved it.
+    /// The client `by` changed the grant's expiry.
     Moved { grant: GrantId, ends: Option<Time>, by: Option<ClientId> },
-    /// It is over. `by` is whose command ended it.
+    /// The grant ended. `by` is the client whose command ended it, if any.
     Ended { grant: GrantId, why: GrantEnd, by: Option<ClientId> },
 }
 
-/// Why a lease is over.
+/// The reason that a grant ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum GrantEnd {
-    /// A command removed it or passed it on.
+    /// A command released or transferred the lock.
     Removed,
-    /// Its time was over.
+    /// The lease expired.
     Expired,
-    /// The records vanished: failover, restart without data, eviction.
+    /// The lock's records were lost through a failover, a restart without persistence, or eviction.
     Vanished,
 }
+//@ ends expires_at, Moved ExpiryChanged, why reason, Vanished Lost

@@ -1,4 +1,4 @@
-//! What a reader of a history needs before its first event: who is who, and what was promised.
+//! The header of a history: the participants of the run and the lock's guarantees.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,10 +6,10 @@ use super::{CellId, Place};
 use crate::i18n::Text;
 use crate::time::Span;
 
-/// The opening of a history. Checkers and drawings know the run by this alone.
+/// Describes a run. Checkers and renderers rely on the header and never see the scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
-    /// The format's version, [`super::VERSION`] when written by this build.
+    /// The format version. This build writes [`super::VERSION`].
     pub version: u32,
     /// The scenario's name: topic and file stem, such as `expiry/gc-pause`.
     pub scenario: String,
@@ -19,13 +19,13 @@ pub struct Header {
     pub question: Text,
     /// The lock's canonical name.
     pub lock: String,
-    /// The lock's code as a person reads it; [`super::Code::line`] counts its lines from 1.
+    /// The lock definition that [`super::Code::line`] refers to.
     pub listing: String,
-    /// The lease that the lock asks for; `None`: no expiry.
+    /// The requested lease duration, or `None` if the lock never expires.
     pub ttl: Option<Span>,
-    /// Whether there is a lock at all, and what it promises beyond exclusion.
+    /// The guarantees that the lock claims.
     pub promises: Promises,
-    /// How long after the last fault someone must have got the lock (`progress`, `available`).
+    /// The time after the last fault within which a client must acquire the lock (`progress`, `available`).
     pub within: Span,
     /// The clients, by id.
     pub clients: Vec<ClientInfo>,
@@ -35,52 +35,52 @@ pub struct Header {
     pub locks: Vec<LockInfo>,
     /// The protected resource.
     pub resource: ResourceInfo,
-    /// Where the run took place.
+    /// The environment in which the run executed.
     pub played_on: Place,
 }
 
-/// What a lock promises, as far as a property asks.
+/// The guarantees that a lock claims. They determine which properties apply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Promises {
-    /// Sections exclude each other. False for "no lock".
+    /// Critical sections are mutually exclusive. False for the lock `none`.
     pub exclusion: bool,
-    /// Every grant carries a number greater than the one before.
+    /// Every grant has a higher fencing token than the previous one.
     pub fencing: bool,
-    /// A waiter is overtaken at most so often; `None`: nothing is promised.
+    /// The maximum number of times that a waiter is overtaken, or `None` if the lock is not fair.
     pub overtaking: Option<u32>,
 }
 
 /// A client of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClientInfo {
-    /// Its name in the scenario, such as `A`.
+    /// The name in the scenario, such as `A`.
     pub name: String,
-    /// The cell of the resource that it works on; `None`: the first.
+    /// The resource cell that the client uses. `None` means the first cell.
     pub cell: Option<CellId>,
 }
 
 /// A server of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeInfo {
-    /// Its name in the scenario, such as `redis`, `replica-1`, `node-3`.
+    /// The name in the scenario, such as `redis`, `replica-1` or `node-3`.
     pub name: String,
-    /// What it is at the start.
+    /// The initial role.
     pub role: NodeRole,
 }
 
-/// What a server is at the start of a run.
+/// A server's role at the start of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeRole {
-    /// The only server, or a master.
+    /// A standalone server or a master.
     Master,
     /// A replica of the master.
     Replica,
-    /// One of several nodes that know nothing of each other.
+    /// One of several independent nodes, as in Redlock.
     Independent,
 }
 
-/// A lock of the run: one key, or one path, that clients exclude each other by.
+/// A lock instance, identified by a key or a path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LockInfo {
     /// The key or path.
@@ -90,46 +90,47 @@ pub struct LockInfo {
 /// The protected resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResourceInfo {
-    /// What it is.
+    /// The type of resource.
     pub kind: ResourceKind,
-    /// The guard in force.
+    /// The check that the resource applies to requests.
     pub guard: Guard,
-    /// Its value at the start: the stock, the balance, 0 for a register or a job.
+    /// The initial stock or balance; 0 for a register or a job.
     pub initial: i64,
-    /// Its cells by [`super::CellId`], such as one an order; usually one.
+    /// The cell names, indexed by [`super::CellId`]. Most resources have one cell.
     pub cells: Vec<String>,
 }
 
-/// What the lock protects.
+/// The type of the protected resource.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ResourceKind {
-    /// A text to which each write appends the client's name.
+    /// A string to which each write appends the client's name.
     #[default]
     Register,
-    /// A number of goods: each write takes one away.
+    /// An inventory count that each write decrements.
     Stock,
-    /// A balance: each write adds an amount.
+    /// A balance to which each write adds an amount.
     Ledger,
     /// A job whose effect must happen exactly once.
     Job,
 }
 
-/// What the resource checks before it accepts a request.
+/// The check that the resource applies before accepting a request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Guard {
-    /// Nothing.
+    /// Accepts every request.
     #[default]
     None,
-    /// The fencing token: the greatest seen on reads and writes is kept, a smaller one (or none) is refused, an equal one accepted.
+    /// Rejects a request whose fencing token is missing, or lower than the highest seen on any read or write.
     Fencing,
-    /// The version that the writer read must still be the current one.
+    /// Rejects a write if the version has changed since the writer's read.
     Version,
-    /// The time of the last change, as its writer's clock showed it, must not be later than it was when the writer read.
+    /// Rejects a write if the modification time has advanced since the writer's read. Uses the clients' clocks.
     Timestamp,
-    /// A write's unique key must be new.
+    /// Rejects a write whose idempotency key has been used.
     UniqueKey,
-    /// The business state must allow the step (created, then paid, never paid twice).
+    /// Rejects an invalid state transition, such as paying for an order twice.
     StateMachine,
 }
+//@ Promises Guarantees, promises guarantees, listing definition, played_on environment, overtaking max_overtakes

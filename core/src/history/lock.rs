@@ -1,4 +1,4 @@
-//! What a lock client reports of itself.
+//! Events reported by lock implementations.
 
 use std::sync::Arc;
 
@@ -7,71 +7,72 @@ use serde::{Deserialize, Serialize};
 use super::Token;
 use crate::time::Span;
 
-/// A report of a lock client, by its own account.
+/// An event from the lock client's point of view, which may disagree with the lock service.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[expect(missing_docs, reason = "the fields are named by their types")]
+#[expect(missing_docs, reason = "the variants document their fields")]
 pub enum LockEvent {
-    /// It starts to acquire.
+    /// An acquisition started.
     Acquiring,
-    /// It read its clock to decide whether what it has is still valid (Redlock's last look).
+    /// The client read its clock to check that the lease is still valid (the last step of a Redlock acquisition).
     Checked,
-    /// It has the lock, as far as it knows. `valid_for` is what it believes is left of its lease.
+    /// The acquisition succeeded. `valid_for` is the client's estimate of the remaining lease.
     Acquired { token: Option<Token>, valid_for: Option<Span> },
-    /// It was already inside and may go on; `count` is its depth from 2.
+    /// The holder acquired the lock again. `count` is the new hold count, at least 2.
     Reentered { count: u32 },
-    /// It gave up acquiring.
+    /// The acquisition failed and the client stopped trying.
     Refused { why: Refusal },
-    /// It looked whether the lock is still its own.
+    /// The client checked whether it still owns the lock.
     Looked { mine: bool },
-    /// A renewal took effect, as far as it knows.
+    /// A renewal succeeded.
     Extended { valid_for: Option<Span> },
-    /// A renewal failed; it may try again.
+    /// A renewal failed and may be retried.
     ExtendFailed { why: Refusal },
-    /// It learned that the lock is no longer its own.
+    /// The client learned that it no longer owns the lock.
     Lost,
-    /// It starts to release.
+    /// A release started.
     Releasing,
-    /// It gave back an inner hold; `count` is its depth now.
+    /// A reentrant acquisition was released. `count` is the remaining hold count.
     Descended { count: u32 },
-    /// It released.
+    /// The release succeeded.
     Released,
-    /// Its release freed nothing, or it does not know.
+    /// The release had no effect, or its outcome is unknown.
     ReleaseFailed { why: Refusal },
 }
 
-/// Why a lock client did not get what it asked for.
+/// The reason that a lock operation failed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Refusal {
-    /// Somebody else holds it, and the wait is over.
+    /// Another client still held the lock when the wait ended.
     Held,
-    /// Too late: what it got was no longer valid by its own clock.
+    /// The lease had already expired, by the client's clock, when the operation completed.
     Expired,
-    /// No quorum.
+    /// Too few nodes agreed.
     NoQuorum,
-    /// It is not, or no longer, the holder.
+    /// The client does not hold the lock.
     NotHolder,
-    /// No answer in time: whether the command ran is unknown.
+    /// The request timed out. The command may or may not have been executed.
     TimedOut,
-    /// The connection is refused or reset.
+    /// The connection was refused or reset.
     Disconnected,
-    /// The server answered with this error code, or with [`Refusal::UNEXPECTED`].
+    /// The server replied with this error code. See also [`Refusal::UNEXPECTED`].
     Error(Arc<str>),
 }
 
 impl Refusal {
-    /// In the place of an error code: the answer is none that the lock's code provides for.
+    /// The pseudo error code for a reply that the lock does not handle.
     pub const UNEXPECTED: &str = "UNEXPECTED";
 }
 
-/// Whether a hold excludes all others, or only those that exclude.
+/// The mode in which a lock is held.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Mode {
-    /// Alone.
+    /// Excludes all other holders.
     #[default]
     Exclusive,
-    /// Together with other readers.
+    /// Allows other shared holders.
     Shared,
 }
+//@ Refusal LockFailure, Refused AcquireFailed, why reason, Checked ValidityChecked, Looked OwnershipChecked, mine is_owner, Extended Renewed, ExtendFailed RenewFailed, Descended ReleasedNested

@@ -1,23 +1,23 @@
-//! The languages that Locklab speaks.
+//! The supported languages.
 
 use serde::{Deserialize, Serialize};
 
-/// A language in which everything that a reader sees exists.
+/// A language of the user interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Language {
     /// English.
     #[default]
     English,
-    /// Chinese, in simplified characters.
+    /// Simplified Chinese.
     Chinese,
 }
 
 impl Language {
-    /// Every language, in the order in which they are offered.
+    /// All languages, in menu order.
     pub const ALL: [Language; 2] = [Language::English, Language::Chinese];
 
-    /// The short tag of the language, as in `--lang zh` and HTML's `lang`: `en` or `zh`.
+    /// Returns the language tag used by `--lang` and HTML: `en` or `zh`.
     pub fn tag(self) -> &'static str {
         match self {
             Language::English => "en",
@@ -25,7 +25,7 @@ impl Language {
         }
     }
 
-    /// What the language calls itself.
+    /// Returns the language's name in that language.
     pub fn own_name(self) -> &'static str {
         match self {
             Language::English => "English",
@@ -33,7 +33,7 @@ impl Language {
         }
     }
 
-    /// The language that a reader would switch to.
+    /// Returns the other language, for the language toggle.
     pub fn other(self) -> Self {
         match self {
             Language::English => Language::Chinese,
@@ -41,9 +41,10 @@ impl Language {
         }
     }
 
-    /// The language of a tag or locale, such as `zh`, `zh-CN`, `en_GB.UTF-8`; `None` for a language that is not spoken here.
+    /// Parses a tag or locale such as `zh`, `zh-CN` or `en_GB.UTF-8`. Returns `None` if the language is unsupported.
     pub fn from_tag(tag: &str) -> Option<Self> {
         let primary = tag.split(['-', '_', '.']).next()?;
         Language::ALL.into_iter().find(|language| primary.eq_ignore_ascii_case(language.tag()))
     }
 }
+//@ own_name native_name

@@ -1,13 +1,13 @@
-//! Sentences with parameters, both languages side by side.
+//! The [`tr!`](crate::tr) macro and the formatting of its arguments.
 
 use std::sync::Arc;
 
 use super::{Language, Text};
 use crate::time::{Span, Time};
 
-/// A value that a sentence can mention, worded for each language.
+/// A value that can be interpolated into a localized message.
 pub trait Localize {
-    /// The value's words in one language.
+    /// Formats the value in `language`.
     fn localize(&self, language: Language) -> String;
 }
 
@@ -57,7 +57,7 @@ impl Localize for Text {
     }
 }
 
-/// Whole numbers, with thousands set apart: `1,234,567`.
+/// Formats with thousands separators: `1,234,567`.
 impl Localize for u64 {
     fn localize(&self, _: Language) -> String {
         let digits = self.to_string();
@@ -78,7 +78,7 @@ impl Localize for u32 {
     }
 }
 
-/// A span with its unit set apart, as running text wants it: `10 s`, `1.5 秒`.
+/// Formats for use in prose: `10 s`, `1.5 秒`.
 impl Localize for Span {
     fn localize(&self, language: Language) -> String {
         let short = self.to_string();
@@ -98,7 +98,7 @@ impl Localize for Span {
     }
 }
 
-/// A span where room is scarce, as drawings and states want it: `10s`, `10 秒`.
+/// A duration in compact form, for timelines and labels: `10s`, `10 秒`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Short(pub Span);
 
@@ -111,7 +111,7 @@ impl Localize for Short {
     }
 }
 
-/// An instant since the start of the run: `10.001s`, `10.001 秒`.
+/// Formats as seconds since the start of the run: `10.001s`, `10.001 秒`.
 impl Localize for Time {
     fn localize(&self, language: Language) -> String {
         match language {
@@ -121,7 +121,7 @@ impl Localize for Time {
     }
 }
 
-/// A list: `A`, `A and B`, `A, B and C`; `A 和 B`, `A、B 和 C`.
+/// Formats as a list: `A, B and C`, `A、B 和 C`.
 impl<T: Localize> Localize for [T] {
     fn localize(&self, language: Language) -> String {
         let (comma, and) = match language {
@@ -147,7 +147,7 @@ impl<T: Localize> Localize for Vec<T> {
     }
 }
 
-/// Between two Chinese words `和` stands without the spaces that it needs beside Latin letters.
+/// Trims the spaces around `和` unless it is next to a Latin letter or a digit.
 fn tight<'a>(and: &'a str, first: &[String], last: &str) -> &'a str {
     let latin = |char: Option<char>| char.is_some_and(|char| char.is_ascii_alphanumeric());
     let before = first.last().and_then(|word| word.chars().next_back());
@@ -181,3 +181,4 @@ mod tests {
         assert_eq!(12_u32.localize(Language::Chinese), "12");
     }
 }
+//@ tight trim_conjunction, a_sentence_has_both_languages_and_their_units units_are_localized, lists_are_joined_as_each_language_does list_separators_are_localized

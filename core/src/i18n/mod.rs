@@ -1,6 +1,7 @@
-//! English and Chinese: everything that a reader sees exists in both.
+//! Localization in English and Chinese.
 //!
-//! A message is an expression, [`tr!`](crate::say), with both patterns side by side; it stands where its facts are known.
+//! Messages are written with [`tr!`](crate::tr), which takes both format strings, so a missing translation or argument
+//! is a compile error.
 
 mod language;
 mod localize;

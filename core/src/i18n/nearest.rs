@@ -1,18 +1,19 @@
-//! "Did you mean ...?": what to say to a name that does not exist.
+//! "Did you mean ...?" suggestions for unknown names.
 
 use crate::i18n::Text;
 use crate::tr;
 
-/// More of a name is not compared: a whole file may have been pasted where a name belongs.
+/// Bounds the cost of the edit distance on very long input.
 const MOST_LETTERS: usize = 64;
 
-/// The nearest of some names, if one is near enough to be meant.
+/// Returns the closest plausible match for `input`, ignoring ASCII case.
 ///
-/// Near is a slip of the pen: a third of the letters wrong, missing, doubled or swapped; or a part of the name, from three letters on.
+/// A name is plausible if its edit distance is at most a third of the input's length, or if it contains an input of at
+/// least three characters.
 pub fn nearest<'n>(given: &str, names: impl IntoIterator<Item = &'n str>) -> Option<&'n str> {
     let given = folded(given);
     let letters = given.chars().count();
-    // One letter for another is no slip of the pen.
+    // Never allow the entire input to be replaced.
     let far = (letters / 3).max(1).min(letters.saturating_sub(1));
     names
         .into_iter()
@@ -22,22 +23,22 @@ pub fn nearest<'n>(given: &str, names: impl IntoIterator<Item = &'n str>) -> Opt
         .map(|(_, name)| name)
 }
 
-/// Names in order of likeness to what was given, best first.
+/// Sorts `names` by edit distance from `input`, closest first.
 pub fn by_likeness<'n>(given: &str, mut names: Vec<&'n str>) -> Vec<&'n str> {
     let given = folded(given);
     names.sort_by_cached_key(|name| distance(&given, name));
     names
 }
 
-/// What to do about a name that is none of these: take the nearest, or one of all.
+/// Returns a hint that suggests the closest name, or lists all names if none is close.
 pub fn nearest_or_all(given: &str, names: &[&str]) -> Text {
     match nearest(given, names.iter().copied()) {
         Some(near) => did_you_mean(near),
-        None => tr!("there are {all}", "可用的有 {all}", all = Text::list(names)),
+        None => tr!("expected one of: {all}", "可选值：{all}", all = Text::list(names)),
     }
 }
 
-/// The question whether this name was meant.
+/// Returns a hint that suggests `name`.
 pub fn did_you_mean(name: &str) -> Text {
     tr!("did you mean \"{name}\"?", "是不是想写 \"{name}\"？", name)
 }
@@ -80,3 +81,4 @@ mod tests {
         assert_eq!(nearest(&"x".repeat(1_000_000), NAMES), None);
     }
 }
+//@ MOST_LETTERS MAX_INPUT_CHARS, given input, letters length, far max_distance, by_likeness sort_by_similarity, nearest_or_all suggest_or_list, distance.folded input, folded normalize, near name, a_slip_of_the_pen_finds_the_name typos_are_matched, a_part_of_a_name_finds_it substrings_are_matched, nothing_is_suggested_where_nothing_is_near unrelated_input_has_no_match, a_name_without_end_is_compared_by_its_beginning long_input_is_truncated

@@ -1,10 +1,10 @@
-//! A text that a user reads, in both languages.
+//! Localized strings.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Language, Localize};
 
-/// The same sentence in English and in Chinese.
+/// A message in English and Chinese.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Text {
     /// English.
@@ -14,7 +14,7 @@ pub struct Text {
 }
 
 impl Text {
-    /// A text of both languages.
+    /// Creates a text from its two translations.
     pub fn new(en: impl Into<String>, zh: impl Into<String>) -> Text {
         Text { en: en.into(), zh: zh.into() }
     }
@@ -30,26 +30,26 @@ impl Text {
         Text::from_fn(|language| template(language, &args.map(|arg| arg.localize(language))))
     }
 
-    /// A text that reads the same in both languages, such as a name.
+    /// Creates a text that needs no translation, such as an identifier.
     pub fn same(text: impl Into<String>) -> Text {
         let en = text.into();
         Text { zh: en.clone(), en }
     }
 
-    /// Names one after the other, set apart as each language sets them apart: `A, B, C` and `A、B、C`.
+    /// Joins names with each language's list separator: `A, B, C`, `A、B、C`.
     pub fn list<N: AsRef<str>>(names: impl IntoIterator<Item = N>) -> Text {
         let names: Vec<N> = names.into_iter().collect();
         let joined = |mark: &str| names.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(mark);
         Text::new(joined(", "), joined("、"))
     }
 
-    /// Parts of a sentence one after the other: `this, that` and `这，那`.
+    /// Joins clauses with each language's comma.
     pub fn joined(parts: impl IntoIterator<Item = Text>) -> Text {
         let (en, zh): (Vec<String>, Vec<String>) = parts.into_iter().map(|Text { en, zh }| (en, zh)).unzip();
         Text::new(en.join(", "), zh.join("，"))
     }
 
-    /// The text in one language.
+    /// Returns the translation for `language`.
     pub fn in_language(&self, language: Language) -> &str {
         match language {
             Language::English => &self.en,
@@ -58,9 +58,10 @@ impl Text {
     }
 }
 
-/// English first.
+/// Converts `[english, chinese]`.
 impl From<[&str; 2]> for Text {
     fn from([en, zh]: [&str; 2]) -> Text {
         Text::new(en, zh)
     }
 }
+//@ list.joined join, Text.joined join_clauses, mark separator

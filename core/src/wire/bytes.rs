@@ -1,4 +1,4 @@
-//! Bytes that many share.
+//! Reference-counted byte strings.
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -7,17 +7,17 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// Shared, immutable bytes: a word of a command, and on a server a key, a string, a field, a member.
+/// An immutable byte string that is cheap to clone. Used for command arguments, keys and values.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Bytes(#[serde(with = "text_or_array")] Arc<[u8]>);
 
 impl Bytes {
-    /// The bytes.
+    /// Returns the bytes.
     pub fn as_slice(&self) -> &[u8] {
         &self.0
     }
 
-    /// The bytes as text; what is not UTF-8 becomes the replacement character.
+    /// Decodes the bytes as UTF-8, replacing invalid sequences with U+FFFD.
     pub fn text(&self) -> String {
         String::from_utf8_lossy(&self.0).into_owned()
     }
@@ -97,3 +97,4 @@ pub(super) mod text_or_array {
         }))
     }
 }
+//@ Bytes.text to_string_lossy

@@ -1,4 +1,4 @@
-//! A command: words on the way to a server.
+//! Commands sent to servers.
 
 use std::fmt;
 
@@ -6,9 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Bytes;
 
-/// A command as its words; the first is the command's name.
-///
-/// Words are bytes, as Redis takes them. Commands are shared (`Arc<Command>`) and never changed.
+/// An immutable list of binary-safe arguments. The first argument is the command name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Command {
@@ -16,13 +14,15 @@ pub struct Command {
 }
 
 impl Command {
-    /// A command of these words.
+    /// Creates a command from its arguments.
     pub fn new<W: AsRef<[u8]>>(words: impl IntoIterator<Item = W>) -> Command {
         Command { words: words.into_iter().map(|word| Bytes::from(word.as_ref())).collect() }
     }
 
-    /// A command as it is written on one line: words between spaces; one with spaces in it stands in double quotes, in which `\"`, `\\`, `\n`, `\r` and `\t`
-    /// mean what they mean elsewhere; an SQL statement stands as it is. `None` where a quote is not closed, another escape stands, or there is no word at all.
+    /// Parses whitespace-separated arguments. Double-quoted arguments may contain spaces and the escapes `\"`, `\\`,
+    /// `\n`, `\r` and `\t`. An SQL statement is split by [`Command::sql`] instead.
+    ///
+    /// Returns `None` for a blank line, an unclosed quote or an unknown escape.
     pub fn from_line(line: &str) -> Option<Command> {
         let statement = Command::sql(line);
         if statement.is_sql() {
@@ -42,7 +42,7 @@ impl Command {
         (!words.is_empty()).then(|| Command::new(words))
     }
 
-    /// An SQL statement: its words as they stand between spaces, but for spaces within single quotes.
+    /// Splits an SQL statement at whitespace outside single quotes.
     pub fn sql(statement: &str) -> Command {
         let mut quoted = false;
         let words = statement.split(|char: char| {
@@ -52,7 +52,7 @@ impl Command {
         Command::new(words.filter(|word| !word.is_empty()))
     }
 
-    /// Whether it is an SQL statement about rows or locks. Redis has one command of these names, `SELECT`, which is followed by a number.
+    /// Returns whether this is an SQL statement. `SELECT` followed by a number is the Redis command.
     pub fn is_sql(&self) -> bool {
         let [name, second, ..] = &*self.words else { return false };
         match &**name {
@@ -62,35 +62,35 @@ impl Command {
         }
     }
 
-    /// The words, name first.
+    /// Returns the arguments, starting with the command name.
     pub fn words(&self) -> &[Bytes] {
         &self.words
     }
 
-    /// The first word as text, in upper case; empty for an empty command.
+    /// Returns the command name in upper case, or an empty string if there are no arguments.
     pub fn name(&self) -> String {
         self.words.first().map(|word| String::from_utf8_lossy(word).to_ascii_uppercase()).unwrap_or_default()
     }
 
-    /// All words as text; `None` if one of them is not UTF-8.
+    /// Returns the arguments as strings, or `None` if any is not UTF-8.
     pub fn texts(&self) -> Option<Vec<&str>> {
         self.words.iter().map(|word| std::str::from_utf8(word).ok()).collect()
     }
 
-    /// One word as text, if it is there and is UTF-8.
+    /// Returns the argument at `index` if it exists and is UTF-8.
     pub fn word(&self, index: usize) -> Option<&str> {
         self.words.get(index).and_then(|word| std::str::from_utf8(word).ok())
     }
 }
 
-/// A command that shares its words.
+/// Builds a command without copying the arguments.
 impl FromIterator<Bytes> for Command {
     fn from_iter<W: IntoIterator<Item = Bytes>>(words: W) -> Command {
         Command { words: words.into_iter().collect() }
     }
 }
 
-/// A word up to its closing quote, and what follows it.
+/// Unescapes `text` up to the closing quote. Returns the argument and the remaining input.
 fn unquoted(text: &str) -> Option<(String, &str)> {
     let mut word = String::new();
     let mut letters = text.char_indices();
@@ -110,7 +110,7 @@ fn unquoted(text: &str) -> Option<(String, &str)> {
     None
 }
 
-/// As redis-cli would take it; words that need it are quoted, bytes outside UTF-8 escaped. An SQL statement as it was written.
+/// Formats in redis-cli syntax, quoting and escaping as needed. SQL statements are not quoted.
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let sql = self.is_sql();
@@ -150,3 +150,4 @@ mod tests {
         }
     }
 }
+//@ words args, word arg, texts str_args, from_line parse, unquoted parse_quoted, letters chars, letter char, same literal, a_command_that_is_written_on_a_line_is_read_back display_round_trips, what_is_no_command_is_not_taken_for_one malformed_commands_are_rejected

@@ -1,19 +1,19 @@
-//! Who speaks to whom.
+//! Identifiers for clients, servers, locks and requests.
 
 use serde::{Deserialize, Serialize};
 
-/// A client of the scenario, counted in file order from 0. A restarted client keeps its id.
+/// The index of a client, in scenario order. A restarted client keeps its id.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ClientId(pub u16);
 
-/// A server process of the scenario, counted from 0: the master before its replicas, then the other services.
+/// The index of a server: first the master, then its replicas, then other services.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct NodeId(pub u8);
 
-/// One of the scenario's locks, counted in file order from 0. Most scenarios have only one.
+/// The index of a lock, in scenario order. Most scenarios have one lock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LockId(pub u8);
 
-/// A request of one client, numbered by that client; unique among its requests until its process is started anew, which counts from 0 again.
+/// A per-client request sequence number. It resets to 0 when the client restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RequestId(pub u32);

@@ -1,8 +1,8 @@
-//! What crosses the network: commands, replies, and the records that a service keeps.
+//! Commands, replies and stored records, shared by all services.
 //!
-//! Every service is spoken to in words, as one would type them into its command line client: `SET lock A-1 NX PX 10000` for
-//! Redis, `create -s -e /lock/n-` for ZooKeeper, an SQL statement for a database. One shape for all of them keeps listings, logs and drawings
-//! the same for every lock.
+//! A command is a list of arguments, as typed into the service's command-line client: `SET lock A-1 NX PX 10000` for
+//! Redis, `create -s -e /lock/n-` for ZooKeeper, or an SQL statement. With one representation, lock definitions, logs
+//! and timelines work the same way for every service.
 
 mod bytes;
 mod command;

@@ -1,4 +1,4 @@
-//! What a service keeps: the records from which a lock's reading tells who holds it.
+//! Snapshots of a server's data, from which the holder of a lock is derived.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,25 +17,26 @@ pub enum RecordValue {
     Text(String),
     /// Fields and their values, such as a Redis hash or a database row.
     Fields(BTreeMap<String, String>),
-    /// A list or an ordered set, first element first.
+    /// A list or a sorted set, in order.
     List(Vec<String>),
 }
 
-/// One key of one service, as an observer beside the server sees it.
+/// A snapshot of one key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Record {
     /// The value.
     pub value: RecordValue,
-    /// The first true instant at which the service no longer shows the record; `None`: it does not expire.
+    /// The first global time at which the record is expired, or `None` if it has no TTL.
     pub gone_at: Option<Time>,
-    /// The client whose command created the record (it was absent before); `None`: an operator or the set-up.
+    /// The client that created the record, or `None` for an operator or the initial setup.
     pub created_by: Option<ClientId>,
-    /// Counts creations on this node, so that a re-created record is told from an old one.
+    /// A per-node creation counter, which distinguishes a re-created record from its predecessor.
     pub created: u64,
 }
 
 /// The records of one node, by key.
 pub type Records = BTreeMap<String, Record>;
 
-/// The records of one node, by key, for whoever keeps them: clones share them.
+/// Like [`Records`], but cheap to clone.
 pub type SharedRecords = LiteMap<Arc<str>, Arc<Record>>;
+//@ gone_at expires_at, created generation

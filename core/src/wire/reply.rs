@@ -1,10 +1,10 @@
-//! A reply: what a server answers.
+//! Server replies.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A reply in the shapes of RESP2, which serve every service.
+/// A RESP2 value. Replies from all services use this type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reply {
@@ -14,11 +14,11 @@ pub enum Reply {
     Error(String),
     /// An integer.
     Integer(i64),
-    /// A string of bytes.
+    /// A binary-safe string.
     Bulk(#[serde(with = "super::bytes::text_or_array")] Vec<u8>),
-    /// No such value.
+    /// The null bulk string.
     Nil,
-    /// A list that is not there (RESP2's null array, such as EXEC after a lost WATCH).
+    /// The null array, which EXEC returns when a watched key has changed.
     NilArray,
     /// An array. Untagged, so that the deepest reply of a script fits the nesting limit of `serde_json`.
     #[serde(untagged)]
@@ -26,17 +26,17 @@ pub enum Reply {
 }
 
 impl Reply {
-    /// The status `OK`.
+    /// Returns the status `OK`.
     pub fn ok() -> Reply {
         Reply::Status("OK".into())
     }
 
-    /// A string reply.
+    /// Creates a bulk string.
     pub fn bulk(text: impl AsRef<[u8]>) -> Reply {
         Reply::Bulk(text.as_ref().to_vec())
     }
 
-    /// An error's code, its first word; `None` for any other reply.
+    /// Returns the error code, or `None` if the reply is not an error.
     pub fn error_code(&self) -> Option<&str> {
         match self {
             Reply::Error(text) => text.split(' ').next(),
@@ -44,7 +44,7 @@ impl Reply {
         }
     }
 
-    /// The text of a status or of a string that is UTF-8, or the digits of an integer.
+    /// Converts a status, an integer or a UTF-8 bulk string to a string.
     pub fn text(&self) -> Option<String> {
         match self {
             Reply::Status(text) => Some(text.clone()),
@@ -54,7 +54,7 @@ impl Reply {
         }
     }
 
-    /// The number of an integer reply, or of a string that holds one.
+    /// Converts an integer or a numeric bulk string to an integer.
     pub fn integer(&self) -> Option<i64> {
         match self {
             Reply::Integer(number) => Some(*number),
@@ -64,7 +64,7 @@ impl Reply {
     }
 }
 
-/// One line: `OK`, `(error) READONLY ...`, `(integer) 1`, `"text"`, `(nil)`, `[1, "a"]`.
+/// Formats on one line in redis-cli style: `OK`, `(error) READONLY ...`, `(integer) 1`, `"text"`, `(nil)`.
 impl fmt::Display for Reply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -87,7 +87,7 @@ impl fmt::Display for Reply {
     }
 }
 
-/// Writes one word of a command, quoted only where a reader or redis-cli needs it.
+/// Writes a command argument, quoting it only if necessary.
 pub(super) fn write_word(f: &mut fmt::Formatter<'_>, word: &[u8]) -> fmt::Result {
     let plain = |byte: &u8| byte.is_ascii_graphic() && !matches!(byte, b'"' | b'\'' | b'\\');
     match std::str::from_utf8(word) {
@@ -132,3 +132,4 @@ mod tests {
         assert_eq!(Reply::Error("READONLY You".into()).error_code(), Some("READONLY"));
     }
 }
+//@ write_word write_arg, word arg

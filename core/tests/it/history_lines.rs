@@ -1,9 +1,9 @@
-//! Histories as JSON lines.
+//! The JSON Lines format of histories.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use expect_test::expect;
+use expect_test::expect_file;
 use locklab_core::history::{
     CellId, ClientEvent, Code, Effect, EndReason, FaultEvent, GrantEnd, GrantId, History, KeyChange, LeaveReason,
     LockEvent, LossReason, Machine, Operation, Outcome, Phase, Problem, Refusal, Section, Token, Trouble, What,
@@ -13,7 +13,7 @@ use locklab_core::wire::{ClientId, Command, NodeId, Record, RecordValue, Reply, 
 
 use crate::run::{A, B, LOCK, REDIS, Run, gc_pause};
 
-/// A history with every kind of event and value in it; what it tells makes no sense.
+/// Builds a history that contains every kind of event and value. It is not a plausible run.
 fn everything() -> History {
     let mut run = Run::new();
     let (node, request, phase) = (REDIS, RequestId(7), Phase::Acquire);
@@ -138,24 +138,21 @@ fn every_kind_of_event_survives_the_round_trip() {
 }
 
 #[test]
-fn a_file_of_version_1_reads_as_it_was_written() {
-    let kept = include_str!("data/history-1.jsonl");
-    let history = History::from_lines(kept).expect("version 1 is read for ever");
-    assert_eq!(history, everything());
-    assert_eq!(history.digest().short(), "228861e7a4");
+fn format_and_digest_are_stable() {
+    let history = everything();
+    expect_file!["data/all-events.jsonl"].assert_eq(&history.to_lines());
+    expect_file!["data/all-events.sha256"].assert_eq(&format!("{}\n", history.digest()));
 }
 
 #[test]
-fn a_line_reads_like_a_sentence() {
-    let lines = gc_pause().quiet().to_lines();
-    let some: Vec<&str> = lines.lines().skip(1).take(6).collect();
-    expect![[r#"
-        {"at":0,"what":{"is":"client","client":0,"event":{"is":"lock","lock":0,"event":"acquiring"}}}
-        {"at":0,"what":{"is":"grant","lock":0,"event":{"is":"granted","grant":1,"holder":0,"mode":"exclusive","ends":10001000}}}
-        {"at":0,"what":{"is":"client","client":0,"event":{"is":"lock","lock":0,"event":{"is":"acquired","valid_for":10000000}}}}
-        {"at":0,"what":{"is":"client","client":0,"event":{"is":"entered","lock":0,"hold":1,"mode":"exclusive"}}}
-        {"at":0,"what":{"is":"effect","effect":{"client":0,"hold":1,"request":1,"cell":0,"operation":"read","outcome":{"is":"accepted","effected":{"base":0,"version":0,"value":""}}}}}
-        {"at":1000000,"what":{"is":"client","client":1,"event":{"is":"lock","lock":0,"event":"acquiring"}}}"#]].assert_eq(&some.join("\n"));
+fn nesting_is_bounded_but_allows_the_deepest_script_reply() {
+    let round_trip = |depth| {
+        let reply = (0..depth).fold(Reply::Nil, |inner, _| Reply::Array(vec![inner]));
+        let history = Run::new().what(What::Pushed { client: A, node: REDIS, message: reply.into() }).quiet();
+        History::from_lines(&history.to_lines()).map(|parsed| assert_eq!(parsed, history))
+    };
+    assert_eq!(round_trip(101), Ok(()));
+    assert!(matches!(round_trip(200).expect_err("too deep").problem, Problem::Syntax(_)));
 }
 
 #[test]
@@ -170,18 +167,19 @@ fn two_runs_that_differ_have_different_digests() {
 #[test]
 fn a_text_that_is_no_history_is_refused_at_its_line() {
     let good = gc_pause().quiet().to_lines();
-    let with =
-        |from: &str, to: &str| History::from_lines(&good.replacen(from, to, 1)).expect_err("it is broken").to_string();
+    let with = |from: &str, to: &str| {
+        History::from_lines(&good.replacen(from, to, 1)).expect_err("invalid history").to_string()
+    };
     assert_eq!(History::from_lines("").expect_err("empty").problem, Problem::Empty);
-    assert!(History::from_lines("\u{0}\u{1}").expect_err("binary").to_string().starts_with("line 1: not JSON"));
+    assert!(History::from_lines("\u{0}\u{1}").expect_err("binary").to_string().starts_with("line 1: invalid JSON"));
     assert_eq!(
         with("\"version\":1", "\"version\":9"),
-        "line 1: version 9 is newer than this build reads (up to 1); use a newer locklab"
+        "line 1: unsupported format version 9 (this build reads version 1); upgrade locklab"
     );
-    assert_eq!(with("\"client\":0", "\"client\":70"), "line 2: client 70 is not in the header, which has 3");
-    assert!(with("acquiring", "acquirin").contains("unknown word \"acquirin\"; expected one of acquiring"));
-    assert_eq!(with("\"at\":17000000", "\"at\":3"), "line 19: the event is earlier than the one before it");
-    assert!(with("{\"at\":0", "{\"at\":-1").contains("\"at\": expected a whole number"));
+    assert_eq!(with("\"client\":0", "\"client\":70"), "line 2: unknown client 70: the header declares only 3");
+    assert!(with("acquiring", "acquirin").contains("unknown variant `acquirin`, expected one of `acquiring`"));
+    assert_eq!(with("\"at\":17000000", "\"at\":3"), "line 19: this event is earlier than the previous event");
+    assert!(with("{\"at\":0", "{\"at\":-1").contains("integer `-1`, expected u64"));
 }
 
 #[test]
@@ -206,3 +204,4 @@ fn ids_beyond_the_header_never_reach_a_reader() {
     refuses(What::Fault(FaultEvent::Down { node: NodeId(1) }));
     refuses(What::Fault(FaultEvent::Cut { from: Machine::Client(ClientId(9)), to: Machine::Resource }));
 }
+//@ everything all_events, why reason, marked with_bom, with error_after_replacing, good valid, refuses assert_rejected, what kind, a_text_that_is_no_history_is_refused_at_its_line errors_report_the_line_number, ids_beyond_the_header_never_reach_a_reader undeclared_ids_are_rejected

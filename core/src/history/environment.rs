@@ -1,4 +1,4 @@
-//! Where a run took place.
+//! The environment of a run: the simulator or real servers.
 
 use std::fmt;
 
@@ -7,39 +7,39 @@ use serde::{Deserialize, Serialize};
 use crate::i18n::Text;
 use crate::tr;
 
-/// Where a run took place. Its text is that of a history's `played_on`, and reads back as the same place.
+/// The environment of a run. Serialized as its `Display` string.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub enum Place {
-    /// In the simulator: `sim`.
+    /// The simulator: `sim`.
     #[default]
     Simulator,
-    /// On real servers: `redis 7.0.15, virtual clock`.
+    /// Real servers: `redis 7.0.15, virtual clock`.
     Servers {
-        /// What they are, with their version.
+        /// The server software and version.
         servers: String,
-        /// Whose time it was.
+        /// The clock that the servers used.
         clock: PlaceClock,
     },
-    /// What another program says.
+    /// A free-form description from another tool.
     Elsewhere(String),
 }
 
-/// Whose time it was on real servers.
+/// The clock of a live run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PlaceClock {
-    /// The simulator's: servers' clocks stand still until it moves them. Exact.
+    /// The servers' clocks advance only when the driver advances them, so timing is exact.
     Virtual,
-    /// The wall's, so many times as fast as the scenario says: every length of time in it was divided by that.
+    /// Real time.
     Wall {
-        /// 1: as the scenario says.
+        /// The speed-up: every duration in the scenario was divided by this factor.
         scale: u32,
     },
 }
 
 impl Place {
-    /// The place, for a reader.
+    /// Returns a localized description.
     pub fn words(&self) -> Text {
         match self {
             Place::Simulator => tr!("the simulator", "模拟器"),
@@ -47,11 +47,9 @@ impl Place {
                 let clock = match clock {
                     PlaceClock::Virtual => tr!("virtual clock", "虚拟时钟"),
                     PlaceClock::Wall { scale: 1 } => tr!("wall clock", "真实时钟"),
-                    PlaceClock::Wall { scale } => tr!(
-                        "wall clock, {scale} times as fast as the scenario says",
-                        "真实时钟，速度是场景的 {scale} 倍",
-                        scale = *scale
-                    ),
+                    PlaceClock::Wall { scale } => {
+                        tr!("wall clock at {scale}x speed", "真实时钟，{scale} 倍速", scale = *scale)
+                    }
                 };
                 tr!("{servers}, {clock}", "{servers}，{clock}", servers = servers.as_str(), clock)
             }
@@ -99,7 +97,6 @@ impl From<&str> for Place {
     }
 }
 
-/// A clock as a history writes it.
 fn clock_of(text: &str) -> Option<PlaceClock> {
     match text {
         "virtual clock" => Some(PlaceClock::Virtual),
@@ -133,8 +130,9 @@ mod tests {
         let hastened = PlaceClock::Wall { scale: 10 };
         assert_eq!(Place::from("x, wall clock x10"), Place::Servers { servers: "x".into(), clock: hastened });
         let live = Place::from("redis 7.0.15, virtual clock");
-        assert_eq!(live.words().zh, "redis 7.0.15，虚拟时钟");
+        assert_eq!(live.words().in_language(crate::i18n::Language::Chinese), "redis 7.0.15，虚拟时钟");
         assert_eq!(live, Place::Servers { servers: "redis 7.0.15".into(), clock: PlaceClock::Virtual });
         assert_eq!(Place::from("").words(), Text::default());
     }
 }
+//@ Place Environment, PlaceClock EnvironmentClock, Elsewhere Other, words description, clock_of parse_clock, on_servers parse_servers, times digits, hastened scaled, a_place_reads_back_as_it_was_written display_round_trips
