@@ -1,4 +1,7 @@
-//! Reading one table of the file, value by value, and saying what is wrong with each.
+//! Typed access to TOML values.
+//!
+//! On an invalid value, these functions add a diagnostic and return `None`. A missing key also yields `None`, but is
+//! only an error with [`Fields::needed`].
 
 use std::ops::{Range, RangeInclusive};
 
@@ -10,31 +13,31 @@ use crate::i18n::Text;
 use crate::time::{Span, SpanError};
 use crate::tr;
 
-/// The longest span that a file can say: a year.
+/// The maximum duration in a configuration file.
 pub(crate) const YEAR: Span = Span::from_secs(365 * 24 * 3_600);
 
-/// A value and where it stands.
+/// A TOML value with its byte range in the source.
 pub(crate) type Value<'t> = Spanned<DeValue<'t>>;
 
-/// A table whose keys are known.
+/// A table that has been checked for unknown keys.
 pub(crate) struct Fields<'t> {
     table: &'t DeTable<'t>,
-    /// Where the table stands: its header.
+    /// The byte range of the table header.
     pub(crate) at: Range<usize>,
 }
 
-/// A string and where it stands.
+/// A string value with its source location.
 #[derive(Clone, Debug)]
 pub(crate) struct Word<'t> {
-    /// The string.
+    /// The unescaped contents.
     pub(crate) text: &'t str,
-    /// Where it stands, with its quotes.
+    /// The byte range in the source, including the quotes.
     pub(crate) at: Range<usize>,
 }
 
 impl<'t> Fields<'t> {
-    /// Opens a table and reports the keys that do not belong there. `name` is the table as the file writes it, such as
-    /// `[lock]`; empty for the top of the file.
+    /// Wraps a table and reports each key that is not in `keys`. `name` appears in messages, such as `[lock]`; it is
+    /// empty for the root table.
     pub(crate) fn open(
         table: &'t DeTable<'t>,
         at: Range<usize>,
@@ -51,13 +54,13 @@ impl<'t> Fields<'t> {
         Fields { table, at }
     }
 
-    /// The table of a key, such as `[lock]`.
+    /// Returns the sub-table under `key`.
     pub(crate) fn section(&self, key: &str, keys: &[&str], problems: &mut Problems) -> Option<Fields<'t>> {
         let value = self.value(key)?;
         Some(Fields::open(table(value, problems)?, value.span(), &format!("[{key}]"), keys, problems))
     }
 
-    /// The value of a key that has to be there.
+    /// Returns the value of `key`, or reports that it is missing.
     pub(crate) fn needed(&self, key: &str, example: &str, problems: &mut Problems) -> Option<&'t Value<'t>> {
         let value = self.value(key);
         if value.is_none() {
@@ -66,52 +69,52 @@ impl<'t> Fields<'t> {
         value
     }
 
-    /// The value of a key.
+    /// Returns the value of `key`.
     pub(crate) fn value(&self, key: &str) -> Option<&'t Value<'t>> {
         self.table.iter().find(|(name, _)| name.get_ref() == key).map(|(_, value)| value)
     }
 
-    /// Where a key stands; the table's place if it is not there.
+    /// Returns the byte range of `key`, or of the table header if the key is absent.
     pub(crate) fn key_at(&self, key: &str) -> Range<usize> {
         self.table.keys().find(|name| name.get_ref() == key).map_or_else(|| self.at.clone(), Spanned::span)
     }
 
-    /// Says that a key is missing.
+    /// Reports a missing key.
     pub(crate) fn missing(&self, key: &str, example: &str, problems: &mut Problems) {
-        problems.add(self.at.clone(), tr!("`{key}` is missing", "缺少 `{key}`", key)).hint(tr!(
-            "write, for example, `{example}`",
+        problems.add(self.at.clone(), tr!("missing `{key}`", "缺少 `{key}`", key)).hint(tr!(
+            "for example: `{example}`",
             "例如写成 `{example}`",
             example
         ));
     }
 
-    /// The string of a key.
+    /// Reads a string.
     pub(crate) fn word(&self, key: &str, problems: &mut Problems) -> Option<Word<'t>> {
         word(self.value(key)?, problems)
     }
 
-    /// The span of a key, within bounds.
+    /// Reads a duration within `bounds`.
     pub(crate) fn span(&self, key: &str, bounds: RangeInclusive<Span>, problems: &mut Problems) -> Option<Span> {
         span_value(self.value(key)?, bounds, problems)
     }
 
-    /// The whole number of a key, within bounds.
+    /// Reads an integer within `bounds`.
     pub(crate) fn number(&self, key: &str, bounds: RangeInclusive<i64>, problems: &mut Problems) -> Option<i64> {
         number(self.value(key)?, bounds, problems)
     }
 
-    /// The value of a key that is one of a few names.
+    /// Reads a string and looks it up in `names`.
     pub(crate) fn one_of<T: Copy>(&self, key: &str, names: &[(&str, T)], problems: &mut Problems) -> Option<T> {
         let word = self.word(key, problems)?;
         let found = names.iter().find(|(name, _)| *name == word.text).map(|(_, value)| *value);
         if found.is_none() {
-            let what = (format!("a value of `{key}`"), format!("`{key}` 的取值"));
+            let what = (format!("`{key}` value"), format!(" `{key}` 取值"));
             unknown_name(&word, (&what.0, &what.1), names.iter().map(|(name, _)| *name), problems);
         }
         found
     }
 
-    /// The strings of a key that holds a list, or a single one.
+    /// Reads an array of strings, or a single string.
     pub(crate) fn words(&self, key: &str, problems: &mut Problems) -> Option<Vec<Word<'t>>> {
         let value = self.value(key)?;
         match value.get_ref() {
@@ -120,7 +123,7 @@ impl<'t> Fields<'t> {
         }
     }
 
-    /// The text of a key in both languages: `{ en = "...", zh = "..." }`, or one string for both.
+    /// Reads `{ en = "...", zh = "..." }`, or a single string for both languages.
     pub(crate) fn text(&self, key: &str, problems: &mut Problems) -> Option<Text> {
         let value = self.value(key)?;
         let DeValue::Table(table) = value.get_ref() else {
@@ -137,7 +140,7 @@ impl<'t> Fields<'t> {
 }
 
 impl<'t> Word<'t> {
-    /// Where a part of the string stands in the file; the whole string where escapes hide it.
+    /// Maps a byte range of the contents to a range in the source. Falls back to the whole string if it has escapes.
     pub(crate) fn part(&self, part: Range<usize>, problems: &Problems) -> Range<usize> {
         let raw = problems.text().get(self.at.clone()).unwrap_or("");
         for (quote, newline) in [("\"\"\"", "\n"), ("'''", "\n"), ("\"\"\"", ""), ("'''", ""), ("\"", ""), ("'", "")] {
@@ -151,7 +154,7 @@ impl<'t> Word<'t> {
     }
 }
 
-/// A table, or a complaint.
+/// Reads a table.
 pub(crate) fn table<'t>(value: &'t Value<'t>, problems: &mut Problems) -> Option<&'t DeTable<'t>> {
     match value.get_ref() {
         DeValue::Table(table) => Some(table),
@@ -162,7 +165,7 @@ pub(crate) fn table<'t>(value: &'t Value<'t>, problems: &mut Problems) -> Option
     }
 }
 
-/// The tables of a list `[[name]]`, or a complaint.
+/// Reads an array of tables, `[[name]]`.
 pub(crate) fn tables<'t>(
     value: &'t Value<'t>,
     name: &str,
@@ -171,7 +174,7 @@ pub(crate) fn tables<'t>(
     match value.get_ref() {
         DeValue::Array(list) => list.iter().filter_map(|item| Some((table(item, problems)?, item.span()))).collect(),
         DeValue::Table(_) => {
-            problems.add(value.span(), tr!("`{name}` is a list of tables", "`{name}` 是一组表", name)).hint(tr!(
+            problems.add(value.span(), tr!("`{name}` must be an array of tables", "`{name}` 必须是表数组", name)).hint(tr!(
                 "write `[[{name}]]`",
                 "写成 `[[{name}]]`",
                 name
@@ -179,34 +182,34 @@ pub(crate) fn tables<'t>(
             Vec::new()
         }
         other => {
-            wrong_type(value.span(), ("a list of tables", "一组表"), other, problems);
+            wrong_type(value.span(), ("an array of tables", "表数组"), other, problems);
             Vec::new()
         }
     }
 }
 
-/// A string, or a complaint.
+/// Reads a string.
 pub(crate) fn word<'t>(value: &'t Value<'t>, problems: &mut Problems) -> Option<Word<'t>> {
     match value.get_ref() {
         DeValue::String(text) => Some(Word { text: text.as_ref(), at: value.span() }),
         other => {
-            wrong_type(value.span(), ("a string in quotes", "带引号的字符串"), other, problems);
+            wrong_type(value.span(), ("a string", "字符串"), other, problems);
             None
         }
     }
 }
 
-/// The span that a value is, within bounds, or a complaint.
+/// Reads a duration within `bounds`.
 pub(crate) fn span_value(value: &Value, bounds: RangeInclusive<Span>, problems: &mut Problems) -> Option<Span> {
     let DeValue::String(text) = value.get_ref() else {
-        let wanted = ("a length of time in quotes, such as \"10s\"", "带引号的时间长度，例如 \"10s\"");
+        let wanted = ("a duration string such as \"10s\"", "时长字符串（如 \"10s\"）");
         wrong_type(value.span(), wanted, value.get_ref(), problems);
         return None;
     };
     span(&Word { text, at: value.span() }, bounds, problems)
 }
 
-/// A span within bounds, or a complaint.
+/// Parses a string as a duration within `bounds`.
 pub(crate) fn span(word: &Word, bounds: RangeInclusive<Span>, problems: &mut Problems) -> Option<Span> {
     let given = short(word.text);
     match word.text.parse::<Span>() {
@@ -231,28 +234,28 @@ pub(crate) fn span(word: &Word, bounds: RangeInclusive<Span>, problems: &mut Pro
     }
 }
 
-/// Says that a string is no length of time.
+/// Reports a malformed duration.
 pub(crate) fn not_a_span(word: &Word, error: SpanError, problems: &mut Problems) {
     let given = short(word.text);
     let problem =
-        problems.add(word.at.clone(), tr!("\"{given}\" is not a length of time", "\"{given}\" 不是时间长度", given));
+        problems.add(word.at.clone(), tr!("invalid duration \"{given}\"", "时长 \"{given}\" 无效", given));
     problem.allowed(tr!(
         "a number with a unit: us, ms, s, m, h or d, such as \"250ms\"",
         "数字加单位：us、ms、s、m、h 或 d，例如 \"250ms\""
     ));
     if error == SpanError::NoUnit && word.text.bytes().all(|byte| byte.is_ascii_digit()) {
         problem.hint(tr!(
-            "say the unit: \"{given}s\" or \"{given}ms\"?",
-            "写上单位：\"{given}s\" 还是 \"{given}ms\"？",
+            "add a unit, as in \"{given}s\" or \"{given}ms\"",
+            "请加上单位，如 \"{given}s\" 或 \"{given}ms\"",
             given
         ));
     }
 }
 
-/// A whole number within bounds, or a complaint.
+/// Reads an integer within `bounds`.
 pub(crate) fn number(value: &Value, bounds: RangeInclusive<i64>, problems: &mut Problems) -> Option<i64> {
     let DeValue::Integer(integer) = value.get_ref() else {
-        wrong_type(value.span(), ("a whole number", "整数"), value.get_ref(), problems);
+        wrong_type(value.span(), ("an integer", "整数"), value.get_ref(), problems);
         return None;
     };
     let number = i64::from_str_radix(integer.as_str(), integer.radix()).ok().filter(|number| bounds.contains(number));
@@ -269,52 +272,46 @@ pub(crate) fn number(value: &Value, bounds: RangeInclusive<i64>, problems: &mut 
     number
 }
 
-/// Says that a key does not belong into its table; an empty name is the top of the file.
+/// Reports an unknown key. `table` is empty for the root table.
 pub(crate) fn unknown_key(at: Range<usize>, given: &str, table: &str, keys: &[&str], problems: &mut Problems) {
     let given = short(given);
     let message = match table {
         "" => tr!("unknown key `{given}`", "没有 `{given}` 这个键", given),
         table => {
-            tr!("unknown key `{given}` in {table}", "{table} 里没有 `{given}` 这个键", given, table)
+            tr!("unknown key `{given}` in {table}", "{table} 中有未知的键 `{given}`", given, table)
         }
     };
     problems.add(at, message).names(&given, keys.iter().copied());
 }
 
-/// Says that a name is not `what`, in both languages, such as `a lock`.
+/// Reports a name that is not in `names`. `noun` is the kind of name in English and Chinese, such as "lock".
 pub(crate) fn unknown_name<'n, 'p>(
     word: &Word,
-    what: (&str, &str),
+    noun: (&str, &str),
     names: impl IntoIterator<Item = &'n str>,
     problems: &'p mut Problems,
 ) -> &'p mut Problem {
     let given = short(word.text);
-    problems
-        .add(
-            word.at.clone(),
-            Text::new(format!("\"{given}\" is not {}", what.0), format!("\"{given}\" 不是{}", what.1)),
-        )
-        .names(&given, names)
+let message = tr!("unknown {noun} \"{given}\"", "未知的{noun} \"{given}\"", noun = Text::new(noun.0, noun.1), given);
+problems.add(word.at.clone(), message).names(&given, names)
 }
 
-/// Says that a value is of the wrong type.
+/// Reports a type mismatch. `expected` describes the correct type in English and Chinese.
 pub(crate) fn wrong_type(at: Range<usize>, wanted: (&str, &str), given: &DeValue, problems: &mut Problems) {
     let (en, zh) = match given {
         DeValue::String(_) => ("a string", "字符串"),
-        DeValue::Integer(_) => ("a whole number", "整数"),
-        DeValue::Float(_) => ("a number with a point", "小数"),
-        DeValue::Boolean(_) => ("true or false", "布尔值"),
+        DeValue::Integer(_) => ("an integer", "整数"),
+        DeValue::Float(_) => ("a float", "小数"),
+        DeValue::Boolean(_) => ("a boolean", "布尔值"),
         DeValue::Datetime(_) => ("a date", "日期"),
-        DeValue::Array(_) => ("a list", "列表"),
+        DeValue::Array(_) => ("an array", "数组"),
         DeValue::Table(_) => ("a table", "表"),
     };
-    problems.add(
-        at,
-        Text::new(format!("this should be {}, not {en}", wanted.0), format!("这里应该是{}，而不是{zh}", wanted.1)),
-    );
+let (wanted, found) = (Text::new(wanted.0, wanted.1), Text::new(en, zh));
+problems.add(at, tr!("expected {wanted}, found {found}", "应为{wanted}，实际为{found}", wanted, found));
 }
 
-/// What somebody wrote, short enough for a message and without control characters.
+/// Truncates user input to 40 characters and replaces control characters, for quoting in a message.
 pub(crate) fn short(text: &str) -> String {
     let mut short: String = text.chars().take(40).map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect();
     if text.chars().nth(40).is_some() {
@@ -322,3 +319,5 @@ pub(crate) fn short(text: &str) -> String {
     }
     short
 }
+//@ Word SpannedStr, word string, words strings, needed required, Fields.open new, key_at key_range, missing report_missing, Word.part subrange, not_a_span invalid_duration, short excerpt, wanted expected, what noun, number integer, number.integer literal
+//@ problems diagnostics, problem diagnostic

@@ -1,4 +1,6 @@
-//! How a TOML file that somebody wrote is read: value by value, to its end, with everything that is wrong told at its place.
+//! Validation of user-written TOML files.
+//!
+//! Unlike a serde derive, this reports every error in a file at once, with source locations and localized hints.
 
 mod fields;
 mod problem;
@@ -12,3 +14,4 @@ pub(crate) use fields::{
 };
 pub(crate) use problem::Problems;
 pub(crate) use syntax::not_toml;
+//@ problem diagnostic, word input

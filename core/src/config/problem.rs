@@ -1,65 +1,59 @@
-//! What is wrong with a scenario file: where, why, what is allowed, and what to do next.
+//! Collects and renders diagnostics for configuration files.
 
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
-use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
+use annotate_snippets::{AnnotationKind, Level, Origin, Renderer, Snippet};
+use unicode_width::UnicodeWidthChar;
 
 use crate::i18n::{Language, Text, by_likeness, did_you_mean, nearest};
 use crate::tr;
 
-/// One thing that is wrong, at one place of the file.
+/// An error at one location in a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
-    /// The line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// The first wrong character in it, from 1.
+    /// The column in characters, starting at 1.
     pub column: usize,
-    /// How many characters are wrong, at least 1.
+    /// The length of the erroneous text in characters, at least 1.
     pub length: usize,
-    /// The line itself, as far as it fits on a screen.
-    pub source: String,
-    /// How many columns of `source` stand before the wrong characters.
-    pub indent: usize,
-    /// What is wrong.
+/// The part of the source line around the error.
+pub excerpt: String,
+/// The byte range of the erroneous text in `excerpt`.
+pub highlight: Range<usize>,
+    /// The error message.
     pub message: Text,
-    /// What would be right.
+    /// A description of the valid values.
     pub allowed: Option<Text>,
-    /// What to do, such as the nearest name.
+    /// A suggested fix.
     pub hint: Option<Text>,
-    /// Every name that would be right here; none where no name would.
+    /// The names that are valid at this location, for editor completion.
     pub names: Vec<String>,
 }
 
-/// Everything that is wrong with a scenario file, in the order of its lines; never empty.
+/// The errors in a file, in source order. Never empty.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileErrors {
-    /// The file, as it was named.
+    /// The file name, as given by the user.
     pub name: String,
-    /// What is wrong, at most 50 things.
+    /// The first 50 errors.
     pub problems: Vec<Problem>,
-    /// How many more there are.
+    /// The number of further errors.
     pub more: usize,
 }
 
 impl FileErrors {
-    /// The problems as a compiler would show them, in one language.
+    /// Renders the errors in the style of rustc, without color or a trailing newline.
     pub fn render(&self, language: Language) -> String {
-        let mut page = String::new();
-        for problem in &self.problems {
-            problem.render(&self.name, language, &mut page);
-            page.push('\n');
-        }
-        if self.more > 0 {
-            page.push_str(&match language {
-                Language::English => format!("... and {} more\n\n", self.more),
-                Language::Chinese => format!("……另有 {} 处\n\n", self.more),
-            });
-        }
-        page.truncate(page.trim_end().len());
-        page
+let mut blocks: Vec<String> = self.problems.iter().map(|problem| problem.render(&self.name, language)).collect();
+if self.more > 0 {
+let note = tr!("... and {count} more", "……另有 {count} 处", count = self.more.to_string());
+blocks.push(note.in_language(language).to_owned());
+}
+blocks.join("\n\n")
     }
 }
 
@@ -72,100 +66,76 @@ impl fmt::Display for FileErrors {
 impl std::error::Error for FileErrors {}
 
 impl Problem {
-    fn render(&self, name: &str, language: Language, page: &mut String) {
-        let (error, allowed, hint, colon) = match language {
-            Language::English => ("error", "allowed", "hint", ": "),
-            Language::Chinese => ("错误", "允许", "提示", "："),
-        };
-        let margin = " ".repeat(self.line.to_string().len());
-        let carets = "^".repeat(self.marked_width());
-        let message = self.message.in_language(language);
-        page.push_str(&format!("{error}{colon}{message}\n"));
-        page.push_str(&format!("{margin}--> {name}:{}:{}\n", self.line, self.column));
-        page.push_str(&format!("{margin} |\n{} | {}\n", self.line, self.source));
-        page.push_str(&format!("{margin} | {}{carets}\n", " ".repeat(self.indent)));
-        for (word, text) in [(allowed, &self.allowed), (hint, &self.hint)] {
-            if let Some(text) = text {
-                page.push_str(&format!("{margin} = {word}{colon}{}\n", text.in_language(language)));
-            }
-        }
-    }
-
-    /// The columns under the wrong characters, as far as they are shown.
-    fn marked_width(&self) -> usize {
-        let mut skipped = 0;
-        let shown: String = self
-            .source
-            .chars()
-            .skip_while(|character| {
-                let before = skipped < self.indent;
-                skipped += character.width().unwrap_or(0);
-                before
-            })
-            .take(self.length)
-            .collect();
-        shown.width().max(1)
-    }
+fn render(&self, path: &str, language: Language) -> String {
+let (error, allowed, hint) = match language {
+Language::English => ("error", "allowed", "hint"),
+Language::Chinese => ("错误", "允许", "提示"),
+};
+let notes = [(allowed, &self.allowed), (hint, &self.hint)].into_iter().filter_map(|(label, text)| Some(Level::HELP.with_name(label).message(text.as_ref()?.in_language(language))));
+let snippet = Snippet::source(&self.excerpt).line_start(self.line).annotation(AnnotationKind::Primary.span(self.highlight.clone()));
+// The origin is explicit because the excerpt may start in the middle of the line.
+let report = Level::ERROR.with_name(error).primary_title(self.message.in_language(language)).element(Origin::path(path).line(self.line).char_column(self.column)).element(snippet).elements(notes);
+Renderer::plain().term_width(4 * WIDTH).render(&[report])
+}
 }
 
-/// The problems found so far in one file.
+/// Collects the diagnostics for one file.
 #[derive(Debug)]
 pub(crate) struct Problems<'t> {
     text: &'t str,
     found: Vec<(Range<usize>, Problem)>,
     more: usize,
-    /// Takes what is said about problems that are no longer kept.
+    /// A scratch value that `add` returns for duplicate and excess diagnostics.
     unkept: Problem,
 }
 
-/// More than anybody would read at once.
 const MOST: usize = 50;
 
-/// The widest part of a source line that is shown.
+/// The maximum length of an excerpt in characters. A line of hostile input can be a megabyte long.
 const WIDTH: usize = 100;
 
 impl<'t> Problems<'t> {
-    /// No problems yet in this text.
+    /// Creates an empty collector for the source `text`.
     pub(crate) fn in_text(text: &'t str) -> Problems<'t> {
         Problems { text, found: Vec::new(), more: 0, unkept: Problem::default() }
     }
 
-    /// The text of the file.
+    /// Returns the source text.
     pub(crate) fn text(&self) -> &'t str {
         self.text
     }
 
-    /// Adds a problem at a place of the text; the result can be filled in with what is allowed and a hint.
+    /// Adds an error at a byte range, and returns it so that the caller can attach notes.
     pub(crate) fn add(&mut self, at: Range<usize>, message: Text) -> &mut Problem {
         if self.found.len() == MOST {
             self.more += 1;
             return &mut self.unkept;
         }
         let problem = self.place(&at, message);
-        // A parser that is lost says the same again and again.
+        // The TOML parser repeats errors while it recovers.
         if self.found.iter().any(|(place, found)| *place == at && found.message == problem.message) {
             return &mut self.unkept;
         }
         self.found.push((at, problem));
-        &mut self.found.last_mut().expect("one was pushed just now").1
+        &mut self.found.last_mut().expect("just pushed").1
     }
 
-    /// Whether nothing is wrong so far.
+    /// Returns whether no error has been reported.
     pub(crate) fn is_empty(&self) -> bool {
         self.found.is_empty()
     }
 
-    /// Whether there are as many as are kept.
+    /// Returns whether further errors will only be counted.
     pub(crate) fn is_full(&self) -> bool {
         self.found.len() >= MOST
     }
 
-    /// How many there are so far.
+    /// Returns the number of errors, including omitted ones.
     pub(crate) fn count(&self) -> usize {
         self.found.len() + self.more
     }
 
-    /// All problems in the order of the file.
+    /// Sorts the errors by position and attributes them to the file `name`.
     pub(crate) fn into_errors(mut self, name: &str) -> FileErrors {
         self.found.sort_by_key(|(at, _)| at.start);
         let problems = self.found.into_iter().map(|(_, problem)| problem).collect();
@@ -178,14 +148,18 @@ impl<'t> Problems<'t> {
         let line_end = self.text[start..].find('\n').map_or(self.text.len(), |newline| start + newline);
         let end = floor_boundary(self.text, at.end).clamp(start, line_end);
         let before = &self.text[line_start..start];
-        let (cut, indent) = cut_left(before);
-        let source = shown(&before[cut..], &self.text[start..line_end]);
+let column = before.chars().count() + 1;
+let length = self.text[start..end].chars().count().max(1);
+let skipped = (column - 1).saturating_sub(WIDTH / 2);
+let printable = |char: char| if char.width().unwrap_or(0) == 0 { ' ' } else { char };
+let excerpt: String = self.text[line_start..line_end].chars().skip(skipped).take(WIDTH).map(printable).collect();
+let offset = |column: usize| excerpt.chars().take(column - 1 - skipped).map(char::len_utf8).sum();
         Problem {
             line: self.text[..line_start].matches('\n').count() + 1,
-            column: before.chars().count() + 1,
-            length: self.text[start..end].chars().count().max(1),
-            source,
-            indent,
+column,
+length,
+highlight: offset(column)..offset(column + length),
+excerpt,
             message,
             allowed: None,
             hint: None,
@@ -195,15 +169,15 @@ impl<'t> Problems<'t> {
 }
 
 impl Problem {
-    /// Says what would be right.
+    /// Describes the valid values.
     pub(crate) fn allowed(&mut self, text: Text) -> &mut Problem {
         self.allowed = Some(text);
         self
     }
 
-    /// Lists the names that would be right, and suggests the nearest.
+    /// Lists the valid names and suggests the one closest to `given`.
     pub(crate) fn names<'n>(&mut self, given: &str, names: impl IntoIterator<Item = &'n str>) -> &mut Problem {
-        // A problem without a line is not kept, and the search for a near name is the dear part.
+        // Skip the expensive edit distances for a discarded diagnostic, which has line 0.
         if self.line == 0 {
             return self;
         }
@@ -231,23 +205,23 @@ impl Problem {
         }
     }
 
-    /// Asks whether this name was meant.
+    /// Adds a "did you mean" hint.
     pub(crate) fn meant(&mut self, name: &str) -> &mut Problem {
         self.hint = Some(did_you_mean(name));
         self
     }
 
-    /// Says what to do.
+    /// Adds a suggested fix.
     pub(crate) fn hint(&mut self, text: Text) -> &mut Problem {
         self.hint = Some(text);
         self
     }
 }
 
-/// More names than anybody reads in an error.
+/// The maximum number of names that are listed in full.
 const MOST_NAMES: usize = 25;
 
-/// So many of them are shown instead, the likest first.
+/// The number of closest matches that are shown from a longer list.
 const AS_MANY_AS_A_LINE_HOLDS: usize = 6;
 
 fn floor_boundary(text: &str, mut at: usize) -> usize {
@@ -257,38 +231,5 @@ fn floor_boundary(text: &str, mut at: usize) -> usize {
     }
     at
 }
-
-/// Where to begin showing what stands before the mark so that the mark is on the screen, and how wide that is.
-fn cut_left(before: &str) -> (usize, usize) {
-    let mut width = 0;
-    let mut cut = before.len();
-    for (at, character) in before.char_indices().rev() {
-        let wide = shown_width(character);
-        if width + wide > WIDTH / 2 {
-            break;
-        }
-        width += wide;
-        cut = at;
-    }
-    (cut, width)
-}
-
-/// The line as it is shown: one column for what has no width, cut off at the right.
-fn shown(before: &str, rest: &str) -> String {
-    let mut width = 0;
-    before
-        .chars()
-        .chain(rest.chars())
-        .take_while(|character| {
-            width += shown_width(*character);
-            width <= WIDTH
-        })
-        .map(|character| if character.width().unwrap_or(0) == 0 { ' ' } else { character })
-        .collect::<String>()
-        .trim_end()
-        .to_owned()
-}
-
-fn shown_width(character: char) -> usize {
-    character.width().unwrap_or(0).max(1)
-}
+//@ Problem Diagnostic, Problems Diagnostics, more omitted, found entries, add.found existing, add.place range, Problems.place locate, unkept discarded, MOST MAX_DIAGNOSTICS, WIDTH MAX_EXCERPT_CHARS, in_text new, meant suggest, like closest, MOST_NAMES MAX_LISTED_NAMES, AS_MANY_AS_A_LINE_HOLDS CLOSEST_NAMES
+//@ problems diagnostics, problem diagnostic, near closest

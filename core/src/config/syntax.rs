@@ -1,10 +1,10 @@
-//! What the TOML parser says of a slip in the syntax, in both languages.
+//! Translates TOML syntax errors, which the `toml` crate provides only as English strings.
 
 use super::Problems;
 use crate::i18n::Text;
 use crate::tr;
 
-/// The parser's reasons that a scenario's author can meet; a rarer one stays as the parser words it.
+/// Translations of common errors. Others are shown in English.
 const REASONS: [(&str, &str); 27] = [
     ("`_` may only go between digits", "`_` 只能写在数字之间"),
     ("duplicate key", "键重复"),
@@ -35,7 +35,7 @@ const REASONS: [(&str, &str); 27] = [
     ("unquoted keys cannot be empty", "不加引号的键不能为空"),
 ];
 
-/// What may stand there instead, where the parser describes it.
+/// Translations of the items after "expected".
 const EXPECTED: [(&str, &str); 9] = [
     ("basic string", "双引号字符串"),
     ("characters", "字符"),
@@ -48,16 +48,15 @@ const EXPECTED: [(&str, &str); 9] = [
     ("value", "值"),
 ];
 
-/// Says what is no TOML.
+/// Adds a diagnostic for each syntax error.
 pub(crate) fn not_toml(errors: &[toml::de::Error], problems: &mut Problems) {
     for error in errors {
         let why = message(error.message());
         let at = error.span().unwrap_or(0..0);
-        problems.add(at, tr!("this is not TOML: {why}", "这里不符合 TOML 语法：{why}", why));
+        problems.add(at, tr!("invalid TOML: {why}", "TOML 语法错误：{why}", why));
     }
 }
 
-/// The parser's message.
 fn message(english: &str) -> Text {
     let (reason, expected) = english.split_once(", expected ").unwrap_or((english, ""));
     let mut chinese = word(&REASONS, reason).to_owned();
@@ -71,3 +70,5 @@ fn message(english: &str) -> Text {
 fn word<'a>(words: &[(&str, &'static str)], english: &'a str) -> &'a str {
     words.iter().find(|(known, _)| *known == english).map_or(english, |(_, chinese)| chinese)
 }
+//@ not_toml report_syntax_errors, why detail, message translate, word lookup, words translations, each items
+//@ problems diagnostics

@@ -1,4 +1,4 @@
-//! Why a text is not the address of a run.
+//! Errors from parsing a replay code.
 
 use std::fmt;
 
@@ -6,68 +6,68 @@ use super::{MOST_TEXT, VERSION};
 use crate::i18n::{Language, Text};
 use crate::tr;
 
-/// Why a text is not the address of a run.
+/// An error from parsing a replay code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AddressError {
-    /// It does not begin like one.
+    /// The `L<version>-` prefix is missing.
     NotAnAddress,
-    /// It is longer than any that is read.
+    /// The input exceeds [`MOST_TEXT`].
     TooLong,
-    /// A later Locklab wrote it.
+    /// The code was written by a newer version of Locklab.
     Newer {
-        /// Its format's version.
+        /// The code's format version.
         version: u32,
     },
-    /// A character that no address has.
+    /// The code contains a character outside the base64url alphabet.
     Foreign {
-        /// Where, counted in characters from 1.
+        /// The position in characters, starting at 1.
         at: usize,
     },
-    /// It was cut off or changed on its way.
+    /// The code was truncated or altered.
     Damaged,
-    /// Its sum is right, but it does not say a run.
+    /// The checksum matches, but the body is invalid.
     Senseless,
 }
 
 impl AddressError {
-    /// What is wrong.
+    /// Returns the error message.
     pub fn message(&self) -> Text {
         match self {
             AddressError::NotAnAddress => {
-                tr!("this is not the address of a run", "这不是一次运行的地址")
+                tr!("not a replay code", "这不是重放码")
             }
             AddressError::TooLong => tr!(
-                "this is too long for the address of a run: at most {most} characters",
-                "作为运行的地址太长了：最多 {most} 个字符",
+                "replay code is too long (at most {most} characters)",
+                "重放码过长（最多 {most} 个字符）",
                 most = MOST_TEXT as u64
             ),
             AddressError::Newer { version } => tr!(
-                "this address has format {version}; this Locklab reads up to {own}",
-                "这个地址的格式版本是 {version}，本程序最高支持 {own}",
+                "unsupported replay code version {version} (this build reads version {own})",
+                "不支持版本为 {version} 的重放码（本程序支持版本 {own}）",
                 version,
                 own = VERSION
             ),
             AddressError::Foreign { at } => {
-                tr!("character {at} cannot be part of an address", "第 {at} 个字符不可能出现在地址里", at = *at as u64)
+                tr!("invalid character at position {at} of the replay code", "重放码的第 {at} 个字符无效", at = *at as u64)
             }
             AddressError::Damaged => {
-                tr!("this address was cut off or changed on its way", "这个地址被截断或改动过")
+                tr!("replay code is truncated or corrupted", "重放码已被截断或损坏")
             }
-            AddressError::Senseless => tr!("this address does not describe a run", "这个地址描述的不是一次运行"),
+            AddressError::Senseless => tr!("malformed replay code", "重放码格式有误"),
         }
     }
 
-    /// What to do about it.
+    /// Returns a suggested fix.
     pub fn hint(&self) -> Text {
         match self {
-            AddressError::Newer { .. } => tr!("use a newer Locklab", "请使用更新版本的 Locklab"),
+            AddressError::Newer { .. } => tr!("upgrade Locklab", "请使用更新版本的 Locklab"),
             AddressError::NotAnAddress | AddressError::Foreign { .. } => tr!(
-                "an address begins with L{own}- and is the last line of a report, or the end of the page's link",
-                "地址以 L{own}- 开头，在报告的最后一行，或页面链接的末尾",
+                "a replay code starts with L{own}-; copy it from the last line of a report or the end of a shared link",
+                "重放码以 L{own}- 开头，可从报告的最后一行或分享链接的末尾复制",
                 own = VERSION
             ),
             AddressError::TooLong | AddressError::Damaged | AddressError::Senseless => {
-                tr!("copy the whole text again", "请重新完整地复制这段文本")
+                tr!("copy the entire code again", "请重新复制完整的重放码")
             }
         }
     }
@@ -78,3 +78,5 @@ impl fmt::Display for AddressError {
         f.write_str(self.message().in_language(Language::English))
     }
 }
+//@ AddressError ReplayCodeError, NotAnAddress MissingPrefix, Newer UnsupportedVersion, Foreign InvalidCharacter, Damaged Corrupted, Senseless Malformed, own supported
+//@ most max

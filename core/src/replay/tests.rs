@@ -1,4 +1,4 @@
-//! Addresses come back as they were made, and no text from anywhere does harm.
+//! Round-trip and hostile-input tests for replay codes.
 
 use proptest::prelude::*;
 
@@ -35,12 +35,12 @@ fn a_character_of_several_bytes_is_pointed_at_wherever_the_decoder_stops_within_
     for text in
         ["L1-AAAP锁XhwaXJ", "L1-AAA锁", "L1-锁锁锁", "L1-AAAP\u{fffd}XhwaXJ2147483648L2djLXBhdXNlsQUmcFd3\u{fffd}"]
     {
-        let first = text.chars().position(|char| !char.is_ascii()).expect("there is one") + 1;
+        let first = text.chars().position(|char| !char.is_ascii()).expect("the input has a non-ASCII character") + 1;
         match text.parse::<Address>() {
             Err(AddressError::Foreign { at }) => {
                 assert!(text.chars().nth(at - 1).is_some_and(|char| !char.is_ascii()), "{at}")
             }
-            other => panic!("character {first} is foreign: {other:?}"),
+            other => panic!("expected an invalid character at {first}: {other:?}"),
         }
     }
 }
@@ -73,7 +73,7 @@ fn a_scenario_travels_inside_until_it_is_too_large() {
     assert!(matches!(ScenarioAddress::of("noise.toml", &noise), ScenarioAddress::File { .. }));
 }
 
-/// An address whose body was written by hand, with a right sum: what a forger would send.
+/// Builds a code with an arbitrary body and a valid checksum.
 fn forged(packing: u8, body: &[u8]) -> String {
     use base64::Engine;
     use sha2::Digest;
@@ -137,8 +137,9 @@ proptest! {
     #[test]
     fn no_forged_body_does_harm(packing in 0..3_u8, body in proptest::collection::vec(any::<u8>(), 0..200)) {
         if let Ok(address) = forged(packing, &body).parse::<Address>() {
-            // Whatever is accepted says one thing: it is written as it was read.
+            // Any accepted code must round-trip.
             prop_assert_eq!(address.to_string().parse(), Ok(address));
         }
     }
 }
+//@ an_address_of_a_built_in_scenario_is_short_and_never_changes encoding_is_stable, line_breaks_of_a_mail_program_do_not_count whitespace_is_ignored, a_character_of_several_bytes_is_pointed_at_wherever_the_decoder_stops_within_it multibyte_characters_are_located_correctly, a_slip_in_copying_is_told copying_errors_are_detected, a_scenario_travels_inside_until_it_is_too_large only_small_scenarios_are_embedded, forged forge, packing compression, a_bomb_does_not_unpack decompression_bombs_are_rejected, a_length_beyond_the_end_is_refused_before_anything_is_made oversized_lengths_are_rejected_before_allocation, any_address any_code, address code, check checksum, taken recorded, coded encoded, every_address_comes_back_as_it_was_made codes_round_trip, no_text_does_harm arbitrary_text_does_not_panic, no_forged_body_does_harm forged_bodies_do_not_panic

@@ -1,4 +1,4 @@
-//! An address as text, and back.
+//! Encodes and decodes replay codes.
 
 use std::fmt;
 use std::str::FromStr;
@@ -22,7 +22,7 @@ const DEFAULTS: u8 = 0;
 const SEED: u8 = 1;
 const TAKEN: u8 = 2;
 
-/// How many bytes guard against a slip in copying.
+/// The length of the checksum that detects copying errors.
 const SUM: usize = 4;
 
 impl fmt::Display for Address {
@@ -41,7 +41,7 @@ impl fmt::Display for Address {
 impl FromStr for Address {
     type Err = AddressError;
 
-    /// Reads an address; blanks and line ends within it, as mail programs put them there, do not count.
+    /// Parses a replay code. Whitespace is ignored, because email clients wrap long lines.
     fn from_str(text: &str) -> Result<Address, AddressError> {
         if text.len() > MOST_TEXT {
             return Err(AddressError::TooLong);
@@ -70,12 +70,12 @@ impl FromStr for Address {
     }
 }
 
-/// How many characters there are up to the one that this byte belongs to.
+/// Converts a byte offset to a character position, starting at 1.
 fn characters_until(text: &str, byte: usize) -> usize {
     text.char_indices().take_while(|(start, _)| *start <= byte).count()
 }
 
-/// The version and what follows it.
+/// Splits `L<version>-<payload>` into version and payload.
 fn opening(text: &str) -> Result<(u32, &str), AddressError> {
     let (version, coded) = text
         .strip_prefix('L')
@@ -131,7 +131,7 @@ fn body(address: &Address) -> Vec<u8> {
     writer.finish()
 }
 
-/// Each choice by its distance from the one before, since most follow closely.
+/// Writes the choices with delta-encoded positions, which usually fit in one byte.
 fn write_taken(taken: &[Taken], writer: &mut Writer) {
     writer.number(taken.len() as u64);
     let mut next = 0;
@@ -187,3 +187,4 @@ fn read_taken(reader: &mut Reader<'_>) -> Result<Vec<Taken>, AddressError> {
     }
     Ok(taken)
 }
+//@ INSIDE EMBEDDED, TAKEN RECORDED, SUM CHECKSUM_BYTES, packed compressed, packing compression, coded payload, characters_until char_position, opening split_prefix, sum trailer, address code, write_taken write_choices, read_taken read_choices, taken recorded, read decode_body, check checksum

@@ -1,4 +1,4 @@
-//! Whether a run came out as its scenario expects.
+//! Checks a run against its scenario's `[expect]` table.
 
 use super::Expectation;
 use crate::check::{Property, Report, Verdict, happened};
@@ -6,37 +6,37 @@ use crate::history::History;
 use crate::i18n::Text;
 use crate::tr;
 
-/// What differs between a run and what was expected of it.
+/// The differences between a run and its expectation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Comparison {
-    /// Each difference in one sentence; none: it came out as expected.
+    /// One message per mismatch.
     pub differences: Vec<Text>,
 }
 
 impl Comparison {
-    /// Whether everything came out as expected.
+    /// Returns whether the run matches the expectation.
     pub fn as_expected(&self) -> bool {
         self.differences.is_empty()
     }
 }
 
 impl Expectation {
-    /// Compares a judged run with what was expected. Exactly the expected properties break; *unknown* is never expected.
+    /// Compares a run with this expectation. An unknown verdict is always a mismatch.
     pub fn compare(&self, report: &Report, history: &History) -> Comparison {
         let verdicts = report.verdicts.iter().filter_map(|(property, verdict)| self.differs(*property, verdict));
         let happens = self.happens.iter().filter_map(|name| match happened(history, name) {
             Ok(true) => None,
             Ok(false) => {
-                Some(tr!("{name} was expected, and did not happen", "预期发生 {name}，但没有发生", name = &**name))
+                Some(tr!("expected event {name} did not occur", "预期发生 {name}，但没有发生", name = &**name))
             }
-            // A scenario names only what exists; a history from elsewhere may have other clients.
+            // An imported history may have different clients than the scenario.
             Err(error) => Some(Text::same(error.to_string())),
         });
         let totals = self.totals.iter().filter_map(|(name, expected)| {
             let found = report.totals.by_name(name).ok()?;
             (found != *expected).then(|| {
                 tr!(
-                    "{name} was expected to be {expected}, and is {found}",
+                    "expected {name} = {expected}, found {found}",
                     "预期 {name} 为 {expected}，实际为 {found}",
                     name = &**name,
                     expected,
@@ -47,20 +47,20 @@ impl Expectation {
         Comparison { differences: verdicts.chain(happens).chain(totals).chain(self.strikes(report)).collect() }
     }
 
-    /// Faults that did nothing, unless the scenario says so: a lock that met no fault has withstood none.
+    /// Checks that exactly the declared faults were ineffective, so that a test cannot pass without its faults.
     fn strikes<'a>(&'a self, report: &'a Report) -> impl Iterator<Item = Text> + 'a {
         let was_unstruck = |fault: u32| report.unstruck.iter().any(|unstruck| unstruck.fault == fault);
         let missing = report.unstruck.iter().filter(|unstruck| !self.unstruck.contains(&unstruck.fault)).map(|unstruck| {
             tr!(
-                "fault {fault} was expected to strike; where it should do nothing, the scenario says unstruck = [{fault}]",
-                "预期故障 {fault} 会发生；如果它本来就不该起作用，场景里要写 unstruck = [{fault}]",
+                "fault {fault} had no effect; if this is intended, add unstruck = [{fault}] to [expect]",
+                "故障 {fault} 未生效；如果这符合预期，请在 [expect] 中加上 unstruck = [{fault}]",
                 fault = unstruck.fault
             )
         });
         let surplus = self.unstruck.iter().filter(move |fault| !was_unstruck(**fault)).map(|fault| {
             tr!(
-                "fault {fault} was expected to do nothing, and struck",
-                "预期故障 {fault} 不起作用，它却发生了",
+                "expected fault {fault} to have no effect, but it was injected",
+                "预期故障 {fault} 不生效，但它已被注入",
                 fault = *fault
             )
         });
@@ -73,18 +73,19 @@ impl Expectation {
         match verdict {
             Verdict::Broken { .. } if expected => None,
             Verdict::Broken { .. } => {
-                Some(tr!("{name} is broken, and was expected to hold", "{name} 被破坏，而预期是成立", name))
+                Some(tr!("expected {name} to hold, but it was violated", "预期 {name} 成立，实际被违反", name))
             }
             Verdict::Holds | Verdict::NotApplicable if !expected => None,
             Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown if expected => Some(tr!(
-                "{name} was expected to break; the verdict is: {found}",
-                "预期 {name} 被破坏，判定却是：{found}",
+                "expected {name} to be violated, but the verdict is: {found}",
+                "预期 {name} 被违反，实际结论为：{found}",
                 name,
                 found,
             )),
             Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown => {
-                Some(tr!("{name} was expected to hold; the verdict is unknown", "预期 {name} 成立，但无法判定", name))
+                Some(tr!("expected {name} to hold, but the verdict is unknown", "预期 {name} 成立，但无法判定", name))
             }
         }
     }
 }
+//@ Comparison ExpectationResult, strikes fault_mismatches, was_unstruck was_ineffective, unstruck ineffective, surplus unexpected, differs verdict_mismatch, happens events

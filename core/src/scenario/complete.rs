@@ -1,38 +1,38 @@
-//! What can be written at a place of a scenario's text.
+//! Editor completion for scenario files.
 //!
-//! The parser itself is asked: a word that nobody would write is put there, and the names that it would have liked better are the answer. So
-//! what is offered and what an error calls allowed cannot differ.
+//! Completion inserts an invalid name at the cursor, parses the result, and takes the valid names from the diagnostic.
+//! It therefore always agrees with the parser.
 
 use std::ops::Range;
 
 use super::Scenario;
 
-/// A word that is no name of anything.
+/// A name that is invalid everywhere.
 const PROBE: &str = "zzzz";
 
-/// What can be written at a place.
+/// The completion candidates at a cursor position.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Completion {
-    /// What it replaces, in bytes of the text.
+    /// The byte range that a candidate replaces.
     pub replaces: Range<usize>,
-    /// The names, those that begin as what stands there first; each differs from it.
+    /// The candidates, prefix matches first. An exact match is omitted.
     pub names: Vec<String>,
-    /// Whether they are keys, after which `=` is to follow.
+    /// Whether the candidates are keys, which the editor should follow with `=`.
     pub are_keys: bool,
 }
 
-/// What stands around a place.
+/// The syntactic context of the cursor.
 enum Place {
-    /// A table's name in brackets.
+    /// A table header.
     Header,
-    /// What stands before `=`.
+    /// A key.
     Key,
-    /// In quotes; the quotes' ends.
+    /// A string with this byte range, including the quotes.
     Quoted(Range<usize>),
 }
 
-/// The names that can be written at a place of a scenario's text, given in bytes; none where the rest of the text is no TOML, or where no
-/// name is expected.
+/// Returns the completions at byte offset `at`. There are none if the rest of the text is invalid TOML, or if no name
+/// is expected there.
 pub fn complete(text: &str, at: usize) -> Completion {
     let none = Completion::default();
     let Some(before) = text.get(..at) else { return none };
@@ -60,7 +60,7 @@ pub fn complete(text: &str, at: usize) -> Completion {
     Completion { replaces: word, names, are_keys }
 }
 
-/// The word that ends or goes on at a place of its line.
+/// Returns the range of the word at the cursor.
 fn word_at(text: &str, at: usize, line: &Range<usize>) -> Range<usize> {
     let is_part = |char: char| char.is_ascii_alphanumeric() || char == '_' || char == '-';
     let start = text[line.start..at].rfind(|char| !is_part(char)).map_or(line.start, |before| {
@@ -78,14 +78,14 @@ fn place_at(text: &str, word: &Range<usize>, line: &Range<usize>) -> Option<Plac
     if ["[", "[["].contains(&before.trim()) {
         return Some(Place::Header);
     }
-    // An odd number of quotes before it: the last of them is open.
+    // An odd number of preceding quotes means that the cursor is in a string.
     let is_open = before.matches('"').count() % 2 == 1;
     let opened = before.rfind('"').filter(|_| is_open)?;
     let closed = text[word.end..line.end].find('"').map_or(line.end, |quote| word.end + quote + 1);
     Some(Place::Quoted(line.start + opened..closed))
 }
 
-/// The keys of the table around a line, other than the line's own.
+/// Returns the other keys of the table that contains `line`.
 fn keys_around<'t>(text: &'t str, line: &Range<usize>) -> Vec<&'t str> {
     let is_header = |line: &&str| line.trim_start().starts_with('[');
     let key = |line: &'t str| line.split_once('=').map(|(key, _)| key.trim());
@@ -101,9 +101,9 @@ mod tests {
 
     const TEXT: &str = "title = \"t\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"token-lua\"\nttl = \"10s\"\n[[client]]\nname = \"A\"\n[expect]\nbroken = []\n";
 
-    /// What is offered where `|` stands in a text.
+    /// Completes at the position marked with `|`.
     fn at(text: &str) -> Completion {
-        complete(&text.replace('|', ""), text.find('|').expect("the place is marked"))
+        complete(&text.replace('|', "the cursor is marked"), text.find('|').expect("the place is marked"))
     }
 
     #[test]
@@ -139,10 +139,12 @@ mod tests {
 
     #[test]
     fn no_place_of_any_scenario_is_too_much() {
-        let scenario = library::find("expiry/gc-pause").expect("it is built in").text;
+        let scenario = library::find("expiry/gc-pause").expect("built-in scenario").text;
         for at in (0..=scenario.len()).step_by(7) {
             let Completion { replaces, .. } = complete(scenario, at);
             assert!(scenario.get(replaces).is_some(), "{at}");
         }
     }
 }
+//@ Place Context, place context, place_at context_at, keys_around sibling_keys, taken existing, word word_range, number line_number, keys_are_those_of_the_table_that_are_not_there_yet completes_unused_keys, values_are_the_names_that_an_error_would_list completes_values, nothing_is_offered_where_no_name_stands_or_the_text_is_no_toml offers_nothing_in_durations_or_invalid_toml, no_place_of_any_scenario_is_too_much replacement_range_is_always_valid
+//@ problem diagnostic

@@ -1,11 +1,11 @@
-//! Faults put into a scenario's text, and taken out of it: comments and order stay.
+//! Adds and removes faults in a scenario's source, preserving comments and formatting.
 
 use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, TomlError, Value};
 
-/// A scenario's text with one more fault: the last in its list. `keys` are what the fault says, in order, such as `pause = A`, `at = 5s`.
+/// Appends a fault with the given key-value pairs, such as `("pause", "A")` and `("at", "5s")`.
 ///
 /// # Errors
-/// The text is no TOML.
+/// Fails if `text` is not valid TOML.
 pub fn with_fault(text: &str, keys: &[(&str, &str)]) -> Result<String, TomlError> {
     let mut document: DocumentMut = text.parse()?;
     let faults = document.entry("fault").or_insert_with(|| Item::ArrayOfTables(ArrayOfTables::new()));
@@ -22,16 +22,16 @@ pub fn with_fault(text: &str, keys: &[(&str, &str)]) -> Result<String, TomlError
             });
             faults.push(fault);
         }
-        // No list of faults at all: the parser tells it.
+        // `fault` has the wrong type, which the scenario parser will report.
         _ => {}
     }
     Ok(document.to_string())
 }
 
-/// A scenario's text without its fault of this number, counted from 1 in file order; without any such fault, the text as it is.
+/// Removes the fault with this number, starting at 1. Does nothing if the number is out of range.
 ///
 /// # Errors
-/// The text is no TOML.
+/// Fails if `text` is not valid TOML.
 pub fn without_fault(text: &str, number: usize) -> Result<String, TomlError> {
     let mut document: DocumentMut = text.parse()?;
     let Some(index) = number.checked_sub(1) else { return Ok(document.to_string()) };
@@ -62,18 +62,18 @@ mod tests {
     #[test]
     fn a_fault_is_added_and_taken_away_and_every_comment_stays() {
         for scenario in library::all() {
-            let before = Scenario::parse(scenario.name, scenario.text).expect("it is built in");
+            let before = Scenario::parse(scenario.name, scenario.text).expect("built-in scenario");
             let more =
                 with_fault(scenario.text, &[("clock", &before.clients[0].name), ("at", "1ms"), ("step", "+1ms")])
-                    .expect("it is TOML");
-            let after = Scenario::parse(scenario.name, &more).expect("it has one fault more");
+                    .expect("valid TOML");
+            let after = Scenario::parse(scenario.name, &more).expect("valid with the added fault");
             assert_eq!(after.faults.len(), before.faults.len() + 1, "{}", scenario.name);
             assert_eq!(after.faults[..before.faults.len()], before.faults);
-            // One fault of the text may be several of the scenario, such as a partition from two nodes.
-            let document: DocumentMut = more.parse().expect("it is TOML");
+            // One table can expand to several faults, such as a partition from two nodes.
+            let document: DocumentMut = more.parse().expect("valid TOML");
             let written = document["fault"].as_array_of_tables().map(ArrayOfTables::len);
             let written = written.or(document["fault"].as_array().map(Array::len)).expect("there are faults");
-            let less = without_fault(&more, written).expect("it is TOML");
+            let less = without_fault(&more, written).expect("valid TOML");
             assert_eq!(Scenario::parse(scenario.name, &less).expect("as before"), before);
             let comments = |text: &str| text.lines().filter(|line| line.trim_start().starts_with('#')).count();
             assert_eq!(comments(&more), comments(scenario.text), "{}", scenario.name);
@@ -83,7 +83,7 @@ mod tests {
     #[test]
     fn faults_in_one_line_take_another_beside_them() {
         let text = "fault = [{ pause = \"A\", at = \"1s\", for = \"1s\" }] # two\n";
-        let more = with_fault(text, &PAUSE).expect("it is TOML");
+        let more = with_fault(text, &PAUSE).expect("valid TOML");
         assert!(more.contains("{ pause = \"B\", at = \"5s\", for = \"2s\" }] # two"), "{more}");
         let none = without_fault(&without_fault(&more, 1).expect("TOML"), 1).expect("TOML");
         assert!(!none.contains("fault"), "{none}");
@@ -91,3 +91,4 @@ mod tests {
         assert_eq!(without_fault(text, 0).expect("TOML"), text);
     }
 }
+//@ more added, less removed, written table_count, a_fault_is_added_and_taken_away_and_every_comment_stays adding_and_removing_a_fault_preserves_comments, faults_in_one_line_take_another_beside_them inline_fault_arrays_are_edited_in_place

@@ -1,4 +1,4 @@
-//! What a scenario expects of a lock.
+//! The expected results of a scenario.
 
 use std::sync::Arc;
 
@@ -6,27 +6,29 @@ use super::Scenario;
 use crate::check::{Amount, Property};
 use crate::i18n::Text;
 
-/// What is expected when one lock plays the scenario. It is exact: whatever is not named must not break.
+/// The expected result of running a scenario with one lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Expectation {
     /// The lock's canonical name.
     pub lock: Arc<str>,
-    /// The properties that break; every other one that applies must hold.
+    /// The properties that must be violated. All other applicable properties must hold.
     pub broken: Vec<Property>,
-    /// What must happen, such as `B.write-refused`. Never empty where nothing breaks: a lock that nobody ever gets cannot break anything.
+    /// Events that must occur, such as `B.write-refused`. Required if no violation is expected, because a lock that is
+    /// never acquired would otherwise pass.
     pub happens: Vec<Arc<str>>,
-    /// The figures that are known, by their canonical names; others may be anything.
+    /// Expected metric values by canonical name. Other metrics are not checked.
     pub totals: Vec<(&'static str, Amount)>,
-    /// The faults, counted from 1, that do nothing with this lock; every other one must strike.
+    /// The faults, numbered from 1, that have no effect with this lock. All others must take effect.
     pub unstruck: Vec<u32>,
-    /// Why this lock's run cannot be played on real servers.
+    /// The reason that this lock cannot be run against real servers, if any.
     pub not_live: Option<Text>,
 }
 
 impl Scenario {
-    /// Why a lock's run cannot be played on real servers, where the file says so: of the scenario, or of this lock.
+    /// Returns the declared reason that the scenario cannot run live, either at all or with `lock`.
     pub fn not_live(&self, lock: &str) -> Option<&Text> {
         let of_lock = self.expectations.iter().find(|expectation| *expectation.lock == *lock);
         self.not_live.as_ref().or(of_lock.and_then(|expectation| expectation.not_live.as_ref()))
     }
 }
+//@ broken violated, happens events, unstruck ineffective_faults, of_lock for_lock

@@ -1,4 +1,4 @@
-//! A fault: what strikes, and the moment at which it strikes.
+//! Scripted faults and their triggers.
 
 use std::sync::Arc;
 
@@ -7,49 +7,49 @@ use crate::history::{Machine, Trouble};
 use crate::time::Span;
 use crate::wire::{ClientId, Command, NodeId};
 
-/// A fault.
+/// A fault and the time at which it is injected.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Fault {
-    /// What strikes.
+    /// The fault's type and parameters.
     pub kind: FaultKind,
-    /// When.
+    /// The injection time.
     pub at: Moment,
 }
 
-/// What strikes. A `length` of `None` is for ever.
+/// The type and parameters of a fault. A `duration` or `restart` of `None` makes the fault permanent.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[expect(missing_docs, reason = "the fields are named by their types")]
+#[expect(missing_docs, reason = "the variants document their fields")]
 pub enum FaultKind {
-    /// A client stops; `task`: only its work, while its timers go on.
+    /// Pauses a client. If `task` is set, only its worker is paused and background timers keep running.
     Pause { client: ClientId, task: bool, length: Option<Span> },
-    /// A client dies, and starts again from its first step after `restart`.
+    /// Crashes a client, which starts again from its first step after `restart`.
     Crash { client: ClientId, restart: Option<Span> },
-    /// A server dies, and is back after `restart` with what its persistence kept (`data_kept` overrides).
+    /// Crashes a server, which comes back after `restart`. `data_kept` overrides its persistence setting.
     Down { node: NodeId, restart: Option<Span>, data_kept: Option<bool> },
-    /// The master dies, and `to` is promoted after `after`.
+    /// Crashes the master and promotes `to` after the delay `after`.
     Failover { to: NodeId, after: Span },
-    /// `to` is promoted although the master lives (a split brain when the master is only cut off).
+    /// Promotes `to` while the master is still running, which can cause a split brain.
     Promote { to: NodeId },
-    /// Two machines cannot reach each other.
+    /// Partitions two machines from each other.
     Cut { from: Machine, to: Machine, length: Option<Span> },
-    /// One message (the one that the trigger names, else the client's next) is lost, delayed or doubled.
+    /// Drops, delays or duplicates the message that the trigger refers to, or else the client's next message.
     Message { client: ClientId, leg: Leg, trouble: Trouble },
-    /// A wall clock jumps by so many microseconds.
+    /// Moves a wall clock by `by` microseconds.
     Step { machine: Machine, by: i64 },
-    /// A clock runs wrong by parts per million.
+    /// Makes a clock drift by `ppm` parts per million.
     Drift { machine: Machine, ppm: i64, length: Option<Span> },
-    /// A server takes so long for each command.
+    /// Makes a server take `by` for each command.
     Slow { node: NodeId, by: Span, length: Option<Span> },
-    /// A server evicts a key.
+    /// Evicts a key.
     Evict { node: NodeId, key: Arc<str> },
-    /// A server's script cache is emptied.
+    /// Flushes a server's script cache.
     FlushScripts { node: NodeId },
-    /// An operator runs a command.
+    /// Runs a command as an operator.
     Operator { node: NodeId, command: Arc<Command> },
 }
 
 impl FaultKind {
-    /// Who must be alive for it to strike; `None`: nobody in particular.
+    /// Returns the machine that must be running for the fault to take effect, if any.
     pub fn victim(&self) -> Option<Machine> {
         match self {
             FaultKind::Pause { client, .. } | FaultKind::Crash { client, .. } | FaultKind::Message { client, .. } => {
@@ -67,44 +67,45 @@ impl FaultKind {
         }
     }
 
-    /// Whether its victim is dead after it, for a while at least.
+    /// Returns whether the fault crashes its target.
     pub fn kills(&self) -> bool {
         matches!(self, FaultKind::Crash { .. } | FaultKind::Down { .. } | FaultKind::Failover { .. })
     }
 }
 
-/// The way to the server, or back.
+/// The direction of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Leg {
-    /// To the server.
+    /// From the client.
     Request,
-    /// Back.
+    /// To the client.
     Reply,
 }
 
-/// When a fault strikes: at the `occurrence`-th time of a trigger, and so much later.
+/// The injection time of a fault, relative to an event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Moment {
-    /// What is waited for.
+    /// The event to wait for.
     pub trigger: Trigger,
-    /// The how-manieth time, from 1.
+    /// The occurrence of the event, starting at 1.
     pub occurrence: u32,
-    /// How much later.
+    /// The delay after the event.
     pub plus: Span,
 }
 
-/// Something that a fault waits for.
+/// An event that can trigger a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[expect(missing_docs, reason = "the fields are named by their types")]
+#[expect(missing_docs, reason = "the variants document their fields")]
 pub enum Trigger {
     /// The start of the run.
     Start,
-    /// A client's milestone, which means the same for every lock: `A.acquired`.
+    /// `A.acquired`: a client reached a milestone.
     Client { client: ClientId, milestone: Milestone },
-    /// `A.sent SET`: a client put a command of this name on the wire.
+    /// `A.sent SET`: a client sent this command.
     Sent { client: ClientId, command: Arc<str> },
-    /// `A.got SET`: a client received the reply to such a command.
+    /// `A.got SET`: a client received the reply to this command.
     Got { client: ClientId, command: Arc<str> },
-    /// `redis.executed SET by A`: a server ran such a command; its reply is not yet on the wire.
+    /// `redis.executed SET by A`: a server executed this command and has not yet replied.
     Executed { node: NodeId, command: Arc<str>, client: Option<ClientId> },
 }
+//@ Cut Partition, FaultKind.Step ClockJump, Drift ClockDrift, length duration, trouble fault, leg direction, Leg MessageDirection, victim target, kills is_crash, Moment FaultTime, plus delay, Got Received

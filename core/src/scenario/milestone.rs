@@ -1,60 +1,60 @@
-//! Milestones: what every client goes through with every lock.
+//! Lock-independent client events that can trigger faults.
 
 use std::fmt;
 
 use crate::worker::Step;
 
-/// A milestone of a client, for which a fault can wait: `at = "A.acquired"`. Milestones mean the same for every lock.
+/// A point in a client's execution, as in `at = "A.acquired"`. A milestone has the same meaning for every lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Milestone {
-    /// `started`: it begins a run of its steps.
+    /// The client started an iteration of its steps.
     Started,
-    /// `acquire-sent`: a command to get the lock is on the wire.
+    /// The client sent an acquire command.
     AcquireSent,
-    /// `acquire-executed`: a server ran a command to get the lock.
+    /// A server executed an acquire command.
     AcquireExecuted,
-    /// `checked`: it read its clock to decide whether what it has is still valid.
+    /// The client read its clock to check that the lease is still valid.
     Checked,
-    /// `acquired`: its caller is told that it has the lock.
+    /// The acquisition succeeded.
     Acquired,
-    /// `refused`: its caller is told that it does not get the lock.
+    /// The acquisition failed.
     Refused,
-    /// `renew-sent`: a command to keep the lock is on the wire.
+    /// The client sent a renewal command.
     RenewSent,
-    /// `renew-executed`: a server ran a command to keep the lock.
+    /// A server executed a renewal command.
     RenewExecuted,
-    /// `renewed`: it knows that its lease was extended.
+    /// The client learned that a renewal succeeded.
     Renewed,
-    /// `renew-failed`: it knows that a renewal failed.
+    /// The client learned that a renewal failed.
     RenewFailed,
-    /// `lost`: it knows that it no longer has the lock.
+    /// The client learned that it lost the lock.
     Lost,
-    /// `looked`: a check whether the lock is still held has been answered.
+    /// The client received the result of an ownership check.
     Looked,
-    /// `before-read`: it is about to ask the resource for its value.
+    /// The client is about to read the resource.
     BeforeRead,
-    /// `read`: it knows the value.
+    /// The read completed.
     Read,
-    /// `before-write`: it is about to write.
+    /// The client is about to write.
     BeforeWrite,
-    /// `write-sent`: its write is on the wire.
+    /// The client sent its write.
     WriteSent,
-    /// `wrote`: it knows that its write was accepted.
+    /// The client learned that its write was accepted.
     Wrote,
-    /// `before-unlock`: it is about to release.
+    /// The client is about to release the lock.
     BeforeUnlock,
-    /// `release-sent`: a command to give the lock back is on the wire.
+    /// The client sent a release command.
     ReleaseSent,
-    /// `release-executed`: a server ran a command to give the lock back.
+    /// A server executed a release command.
     ReleaseExecuted,
-    /// `released`: it knows that its release is done.
+    /// The release completed.
     Released,
-    /// `finished`: it has done its steps, or given up.
+    /// The client finished its steps or gave up.
     Finished,
 }
 
 impl Milestone {
-    /// Every milestone with its name, in the order in which a client meets them.
+    /// All milestones with their names in scenario files, in execution order.
     pub const ALL: [(&'static str, Milestone); 22] = [
         ("started", Milestone::Started),
         ("acquire-sent", Milestone::AcquireSent),
@@ -80,17 +80,17 @@ impl Milestone {
         ("finished", Milestone::Finished),
     ];
 
-    /// Its canonical name, such as `before-write`.
+    /// Returns the name used in scenario files, such as `before-write`.
     pub fn name(self) -> &'static str {
         Milestone::ALL.iter().find(|(_, milestone)| *milestone == self).map_or("", |(name, _)| name)
     }
 
-    /// The milestone of a name.
+    /// Looks up a milestone by name.
     pub fn from_name(name: &str) -> Option<Milestone> {
         Milestone::ALL.iter().find(|(known, _)| *known == name).map(|(_, milestone)| *milestone)
     }
 
-    /// Whether a client with these steps can ever come to it.
+    /// Returns whether a client with these steps can reach the milestone.
     pub fn is_on_the_way_of(self, steps: &[Step]) -> bool {
         let any = |wanted: fn(&Step) -> bool| steps.iter().any(wanted);
         match self {
@@ -110,7 +110,7 @@ impl Milestone {
             Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => {
                 any(|step| matches!(step, Step::Write | Step::Atomic | Step::Call))
             }
-            // A client that stops early gives back what it holds, so a release needs no step of its own.
+            // A client that aborts releases its locks, even without an `unlock` step.
             Milestone::ReleaseSent | Milestone::ReleaseExecuted | Milestone::Released => {
                 any(|step| matches!(step, Step::Lock { .. }))
             }
@@ -124,3 +124,4 @@ impl fmt::Display for Milestone {
         f.write_str(self.name())
     }
 }
+//@ is_on_the_way_of is_reachable, wanted predicate, Checked ValidityChecked, Looked OwnershipChecked

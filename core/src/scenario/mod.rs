@@ -1,4 +1,4 @@
-//! What is played: servers, a lock, a resource, clients, a network and faults, as a value that cannot be wrong.
+//! Scenarios: the servers, lock, resource, clients, network and faults of a run. See `docs/scenario.md`.
 
 mod comparison;
 mod complete;
@@ -34,26 +34,26 @@ use std::sync::Arc;
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 
-/// A scenario. Made by parsing a file, which checks every name and number; ids in it are valid for its own lists.
+/// A validated scenario. Parsing guarantees that all values are in range and all ids are valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Scenario {
     /// Topic and file stem, such as `expiry/gc-pause`.
     pub name: Arc<str>,
-    /// What happens, in a few words.
+    /// A short title.
     pub title: Text,
-    /// What a reader should ask before looking.
+    /// The question that the scenario answers.
     pub question: Text,
-    /// What to take home.
+    /// The key point.
     pub lesson: Text,
-    /// Where the story comes from, such as a case's number and its address.
+    /// The origin of the scenario, such as a case number and a URL.
     pub source: Option<String>,
-    /// The seed of its choices, where the story needs chance; `None`: every default.
+    /// The seed for random choices. Without one, every choice takes its default.
     pub seed: Option<u64>,
-    /// When the run ends; `None`: when nothing is left to happen.
+    /// The time limit. Without one, the run ends when no events are pending.
     pub until: Option<Time>,
-    /// How long after the last fault somebody must have got the lock; `None`: three times the ttl.
+    /// The time after the last fault within which a client must acquire the lock. Defaults to three times the TTL.
     pub within: Option<Span>,
-    /// Why it cannot be played on real servers; `None`: it can.
+    /// The reason that the scenario cannot run against real servers, if any.
     pub not_live: Option<Text>,
     /// The servers.
     pub servers: ServerSetting,
@@ -67,6 +67,6 @@ pub struct Scenario {
     pub network: NetworkSetting,
     /// The faults, in file order.
     pub faults: Vec<Fault>,
-    /// What is expected, one for each lock that teaches something here; at least one.
+    /// The expected results, at most one per lock. Empty if the file has no `[expect]` table.
     pub expectations: Vec<Expectation>,
 }

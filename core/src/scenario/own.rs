@@ -1,4 +1,4 @@
-//! A lock of one's own, in a file of its own: read, and put into a scenario.
+//! Loads user-defined locks from `.lock` files and inserts them into scenarios.
 
 use toml_edit::{DocumentMut, Item, Table, TomlError, Value};
 
@@ -6,12 +6,10 @@ use super::parse::{is_name, listing_place};
 use crate::config::{FileErrors, Problems};
 use crate::locks::{self, Kind};
 
-/// The lock of a listing's file: it is called like the file, as far as a lock can be called so.
-///
-/// `file` is the file as its reader knows it, `stem` its name without folder and ending.
+/// Parses a lock definition. The lock is named after the file's `stem`; `file` is the path shown in errors.
 ///
 /// # Errors
-/// What is wrong with the listing, at its line.
+/// Returns every error in the definition.
 pub fn own_lock(file: &str, stem: &str, listing: &str) -> Result<Kind, FileErrors> {
     Kind::from_listing(&own_name(stem), listing).map_err(|errors| {
         let mut problems = Problems::in_text(listing);
@@ -22,10 +20,11 @@ pub fn own_lock(file: &str, stem: &str, listing: &str) -> Result<Kind, FileError
     })
 }
 
-/// A scenario's text in which this listing is the lock. Whatever else the text says of its lock, and expects of it, it now says of this one.
+/// Replaces the lock in a scenario's source. The parameters in `[lock]` and a plain `[expect]` table then apply to the
+/// new lock.
 ///
 /// # Errors
-/// The text is no TOML.
+/// Fails if `text` is not valid TOML.
 pub fn with_own_lock(text: &str, lock: &Kind) -> Result<String, TomlError> {
     let mut document: DocumentMut = text.parse()?;
     let table = document.entry("lock").or_insert(Item::Table(Table::new()));
@@ -36,7 +35,7 @@ pub fn with_own_lock(text: &str, lock: &Kind) -> Result<String, TomlError> {
     Ok(document.to_string())
 }
 
-/// A name for a lock from a file's: `my-` goes before what a shipped lock is called, and before what begins with no letter.
+/// Derives a valid lock name from a file stem. Adds `my-` if the name is built in or does not start with a letter.
 fn own_name(stem: &str) -> String {
     let plain = |letter: char| if letter.is_ascii_alphanumeric() || letter == '_' { letter } else { '-' };
     let name: String = stem.chars().map(plain).take(LONGEST).collect();
@@ -44,7 +43,6 @@ fn own_name(stem: &str) -> String {
     if is_free { name } else { format!("my-{name}").chars().take(LONGEST).collect() }
 }
 
-/// The most letters of a name.
 const LONGEST: usize = 24;
 
 #[cfg(test)]
@@ -71,11 +69,11 @@ mod tests {
 
     #[test]
     fn every_built_in_scenario_can_be_told_of_a_lock_of_ones_own() {
-        let lock = own_lock("mine.lock", "mine", LISTING).expect("it is a listing");
+        let lock = own_lock("valid definition", "mine", LISTING).expect("it is a listing");
         let mut told = 0;
         for built_in in library::all() {
-            let text = with_own_lock(built_in.text, &lock).expect("it is TOML");
-            // What only another lock's listing counts, or an expectation of that listing, is an error of the text, and told as one.
+            let text = with_own_lock(built_in.text, &lock).expect("valid TOML");
+            // Some scenarios have parameters or expectations that only fit their original lock.
             let Ok(scenario) = Scenario::parse(built_in.name, &text) else { continue };
             told += 1;
             assert_eq!(&*scenario.lock.kind, "mine", "{}", built_in.name);
@@ -86,8 +84,10 @@ mod tests {
 
     #[test]
     fn what_is_wrong_with_a_listing_is_shown_at_its_line() {
-        let errors = own_lock("mine.lock", "mine", &LISTING.replace("SET", "STE")).expect_err("it has a slip");
+        let errors = own_lock("unknown command", "mine", &LISTING.replace("SET", "STE")).expect_err("it has a slip");
         assert_eq!((errors.problems[0].line, errors.problems[0].column, errors.problems[0].length), (2, 5, 3));
         assert!(errors.to_string().contains("--> mine.lock:2:5"), "{errors}");
     }
 }
+//@ own_lock parse_custom_lock, with_own_lock with_custom_lock, own_name lock_name, listing definition, LISTING DEFINITION, plain sanitize, LONGEST MAX_NAME_CHARS, told accepted, a_lock_is_called_like_its_file_as_far_as_a_lock_can_be lock_names_are_derived_from_file_stems, every_built_in_scenario_can_be_told_of_a_lock_of_ones_own most_built_in_scenarios_accept_a_custom_lock, what_is_wrong_with_a_listing_is_shown_at_its_line definition_errors_have_source_locations
+//@ problems diagnostics, letter char

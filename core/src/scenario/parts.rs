@@ -1,4 +1,4 @@
-//! The parts of a scenario: servers, lock, resource, clients, network.
+//! The configuration of a scenario's servers, lock, resource, clients and network.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,40 +9,40 @@ use crate::time::{Span, Time};
 use crate::wire::LockId;
 use crate::worker::{Reaction, Step};
 
-/// The servers that a scenario sets up.
+/// The server configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerSetting {
-    /// Which servers there are; `None`: whatever the lock needs (Redlock five nodes, etcd one, otherwise one Redis).
+    /// The topology. `None` selects the lock's default, such as five nodes for Redlock.
     pub topology: Option<Topology>,
-    /// What a server keeps over a restart.
+    /// The Redis persistence mode.
     pub persistence: Persistence,
-    /// What a server does when its memory is full.
+    /// The Redis memory state.
     pub memory: Memory,
-    /// Clocks that are wrong from the start: machine, microseconds ahead, parts per million too fast.
+    /// Initial clock errors, as `(machine, offset in microseconds, drift in ppm)`.
     pub clocks: Vec<(Machine, i64, i64)>,
-    /// How a database is set up.
+    /// The database options.
     pub database: DatabaseSetting,
-    /// How long a node that restarted stays out of use (delayed restart).
+    /// The time for which a restarted node stays unavailable (Redlock's delayed restart).
     pub delayed_restart: Span,
 }
 
 impl ServerSetting {
-    /// Whether a server of these keeps its data over a restart, unless the fault says otherwise: every service but a Redis does.
+    /// Returns whether data survives a restart by default. It always does for services other than Redis.
     pub fn keep_data(&self, servers: Option<&Topology>) -> bool {
         self.persistence == Persistence::Always || servers.is_some_and(|servers| !servers.is_redis())
     }
 }
 
-/// How a database is set up.
+/// The database options.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct DatabaseSetting {
-    /// A connection pooler in transaction mode stands before it, and closes sessions of this age; `None`: every client has a session of its own.
+    /// The maximum session age in a transaction-mode connection pooler, or `None` if clients connect directly.
     pub pool_lifetime: Option<Span>,
-    /// How long the server keeps the session of a client that was cut off; zero: it knows at once.
+    /// The time until the server closes the session of a partitioned client. Zero closes it immediately.
     pub keep_alive: Span,
 }
 
-/// Which servers there are.
+/// The set of servers. Each variant documents the names that a scenario uses for them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Topology {
     /// One Redis, `redis`.
@@ -52,14 +52,14 @@ pub enum Topology {
         /// The lag of each replica.
         lags: Vec<Span>,
     },
-    /// Redis nodes that know nothing of each other: `node-1` and so on.
+    /// Independent Redis nodes: `node-1` and so on.
     Independent {
-        /// How many, 1 to 15.
+        /// The number of nodes, from 1 to 15.
         nodes: u8,
     },
-    /// A ZooKeeper ensemble, seen as one service: `zookeeper`.
+    /// A ZooKeeper ensemble, modeled as one server: `zookeeper`.
     ZooKeeper,
-    /// An etcd cluster, seen as one service: `etcd`.
+    /// An etcd cluster, modeled as one server: `etcd`.
     Etcd,
     /// A Kubernetes API server: `kubernetes`.
     Kubernetes,
@@ -70,12 +70,12 @@ pub enum Topology {
 }
 
 impl Topology {
-    /// Whether the servers are Redis. The other services write what they answer to a majority or to a log first, and keep it over a restart.
+    /// Returns whether the servers are Redis.
     pub fn is_redis(&self) -> bool {
         matches!(self, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
     }
 
-    /// The names of the servers, by [`NodeId`](crate::wire::NodeId).
+    /// Returns the server names, indexed by [`NodeId`](crate::wire::NodeId).
     pub fn names(&self) -> Vec<Arc<str>> {
         let numbered =
             |role: &str, count: usize| (1..=count).map(|number| Arc::from(format!("{role}-{number}"))).collect();
@@ -95,131 +95,132 @@ impl Topology {
     }
 }
 
-/// What a Redis server keeps over a restart. Every other service keeps everything.
+/// The persistence mode of a Redis server. Other services are always durable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Persistence {
-    /// Nothing: a restarted server is empty.
+    /// A restart loses all data.
     #[default]
     None,
-    /// Everything (append-only file, fsync always).
+    /// A restart loses nothing (AOF with `appendfsync always`).
     Always,
 }
 
-/// What a Redis server does when its memory is full.
+/// The memory state of a Redis server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Memory {
-    /// There is enough.
+    /// Below `maxmemory`.
     #[default]
     Enough,
-    /// Writes that need memory are refused (`noeviction`).
+    /// At `maxmemory` with `noeviction`: writes that need memory fail.
     Full,
 }
 
-/// The lock and its parameters, for whichever lock is played.
+/// The lock configuration. The parameters also apply when the scenario runs with a different lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LockSetting {
-    /// The canonical name of the lock that the scenario is about.
+    /// The canonical name of the scenario's default lock.
     pub kind: Arc<str>,
-    /// The scenario's own listing, played when the lock's name is `kind`.
+    /// The inline definition of `kind`, if it is a custom lock.
     pub listing: Option<Arc<str>>,
-    /// The keys, by [`LockId`]: one, or one a cell (`per_cell`), or those that the clients' steps name.
+    /// The lock keys, indexed by [`LockId`].
     pub keys: Vec<Arc<str>>,
-    /// The lease.
+    /// The lease duration.
     pub ttl: Span,
-    /// The delay between two tries.
+    /// The delay between acquisition attempts.
     pub retry: Span,
-    /// The greatest delay where each failed try doubles it; zero: it does not grow.
+    /// The upper limit for exponential backoff of the retry delay. Zero disables backoff.
     pub backoff: Span,
-    /// The greatest random addition to `retry`.
+    /// The maximum random addition to `retry`.
     pub jitter: Span,
-    /// How long to wait for a reply; `None`: until the connection breaks.
+    /// The request timeout. Without one, a client waits until the connection closes.
     pub timeout: Option<Span>,
-    /// How a client marks the lock as its own.
+    /// The way in which owner tokens are generated.
     pub token: TokenForm,
-    /// What only some locks know.
+    /// Lock-specific parameters.
     pub extra: BTreeMap<String, Value>,
 }
 
 /// The protected resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResourceSetting {
-    /// What it is.
+    /// The type of resource.
     pub kind: ResourceKind,
-    /// Its guard; `None`: fencing where the lock hands out a growing token, else nothing.
+    /// The guard. Defaults to fencing if the lock issues fencing tokens, and to no guard otherwise.
     pub guard: Option<Guard>,
-    /// The stock or balance at the start.
+    /// The initial stock or balance.
     pub initial: i64,
-    /// Its cells by [`CellId`]; at least one.
+    /// The cell names, indexed by [`CellId`]. Never empty.
     pub cells: Vec<Arc<str>>,
-    /// Where it lives.
+    /// The server that stores the resource.
     pub home: ResourceHome,
-    /// To what a guard by time stamp shortens the stamps that it is shown.
+    /// The precision to which the timestamp guard truncates timestamps.
     pub resolution: Span,
 }
 
-/// Where the resource lives.
+/// The server that stores the resource.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum ResourceHome {
-    /// On a server of its own, with links of its own.
+    /// A dedicated server with its own network links.
     #[default]
     Own,
-    /// In the lock's Redis, as string keys named like the cells; `atomic` is one Lua script.
+    /// The lock's Redis, with one string key per cell. The `atomic` step is a Lua script.
     Redis,
-    /// In the lock's database, as one row a cell; the guard is a part of the statements.
+    /// The lock's database, with one row per cell. The guard is part of the SQL statements.
     Database,
 }
 
-/// A client.
+/// The configuration of one client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientSetting {
-    /// Its name.
+    /// The client's name.
     pub name: Arc<str>,
-    /// When it starts.
+    /// The start time.
     pub starts: Time,
-    /// How often it does its steps.
+    /// The number of iterations of `steps`.
     pub runs: u32,
-    /// The time from one start to the next (a scheduled job); zero: at once after the one before.
+    /// The interval between the starts of iterations. Zero runs them back to back.
     pub every: Span,
-    /// Its steps.
+    /// The steps of one iteration.
     pub steps: Vec<Step>,
-    /// The locks that its steps name by slot, each with whether the client excludes all others there or only writers; one per slot.
+    /// The lock and mode of each slot that the steps refer to.
     pub locks: Vec<(LockId, Mode)>,
-    /// How long it waits for a lock; `None`: for ever; zero: one try.
+    /// The acquisition timeout. `None` waits forever, and zero makes a single attempt.
     pub wait: Option<Span>,
-    /// The cell it works on.
+    /// The resource cell that the client uses.
     pub cell: CellId,
-    /// What it adds to a ledger.
+    /// The amount that each write adds to a ledger.
     pub amount: i64,
-    /// What it does when it does not get the lock. [`Reaction::Stop`] unless said.
+    /// The reaction to a failed acquisition. Defaults to [`Reaction::Stop`].
     pub when_refused: Reaction,
-    /// What it does when its lock client tells it that the lock is lost. [`Reaction::GoOn`] unless said: most libraries tell nobody.
+    /// The reaction to losing the lock. Defaults to [`Reaction::GoOn`], as most libraries do not notify the caller.
     pub when_lost: Reaction,
-    /// What it does when the resource's guard refuses its write. [`Reaction::Stop`] unless said.
+    /// The reaction to a rejected write. Defaults to [`Reaction::Stop`].
     pub when_rejected: Reaction,
-    /// How many writes it tries at most, where a refused one is tried again; `None`: for ever.
+    /// The maximum number of write attempts if rejected writes are retried. `None` is unlimited.
     pub attempts: Option<u32>,
-    /// What it does when the resource does not answer. [`Reaction::Stop`] unless said.
+    /// The reaction to a resource timeout. Defaults to [`Reaction::Stop`].
     pub when_unanswered: Reaction,
 }
 
-/// The network.
+/// The network configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NetworkSetting {
-    /// What holds for every link that is not named.
+    /// The configuration of all links not in `links`.
     pub default: LinkSetting,
-    /// Named links: between these two machines, in both directions.
+    /// Overrides for the links between pairs of machines.
     pub links: Vec<(Machine, Machine, LinkSetting)>,
 }
 
-/// One link, the same in both directions.
+/// The configuration of a link, for both directions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct LinkSetting {
-    /// The shortest time a message takes, one way.
+    /// The minimum one-way latency.
     pub latency: Span,
-    /// The longest; chosen anew for each message.
+    /// The maximum one-way latency. Each message's latency is chosen independently.
     pub latency_max: Span,
-    /// Messages lost, in a million.
+    /// The probability that a message is lost, in parts per million.
     pub loss_ppm: u32,
-    /// Messages doubled, in a million.
+    /// The probability that a message is duplicated, in parts per million.
     pub duplicate_ppm: u32,
 }
+//@ keep_data is_durable, listing definition, Own Dedicated, ServerSetting ServerSettings, DatabaseSetting DatabaseSettings, LockSetting LockSettings, ResourceSetting ResourceSettings, ClientSetting ClientSettings, NetworkSetting NetworkSettings, LinkSetting LinkSettings

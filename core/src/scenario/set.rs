@@ -1,17 +1,17 @@
-//! `--set KEY=VALUE`: a scenario's text with one value changed.
+//! Applies `--set KEY=VALUE` overrides to a scenario's source.
 
 use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, Value};
 
 use crate::i18n::{Language, Text, did_you_mean, nearest};
 use crate::tr;
 
-/// Why a value cannot be set.
+/// An error from applying an override.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", message.in_language(Language::English))]
 pub struct SetError {
-    /// What is wrong.
+    /// The error message.
     pub message: Text,
-    /// What to do, such as the nearest key.
+    /// A suggested fix.
     pub hint: Option<Text>,
 }
 
@@ -21,34 +21,33 @@ const TABLES: [&str; 6] = ["lock", "servers", "resource", "network", "clocks", "
 /// The top-level values that can be set.
 const PLAIN: [&str; 3] = ["seed", "until", "within"];
 
-/// Changes one value in a scenario's text. `setting` is `KEY=VALUE`; the key is
-/// - a parameter of the lock: `ttl`, `lock.ttl`, `renew_every`;
-/// - a value of another table: `network.latency`, `resource.guard`, `servers.lag`;
-/// - a client's: `A.work`, `B.starts`;
-/// - a fault's, counted from 1 in file order: `fault.1.for`;
-/// - `fault`: all faults, as a list of inline tables: `fault=[{ pause = "A", at = "5s", for = "2s" }]`;
+/// Applies `KEY=VALUE` to a scenario's source, preserving its formatting. The key is one of:
+/// - a lock parameter: `ttl`, `lock.ttl`, `renew_every`;
+/// - a key of another table: `network.latency`, `resource.guard`, `servers.lag`;
+/// - a key of a client: `A.work`, `B.starts`;
+/// - a key of a fault, numbered from 1: `fault.1.for`;
+/// - `fault`, which replaces all faults: `fault=[{ pause = "A", at = "5s", for = "2s" }]`;
 /// - `seed`, `until` or `within`.
 ///
-/// The value is written as in the file, where quotes may be left out: `5s`, `3`, `true`, `["lock", "unlock"]`.
-/// Whether the value makes sense is found out by parsing the result.
+/// The value is TOML, except that strings need no quotes. It is not validated until the result is parsed.
 ///
 /// # Errors
-/// The setting has no `=`, its key names nothing, or the text itself is no TOML.
+/// Fails if `setting` has no `=`, if the key's table does not exist, or if `text` is not valid TOML.
 pub fn set(text: &str, setting: &str) -> Result<String, SetError> {
     let Some((key, value)) = setting.split_once('=') else {
         return Err(SetError {
-            message: tr!("\"{setting}\" is not KEY=VALUE", "\"{setting}\" 不是 KEY=VALUE", setting),
-            hint: Some(Text::new("write, for example, ttl=5s", "例如写成 ttl=5s")),
+            message: tr!("expected KEY=VALUE, found \"{setting}\"", "应为 KEY=VALUE，实际为 \"{setting}\"", setting),
+            hint: Some(Text::new("for example: ttl=5s", "例如写成 ttl=5s")),
         });
     };
     let mut document: DocumentMut = text.parse().map_err(|error: toml_edit::TomlError| SetError {
-        message: tr!("the scenario is not TOML: {error}", "场景不符合 TOML 语法：{error}", error = error.message()),
+        message: tr!("invalid TOML in the scenario: {error}", "场景不符合 TOML 语法：{error}", error = error.message()),
         hint: None,
     })?;
     let (key, value) = (key.trim(), parse_value(value.trim()));
     let (table, name) = find(&mut document, key)?;
     match table.get_mut(name) {
-        // The old value's spaces and comment stay.
+        // Preserve the surrounding whitespace and comment.
         Some(Item::Value(old)) => {
             let decor = old.decor().clone();
             *old = value;
@@ -64,7 +63,7 @@ pub fn set(text: &str, setting: &str) -> Result<String, SetError> {
     Ok(document.to_string())
 }
 
-/// Which faults do nothing was said of the old ones.
+/// Removes the `unstruck` lists, whose numbers refer to the replaced faults.
 fn forget_unstruck(document: &mut DocumentMut) {
     let Some(expect) = document.get_mut("expect").and_then(Item::as_table_like_mut) else { return };
     expect.remove("unstruck");
@@ -72,7 +71,7 @@ fn forget_unstruck(document: &mut DocumentMut) {
     of_locks.for_each(|of_lock| drop(of_lock.remove("unstruck")));
 }
 
-/// The table in which a key's last part stands.
+/// Resolves a dotted key to its table and its last segment.
 fn find<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d mut Table, &'k str), SetError> {
     let Some((first, rest)) = key.split_once('.') else {
         if PLAIN.contains(&key) || key == "fault" {
@@ -90,16 +89,16 @@ fn find<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d mut 
     let names = client_names(document);
     if let Some(index) = names.iter().position(|name| name == first) {
         let clients = document.get_mut("client").and_then(Item::as_array_of_tables_mut);
-        let client = clients.and_then(|clients| clients.get_mut(index)).expect("its name was read from it");
+        let client = clients.and_then(|clients| clients.get_mut(index)).expect("the index comes from the same array");
         return Ok((client, rest));
     }
     if first == "expect" {
         return Err(SetError {
             message: tr!(
-                "what is expected cannot be set: a changed scenario is judged against nothing",
-                "预期不能这样改：改动过的场景不与任何预期比较"
+                "cannot override expectations: they are ignored when a scenario has overrides",
+                "不能覆盖预期：带有参数覆盖的场景不检查预期"
             ),
-            hint: Some(tr!("write `[expect]` in the scenario's file", "请在场景文件里写 `[expect]`")),
+            hint: Some(tr!("edit `[expect]` in the scenario file", "请在场景文件里写 `[expect]`")),
         });
     }
     if !TABLES.contains(&first) {
@@ -109,16 +108,15 @@ fn find<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d mut 
     child(document.as_table_mut(), first, key).map(|table| (table, rest))
 }
 
-/// What may be meant by a key with too many parts, or too few.
+/// Suggests `A.work` for `client.1.work`: clients are addressed by name.
 fn nested(document: &DocumentMut, first: &str, rest: &str) -> Option<String> {
-    // Clients go by name, not by number.
     let (number, name) = rest.split_once('.')?;
     let index = number.parse::<usize>().ok()?.checked_sub(1)?;
     let client = client_names(document).into_iter().nth(index).filter(|_| first == "client")?;
     Some(format!("{client}.{name}"))
 }
 
-/// A table of the document, made where it is missing.
+/// Returns the top-level table `name`, creating it if necessary.
 fn child<'d>(document: &'d mut Table, name: &str, key: &str) -> Result<&'d mut Table, SetError> {
     document.entry(name).or_insert(Item::Table(Table::new())).as_table_mut().ok_or_else(|| unknown(key, []))
 }
@@ -133,9 +131,9 @@ fn fault<'d>(document: &'d mut DocumentMut, key: &str, number: &str) -> Result<&
     let count = faults.as_ref().map_or(0, |faults| faults.len());
     let index = number.parse::<usize>().ok().filter(|number| (1..=count).contains(number));
     match (faults, index) {
-        (Some(faults), Some(number)) => Ok(faults.get_mut(number - 1).expect("it is within the count")),
+        (Some(faults), Some(number)) => Ok(faults.get_mut(number - 1).expect("the index is in range")),
         _ => Err(SetError {
-            message: tr!("there is no fault \"{number}\"", "没有编号为 \"{number}\" 的故障", number),
+            message: tr!("unknown fault number \"{number}\"", "没有编号为 \"{number}\" 的故障", number),
             hint: Some(match count {
                 0 => Text::new("this scenario has no faults", "这个场景没有故障"),
                 _ => tr!(
@@ -149,7 +147,7 @@ fn fault<'d>(document: &'d mut DocumentMut, key: &str, number: &str) -> Result<&
     }
 }
 
-/// A value as TOML would read it; whatever TOML cannot read is a string.
+/// Parses a TOML value, falling back to an unquoted string.
 fn parse_value(text: &str) -> Value {
     text.parse().unwrap_or_else(|_| Value::from(text))
 }
@@ -161,13 +159,15 @@ fn unknown(key: &str, known: impl IntoIterator<Item = String>) -> SetError {
 
 fn no_such(key: &str, meant: Option<&str>) -> SetError {
     SetError {
-        message: tr!("nothing is called \"{key}\" in this scenario", "这个场景里没有 \"{key}\"", key),
+        message: tr!("unknown scenario key \"{key}\"", "未知的场景键 \"{key}\"", key),
         hint: Some(match meant {
             Some(near) => did_you_mean(near),
             None => tr!(
-                "a key is written ttl, lock.ttl, A.work for the client A, or fault.1.for",
+                "example keys: ttl, lock.ttl, A.work (for client A), fault.1.for",
                 "键可以写成 ttl、lock.ttl、A.work（客户端 A）或 fault.1.for"
             ),
         }),
     }
 }
+//@ PLAIN TOP_LEVEL_KEYS, forget_unstruck clear_ineffective_faults, of_locks tables, of_lock table, find resolve, nested suggest_client_key, child table_entry, unknown unknown_key, no_such key_error, meant suggestion
+//@ near closest

@@ -1,4 +1,4 @@
-//! Faults as a scenario writes them: what a search has found, for a reader and for `--set fault=[...]`.
+//! Formats faults in scenario syntax, so that a counterexample can be replayed with `--set fault=[...]`.
 
 use std::fmt::Write as _;
 
@@ -7,14 +7,14 @@ use crate::history::{Header, Machine, Trouble};
 use crate::time::Span;
 use crate::wire::{ClientId, NodeId};
 
-/// Faults as the value of `fault` in a scenario's text: a list of inline tables. The header of one of its runs says who is who.
+/// Formats faults as a TOML array of inline tables. `header` supplies the machine names.
 pub fn written_faults(faults: &[Fault], header: &Header) -> String {
     let names = Names(header);
     let tables: Vec<String> = faults.iter().map(|fault| names.fault(fault)).collect();
     format!("[{}]", tables.join(", "))
 }
 
-/// The moment of a fault as a scenario writes it: `A.acquired + 2s`.
+/// Formats an injection time, such as `A.acquired + 2s`.
 pub fn written_moment(moment: &Moment, header: &Header) -> String {
     Names(header).moment(moment)
 }
@@ -115,7 +115,8 @@ fn span(key: &str, span: Option<Span>) -> String {
     span.map_or(String::new(), |span| format!(", {key} = \"{span}\""))
 }
 
-/// A text in quotes that TOML reads back.
+/// Formats a TOML string literal.
 fn quoted(text: &str) -> String {
     toml_edit::Value::from(text).to_string()
 }
+//@ written_faults format_faults, written_moment format_fault_time, Names Formatter, names formatter, moment time, quoted quote, length duration, plus delay, leg direction, trouble message_fault, of client_name

@@ -1,4 +1,4 @@
-//! The pages that say which scenario plays which reported case.
+//! Generates the table in `docs/cases.md` that maps reported incidents to scenarios.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -12,7 +12,7 @@ use locklab_core::scenario::{Scenario, library};
 const BEGIN: &str = "<!-- played: written by a test from the `source` of each scenario -->\n";
 const END: &str = "<!-- end -->\n";
 
-/// A case's number, such as 8 for `BB-08`, and the scenarios that play it.
+/// Maps a case number, such as 8 for `BB-08`, to the scenarios that reproduce it.
 type Played = BTreeMap<u32, Vec<Scenario>>;
 
 fn page(name: &str) -> PathBuf {
@@ -30,7 +30,7 @@ fn played() -> Played {
     played
 }
 
-/// The numbers of the cases that a source names.
+/// Extracts the case numbers from a scenario's `source`.
 fn cases(source: &str) -> Vec<u32> {
     let mut cases = Vec::new();
     for rest in source.split("BB-").skip(1) {
@@ -43,13 +43,13 @@ fn cases(source: &str) -> Vec<u32> {
     cases
 }
 
-/// The addresses of a source, as links.
+/// Formats the URLs in `source` as Markdown links.
 fn links(source: &str) -> Vec<String> {
     let addresses = source.split([' ', ',', ';']).filter(|word| word.starts_with("http"));
     addresses.map(|address| format!("[{}]({address})", label(address))).collect()
 }
 
-/// What an address is called: `redis/redis-py#416`, or its host.
+/// Returns `owner/repo#number` for a GitHub issue or pull request, and the host for other URLs.
 fn label(address: &str) -> String {
     let path: Vec<&str> = address.split("//").nth(1).unwrap_or_default().split('/').collect();
     match path[..] {
@@ -72,16 +72,16 @@ fn table(played: &Played, language: Language) -> String {
             let title = scenario.title.in_language(language);
             let links = links(scenario.source.as_deref().unwrap_or_default()).join(", ");
             writeln!(table, "| BB-{case:02} | [{name}]({up}/scenarios/{name}.toml) | {title} | {links} |")
-                .expect("a string takes everything");
+                .expect("writing to a String cannot fail");
         }
     }
     table
 }
 
-/// The page with its table written anew.
+/// Replaces the text between the markers with `table`.
 fn written(page: &str, table: &str) -> String {
-    let (head, rest) = page.split_once(BEGIN).expect("the page has a place for the table");
-    let (_, tail) = rest.split_once(END).expect("the table has an end");
+    let (head, rest) = page.split_once(BEGIN).expect("the page has a start marker");
+    let (_, tail) = rest.split_once(END).expect("the page has an end marker");
     format!("{head}{BEGIN}{table}{END}{tail}")
 }
 
@@ -107,3 +107,4 @@ fn a_source_that_names_a_case_names_its_report() {
         assert!(!links(source).is_empty(), "{}: \"{source}\"", scenario.name);
     }
 }
+//@ Played CaseIndex, played case_index, address url, addresses urls, written replace_table, up root, page doc, word token, the_pages_of_cases_name_every_scenario_that_plays_one case_tables_are_up_to_date, a_source_that_names_a_case_names_its_report every_case_links_to_its_report

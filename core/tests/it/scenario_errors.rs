@@ -1,4 +1,4 @@
-//! What is said about bad scenario files: every kind of mistake once, in both languages, in one golden file.
+//! Diagnostics for invalid scenarios. A golden file holds one example of each error, in both languages.
 
 use std::fmt::Write as _;
 
@@ -6,7 +6,7 @@ use expect_test::expect_file;
 use locklab_core::i18n::Language;
 use locklab_core::scenario::Scenario;
 
-/// A good file; each mistake below is one replacement in it.
+/// A valid scenario, from which each test case is derived.
 const GOOD: &str = r#"title = "A good scenario"
 
 [servers]
@@ -34,7 +34,7 @@ for = "15s"
 happens = ["B.finished"]
 "#;
 
-/// What is replaced by what.
+/// `(from, to)` replacements that each make the scenario invalid.
 const MISTAKES: &[(&str, &str)] = &[
     // The file as a whole.
     ("title = \"A good scenario\"", "title = A good scenario"),
@@ -44,7 +44,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ("title = \"A good scenario\"", "titel = \"A good scenario\""),
     ("title = \"A good scenario\"", "title = \"A\"\nseed = -1\nuntil = \"0s\""),
     ("title = \"A good scenario\"", "title = 7"),
-    ("[expect]\nhappens = [\"B.finished\"]\n", ""),
+("happens = [\"B.finished\"]\n", ""),
     // Servers.
     ("redis = \"single\"", "redis = \"sinlge\""),
     ("redis = \"single\"", "redis = \"single\"\nreplicas = 2"),
@@ -125,7 +125,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ("[lock]", "[resource]\nkind = \"stock\"\ninitial = -1\nguard = \"version\"\nhome = \"redis\"\n\n[lock]"),
     ("[lock]", "[network]\nlatency = \"5ms..1ms\"\nloss = \"101%\"\nduplicates = \"some\"\n\n[lock]"),
     ("[lock]", "[[network.link]]\nbetween = [\"A\"]\n[[network.link]]\nbetween = [\"A\", \"B\"]\n\n[lock]"),
-    // What is expected.
+    // Expectations.
     ("happens = [\"B.finished\"]", "broken = []"),
     ("happens = [\"B.finished\"]", "broken = [\"mutual-exlusion\"]"),
     ("happens = [\"B.finished\"]", "happens = [\"C.finished\", \"B.finnished\", \"finished\"]"),
@@ -142,17 +142,17 @@ fn every_kind_of_mistake_is_explained_in_both_languages() {
     Scenario::parse("good.toml", GOOD).unwrap_or_else(|errors| panic!("{errors}"));
     let mut page = String::new();
     for (good, bad) in MISTAKES {
-        assert!(GOOD.contains(good), "`{good}` is not in the good file");
+        assert!(GOOD.contains(good), "`{good}` is not in the valid scenario");
         let text = GOOD.replacen(good, bad, 1);
         let errors = match Scenario::parse("bad.toml", &text) {
             Err(errors) => errors,
             Ok(_) => panic!("`{bad}` is accepted"),
         };
-        writeln!(page, "{}\n", "=".repeat(100)).expect("a string takes everything");
-        writeln!(page, "{}\n", errors.render(Language::English)).expect("a string takes everything");
+        writeln!(page, "{}\n", "=".repeat(100)).expect("writing to a String cannot fail");
+        writeln!(page, "{}\n", errors.render(Language::English)).expect("writing to a String cannot fail");
         for problem in &errors.problems {
             let hint = problem.hint.iter().chain(&problem.allowed).map(|hint| format!("（{}）", hint.zh));
-            writeln!(page, "{}{}", problem.message.zh, hint.collect::<String>()).expect("a string takes everything");
+            writeln!(page, "{}{}", problem.message.zh, hint.collect::<String>()).expect("writing to a String cannot fail");
         }
         page.push('\n');
     }
@@ -162,7 +162,7 @@ fn every_kind_of_mistake_is_explained_in_both_languages() {
 #[test]
 fn what_is_not_text_and_what_is_too_much_text_is_refused() {
     let errors = Scenario::parse_bytes("x.toml", b"title = \"\xff\xfe\"").expect_err("this is not UTF-8");
-    assert!(errors.to_string().starts_with("error: this is not text in UTF-8\n --> x.toml:1:10"), "{errors}");
+    assert!(errors.to_string().starts_with("error: invalid UTF-8\n --> x.toml:1:10"), "{errors}");
     let errors = Scenario::parse("x.toml", &"# much\n".repeat(1_000_000)).expect_err("this is too large");
     assert!(errors.to_string().starts_with("error: the file is too large"), "{errors}");
     let errors = Scenario::parse("x.toml", "\0\u{1}\u{2}").expect_err("these are control characters");
@@ -192,15 +192,17 @@ fn a_file_as_large_as_it_may_be_is_explained_as_quickly_as_it_is_read() {
         let mut text = String::new();
         for number in 0.. {
             let next = line.replace("{}", &format!("{number}"));
-            // Every line of its own, where the same key twice would not be TOML.
+            // Keep the keys distinct, because a duplicate key is a syntax error.
             let next = next.replacen('k', &format!("k{number}"), usize::from(line.starts_with("k=")));
             if text.len() + next.len() > 1 << 20 {
                 break;
             }
             text.push_str(&next);
         }
-        let errors = Scenario::parse("large.toml", &text).expect_err("this is no scenario");
+        let errors = Scenario::parse("invalid scenario", &text).expect_err("this is no scenario");
         assert!(errors.problems.len() <= 50);
         assert!(errors.to_string().len() < 100_000);
     }
 }
+//@ GOOD VALID, MISTAKES CASES, good from, bad to, every_kind_of_mistake_is_explained_in_both_languages diagnostics_match_the_golden_file, what_is_not_text_and_what_is_too_much_text_is_refused binary_and_oversized_input_is_rejected, a_file_full_of_mistakes_shows_the_first_fifty at_most_fifty_errors_are_reported, a_file_as_large_as_it_may_be_is_explained_as_quickly_as_it_is_read diagnostics_are_bounded_for_maximum_size_input
+//@ problem diagnostic, page output

@@ -1,4 +1,4 @@
-//! The scenario file: what a good one means, and what is said about a bad one.
+//! Parsing scenario files and applying overrides.
 
 use expect_test::expect;
 use locklab_core::check::{Amount, TotalInfo};
@@ -22,12 +22,18 @@ fn the_whiteboard_of_the_design_is_a_scenario() {
 }
 
 #[test]
+fn expectations_are_optional() {
+let (text, _) = GC_PAUSE.split_once("[expect").expect("the scenario has expectations");
+assert_eq!(crate::stage::scenario("custom.toml", text).expectations, []);
+}
+
+#[test]
 fn figures_are_expected_by_any_of_their_names_and_one_stretch_needs_no_list() {
     let expected = |written: &str| {
         let text = GC_PAUSE.replacen("overlap = \"2s\"", written, 1);
         let scenario = Scenario::parse("expiry/gc-pause", &text).unwrap_or_else(|errors| panic!("{errors}"));
-        let written = TotalInfo::find(written.split(' ').next().unwrap_or_default()).expect("a figure");
-        scenario.expectations[0].totals.iter().find(|total| total.0 == written.name).cloned().expect("it is expected")
+        let written = TotalInfo::find(written.split(' ').next().unwrap_or_default()).expect("known metric");
+        scenario.expectations[0].totals.iter().find(|total| total.0 == written.name).cloned().expect("the metric was parsed")
     };
     let stretch = |from: u64, until: Time| (Time(from * 1_000_000), until);
     let never = Amount::Intervals(vec![stretch(2, Time::NEVER)]);
@@ -54,7 +60,7 @@ fn a_step_may_take_the_lock_in_another_mode_than_its_client() {
     assert_eq!(down.locks, [(lock, exclusive), (lock, shared)]);
     assert_eq!((down.steps[1], down.steps[5]), (Step::Lock { slot: 1 }, Step::Unlock { slot: 1 }));
     let errors = steps("exclusive", r#"["lock", "unlock shared"]"#).expect_err("taken in another mode");
-    assert!(errors.to_string().contains("unlocks what it has not locked"), "{errors}");
+    assert!(errors.to_string().contains("\"unlock\" without a matching \"lock\""), "{errors}");
 }
 
 #[test]
@@ -122,7 +128,7 @@ fn what_cannot_be_set_is_explained() {
     ] {
         let said = match set(GC_PAUSE, setting) {
             Err(error) => format!("{error}; {}", error.hint.as_ref().map_or("", |hint| &hint.en)),
-            // What the writer lets through, the parser explains.
+            // `set` does not validate lock parameters; the parser does.
             Ok(text) => Scenario::parse("x", &text)
                 .map_or_else(|errors| errors.problems[0].message.en.clone(), |_| "fine".into()),
         };
@@ -160,3 +166,5 @@ fn the_documentation_shows_a_scenario_and_names_everything_that_a_file_can_say()
         }
     }
 }
+//@ the_whiteboard_of_the_design_is_a_scenario gc_pause_is_parsed, figures_are_expected_by_any_of_their_names_and_one_stretch_needs_no_list expected_metrics_accept_aliases_and_single_intervals, written entry, stretch interval, down downgrade, a_step_may_take_the_lock_in_another_mode_than_its_client a_step_can_override_the_lock_mode, every_mistake_is_shown_at_its_place all_errors_are_reported_with_locations, one_value_of_a_scenario_can_be_set overrides_edit_the_source, shows expected, what_cannot_be_set_is_explained invalid_overrides_have_hints, said message, the_documentation_shows_a_scenario_and_names_everything_that_a_file_can_say docs_have_a_valid_example_and_cover_every_key, the_documentation_shows_a_scenario_and_names_everything_that_a_file_can_say.page doc
+//@ page output

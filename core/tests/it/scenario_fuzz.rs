@@ -1,4 +1,4 @@
-//! Scenario files that somebody's cat has walked over: whatever comes in, something sensible comes out.
+//! Mutation fuzzing of the scenario parser: any input must yield a scenario or well-formed diagnostics.
 
 use locklab_core::i18n::Language;
 use locklab_core::scenario::{Scenario, set};
@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 const GOOD: &str = include_str!("../../../scenarios/expiry/gc-pause.toml");
 
-/// Pieces that are likely to lead somewhere.
+/// A dictionary of tokens that are significant to the parser.
 const PIECES: [&str; 24] = [
     "\"",
     "'",
@@ -122,3 +122,5 @@ proptest! {
         prop_assert_eq!(scenario.lock.ttl.as_millis(), millis);
     }
 }
+//@ GOOD VALID, PIECES TOKENS, piece token, Change Mutation, change mutation, changes mutations, place index, letters chars, parses_or_explains check_parse, a_good_file_changed_at_random_parses_or_is_explained mutated_scenarios_are_handled, any_text_at_all_parses_or_is_explained arbitrary_text_is_handled, any_setting_is_taken_or_explained arbitrary_overrides_are_handled, a_lease_that_was_set_is_the_lease ttl_override_round_trips
+//@ problem diagnostic

@@ -1,4 +1,4 @@
-//! Every built-in scenario, played with every lock that it expects something of.
+//! Runs every built-in scenario with each lock for which it has an expectation.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -15,7 +15,7 @@ use locklab_core::sim::{self, Run};
 use locklab_core::time::Span;
 use locklab_core::view::{self, Highlight};
 
-/// The width of the drawings beside the scenarios, in columns.
+/// The width of the golden timelines, in columns.
 const WIDTH: usize = 100;
 
 fn scenarios() -> impl Iterator<Item = Scenario> {
@@ -28,11 +28,11 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios")
 }
 
-/// The lock of an expectation: the scenario's own listing, or one that Locklab brings.
+/// Resolves a lock name to the scenario's inline definition or to a built-in lock.
 fn kind(scenario: &Scenario, lock: &str) -> Kind {
     match &scenario.lock.listing {
-        Some(listing) if *scenario.lock.kind == *lock => Kind::from_listing(lock, listing).expect("it has been parsed"),
-        _ => locks::find(lock).expect("it has been checked").clone(),
+        Some(listing) if *scenario.lock.kind == *lock => Kind::from_listing(lock, listing).expect("validated by the parser"),
+        _ => locks::find(lock).expect("validated by the parser").clone(),
     }
 }
 
@@ -47,6 +47,13 @@ fn play(scenario: &Scenario, expectation: &Expectation) -> (Run, Report) {
 }
 
 #[test]
+fn every_built_in_scenario_has_an_expectation() {
+for scenario in scenarios() {
+assert!(!scenario.expectations.is_empty(), "{} has no [expect] table", scenario.name);
+}
+}
+
+#[test]
 fn every_scenario_ends_as_it_expects() {
     let mut page = String::new();
     for scenario in scenarios() {
@@ -54,7 +61,7 @@ fn every_scenario_ends_as_it_expects() {
             let (run, report) = play(&scenario, expectation);
             let (name, lock) = (&scenario.name, &expectation.lock);
             for difference in expectation.compare(&report, &run.history).differences {
-                writeln!(page, "{name} with {lock}: {}", difference.en).expect("a string takes everything");
+                writeln!(page, "{name} with {lock}: {}", difference.en).expect("writing to a String cannot fail");
             }
         }
     }
@@ -63,12 +70,12 @@ fn every_scenario_ends_as_it_expects() {
 
 #[test]
 fn a_run_that_would_not_end_is_cut_before_it_is_too_long_to_keep() {
-    let mut scenario = scenarios().find(|scenario| &*scenario.name == "basics/uncontended").expect("it is built in");
+    let mut scenario = scenarios().find(|scenario| &*scenario.name == "basics/uncontended").expect("built-in scenario");
     for client in &mut scenario.clients {
         (client.runs, client.every) = (100_000, Span::from_secs(10));
     }
-    let lock = locks::find("token-lua").expect("it is shipped");
-    let run = sim::run(&scenario, lock, Choices::scripted()).expect("it applies");
+    let lock = locks::find("token-lua").expect("built-in lock");
+    let run = sim::run(&scenario, lock, Choices::scripted()).expect("the lock is applicable");
     assert_eq!(run.end, EndReason::Bound);
     assert!(run.history.events.len() < 700_000, "{}", run.history.events.len());
 }
@@ -85,7 +92,7 @@ fn every_scenario_is_drawn_beside_it() {
     }
 }
 
-/// A run as the file beside its scenario shows it: the lock, what broke and why, the figures, the swimlanes.
+/// Renders one section of a `.timeline` file: violations, explanation, metrics and timeline.
 fn drawing(lock: &str, run: &Run, report: &Report) -> String {
     let broken: Vec<&str> = report.broken().map(|property| property.name()).collect();
     let totals = TOTALS.iter().filter_map(|total| {
@@ -93,21 +100,21 @@ fn drawing(lock: &str, run: &Run, report: &Report) -> String {
         (!amount.is_zero()).then(|| format!("{} {}", total.name, amount.localize(Language::English)))
     });
     let mut page = format!("==== {lock} {}\n\n", "=".repeat(WIDTH - 6 - lock.len()));
-    writeln!(page, "broken: {}", if broken.is_empty() { "nothing".to_owned() } else { broken.join(", ") })
-        .expect("a string takes everything");
+    writeln!(page, "violated: {}", if broken.is_empty() { "none".to_owned() } else { broken.join(", ") })
+        .expect("writing to a String cannot fail");
     for sentence in &locklab_core::explain::explain(&run.history, report) {
-        writeln!(page, "  {}", sentence.en).expect("a string takes everything");
+        writeln!(page, "  {}", sentence.en).expect("writing to a String cannot fail");
     }
-    writeln!(page, "totals: {}\n", totals.collect::<Vec<_>>().join("; ")).expect("a string takes everything");
+    writeln!(page, "totals: {}\n", totals.collect::<Vec<_>>().join("; ")).expect("writing to a String cannot fail");
     let scene = view::scene(&run.history, Highlight::of(report, &run.history.header));
-    writeln!(page, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("a string takes everything");
+    writeln!(page, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("writing to a String cannot fail");
     page
 }
 
 #[test]
 fn every_scenario_is_in_the_library() {
     let mut files = Vec::new();
-    for topic in fs::read_dir(folder()).expect("the folder is there").flatten() {
+    for topic in fs::read_dir(folder()).expect("the scenarios directory exists").flatten() {
         for file in fs::read_dir(topic.path()).into_iter().flatten().flatten() {
             let path = file.path();
             if path.extension().is_some_and(|extension| extension == "toml") {
@@ -145,3 +152,5 @@ fn every_scenario_has_one_history() {
         }
     }
 }
+//@ play run_and_check, kind resolve_lock, play.kind lock, listing definition, drawing render, broken violated, folder scenarios_dir, every_scenario_ends_as_it_expects every_scenario_meets_its_expectations, a_run_that_would_not_end_is_cut_before_it_is_too_long_to_keep long_runs_stop_at_the_event_limit, every_scenario_is_drawn_beside_it timelines_match_the_golden_files, every_scenario_asks_and_teaches_in_both_languages every_scenario_is_translated, every_scenario_has_one_history every_scenario_is_deterministic
+//@ letter char, page output

@@ -1,4 +1,4 @@
-//! A scenario that is right, and its run with a lock that Locklab brings.
+//! Helpers that parse and run scenarios, panicking on errors.
 
 use locklab_core::choices::Choices;
 use locklab_core::locks;
@@ -9,9 +9,10 @@ pub fn scenario(name: &str, text: &str) -> Scenario {
     Scenario::parse(name, text).unwrap_or_else(|errors| panic!("{name}: {errors}\n{text}"))
 }
 
-/// Nothing is left to chance.
+/// Runs a scenario with a built-in lock and default choices.
 pub fn run(scenario: &Scenario, lock: &str) -> Run {
     let lock = locks::find(lock).unwrap_or_else(|error| panic!("{error}"));
     sim::run(scenario, lock, Choices::scripted())
         .unwrap_or_else(|refused| panic!("{} with {}: {}", scenario.name, lock.name, refused.why.en))
 }
+//@ refused error

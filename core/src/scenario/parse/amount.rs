@@ -1,16 +1,16 @@
-//! Amounts that spans alone cannot say: `-30s`, `200ppm`, `0.5%`.
+//! Parses signed durations and ratios: `-30s`, `200ppm`, `0.5%`.
 
 use crate::config::YEAR;
 use crate::time::Span;
 
-/// A span with a sign such as `-30s`, in microseconds; at most a year.
+/// Parses a signed duration of at most a year into microseconds.
 pub(super) fn signed_span(text: &str) -> Option<i64> {
     let (sign, rest) = sign(text);
     let span: Span = rest.parse().ok().filter(|span| *span <= YEAR)?;
     Some(sign * i64::try_from(span.micros()).ok()?)
 }
 
-/// A ratio such as `200ppm` or `0.5%`, in parts per million; at most 100 %.
+/// Parses a ratio of at most 100% into parts per million.
 pub(super) fn ratio(text: &str) -> Option<u32> {
     let (number, size) = match text.strip_suffix("ppm") {
         Some(number) => (number, 1),
@@ -28,7 +28,7 @@ pub(super) fn ratio(text: &str) -> Option<u32> {
     if exact { u32::try_from(scaled / scale).ok() } else { None }
 }
 
-/// A ratio with a sign such as `-200ppm`, in parts per million.
+/// Parses a signed ratio into parts per million.
 pub(super) fn signed_ratio(text: &str) -> Option<i64> {
     let (sign, rest) = sign(text);
     Some(sign * i64::from(ratio(rest)?))
@@ -65,3 +65,4 @@ mod tests {
         }
     }
 }
+//@ part fraction, size unit_ppm, ratios_are_exact_or_nothing inexact_and_malformed_ratios_are_rejected, signs_stand_once_before_the_number one_leading_sign_is_allowed

@@ -1,4 +1,4 @@
-//! `[[client]]`: who works with the lock, when, and in which steps.
+//! Parses `[[client]]` tables.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -16,7 +16,6 @@ use crate::tr;
 use crate::wire::LockId;
 use crate::worker::Reaction;
 
-/// The table's keys.
 pub(super) const KEYS: [&str; 16] = [
     "name",
     "count",
@@ -41,23 +40,20 @@ pub(super) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("s
 const REACTIONS: [(&str, Reaction); 3] =
     [("stop", Reaction::Stop), ("go-on", Reaction::GoOn), ("retry", Reaction::Retry)];
 
-/// The most clients of a scenario.
 pub(super) const MOST_CLIENTS: usize = 64;
 
-/// The most runs of a client.
 const MOST_RUNS: i64 = 100_000;
 
-/// What the clients share.
+/// The previously parsed settings that clients depend on.
 pub(super) struct Around<'a> {
-    /// The lock; `None` where its table is wrong.
+    /// `None` if `[lock]` is invalid.
     pub(super) lock: Option<&'a Lock>,
-    /// The resource.
     pub(super) resource: &'a ResourceSetting,
 }
 
-/// The names of the clients of one table: itself, or `worker-1` and so on where `count` says so. Does not complain.
+/// Returns the client names that a table declares: `name`, or `name-1`, `name-2`, ... if it has a `count`.
 pub(super) fn names(table: &DeTable, at: &Range<usize>) -> Vec<Arc<str>> {
-    // Whatever is wrong here is reported when the table is read.
+    // `clients` reports the errors.
     let mut ignored = Problems::in_text("");
     let fields = Fields::open(table, at.clone(), "", &KEYS, &mut ignored);
     let Some(name) = fields.word("name", &mut ignored) else { return Vec::new() };
@@ -67,7 +63,7 @@ pub(super) fn names(table: &DeTable, at: &Range<usize>) -> Vec<Arc<str>> {
     }
 }
 
-/// Reads one table: one client, or as many as `count` says.
+/// Parses one table into `count` identical clients.
 pub(super) fn clients(
     table: &DeTable,
     at: Range<usize>,
@@ -79,7 +75,7 @@ pub(super) fn clients(
         Some(name) if !super::is_name(name.text) || name.text == super::names::RESOURCE => {
             let given = short(name.text);
             problems
-                .add(name.at, tr!("\"{given}\" cannot be a client's name", "\"{given}\" 不能作为客户端的名字", given))
+                .add(name.at, tr!("invalid client name \"{given}\"", "客户端名称 \"{given}\" 无效", given))
                 .allowed(Text::new(super::NAMES.0, super::NAMES.1));
         }
         Some(_) => {}
@@ -96,15 +92,15 @@ fn client(fields: &Fields, around: &Around, problems: &mut Problems) -> Option<C
     let every = fields.span("every", Span(1)..=YEAR, problems).unwrap_or_default();
     if every > Span::ZERO && fields.value("runs").is_none() {
         problems
-            .add(fields.key_at("every"), Text::new("`every` without `runs`", "写了 `every` 却没有 `runs`"))
-            .hint(tr!("say how often: `runs = 10`", "写上次数：`runs = 10`"));
+            .add(fields.key_at("`every` requires `runs`"), Text::new("`every` without `runs`", "写了 `every` 却没有 `runs`"))
+            .hint(tr!("set the number of iterations, such as `runs = 10`", "写上次数：`runs = 10`"));
     }
     let cell = cell(fields, around.resource, problems);
     let amount = fields.number("amount", -1_000_000..=1_000_000, problems);
     if amount.is_some() && around.resource.kind != crate::history::ResourceKind::Ledger {
         problems
-            .add(fields.key_at("amount"), Text::new("only a ledger adds an amount", "只有 ledger 才有金额"))
-            .hint(tr!("write `kind = \"ledger\"` in [resource]", "在 [resource] 里写 `kind = \"ledger\"`"));
+            .add(fields.key_at("`amount` requires a ledger resource"), Text::new("only a ledger adds an amount", "只有 ledger 才有金额"))
+            .hint(tr!("set `kind = \"ledger\"` in [resource]", "在 [resource] 里写 `kind = \"ledger\"`"));
     }
     let mode = fields.one_of("mode", &MODES, problems).unwrap_or_default();
     let steps = steps::steps(fields, around.lock, mode, problems);
@@ -116,8 +112,8 @@ fn client(fields: &Fields, around: &Around, problems: &mut Problems) -> Option<C
     let attempts = fields.number("attempts", 1..=1_000, problems).map(|attempts| attempts as u32);
     if attempts.is_some() && when_rejected != Reaction::Retry {
         problems
-            .add(fields.key_at("attempts"), Text::new("`attempts` without a retry", "写了 `attempts` 却不会重试"))
-            .hint(tr!("write `when_rejected = \"retry\"`", "写 `when_rejected = \"retry\"`"));
+            .add(fields.key_at("`attempts` has no effect without retries"), Text::new("`attempts` without a retry", "写了 `attempts` 却不会重试"))
+            .hint(tr!("set `when_rejected = \"retry\"`", "写 `when_rejected = \"retry\"`"));
     }
     let starts = Time::START + fields.span("starts", Span::ZERO..=YEAR, problems).unwrap_or_default();
     let wait =
@@ -152,10 +148,12 @@ fn cell(fields: &Fields, resource: &ResourceSetting, problems: &mut Problems) ->
     if found.is_none() {
         unknown_name(
             &word,
-            ("a cell of the resource", "资源的单元"),
+            ("resource cell", "资源单元"),
             resource.cells.iter().map(|cell| &**cell),
             problems,
         );
     }
     found.unwrap_or(0) as u8
 }
+//@ Around Context, around context, only default_lock, named slots
+//@ problems diagnostics, word input, MOST_CLIENTS MAX_CLIENTS, MOST_RUNS MAX_RUNS

@@ -1,4 +1,4 @@
-//! Wrong clocks: `[clocks]`, and the amounts by which a fault moves them.
+//! Parses clock offsets and drift rates, in `[clocks]` and in faults.
 
 use toml::de::DeTable;
 
@@ -8,10 +8,11 @@ use crate::config::{Problems, Word, short, word};
 use crate::history::Machine;
 use crate::tr;
 
-/// The strongest drift in parts per million: a clock never stands still or runs twice as fast.
+/// The maximum drift in parts per million. It keeps every clock moving forward.
 const MOST_DRIFT: i64 = 500_000;
 
-/// Clocks that are wrong from the start: `A = "+3s"`, `redis = "200ppm"`, or both in one string.
+/// Parses `[clocks]`: `A = "+3s"`, `redis = "200ppm"`, or both in one string. Returns `(machine, offset in
+/// microseconds, drift in ppm)` for each entry.
 pub(super) fn clocks(table: &DeTable, names: &Names, problems: &mut Problems) -> Vec<(Machine, i64, i64)> {
     let mut clocks = Vec::new();
     for (key, value) in table {
@@ -31,26 +32,28 @@ pub(super) fn clocks(table: &DeTable, names: &Names, problems: &mut Problems) ->
     clocks
 }
 
-/// `-30s`: how far a wall clock jumps, in microseconds.
+/// Parses a clock offset such as `-30s` into microseconds.
 pub(super) fn step(word: &Word, problems: &mut Problems) -> Option<i64> {
     let by = signed_span(word.text);
     if by.is_none() {
         let given = short(word.text);
         problems
-            .add(word.at.clone(), tr!("\"{given}\" is no step of a clock", "\"{given}\" 不是时钟跳变", given))
+            .add(word.at.clone(), tr!("invalid clock offset \"{given}\"", "时钟偏移 \"{given}\" 无效", given))
             .allowed(tr!("\"+30s\" or \"-30s\", at most 365d", "\"+30s\" 或 \"-30s\"，最多 365d"));
     }
     by
 }
 
-/// `200ppm`, `-0.5%`: how wrong a clock runs, in parts per million.
+/// Parses a drift rate such as `200ppm` or `-0.5%` into parts per million.
 pub(super) fn drift(word: &Word, problems: &mut Problems) -> Option<i64> {
     let ppm = signed_ratio(word.text).filter(|ppm| ppm.abs() <= MOST_DRIFT);
     if ppm.is_none() {
         let given = short(word.text);
         problems
-            .add(word.at.clone(), tr!("\"{given}\" is no drift of a clock", "\"{given}\" 不是时钟漂移", given))
+            .add(word.at.clone(), tr!("invalid clock drift \"{given}\"", "时钟漂移 \"{given}\" 无效", given))
             .allowed(tr!("\"200ppm\" or \"-0.5%\", at most 50%", "\"200ppm\" 或 \"-0.5%\"，最多 50%"));
     }
     ppm
 }
+//@ ahead offset
+//@ problems diagnostics, word input, MOST_DRIFT MAX_DRIFT

@@ -1,4 +1,4 @@
-//! `[expect]` and `[expect.LOCK]`: what must come out.
+//! Parses the optional `[expect]` and `[expect.LOCK]` tables.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -19,13 +19,12 @@ use crate::scenario::Expectation;
 use crate::time::{Span, Time};
 use crate::tr;
 
-/// Who stands for every client in a happening.
+/// The wildcard client in `happens`.
 const ANYBODY: &str = "any";
 
-/// The keys of an expectation.
 pub(super) const KEYS: [&str; 5] = ["broken", "happens", "totals", "unstruck", "not_live"];
 
-/// Reads all expectations; beside them the locks that they name.
+/// Returns the expectations, and the locks named by `[expect.LOCK]` tables.
 pub(super) fn expectations(
     root: &Fields,
     lock: Option<&Lock>,
@@ -34,12 +33,6 @@ pub(super) fn expectations(
     problems: &mut Problems,
 ) -> (Vec<Expectation>, Vec<Kind>) {
     let Some(value) = root.value("expect") else {
-        problems
-            .add(0..0, Text::new("nothing is expected: `[expect]` is missing", "没有写预期：缺少 `[expect]`"))
-            .hint(tr!(
-                "every scenario is a test: say which properties break, or what must happen",
-                "每个场景都是一个测试：写出哪些性质会被破坏，或者必须发生什么"
-            ));
         return Default::default();
     };
     let Some(outer) = table(value, problems) else { return Default::default() };
@@ -66,8 +59,8 @@ pub(super) fn expectations(
         if expectations.iter().any(|expectation| expectation.lock == kind.name) {
             let name = &kind.name;
             problems
-                .add(word.at, tr!("`{name}` is expected twice", "`{name}` 的预期写了两次", name))
-                .hint(tr!("`[expect]` is about the lock of [lock]", "`[expect]` 指的就是 [lock] 里的锁"));
+                .add(word.at, tr!("duplicate expectation for `{name}`", "`{name}` 的预期重复", name))
+                .hint(tr!("a plain `[expect]` already applies to the lock in [lock]", "`[expect]` 指的就是 [lock] 里的锁"));
             continue;
         }
         expectations.extend(reader.expectation(&kind.name, inner, key.span(), false, problems));
@@ -75,15 +68,14 @@ pub(super) fn expectations(
     }
     if outer.is_empty() {
         problems
-            .add(value.span(), Text::new("nothing is expected", "没有写预期"))
-            .hint(tr!("say `broken = [...]` or `happens = [...]`", "写上 `broken = [...]` 或 `happens = [...]`"));
+            .add(value.span(), Text::new("`[expect]` is empty", "`[expect]` 为空"))
+            .hint(tr!("add `broken = [...]` or `happens = [...]`, or remove the table", "请添加 `broken = [...]` 或 `happens = [...]`，或删除该表"));
     }
     (expectations, others)
 }
 
 struct Reader<'a> {
     names: &'a Names,
-    /// How many faults the scenario has.
     faults: usize,
 }
 
@@ -97,7 +89,7 @@ impl Reader<'_> {
         problems: &mut Problems,
     ) -> Option<Expectation> {
         let fields = if plain {
-            // Other keys are locks, and are read on their own.
+            // The other keys are lock names, which the caller validates.
             let keys: Vec<&str> = table.keys().map(|key| key.get_ref().as_ref()).collect();
             Fields::open(table, at, "[expect]", &keys, problems)
         } else {
@@ -115,14 +107,14 @@ impl Reader<'_> {
                 .add(
                     fields.at.clone(),
                     tr!(
-                        "nothing breaks with `{lock}`, and nothing must happen",
-                        "`{lock}`：没有性质被破坏，也没有必须发生的事",
+                        "the expectation for `{lock}` lists no violation and no event",
+                        "`{lock}` 的预期既没有列出违例，也没有列出事件",
                         lock = short(lock)
                     ),
                 )
                 .hint(tr!(
-                    "a lock that nobody ever gets cannot break anything: say `happens = [\"{example}\"]`",
-                    "从来没人拿到的锁什么都破坏不了：写上 `happens = [\"{example}\"]`",
+                    "it would pass even if the lock were never acquired; add `happens = [\"{example}\"]`",
+                    "即使锁从未被获取，该预期也会通过；请添加 `happens = [\"{example}\"]`",
                     example
                 ));
         }
@@ -141,9 +133,9 @@ impl Reader<'_> {
             problems
                 .add(
                     written.at.clone(),
-                    tr!("\"{given}\" does not say who does what", "\"{given}\" 没有说明谁做什么", given),
+                    tr!("expected CLIENT.EVENT, found \"{given}\"", "应为“客户端.事件”，实际为 \"{given}\"", given),
                 )
-                .hint(tr!("write, for example, \"{example}\"", "例如写成 \"{example}\"", example));
+                .hint(tr!("for example: \"{example}\"", "例如写成 \"{example}\"", example));
             return None;
         };
         let split = who.len();
@@ -153,7 +145,7 @@ impl Reader<'_> {
         if !happenings().any(|(name, _)| name == what.text) {
             unknown_name(
                 &what,
-                ("something that can happen", "可能发生的事"),
+                ("event", "事件"),
                 happenings().map(|(name, _)| name),
                 problems,
             );
@@ -168,12 +160,12 @@ fn broken(fields: &Fields, problems: &mut Problems) -> Vec<Property> {
     for word in fields.words("broken", problems).unwrap_or_default() {
         match word.text.parse::<Property>() {
             Ok(property) if broken.contains(&property) => {
-                let text = tr!("`{property}` is there twice", "`{property}` 写了两次", property = property.to_string());
+                let text = tr!("duplicate property `{property}`", "性质 `{property}` 重复", property = property.to_string());
                 problems.add(word.at, text);
             }
             Ok(property) => broken.push(property),
             Err(_) => {
-                unknown_name(&word, ("a property", "性质"), Property::ALL.map(Property::name), problems);
+                unknown_name(&word, ("property", "性质"), Property::ALL.map(Property::name), problems);
             }
         }
     }
@@ -181,15 +173,15 @@ fn broken(fields: &Fields, problems: &mut Problems) -> Vec<Property> {
     broken
 }
 
-/// `[1]`: the faults that do nothing, by their place in the file.
+/// Parses `unstruck = [1]`: the numbers of the faults that should have no effect.
 fn unstruck(fields: &Fields, faults: usize, problems: &mut Problems) -> Vec<u32> {
     let Some(value) = fields.value("unstruck") else { return Vec::new() };
     let DeValue::Array(list) = value.get_ref() else {
-        wrong_type(value.span(), ("a list such as [1]", "列表，例如 [1]"), value.get_ref(), problems);
+        wrong_type(value.span(), ("an array such as [1]", "数组（如 [1]）"), value.get_ref(), problems);
         return Vec::new();
     };
     if faults == 0 && !list.is_empty() {
-        problems.add(value.span(), Text::new("the scenario has no fault", "这个场景没有故障"));
+        problems.add(value.span(), Text::new("the scenario has no faults", "这个场景没有故障"));
         return Vec::new();
     }
     list.iter().filter_map(|fault| number(fault, 1..=faults as i64, problems)).map(|fault| fault as u32).collect()
@@ -211,7 +203,7 @@ fn totals(fields: &Fields, problems: &mut Problems) -> Vec<(&'static str, Amount
             );
             continue;
         };
-        // A run in which nothing happened shows of what kind each figure is.
+        // The metric's default value determines its type.
         let kind = Totals::default().by_name(total).ok();
         totals.extend(kind.and_then(|kind| amount(value, &kind, problems)).map(|amount| (total, amount)));
     }
@@ -224,21 +216,21 @@ fn amount(value: &Value, kind: &Amount, problems: &mut Problems) -> Option<Amoun
         Amount::Count(_) => Some(Amount::Count(number(value, 0..=i64::MAX, problems)? as u64)),
         Amount::Intervals(_) => intervals(value, problems).map(Amount::Intervals),
         Amount::Ratio(_) => {
-            problems.add(value.span(), Text::new("a ratio cannot be expected", "不能对比率写预期")).hint(tr!(
-                "expect the counts that it is made of, such as `commands`",
-                "对组成它的次数写预期，例如 `commands`"
+            problems.add(value.span(), Text::new("ratios are not supported in expectations", "预期中不支持比率")).hint(tr!(
+                "use the underlying counts, such as `commands`",
+                "请改用对应的计数，例如 `commands`"
             ));
             None
         }
     }
 }
 
-/// `[["10s", "12s"], ["30s", "never"]]`, or `["10s", "12s"]` where there is one.
+/// Parses `[["10s", "12s"], ["30s", "never"]]`, or a single interval `["10s", "12s"]`.
 fn intervals(value: &Value, problems: &mut Problems) -> Option<Vec<Interval>> {
     let DeValue::Array(list) = value.get_ref() else {
         wrong_type(
             value.span(),
-            ("a list such as [[\"10s\", \"12s\"]]", "列表，例如 [[\"10s\", \"12s\"]]"),
+            ("an array such as [[\"10s\", \"12s\"]]", "数组（如 [[\"10s\", \"12s\"]]）"),
             value.get_ref(),
             problems,
         );
@@ -263,7 +255,7 @@ fn interval(value: &Value, problems: &mut Problems) -> Option<Interval> {
     let words: Vec<Word> = pair.iter().filter_map(|value| word(value, problems)).collect();
     let [from, until] = &words[..] else {
         problems
-            .add(value.span(), Text::new("a stretch of time has two ends", "时段要写两端"))
+            .add(value.span(), Text::new("an interval needs a start and an end", "区间必须有起点和终点"))
             .allowed(tr!("[\"10s\", \"12s\"] or [\"30s\", \"never\"]", "[\"10s\", \"12s\"] 或 [\"30s\", \"never\"]"));
         return None;
     };
@@ -274,3 +266,5 @@ fn interval(value: &Value, problems: &mut Problems) -> Option<Interval> {
     };
     Some((Time::START + from, until))
 }
+//@ ANYBODY ANY_CLIENT, Reader Parser, reader parser, faults fault_count, own scenario_lock, plain is_top_level, others named_locks, broken violated, happens events, happening event, written input, who client, what event_name, unstruck ineffective_faults, before previous_errors
+//@ problems diagnostics, word input, words items

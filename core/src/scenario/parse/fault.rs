@@ -1,4 +1,4 @@
-//! `[[fault]]`: what strikes, and when.
+//! Parses `[[fault]]` tables.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -15,14 +15,13 @@ use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId};
 
-/// A kind of fault: its key, the keys that go with it, and an example for each language's list.
+/// The syntax of one fault type: its identifying key, its optional keys and its parser.
 struct Kind {
     key: &'static str,
     with: &'static [&'static str],
     read: fn(&Reader, &Word, &mut Problems) -> Option<Vec<FaultKind>>,
 }
 
-/// Every kind of fault, by the key that names it.
 const KINDS: [Kind; 13] = [
     Kind { key: "pause", with: &["for", "stops"], read: pause },
     Kind { key: "crash", with: &["restart_after", "data"], read: crash },
@@ -39,7 +38,7 @@ const KINDS: [Kind; 13] = [
     Kind { key: "operator", with: &["on"], read: operator },
 ];
 
-/// What a fault's table is read with.
+/// The context for parsing one fault table.
 struct Reader<'a> {
     fields: Fields<'a>,
     names: &'a Names,
@@ -47,12 +46,12 @@ struct Reader<'a> {
     at: Moment,
 }
 
-/// The keys that name a kind of fault.
+/// Returns the keys that identify the fault types.
 pub fn fault_keys() -> impl Iterator<Item = &'static str> {
     KINDS.iter().map(|kind| kind.key)
 }
 
-/// Reads one table; a partition from several machines is several faults.
+/// Parses one table. A partition from several machines expands to several faults.
 pub(super) fn fault(
     table: &DeTable,
     at: Range<usize>,
@@ -75,7 +74,7 @@ pub(super) fn fault(
         }
     };
     let Some(word) = fields.word(kind.key, problems) else { return Vec::new() };
-    // A fault whose moment is wrong is still read, so that everything is said at once.
+    // Continue with a placeholder if `at` is invalid, to report the table's other errors too.
     let known = moment.clone();
     let at = moment.unwrap_or(Moment { trigger: Trigger::Start, occurrence: 1, plus: Span::ZERO });
     let reader = Reader { fields, names, topology, at };
@@ -92,12 +91,12 @@ fn no_single_kind(table: &DeTable, at: Range<usize>, kinds: &[&Kind], problems: 
             .add(
                 key,
                 tr!(
-                    "one fault cannot be several things: {kinds}",
-                    "一个故障不能同时是几种：{kinds}",
+                    "conflicting fault types: {kinds}",
+                    "故障类型冲突：{kinds}",
                     kinds = Text::list(all)
                 ),
             )
-            .hint(tr!("write a [[fault]] for each", "每种各写一个 [[fault]]"));
+            .hint(tr!("use a separate [[fault]] for each", "每种各写一个 [[fault]]"));
         return;
     }
     let unknown = table.keys().find(|key| {
@@ -108,7 +107,7 @@ fn no_single_kind(table: &DeTable, at: Range<usize>, kinds: &[&Kind], problems: 
         Some(key) => unknown_key(key.span(), key.get_ref(), "[[fault]]", &fault_keys().collect::<Vec<_>>(), problems),
         None => {
             problems
-                .add(at, Text::new("this fault does not say what strikes", "这个故障没有说明发生什么"))
+                .add(at, Text::new("missing fault type", "缺少故障类型"))
                 .names("", fault_keys());
         }
     }
@@ -119,7 +118,6 @@ impl Reader<'_> {
         self.fields.span("for", Span(1)..=YEAR, problems)
     }
 
-    /// A span that must be there.
     fn needed(&self, key: &str, example: &str, problems: &mut Problems) -> Option<Span> {
         if self.fields.value(key).is_none() {
             self.fields.missing(key, example, problems);
@@ -127,7 +125,7 @@ impl Reader<'_> {
         self.fields.span(key, Span(1)..=YEAR, problems)
     }
 
-    /// The client whose message is meant: `of`, or the one that the trigger names.
+    /// Returns the client whose message is affected: `of` if given, otherwise the trigger's client.
     fn whose(&self, problems: &mut Problems) -> Option<ClientId> {
         if let Some(word) = self.fields.word("of", problems) {
             return self.names.client(&word, problems);
@@ -145,7 +143,7 @@ impl Reader<'_> {
         named
     }
 
-    /// The server that `on` names, or the only one.
+    /// Returns the server named by `on`, which defaults to the first server.
     fn on(&self, problems: &mut Problems) -> Option<NodeId> {
         match self.fields.word("on", problems) {
             Some(word) => self.names.node(&word, problems),
@@ -153,16 +151,16 @@ impl Reader<'_> {
         }
     }
 
-    /// A replica that can become the master.
+    /// Resolves the replica to promote.
     fn replica(&self, word: &Word, problems: &mut Problems) -> Option<NodeId> {
         let node = self.names.node(word, problems)?;
         let (en, zh) = match self.topology {
             Some(Topology::Replicated { .. }) if node != NodeId(0) => return Some(node),
-            Some(Topology::Replicated { .. }) => ("the master is the master already", "它本来就是主节点"),
+            Some(Topology::Replicated { .. }) => ("this node is already the master", "该节点已经是主节点"),
             _ => ("there is no replica to promote", "没有可以提升的副本"),
         };
         problems.add(word.at.clone(), Text::new(en, zh)).hint(tr!(
-            "write `redis = \"replicated\"` in [servers] and name `replica-1`",
+            "set `redis = \"replicated\"` in [servers] and use `replica-1` here",
             "在 [servers] 里写 `redis = \"replicated\"`，这里写 `replica-1`"
         ));
         None
@@ -174,7 +172,7 @@ fn pause(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<Fa
     let task = reader.fields.one_of("stops", &[("process", false), ("work", true)], problems).unwrap_or(false);
     if reader.names.find_node(word.text).is_some() {
         problems
-            .add(word.at.clone(), Text::new("a server is not paused", "服务器不能用 pause"))
+            .add(word.at.clone(), Text::new("only clients can be paused", "只能暂停客户端"))
             .hint(tr!("use `slow`, `crash` or `partition`", "请用 `slow`、`crash` 或 `partition`"));
         return None;
     }
@@ -191,7 +189,7 @@ fn crash(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<Fa
     if data_kept.is_some() {
         problems.add(
             reader.fields.key_at("data"),
-            Text::new("only a server has data to keep or lose", "只有服务器才有数据可保留或丢失"),
+            Text::new("`data` applies only to servers", "`data` 仅适用于服务器"),
         );
     }
     Some(vec![FaultKind::Crash { client, restart }])
@@ -230,7 +228,7 @@ fn message(reader: &Reader, word: &Word, trouble: Trouble, problems: &mut Proble
     let legs = [("request", Leg::Request), ("reply", Leg::Reply)];
     let leg = legs.iter().find(|(name, _)| *name == word.text).map(|(_, leg)| *leg);
     if leg.is_none() {
-        unknown_name(word, ("a message", "消息"), legs.map(|(name, _)| name), problems);
+        unknown_name(word, ("message direction", "消息方向"), legs.map(|(name, _)| name), problems);
     }
     let client = reader.whose(problems)?;
     Some(vec![FaultKind::Message { client, leg: leg?, trouble }])
@@ -258,8 +256,8 @@ fn clock_error(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<
         (Some(step), None) => {
             if length.is_some() {
                 problems
-                    .add(reader.fields.key_at("for"), Text::new("a step has no length", "时钟跳变没有持续时间"))
-                    .hint(tr!("write a second fault that steps back", "要跳回去，请再写一个故障"));
+                    .add(reader.fields.key_at("`for` does not apply to a clock jump"), Text::new("a step has no length", "时钟跳变没有持续时间"))
+                    .hint(tr!("add a second fault to move the clock back", "要跳回去，请再写一个故障"));
             }
             let by = clock::step(&step, problems)?;
             Some(vec![FaultKind::Step { machine: machine?, by }])
@@ -272,9 +270,9 @@ fn clock_error(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<
             problems
                 .add(
                     reader.fields.key_at("drift"),
-                    Text::new("`step` and `drift` exclude each other", "`step` 与 `drift` 不能同时写"),
+                    Text::new("`step` and `drift` cannot be used together", "`step` 与 `drift` 不能同时写"),
                 )
-                .hint(tr!("write a [[fault]] for each", "每种各写一个 [[fault]]"));
+                .hint(tr!("use a separate [[fault]] for each", "每种各写一个 [[fault]]"));
             None
         }
         (None, None) => {
@@ -303,10 +301,12 @@ fn flush_scripts(reader: &Reader, word: &Word, problems: &mut Problems) -> Optio
 fn operator(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
     let Some(command) = Command::from_line(word.text).filter(|_| word.text.len() <= 1_000) else {
         problems
-            .add(word.at.clone(), Text::new("this is no command", "这不是命令"))
-            .hint(tr!("write, for example, `operator = \"DEL lock\"`", "例如写成 `operator = \"DEL lock\"`"));
+            .add(word.at.clone(), Text::new("invalid command", "命令无效"))
+            .hint(tr!("for example: `operator = \"DEL lock\"`", "例如写成 `operator = \"DEL lock\"`"));
         return None;
     };
     let node = reader.on(problems)?;
     Some(vec![FaultKind::Operator { node, command: Arc::new(command) }])
 }
+//@ Kind FaultSyntax, with options, Kind.read parse, read parsed, Reader Parser, reader parser, no_single_kind report_invalid_type, length duration, needed required_span, whose message_client, on target_node, named trigger_client, known valid_time, moment time, trouble fault, leg direction, legs directions
+//@ problems diagnostics, word input

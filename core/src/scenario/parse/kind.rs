@@ -1,4 +1,4 @@
-//! Which lock a name means, and whether the parameters suit it.
+//! Resolves lock names and validates lock parameters.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -9,17 +9,17 @@ use crate::i18n::Text;
 use crate::locks::{self, Kind, ParamError, Params};
 use crate::tr;
 
-/// The lock that `kind` names: one that Locklab brings, or the scenario's own listing under a name of its own.
+/// Resolves `kind` to a built-in lock, or compiles the scenario's inline definition under that name.
 pub(super) fn resolve(kind: &Word, listing: Option<&Word>, problems: &mut Problems) -> Option<Kind> {
     let Some(listing) = listing else { return shipped(kind, problems) };
     let given = short(kind.text);
     if locks::find(kind.text).is_ok() {
         problems
-            .add(kind.at.clone(), tr!("\"{given}\" is a lock that Locklab brings", "\"{given}\" 是内置的锁", given))
-            .hint(tr!("give your own listing a name of its own", "给自己的 listing 另起一个名字"));
+            .add(kind.at.clone(), tr!("\"{given}\" is the name of a built-in lock", "\"{given}\" 是内置的锁", given))
+            .hint(tr!("choose a different name for a custom lock", "请为自定义锁另起一个名称"));
     } else if !super::is_name(kind.text) {
         problems
-            .add(kind.at.clone(), tr!("\"{given}\" cannot be a name", "\"{given}\" 不能作为名字", given))
+            .add(kind.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
             .allowed(Text::new(super::NAMES.0, super::NAMES.1));
     }
     match Kind::from_listing(kind.text, listing.text) {
@@ -35,23 +35,23 @@ pub(super) fn resolve(kind: &Word, listing: Option<&Word>, problems: &mut Proble
     }
 }
 
-/// A lock that Locklab brings, by its name or an alias, or a complaint.
+/// Looks up a built-in lock by name or alias.
 pub(super) fn shipped(word: &Word, problems: &mut Problems) -> Option<Kind> {
     let found = locks::find(word.text);
     if found.is_err() {
         let names = locks::kinds().iter().map(|kind| &*kind.name);
-        let problem = unknown_name(word, ("a lock", "锁的名字"), names, problems);
+        let problem = unknown_name(word, ("lock", "锁"), names, problems);
         problem.hint.get_or_insert_with(|| {
             tr!(
-                "a lock of your own stands in the scenario with what it sends: `listing` below its `kind`",
-                "自己的锁要在场景里写出它发送的命令：在 `kind` 下面写 `listing`"
+                "to define a custom lock, put its commands in `listing` in [lock]",
+                "要使用自定义锁，请在 [lock] 的 `listing` 中写出它的命令"
             )
         });
     }
     found.ok().cloned()
 }
 
-/// Complains about parameters that do not suit the locks that play: these, or else the scenario's own and the others of which it expects something.
+/// Validates the parameters for the `selected` locks or, if there are none, for every lock that the scenario names.
 pub(super) fn parameters_suit(lock: &Lock, others: &[Kind], playing: &[&str], problems: &mut Problems) {
     let named = || [&lock.kind].into_iter().chain(others.iter().filter(|kind| kind.name != lock.kind.name));
     let of_name = |name: &&str| if **name == *lock.kind.name { Some(&lock.kind) } else { locks::find(name).ok() };
@@ -65,7 +65,7 @@ pub(super) fn parameters_suit(lock: &Lock, others: &[Kind], playing: &[&str], pr
             let at = lock.places.get(&error.name).cloned().unwrap_or(0..0);
             complain(at, kind, &error, problems);
         }
-        // One by one, so that each is reported.
+        // `check` stops at the first error, so pass the parameters one at a time.
         for (name, value) in lock.setting.extra.iter().filter(|(name, _)| kind.parameter(name).is_ok()) {
             params.extra = [(name.clone(), value.clone())].into();
             if let Err(error) = kind.check(&params) {
@@ -73,7 +73,7 @@ pub(super) fn parameters_suit(lock: &Lock, others: &[Kind], playing: &[&str], pr
             }
         }
     }
-    // What only a lock that does not play knows is of no account.
+    // A parameter is unknown only if none of the named or selected locks accepts it.
     for name in lock.setting.extra.keys() {
         if named().chain(kinds.iter().copied()).all(|kind| kind.parameter(name).is_err()) {
             let kind = kinds.first().copied().unwrap_or(&lock.kind);
@@ -111,14 +111,14 @@ fn unknown_parameter(at: Range<usize>, name: &str, kind: &Kind, problems: &mut P
     problem.names(&given, super::lock::KEYS.into_iter().chain(own));
     if let Some(other) = locks::kinds().iter().find(|kind| kind.parameter(name).is_ok()) {
         problem.hint(tr!(
-            "the lock `{other}` has it: set `kind` to that one",
+            "this parameter belongs to `{other}`; set `kind` to use that lock",
             "锁 `{other}` 有这个参数：把 `kind` 改成它",
             other = other.name
         ));
     }
 }
 
-/// The byte of a listing at which an error's line and column stand.
+/// Returns the byte range of the token at a line and column (both starting at 1) of a lock definition.
 pub(in crate::scenario) fn listing_place(listing: &str, line: u32, column: u32) -> Range<usize> {
     let start: usize = listing.split_inclusive('\n').take(line.saturating_sub(1) as usize).map(str::len).sum();
     let rest = &listing[start.min(listing.len())..];
@@ -128,3 +128,5 @@ pub(in crate::scenario) fn listing_place(listing: &str, line: u32, column: u32) 
         rest[before..].find(|letter: char| letter.is_whitespace() || letter == ',').unwrap_or(rest.len() - before);
     at..at + word
 }
+//@ listing definition, shipped built_in, parameters_suit validate_parameters, playing selected, of_name lookup, complain report_param_error, own lock_specific, listing_place token_range, listing_place.word length
+//@ problems diagnostics, problem diagnostic, word input, letter char

@@ -1,4 +1,4 @@
-//! `[lock]`: which lock it is and its parameters.
+//! Parses the `[lock]` table.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -7,58 +7,53 @@ use std::sync::Arc;
 use toml::de::{DeTable, DeValue};
 
 use super::kind;
-use crate::config::{Fields, Problems, Value as Written, Word, YEAR, number, short, span, word, wrong_type};
+use crate::config::{Fields, Problems, Value as TomlValue, Word, YEAR, number, short, span, word, wrong_type};
 use crate::i18n::Text;
 use crate::locks::{Kind, TokenForm, Value};
 use crate::scenario::LockSetting;
 use crate::time::Span;
 use crate::tr;
 
-/// What every lock knows.
+/// The keys common to all locks.
 pub(super) const KEYS: [&str; 11] =
     ["kind", "listing", "key", "keys", "ttl", "retry", "backoff", "jitter", "timeout", "wait", "token"];
 
-/// The shortest lease, delay and time-out.
+/// The minimum TTL, retry delay and timeout.
 const SHORTEST: Span = Span::from_millis(1);
 
-/// The longest lease.
 const LONGEST: Span = Span::from_secs(100 * 24 * 3_600);
 
-/// The longest delay between two tries, and the longest time-out.
+/// The maximum retry delay and timeout.
 const SLOWEST: Span = Span::from_secs(3_600);
 
 const TOKENS: [(&str, TokenForm); 3] =
     [("unique", TokenForm::Unique), ("per-client", TokenForm::PerClient), ("fixed", TokenForm::Fixed)];
 
-/// The most keys that one scenario can name.
 const MOST_KEYS: usize = 15;
 
-/// A lock's setting, and what the clients need to know of it.
+/// The parsed `[lock]` table, with the context needed to parse the rest of the file.
 pub(super) struct Lock {
-    /// The setting.
     pub(super) setting: LockSetting,
-    /// The lock that it names.
     pub(super) kind: Kind,
-    /// How the keys were written.
     pub(super) keys: Keys,
-    /// How long a client waits unless it says so itself.
+    /// The default for a client's `wait`.
     pub(super) wait: Option<Span>,
-    /// Where each parameter stands.
+    /// The byte range of each key in the table.
     pub(super) places: BTreeMap<String, Range<usize>>,
 }
 
-/// How the keys were written.
+/// The way in which lock keys are declared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Keys {
-    /// One for everybody.
+    /// One key for all clients.
     One,
-    /// `key = "order:{cell}"`: one a cell.
+    /// `key = "order:{cell}"`: one key per resource cell.
     PerCell,
-    /// `keys = ["a", "b"]`: the steps say which.
+    /// `keys = ["a", "b"]`: each step names its key.
     Named,
 }
 
-/// Reads the table; `cells` are the resource's.
+/// Parses the table. `cells` are the names of the resource's cells.
 pub(super) fn lock(table: &DeTable, fields: &Fields, cells: &[Arc<str>], problems: &mut Problems) -> Option<Lock> {
     let kind = match fields.value("kind") {
         Some(value) => word(value, problems),
@@ -99,7 +94,7 @@ pub(super) fn lock(table: &DeTable, fields: &Fields, cells: &[Arc<str>], problem
     Some(Lock { setting, kind, keys: form, wait, places })
 }
 
-/// How long to wait for a lock: a span, or `"for-ever"`.
+/// Parses `wait`, the acquisition timeout. `"for-ever"` yields `None`.
 pub(super) fn wait(fields: &Fields, problems: &mut Problems) -> Option<Span> {
     let word = fields.word("wait", problems).filter(|word| word.text != "for-ever")?;
     span(&word, Span::ZERO..=YEAR, problems)
@@ -110,11 +105,11 @@ fn keys(fields: &Fields, cells: &[Arc<str>], problems: &mut Problems) -> (Vec<Ar
         if fields.value("key").is_some() {
             problems.add(
                 fields.key_at("keys"),
-                Text::new("`key` and `keys` exclude each other", "`key` 与 `keys` 不能同时写"),
+                Text::new("`key` and `keys` cannot be used together", "`key` 与 `keys` 不能同时写"),
             );
         }
         if words.is_empty() || words.len() > MOST_KEYS {
-            problems.add(fields.key_at("keys"), Text::new("no keys, or too many", "键的个数不对")).allowed(tr!(
+            problems.add(fields.key_at("invalid number of keys"), Text::new("no keys, or too many", "键的个数不对")).allowed(tr!(
                 "1 to {most}",
                 "1 到 {most} 个",
                 most = MOST_KEYS.to_string()
@@ -125,7 +120,7 @@ fn keys(fields: &Fields, cells: &[Arc<str>], problems: &mut Problems) -> (Vec<Ar
             if is_key(word, problems) && keys.iter().any(|key| **key == *word.text) {
                 let given = short(word.text);
                 problems
-                    .add(word.at.clone(), tr!("the key \"{given}\" is there twice", "键 \"{given}\" 写了两次", given));
+                    .add(word.at.clone(), tr!("duplicate key \"{given}\"", "键 \"{given}\" 重复", given));
             }
             keys.push(Arc::from(word.text));
         }
@@ -147,9 +142,9 @@ fn is_key(word: &Word, problems: &mut Problems) -> bool {
         && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter));
     if !good {
         let given = short(word.text);
-        problems.add(word.at.clone(), tr!("\"{given}\" cannot be a key", "\"{given}\" 不能作为键", given)).allowed(
+        problems.add(word.at.clone(), tr!("invalid key \"{given}\"", "键 \"{given}\" 无效", given)).allowed(
             tr!(
-                "1 to 64 characters without spaces, quotes and braces; `{{cell}}` stands for the client's cell",
+                "1 to 64 characters without spaces, quotes or braces; `{{cell}}` expands to the client's cell",
                 "1 到 64 个字符，不含空格、引号和花括号；`{{cell}}` 代表客户端的单元"
             ),
         );
@@ -157,8 +152,8 @@ fn is_key(word: &Word, problems: &mut Problems) -> bool {
     good
 }
 
-/// A parameter that only some locks know; whether this one does is checked where the locks are known.
-fn extra_value(value: &Written, problems: &mut Problems) -> Option<Value> {
+/// Parses a lock-specific parameter. It is validated later, once the set of locks is known.
+fn extra_value(value: &TomlValue, problems: &mut Problems) -> Option<Value> {
     match value.get_ref() {
         DeValue::Boolean(switch) => Some(Value::Switch(*switch)),
         DeValue::Integer(_) => number(value, i64::MIN..=i64::MAX, problems).map(Value::Number),
@@ -169,7 +164,7 @@ fn extra_value(value: &Written, problems: &mut Problems) -> Option<Value> {
         other => {
             wrong_type(
                 value.span(),
-                ("true or false, a whole number, or a string", "布尔值、整数或字符串"),
+                ("a boolean, an integer or a string", "布尔值、整数或字符串"),
                 other,
                 problems,
             );
@@ -177,3 +172,5 @@ fn extra_value(value: &Written, problems: &mut Problems) -> Option<Value> {
         }
     }
 }
+//@ SHORTEST MIN_DURATION, LONGEST MAX_TTL, SLOWEST MAX_DELAY, Lock ParsedLock, Keys KeyScheme, places ranges, listing definition, form scheme, is_key validate_key, good is_valid, switch flag
+//@ problems diagnostics, word input, words items, most max, letter char, MOST_KEYS MAX_KEYS

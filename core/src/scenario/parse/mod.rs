@@ -1,7 +1,7 @@
-//! The scenario file: TOML text in, a [`Scenario`] or everything that is wrong with it out.
+//! Parses and validates scenario files. The format is described in `docs/scenario.md`.
 //!
-//! The format is described in `docs/scenario.md`. Reading never stops at the first mistake: each part is read as far as it goes,
-//! and all complaints come back together, each with its place.
+//! Parsing continues after an error so that all errors are reported together. A function that finds an invalid value
+//! adds a diagnostic and returns `None` or a default.
 
 mod amount;
 mod client;
@@ -37,10 +37,8 @@ use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::NodeId;
 
-/// The largest scenario file, in bytes.
 const LARGEST: usize = 1 << 20;
 
-/// The most faults of a scenario.
 const MOST_FAULTS: usize = 100;
 
 const KEYS: [&str; 16] = [
@@ -48,7 +46,7 @@ const KEYS: [&str; 16] = [
     "resource", "client", "network", "fault", "expect",
 ];
 
-/// Every key of every table but `[[fault]]`, whose kinds are [`fault_keys`].
+/// Returns the keys of all tables except `[[fault]]`; for those, see [`fault_keys`].
 pub fn file_keys() -> impl Iterator<Item = &'static str> {
     let parts: [&[&str]; 7] = [
         &servers::KEYS,
@@ -62,7 +60,7 @@ pub fn file_keys() -> impl Iterator<Item = &'static str> {
     KEYS.into_iter().chain(parts.into_iter().flatten().copied())
 }
 
-/// What a name of a client or a cell looks like, in both languages.
+/// Describes valid names, in English and Chinese.
 const NAMES: (&str, &str) =
     ("1 to 24 letters, digits, - and _, beginning with a letter", "1 到 24 个英文字母、数字、- 或 _，以字母开头");
 
@@ -72,24 +70,25 @@ pub(super) fn is_name(text: &str) -> bool {
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_')
 }
 
-/// Whether a text that is no TOML is a lock's code.
+/// Detects a lock definition that was passed as a scenario by mistake.
 fn is_listing(text: &str) -> bool {
     text.lines().any(|line| line.trim_end() == "acquire:")
 }
 
 impl Scenario {
-    /// Reads a scenario file. `name` is its topic and file stem, such as `expiry/gc-pause`, or its path.
+    /// Parses a scenario. `name` is a path or a built-in name such as `expiry/gc-pause`.
     ///
     /// # Errors
-    /// Everything that is wrong with it.
+    /// Returns all syntax errors or, if there are none, all validation errors. Input is limited to 1 MiB.
     pub fn parse(name: &str, text: &str) -> Result<Scenario, FileErrors> {
         Scenario::parse_for(name, text, &[])
     }
 
-    /// Reads a scenario that is to be played with these locks: its values need to suit them, and not those that it names. Without any it is read as it stands.
+    /// Like [`Scenario::parse`], but validates the lock parameters for the `selected` locks instead of those that the
+    /// file names. An empty list selects the latter.
     ///
     /// # Errors
-    /// Everything that is wrong with it.
+    /// See [`Scenario::parse`].
     pub fn parse_for(name: &str, text: &str, playing: &[&str]) -> Result<Scenario, FileErrors> {
         if text.len() > LARGEST {
             let mut problems = Problems::in_text("");
@@ -106,23 +105,23 @@ impl Scenario {
             problems
                 .add(
                     section..section + "acquire:".len(),
-                    tr!("this is a lock's listing, and no scenario", "这是一把锁的 listing，不是场景"),
+                    tr!("expected a scenario, found a lock definition", "这是锁定义文件，不是场景"),
                 )
                 .hint(tr!(
-                    "name a scenario, and this file behind --lock",
-                    "请写一个场景，并把这个文件写在 --lock 后面"
+                    "specify a scenario, and pass this file with --lock",
+                    "请指定一个场景，并用 --lock 传入此文件"
                 ));
             return Err(problems.into_errors(name));
         }
         if !errors.is_empty() && text.trim_start().starts_with('{') {
-            problems.add(0..0, tr!("this is JSON, and no scenario", "这是 JSON，不是场景")).hint(tr!(
-                "a scenario is a TOML file; a recorded history is told by locklab check-history FILE",
-                "场景是 TOML 文件；历史记录请用 locklab check-history 文件 来看"
+            problems.add(0..0, tr!("expected a scenario, found JSON", "这是 JSON，不是场景")).hint(tr!(
+                "scenarios are TOML files; to check a recorded history, use locklab check-history FILE",
+                "场景是 TOML 文件；要检查历史记录，请使用 locklab check-history FILE"
             ));
             return Err(problems.into_errors(name));
         }
         not_toml(&errors, &mut problems);
-        // What follows a slip in the syntax would only be complained about because of it.
+        // Validating a partially parsed document would produce spurious errors.
         if !problems.is_empty() {
             return Err(problems.into_errors(name));
         }
@@ -133,10 +132,10 @@ impl Scenario {
         }
     }
 
-    /// Reads a scenario file that may not even be text.
+    /// Like [`Scenario::parse`], for raw file contents.
     ///
     /// # Errors
-    /// Everything that is wrong with it.
+    /// Also fails if `bytes` is not valid UTF-8.
     pub fn parse_bytes(name: &str, bytes: &[u8]) -> Result<Scenario, FileErrors> {
         match std::str::from_utf8(bytes) {
             Ok(text) => Scenario::parse(name, text),
@@ -144,7 +143,7 @@ impl Scenario {
                 let good = std::str::from_utf8(&bytes[..error.valid_up_to().min(LARGEST)]).unwrap_or("");
                 let mut problems = Problems::in_text(good);
                 problems
-                    .add(good.len()..good.len(), Text::new("this is not text in UTF-8", "这里不是 UTF-8 文本"))
+                    .add(good.len()..good.len(), Text::new("invalid UTF-8", "无效的 UTF-8"))
                     .hint(tr!("a scenario is a TOML file", "场景是一个 TOML 文件"));
                 Err(problems.into_errors(name))
             }
@@ -216,7 +215,7 @@ fn lock(root: &Fields, resource: &ResourceSetting, problems: &mut Problems) -> O
         return None;
     };
     let table = table(value, problems)?;
-    // Keys that only some locks know are checked where the locks are known.
+    // Accept any key here. Lock-specific parameters are validated after the expectations.
     let keys: Vec<&str> = table.keys().map(|key| key.get_ref().as_ref()).collect();
     let fields = Fields::open(table, value.span(), "[lock]", &keys, problems);
     lock::lock(table, &fields, &resource.cells, problems)
@@ -237,7 +236,7 @@ fn clients(
     let mut names: Vec<Arc<str>> = Vec::new();
     let mut settings = Vec::new();
     for (table, at) in tables(value, "client", problems) {
-        // More than that is said once, below.
+        // The limit is reported once, after the loop.
         if names.len() > MOST_CLIENTS || problems.is_full() {
             break;
         }
@@ -245,7 +244,7 @@ fn clients(
             let taken = names.contains(&name) || nodes.iter().any(|(node, _)| *node == name);
             if taken {
                 let name = short(&name);
-                problems.add(at.clone(), tr!("the name \"{name}\" is taken", "名字 \"{name}\" 已经有人用了", name));
+                problems.add(at.clone(), tr!("the name \"{name}\" is already in use", "名称 \"{name}\" 已被使用", name));
             }
             names.push(name);
         }
@@ -258,14 +257,14 @@ fn clients(
             most = MOST_CLIENTS.to_string()
         ));
     }
-    // With one of them missing, the ids would mean others.
+    // If a client failed to parse, ids no longer match positions in the list.
     if settings.len() != names.len() {
         settings.clear();
     }
     (settings, Names::new(names, nodes))
 }
 
-/// The servers by name. Where the lock decides which there are, every name that it could mean is known.
+/// Returns the server names and ids. Without an explicit topology, the names of every default topology are valid.
 fn nodes(topology: Option<&Topology>) -> Vec<(Arc<str>, NodeId)> {
     let numbered =
         |names: Vec<Arc<str>>| names.into_iter().zip(0..).map(|(name, id)| (name, NodeId(id))).collect::<Vec<_>>();
@@ -314,3 +313,5 @@ fn faults(
     }
     faults.into_iter().map(|(fault, _)| fault).collect()
 }
+//@ LARGEST MAX_FILE_BYTES, NAMES NAME_RULE, is_name is_valid_name, is_listing is_lock_definition, playing selected, good valid_prefix, place range, others named_locks
+//@ problems diagnostics, word input, most max, MOST_FAULTS MAX_FAULTS

@@ -1,4 +1,4 @@
-//! `[network]` and `[[network.link]]`: how long messages take and what happens to them.
+//! Parses the `[network]` and `[[network.link]]` tables.
 
 use super::amount::ratio;
 use super::names::Names;
@@ -9,16 +9,14 @@ use crate::scenario::{LinkSetting, NetworkSetting};
 use crate::time::Span;
 use crate::tr;
 
-/// The table's keys.
 pub(super) const KEYS: [&str; 4] = ["latency", "loss", "duplicates", "link"];
 
-/// The keys of a link.
 pub(super) const LINK_KEYS: [&str; 4] = ["between", "latency", "loss", "duplicates"];
 
-/// The longest that a message takes.
+/// The maximum one-way latency of a link.
 pub const SLOWEST: Span = Span::from_secs(3_600);
 
-/// Reads the table; without it messages take no time and none is lost.
+/// Parses the table. The default network has no latency and no loss.
 pub(super) fn network(fields: Option<Fields>, names: &Names, problems: &mut Problems) -> NetworkSetting {
     let Some(fields) = fields else { return NetworkSetting::default() };
     let default = link(&fields, LinkSetting::default(), problems);
@@ -33,7 +31,7 @@ pub(super) fn network(fields: Option<Fields>, names: &Names, problems: &mut Prob
         };
         let Some((from, to)) = pair(&words, &fields, names, problems) else { continue };
         if setting.links.iter().any(|(one, other, _)| [(*one, *other), (*other, *one)].contains(&(from, to))) {
-            problems.add(fields.key_at("between"), Text::new("this link is described twice", "这条链路写了两次"));
+            problems.add(fields.key_at("duplicate link"), Text::new("this link is described twice", "这条链路写了两次"));
         }
         setting.links.push((from, to, link));
     }
@@ -54,7 +52,7 @@ fn link(fields: &Fields, default: LinkSetting, problems: &mut Problems) -> LinkS
     LinkSetting { latency, latency_max, loss_ppm, duplicate_ppm }
 }
 
-/// `"1ms"`, or a range such as `"1ms..5ms"`.
+/// Parses `"1ms"`, or a range such as `"1ms..5ms"`.
 fn latency(word: &Word, problems: &mut Problems) -> Option<(Span, Span)> {
     let Some((low, high)) = word.text.split_once("..") else {
         let latency = span(word, Span::ZERO..=SLOWEST, problems)?;
@@ -72,13 +70,13 @@ fn part(word: &Word, problems: &mut Problems) -> Option<u32> {
     if ppm.is_none() {
         let given = short(word.text);
         problems
-            .add(word.at.clone(), tr!("\"{given}\" is not a share of the messages", "\"{given}\" 不是比例", given))
+            .add(word.at.clone(), tr!("invalid probability \"{given}\"", "概率 \"{given}\" 无效", given))
             .allowed(tr!("\"0.5%\" or \"200ppm\", at most 100%", "\"0.5%\" 或 \"200ppm\"，最多 100%"));
     }
     ppm
 }
 
-/// Two machines that talk to each other: a client and what it asks, or two servers.
+/// Resolves the two endpoints of a link.
 pub(super) fn pair(
     words: &[Word],
     fields: &Fields,
@@ -87,21 +85,21 @@ pub(super) fn pair(
 ) -> Option<(Machine, Machine)> {
     let [from, to] = words else {
         problems
-            .add(fields.key_at("between"), Text::new("a link has two ends", "一条链路有两端"))
-            .hint(tr!("write, for example, `between = [\"A\", \"redis\"]`", "例如写成 `between = [\"A\", \"redis\"]`"));
+            .add(fields.key_at("`between` must name exactly two machines"), Text::new("a link has two ends", "一条链路有两端"))
+            .hint(tr!("for example: `between = [\"A\", \"redis\"]`", "例如写成 `between = [\"A\", \"redis\"]`"));
         return None;
     };
     let (from_machine, to_machine) = (names.machine(from, problems)?, names.machine(to, problems)?);
     talk(from_machine, to_machine, to, problems).then_some((from_machine, to_machine))
 }
 
-/// Whether two machines ever talk to each other, or a complaint.
+/// Returns whether the two machines have a network link, and reports an error if not.
 pub(super) fn talk(from: Machine, to: Machine, word: &Word, problems: &mut Problems) -> bool {
     let (en, zh) = match (from, to) {
-        _ if from == to => ("a machine does not talk to itself over the network", "机器与自己通信不经过网络"),
-        (Machine::Client(_), Machine::Client(_)) => ("clients do not talk to each other", "客户端之间不通信"),
+        _ if from == to => ("a machine has no network link to itself", "机器与自己通信不经过网络"),
+        (Machine::Client(_), Machine::Client(_)) => ("there is no network link between clients", "客户端之间不通信"),
         (Machine::Node(_), Machine::Resource) | (Machine::Resource, Machine::Node(_)) => {
-            ("servers do not talk to the resource", "服务器与资源之间不通信")
+            ("there is no network link between a server and the resource", "服务器与资源之间不通信")
         }
         _ => return true,
     };
@@ -111,3 +109,5 @@ pub(super) fn talk(from: Machine, to: Machine, word: &Word, problems: &mut Probl
     ));
     false
 }
+//@ SLOWEST MAX_LATENCY, part probability, pair endpoints, talk validate_link
+//@ problems diagnostics, word input, words items

@@ -1,4 +1,4 @@
-//! `[resource]`: what the lock protects.
+//! Parses the `[resource]` table.
 
 use std::sync::Arc;
 
@@ -9,7 +9,6 @@ use crate::scenario::{ResourceHome, ResourceSetting};
 use crate::time::Span;
 use crate::tr;
 
-/// The table's keys.
 pub(super) const KEYS: [&str; 6] = ["kind", "guard", "initial", "cells", "home", "resolution"];
 
 const KINDS: [(&str, ResourceKind); 4] = [
@@ -31,10 +30,9 @@ const GUARDS: [(&str, Guard); 6] = [
 const HOMES: [(&str, ResourceHome); 3] =
     [("own", ResourceHome::Own), ("redis", ResourceHome::Redis), ("database", ResourceHome::Database)];
 
-/// More cells than anybody draws.
 const MOST_CELLS: usize = 64;
 
-/// Reads the table; without it the resource is a register.
+/// Parses the table. The default resource is a register.
 pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> ResourceSetting {
     let mut setting = ResourceSetting {
         kind: ResourceKind::Register,
@@ -49,7 +47,7 @@ pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> Resou
         setting.kind = kind.unwrap_or_default();
         setting.guard = fields.one_of("guard", &GUARDS, problems);
         setting.home = fields.one_of("home", &HOMES, problems).unwrap_or_default();
-        // What belongs to a resource that nobody knows is not told.
+        // Skip `initial` if `kind` is invalid, to avoid a follow-up error.
         if kind.is_some() || fields.value("kind").is_none() {
             setting.initial = initial(setting.kind, fields, problems);
         }
@@ -61,10 +59,10 @@ pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> Resou
             problems
                 .add(
                     fields.key_at("guard"),
-                    Text::new("a resource in Redis has no guard", "放在 Redis 里的资源没有防护"),
+                    Text::new("guards are not supported for a resource in Redis", "Redis 中的资源不支持防护机制"),
                 )
                 .hint(tr!(
-                    "leave `guard` out; check and change in one Lua script with the step `atomic`",
+                    "remove `guard`; the `atomic` step checks and updates in one Lua script",
                     "去掉 `guard`；用步骤 `atomic` 在一段 Lua 脚本里检查并修改"
                 ));
         }
@@ -75,10 +73,10 @@ pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> Resou
             problems
                 .add(
                     fields.key_at("guard"),
-                    Text::new("a unique key in a database guards a job", "数据库里的唯一键只能保护 job"),
+                    Text::new("in a database, the `unique-key` guard requires a job resource", "数据库里的唯一键只能保护 job"),
                 )
                 .hint(tr!(
-                    "write `kind = \"job\"`, or guard it with `version` or `state-machine`",
+                    "set `kind = \"job\"`, or use the `version` or `state-machine` guard",
                     "写 `kind = \"job\"`，或者改用 `version`、`state-machine`"
                 ));
         }
@@ -89,24 +87,23 @@ pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> Resou
     setting
 }
 
-/// A stamp is kept in a column.
 fn timestamp(setting: &ResourceSetting, fields: &Fields, problems: &mut Problems) {
     let stamped = setting.guard == Some(Guard::Timestamp);
     if stamped && setting.home != ResourceHome::Database {
         problems
             .add(
                 fields.key_at("guard"),
-                Text::new("a guard by time stamp lives in a database", "时间戳防护要放在数据库里"),
+                Text::new("the `timestamp` guard requires a resource in a database", "`timestamp` 防护要求资源位于数据库中"),
             )
-            .hint(tr!("write `home = \"database\"`", "写 `home = \"database\"`"));
+            .hint(tr!("set `home = \"database\"`", "写 `home = \"database\"`"));
     }
     if !stamped && fields.value("resolution").is_some() {
         problems
             .add(
                 fields.key_at("resolution"),
-                Text::new("`resolution` without a time stamp", "写了 `resolution` 却没有时间戳"),
+                Text::new("`resolution` requires the `timestamp` guard", "`resolution` 仅适用于 `timestamp` 防护"),
             )
-            .hint(tr!("write `guard = \"timestamp\"`", "写 `guard = \"timestamp\"`"));
+            .hint(tr!("set `guard = \"timestamp\"`", "写 `guard = \"timestamp\"`"));
     }
 }
 
@@ -124,8 +121,8 @@ fn initial(kind: ResourceKind, fields: &Fields, problems: &mut Problems) -> i64 
         ResourceKind::Register | ResourceKind::Job => {
             let name = name_of(kind);
             problems
-                .add(fields.key_at("initial"), tr!("a {name} has no number to begin with", "{name} 没有初始数值", name))
-                .hint(tr!("`initial` belongs to a stock or a ledger", "`initial` 用于 stock 或 ledger"));
+                .add(fields.key_at("a {name} has no initial value"), tr!("a {name} has no number to begin with", "{name} 没有初始数值", name))
+                .hint(tr!("`initial` applies only to a stock or a ledger", "`initial` 用于 stock 或 ledger"));
             return 0;
         }
     };
@@ -146,13 +143,15 @@ fn cells(fields: &Fields, problems: &mut Problems) -> Vec<Arc<str>> {
         let given = short(word.text);
         if !super::is_name(word.text) {
             problems
-                .add(word.at.clone(), tr!("\"{given}\" cannot be a name", "\"{given}\" 不能作为名字", given))
+                .add(word.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
                 .allowed(Text::new(super::NAMES.0, super::NAMES.1));
         } else if cells.iter().any(|cell| **cell == *word.text) {
             problems
-                .add(word.at.clone(), tr!("the cell \"{given}\" is there twice", "单元 \"{given}\" 写了两次", given));
+                .add(word.at.clone(), tr!("duplicate cell \"{given}\"", "单元 \"{given}\" 重复", given));
         }
         cells.push(Arc::from(word.text));
     }
     cells
 }
+//@ timestamp validate_timestamp_guard, stamped uses_timestamps, name_of kind_name
+//@ problems diagnostics, word input, words items, most max, MOST_CELLS MAX_CELLS

@@ -1,4 +1,4 @@
-//! Whether the parts of a scenario make sense together.
+//! Consistency checks that span several tables of a scenario.
 
 use std::ops::Range;
 
@@ -9,7 +9,7 @@ use crate::scenario::{ClientSetting, Fault, FaultKind, Milestone, Moment, Topolo
 use crate::time::{Span, Time};
 use crate::tr;
 
-/// Complains about a milestone that a client with such steps never comes to.
+/// Reports a milestone that the client's steps cannot reach.
 pub(super) fn milestone_is_possible(
     client: &ClientSetting,
     milestone: Milestone,
@@ -21,12 +21,12 @@ pub(super) fn milestone_is_possible(
     }
     let name = &client.name;
     let steps = Text::list(client.steps.iter().map(ToString::to_string));
-    let steps = Text::new(short(&steps.en), short(&steps.zh));
+let steps = Text::from_fn(|language| short(steps.in_language(language)));
     problems
         .add(
             at.clone(),
             tr!(
-                "{name} never comes to `{milestone}`",
+                "{name} never reaches `{milestone}`",
                 "{name} 永远不会到达 `{milestone}`",
                 name,
                 milestone = milestone.to_string()
@@ -35,7 +35,7 @@ pub(super) fn milestone_is_possible(
         .hint(tr!("its steps are: {steps}", "它的步骤是：{steps}", steps));
 }
 
-/// Complains about faults that contradict the scenario or each other. Each fault comes with its place in the file.
+/// Reports faults that can never be injected. Each fault is paired with its byte range in the file.
 pub(super) fn faults(
     faults: &[(Fault, Range<usize>)],
     clients: &[ClientSetting],
@@ -52,18 +52,18 @@ pub(super) fn faults(
             && Time::START + fault.at.plus >= until
         {
             problems
-                .add(at.clone(), Text::new("the run ends before this strikes", "运行在它发生之前就结束了"))
+                .add(at.clone(), Text::new("the run ends before this fault is injected", "运行在注入该故障之前就已结束"))
                 .hint(tr!("`until` is {until}", "`until` 是 {until}", until = until.to_string()));
         }
         for (earlier, _) in &faults[..index] {
-            // At one moment, faults strike in the order of the file.
+            // Simultaneous faults are injected in file order.
             contradiction(earlier, fault, Span::ZERO, at, clients, problems);
             contradiction(fault, earlier, Span(1), at, clients, problems);
         }
     }
 }
 
-/// Complains if `dead` ends what `other` strikes so much later or more.
+/// Reports an error if `crash` takes down the target of `other` at least `min_gap` before `other` is injected.
 fn contradiction(
     dead: &Fault,
     other: &Fault,
@@ -83,23 +83,24 @@ fn contradiction(
     let (en, zh) = match victim {
         Some(Machine::Client(client)) => {
             let name = clients.get(usize::from(client.0)).map_or("the client", |client| &*client.name);
-            (format!("{name} is dead at this moment"), format!("此刻 {name} 已经崩溃"))
+            (format!("{name} has already crashed at this time"), format!("此刻 {name} 已经崩溃"))
         }
-        _ => ("the server is down at this moment".to_owned(), "此刻服务器已经停机".to_owned()),
+        _ => ("the server is down at this time".to_owned(), "此刻服务器已经停机".to_owned()),
     };
     problems.add(at.clone(), Text::new(en, zh)).hint(tr!(
-        "another fault has struck it: give one of them another moment, or `restart_after`",
-        "另一个故障已经让它停下：换一个时刻，或者写上 `restart_after`"
+        "another fault crashes it first; change `at` or set `restart_after`",
+        "另一个故障已使其崩溃；请修改 `at` 或设置 `restart_after`"
     ));
 }
 
-/// Whether `moment` lies `later` after `dead` or more, in the time `gone_for`, as far as the file alone can tell: the same trigger and occurrence.
+/// Returns whether `time` is in `crash + min_gap..crash + downtime`. Only times with the same trigger and occurrence
+/// can be compared statically.
 fn within(dead: &Moment, later: Span, gone_for: Option<Span>, moment: &Moment) -> bool {
     let same = dead.trigger == moment.trigger && dead.occurrence == moment.occurrence;
     same && moment.plus >= dead.plus + later && gone_for.is_none_or(|gone_for| moment.plus < dead.plus + gone_for)
 }
 
-/// Complains about a resource in Redis where there is no Redis.
+/// Checks that the topology can host a resource with `home = "redis"`.
 pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>, problems: &mut Problems) {
     match topology {
         None | Some(Topology::Single | Topology::Replicated { .. }) => {}
@@ -108,24 +109,26 @@ pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>
                 .add(
                     at,
                     Text::new(
-                        "the resource lives in a Redis that is not there",
-                        "资源放在 Redis 里，但这里没有（单一的）Redis",
+                        "`home = \"redis\"` requires a single or replicated Redis",
+                        "`home = \"redis\"` 需要单机或主从 Redis",
                     ),
                 )
                 .hint(tr!(
-                    "write `redis = \"single\"` in [servers], or leave `home` out",
+                    "set `redis = \"single\"` in [servers], or remove `home`",
                     "在 [servers] 里写 `redis = \"single\"`，或者去掉 `home`"
                 ));
         }
     }
 }
 
-/// A resource in a database needs one.
+/// Reports a resource with `home = "database"` in a scenario without a database.
 pub(super) fn resource_needs_database(at: Range<usize>, problems: &mut Problems) {
     problems
-        .add(at, Text::new("the resource lives in a database that is not there", "资源放在数据库里，但这里没有数据库"))
+        .add(at, Text::new("`home = \"database\"` requires a database server", "`home = \"database\"` 需要数据库服务器"))
         .hint(tr!(
-            "write `service = \"database\"` in [servers], or leave `home` out",
+            "set `service = \"database\"` in [servers], or remove `home`",
             "在 [servers] 里写 `service = \"database\"`，或者去掉 `home`"
         ));
 }
+//@ milestone_is_possible check_reachable, contradiction check_conflict, dead crash, later min_gap, gone_for downtime, victim target, within is_during_outage, moment time
+//@ problems diagnostics

@@ -1,4 +1,4 @@
-//! `[servers]`: which servers there are and how they are set up.
+//! Parses the `[servers]` table.
 
 use crate::config::{Fields, Problems, YEAR, short, span, unknown_name};
 use crate::i18n::Text;
@@ -6,7 +6,6 @@ use crate::scenario::{DatabaseSetting, Memory, Persistence, ServerSetting, Topol
 use crate::time::Span;
 use crate::tr;
 
-/// The table's keys.
 pub(super) const KEYS: [&str; 11] = [
     "redis",
     "service",
@@ -31,10 +30,9 @@ const SERVICES: [(&str, Topology); 5] = [
     ("database", Topology::Database),
 ];
 
-/// More replicas than anybody draws.
 const REPLICAS: usize = 5;
 
-/// Reads the table; without it the lock decides which servers there are.
+/// Parses the table. By default, the lock determines the topology.
 pub(super) fn servers(fields: Option<Fields>, problems: &mut Problems) -> ServerSetting {
     let mut setting = ServerSetting {
         topology: None,
@@ -55,7 +53,7 @@ pub(super) fn servers(fields: Option<Fields>, problems: &mut Problems) -> Server
     setting
 }
 
-/// How a database is set up; PgBouncer closes sessions of an hour.
+/// Parses the database options. `pool_lifetime` defaults to one hour, like PgBouncer's `server_lifetime`.
 fn database(fields: &Fields, topology: Option<&Topology>, problems: &mut Problems) -> DatabaseSetting {
     if topology != Some(&Topology::Database) {
         only_for(fields, &["pooler", "pool_lifetime", "keep_alive"], "service = \"database\"", problems);
@@ -85,13 +83,13 @@ fn topology(fields: &Fields, problems: &mut Problems) -> Option<Topology> {
             problems
                 .add(
                     fields.key_at("service"),
-                    Text::new("`redis` and `service` exclude each other", "`redis` 与 `service` 不能同时写"),
+                    Text::new("`redis` and `service` cannot be used together", "`redis` 与 `service` 不能同时写"),
                 )
-                .hint(tr!("keep the one that the lock lives on", "只保留锁所在的那一个"));
+                .hint(tr!("keep the one that the lock uses", "只保留锁所在的那一个"));
         }
         let found = SERVICES.iter().find(|(name, _)| *name == service.text);
         if found.is_none() {
-            unknown_name(&service, ("a service", "服务"), SERVICES.iter().map(|(name, _)| *name), problems);
+            unknown_name(&service, ("service", "服务"), SERVICES.iter().map(|(name, _)| *name), problems);
         }
         return found.map(|(_, topology)| topology.clone());
     }
@@ -107,16 +105,16 @@ fn topology(fields: &Fields, problems: &mut Problems) -> Option<Topology> {
             Some(Topology::Independent { nodes: nodes as u8 })
         }
         _ => {
-            unknown_name(&redis, ("a way to run Redis", "Redis 的部署方式"), REDIS, problems);
+            unknown_name(&redis, ("Redis topology", " Redis 部署方式"), REDIS, problems);
             None
         }
     }
 }
 
-/// How far a replica is behind where nobody says so: replication is asynchronous, so never not at all.
+/// Nonzero, because Redis replicates asynchronously.
 const LAG: Span = Span::from_millis(1);
 
-/// One lag a replica: one for all of them, or a list.
+/// Returns the lag of each replica. `lag` is either one value for all replicas or an array.
 fn lags(fields: &Fields, problems: &mut Problems) -> Option<Vec<Span>> {
     let replicas = match fields.value("replicas") {
         Some(_) => Some(fields.number("replicas", 1..=REPLICAS as i64, problems)? as usize),
@@ -139,14 +137,14 @@ fn lags(fields: &Fields, problems: &mut Problems) -> Option<Vec<Span>> {
             .add(
                 fields.key_at("lag"),
                 tr!(
-                    "{given} lags for {replicas} replicas",
+                    "found {given} lag values for {replicas} replicas",
                     "{replicas} 个副本，却写了 {given} 个延迟",
                     given = given.to_string(),
                     replicas = replicas.to_string()
                 ),
             )
             .allowed(tr!(
-                "one for all, or one for each of at most {most}",
+                "a single value, or one per replica (at most {most})",
                 "一个（对所有副本）或每个副本一个，副本最多 {most} 个",
                 most = REPLICAS.to_string()
             ));
@@ -155,14 +153,16 @@ fn lags(fields: &Fields, problems: &mut Problems) -> Option<Vec<Span>> {
     Some(lags)
 }
 
-/// Complains about keys that mean nothing with these servers.
+/// Reports any of `keys` that is present, because they all depend on the absent setting `required`.
 fn only_for(fields: &Fields, keys: &[&str], needs: &str, problems: &mut Problems) {
     for key in keys.iter().filter(|key| fields.value(key).is_some()) {
         problems
             .add(
                 fields.key_at(key),
-                tr!("`{key}` means nothing with these servers", "`{key}` 对这样的服务器没有意义", key),
+                tr!("`{key}` does not apply to this server configuration", "`{key}` 不适用于当前的服务器配置", key),
             )
-            .hint(tr!("it belongs to `{needs}`", "它用于 `{needs}`", needs = short(needs)));
+            .hint(tr!("it requires `{needs}`", "需要设置 `{needs}`", needs = short(needs)));
     }
 }
+//@ REPLICAS MAX_REPLICAS, LAG DEFAULT_LAG, REDIS REDIS_TOPOLOGIES, way name, only_for reject_keys, needs required
+//@ problems diagnostics, word input, words items, most max

@@ -1,4 +1,4 @@
-//! `steps = ["lock", "read", "3s", "write", "unlock"]`, or `work = "3s"` for short.
+//! Parses `steps = ["lock", "read", "3s", "write", "unlock"]` and its shorthand, `work = "3s"`.
 
 use super::client::MODES;
 use super::lock::{Keys, Lock};
@@ -10,30 +10,28 @@ use crate::tr;
 use crate::wire::LockId;
 use crate::worker::Step;
 
-/// The most steps of a client.
 const MOST: usize = 100;
 
-/// The most locks of a client.
 const MOST_LOCKS: usize = 15;
 
 const WORDS: [&str; 7] = ["lock", "unlock", "check", "read", "write", "atomic", "call"];
 
 /// A client's steps.
 pub(super) struct Steps {
-    /// The steps; their slots count `named`.
+    /// The steps, which refer to locks by their index in `slots`.
     pub(super) steps: Vec<Step>,
-    /// The locks that the steps take, in the order of their first mention, each with its mode; `None`: the client's only lock.
+    /// The distinct lock and mode pairs, in order of first use. `None` is the client's default lock.
     pub(super) named: Vec<(Option<LockId>, Mode)>,
 }
 
-/// Reads `steps` or `work`; `None` where nothing can be made of them. `mode` is the client's own.
+/// Parses `steps` or `work`. `mode` applies to steps that do not specify one.
 pub(super) fn steps(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut Problems) -> Option<Steps> {
     match (fields.value("steps"), fields.value("work")) {
         (Some(_), Some(_)) => {
             problems
                 .add(
                     fields.key_at("work"),
-                    Text::new("`work` and `steps` exclude each other", "`work` 与 `steps` 不能同时写"),
+                    Text::new("`work` and `steps` cannot be used together", "`work` 与 `steps` 不能同时写"),
                 )
                 .hint(tr!(
                     "`work = \"3s\"` is short for `steps = [\"lock\", \"read\", \"3s\", \"write\", \"unlock\"]`",
@@ -54,8 +52,8 @@ fn short_form(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut P
     let span = fields.span("work", Span::ZERO..=YEAR, problems)?;
     if lock.is_some_and(|lock| lock.keys == Keys::Named) {
         problems
-            .add(fields.key_at("work"), Text::new("`work` does not say which lock", "`work` 没有说明用哪把锁"))
-            .hint(tr!("write the steps out: `steps = [\"lock a\", ...]`", "写出各步：`steps = [\"lock a\", ...]`"));
+            .add(fields.key_at("`work` cannot be used with named lock keys"), Text::new("`work` does not say which lock", "`work` 没有说明用哪把锁"))
+            .hint(tr!("list the steps explicitly: `steps = [\"lock a\", ...]`", "写出各步：`steps = [\"lock a\", ...]`"));
         return None;
     }
     let slot = 0;
@@ -66,7 +64,7 @@ fn short_form(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut P
 fn written(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut Problems) -> Option<Steps> {
     let words = fields.words("steps", problems)?;
     if words.is_empty() || words.len() > MOST {
-        problems.add(fields.key_at("steps"), Text::new("no steps, or too many", "步骤的个数不对")).allowed(tr!(
+        problems.add(fields.key_at("invalid number of steps"), Text::new("no steps, or too many", "步骤的个数不对")).allowed(tr!(
             "1 to {most}",
             "1 到 {most} 步",
             most = MOST.to_string()
@@ -81,12 +79,12 @@ fn written(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut Prob
         }
     }
     if reader.named.is_empty() && lock.is_none_or(|lock| lock.keys != Keys::Named) {
-        // Even whoever never takes the lock has one to show.
+        // A client needs a slot even if it never acquires the lock.
         reader.named.push((None, mode));
     }
     if reader.named.len() > MOST_LOCKS {
         problems.add(fields.key_at("steps"), Text::new("too many different locks", "用到的锁太多")).allowed(tr!(
-            "at most {most}, one that is taken shared and exclusive counts twice",
+            "at most {most}; a lock used in both shared and exclusive mode counts twice",
             "最多 {most} 个，同一把锁的读写两种模式算两个",
             most = MOST_LOCKS.to_string()
         ));
@@ -121,8 +119,8 @@ impl Reader<'_> {
         };
         if object.is_some() {
             let given = short(word.text);
-            problems.add(word.at.clone(), tr!("\"{given}\" is no step", "\"{given}\" 不是步骤", given)).hint(tr!(
-                "write \"{verb}\"; which cell is the client's `cell`",
+            problems.add(word.at.clone(), tr!("invalid step \"{given}\"", "步骤 \"{given}\" 无效", given)).hint(tr!(
+                "\"{verb}\" takes no argument; set the client's `cell` to choose a cell",
                 "只写 \"{verb}\"；操作哪个单元由客户端的 `cell` 决定",
                 verb
             ));
@@ -131,21 +129,21 @@ impl Reader<'_> {
         Some(plain)
     }
 
-    /// The slot of the lock that a step names, in the mode that it names: `lock`, `lock shared`, `lock NAME`, `lock NAME shared`.
+    /// Resolves the argument of `lock`, `lock shared`, `lock NAME` or `lock NAME shared` to a slot.
     fn slot(&mut self, word: &Word, object: Option<&str>, problems: &mut Problems) -> Option<u8> {
         let (object, mode) = object.map_or((None, None), split_mode);
         let mode = mode.unwrap_or(self.mode);
         let keys = self.lock.filter(|lock| lock.keys == Keys::Named).map(|lock| &lock.setting.keys);
         match (keys, object) {
             (None, None) => Some(self.slot_of(None, mode)),
-            // The lock's own table is wrong: that has been said.
+            // `[lock]` is invalid, which has already been reported.
             (None, Some(_)) if self.lock.is_none() => None,
             (None, Some(object)) => {
                 let given = short(object);
                 problems
-                    .add(word.at.clone(), tr!("there is no lock \"{given}\"", "没有名为 \"{given}\" 的锁", given))
+                    .add(word.at.clone(), tr!("unknown lock key \"{given}\"", "没有名为 \"{given}\" 的锁", given))
                     .hint(tr!(
-                        "name the locks first: `keys = [\"a\", \"b\"]` in [lock]",
+                        "declare the keys in [lock]: `keys = [\"a\", \"b\"]`",
                         "先在 [lock] 里命名：`keys = [\"a\", \"b\"]`"
                     ));
                 None
@@ -156,10 +154,10 @@ impl Reader<'_> {
                     let given = short(object.unwrap_or(""));
                     let message = match object {
                         Some(_) => {
-                            tr!("there is no lock \"{given}\"", "没有名为 \"{given}\" 的锁", given)
+                            tr!("unknown lock key \"{given}\"", "没有名为 \"{given}\" 的锁", given)
                         }
                         None => {
-                            tr!("\"{word}\" which lock?", "\"{word}\" 哪把锁？", word = word.text)
+tr!("\"{step}\" needs a lock key", "\"{step}\" 缺少锁的键名", step = word.text)
                         }
                     };
                     problems.add(word.at.clone(), message).names(&given, keys.iter().map(|key| &**key));
@@ -178,7 +176,7 @@ impl Reader<'_> {
         slot as u8
     }
 
-    /// Complains about a step that makes no sense after those before it.
+    /// Reports a step whose prerequisite is missing from the preceding steps.
     fn check_order(&self, step: Step, word: &Word, problems: &mut Problems) {
         let held = |slot: u8| {
             let locks = self.steps.iter().filter(|step| **step == Step::Lock { slot }).count();
@@ -187,20 +185,20 @@ impl Reader<'_> {
         };
         let (en, zh, hint_en, hint_zh) = match step {
             Step::Unlock { slot } if !held(slot) => (
-                "unlocks what it has not locked",
-                "解开了没有加过的锁",
+                "\"unlock\" without a matching \"lock\"",
+                "\"unlock\" 没有对应的 \"lock\"",
                 "put \"lock\" before it",
                 "在它之前写 \"lock\"",
             ),
             Step::Check { slot } if !held(slot) => (
-                "checks a lock that it has not locked",
-                "检查了没有加过的锁",
+                "\"check\" without a matching \"lock\"",
+                "\"check\" 没有对应的 \"lock\"",
                 "put \"lock\" before it",
                 "在它之前写 \"lock\"",
             ),
             Step::Write if !self.steps.contains(&Step::Read) => (
-                "writes without having read",
-                "没有读就写",
+                "\"write\" without a preceding \"read\"",
+                "\"write\" 之前没有 \"read\"",
                 "put \"read\" before it, or use \"atomic\"",
                 "在它之前写 \"read\"，或者用 \"atomic\"",
             ),
@@ -210,7 +208,7 @@ impl Reader<'_> {
     }
 }
 
-/// Takes a mode off the end of what a step names.
+/// Splits a trailing `shared` or `exclusive` off a step's argument.
 fn split_mode(object: &str) -> (Option<&str>, Option<Mode>) {
     let (rest, last) = object.rsplit_once(' ').map_or((None, object), |(rest, last)| (Some(rest.trim()), last));
     match MODES.iter().find(|(name, _)| *name == last) {
@@ -225,14 +223,12 @@ fn span_or_complaint(word: &Word, problems: &mut Problems) -> Option<Step> {
         return span(word, Span::ZERO..=YEAR, problems).map(Step::Work);
     }
     let given = short(word.text);
-    let problem = problems.add(word.at.clone(), tr!("\"{given}\" is no step", "\"{given}\" 不是步骤", given));
+    let problem = problems.add(word.at.clone(), tr!("invalid step \"{given}\"", "步骤 \"{given}\" 无效", given));
     if let Some(near) = nearest(&given, WORDS) {
         problem.meant(near);
     }
-    let words = WORDS.join(", ");
-    problem.allowed(Text::new(
-        format!("{words}, or a length of time such as 3s"),
-        format!("{}，或时间长度（如 3s）", WORDS.join("、")),
-    ));
+problem.allowed(tr!("{keywords}, or a duration such as 3s", "{keywords}，或时长（如 3s）", keywords = Text::list(WORDS)));
     None
 }
+//@ MOST MAX_STEPS, WORDS KEYWORDS, named slots, short_form shorthand, written explicit_steps, Reader Parser, reader parser, object argument, plain step, slot_of intern_slot, span_or_complaint work_step, begins_like_one starts_with_digit
+//@ problems diagnostics, problem diagnostic, word input, words items, most max, near closest, MOST_LOCKS MAX_LOCKS

@@ -1,4 +1,4 @@
-//! `"A.acquired #2 + 2s"`: the moment at which a fault strikes.
+//! Parses the injection time of a fault, such as `"A.acquired #2 + 2s"`.
 
 use std::sync::Arc;
 
@@ -10,13 +10,12 @@ use crate::time::Span;
 use crate::tr;
 use crate::wire::NodeId;
 
-/// The largest occurrence that a fault can wait for.
 const OCCURRENCES: u32 = 100_000;
 
-/// What a client's trigger can name besides milestones.
+/// The client events that take a command name.
 const COMMAND_EVENTS: [&str; 2] = ["sent", "got"];
 
-/// Reads a moment: a span since the start, or `WHO.EVENT [COMMAND] [by CLIENT] [#N] [+ SPAN]`.
+/// Parses a duration since the start, or `MACHINE.EVENT [COMMAND] [by CLIENT] [#N] [+ DURATION]`.
 pub(super) fn moment(word: &Word, names: &Names, problems: &mut Problems) -> Option<Moment> {
     let (head, plus) = match word.text.split_once('+') {
         Some((head, plus)) => (head, Some(sub(word, plus, problems))),
@@ -70,7 +69,7 @@ fn executed<'w>(
     problems: &mut Problems,
 ) -> Option<Trigger> {
     if event.text != "executed" {
-        config::unknown_name(event, ("something that a server does", "服务器会做的事"), ["executed"], problems);
+        config::unknown_name(event, ("server event", "服务器事件"), ["executed"], problems);
         return None;
     }
     let command = command(event, parts.next(), problems)?;
@@ -79,8 +78,8 @@ fn executed<'w>(
             Some(client) => Some(names.client(&client, problems)?),
             None => {
                 problems
-                    .add(by.at, Text::new("by whom?", "由谁执行？"))
-                    .hint(tr!("name a client: \"redis.executed SET by A\"", "写上客户端：\"redis.executed SET by A\""));
+                    .add(by.at, Text::new("missing client name after `by`", "`by` 之后缺少客户端名称"))
+                    .hint(tr!("for example: \"redis.executed SET by A\"", "写上客户端：\"redis.executed SET by A\""));
                 return None;
             }
         },
@@ -98,24 +97,24 @@ fn milestone(event: &Word, problems: &mut Problems) -> Option<Milestone> {
     let milestone = Milestone::from_name(event.text);
     if milestone.is_none() {
         let names = Milestone::ALL.iter().map(|(name, _)| *name).chain(COMMAND_EVENTS);
-        config::unknown_name(event, ("something that a client comes to", "客户端会到达的时刻"), names, problems);
+        config::unknown_name(event, ("milestone", "里程碑"), names, problems);
     }
     milestone
 }
 
-/// A command's name as `Command::name` gives it: in capitals, any name that a server could know.
+/// Parses an uppercase command name. It is not checked against the server's command set.
 fn command(event: &Word, name: Option<Word>, problems: &mut Problems) -> Option<Arc<str>> {
     let Some(name) = name else {
         problems
-            .add(event.at.clone(), tr!("`{event}` which command?", "`{event}` 哪条命令？", event = event.text))
-            .hint(tr!("name it: \"{event} SET\"", "写上命令名：\"{event} SET\"", event = event.text));
+            .add(event.at.clone(), tr!("missing command name after `{event}`", "`{event}` 之后缺少命令名", event = event.text))
+            .hint(tr!("for example: \"{event} SET\"", "写上命令名：\"{event} SET\"", event = event.text));
         return None;
     };
     if name.text.is_empty() || !name.text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_') {
         let given = config::short(name.text);
         problems
-            .add(name.at, tr!("\"{given}\" is not the name of a command", "\"{given}\" 不是命令名", given))
-            .allowed(tr!("a name in capitals, such as SET or EVAL", "大写的命令名，例如 SET、EVAL"));
+            .add(name.at, tr!("invalid command name \"{given}\"", "命令名 \"{given}\" 无效", given))
+            .allowed(tr!("an uppercase name, such as SET or EVAL", "大写的命令名，例如 SET、EVAL"));
         return None;
     }
     Some(Arc::from(name.text))
@@ -126,7 +125,7 @@ fn occurrence(word: &Word, problems: &mut Problems) -> Option<u32> {
     if count.is_none() {
         let given = config::short(word.text);
         problems
-            .add(word.at.clone(), tr!("\"#{given}\" is not a number of times", "\"#{given}\" 不是次数", given))
+            .add(word.at.clone(), tr!("invalid occurrence \"#{given}\"", "次数 \"#{given}\" 无效", given))
             .allowed(tr!("#1 to #{most}", "#1 到 #{most}", most = OCCURRENCES.to_string()));
     }
     count
@@ -135,7 +134,7 @@ fn occurrence(word: &Word, problems: &mut Problems) -> Option<u32> {
 fn nothing_more(word: Option<Word>, problems: &mut Problems) -> Option<()> {
     let Some(word) = word else { return Some(()) };
     let given = config::short(word.text);
-    problems.add(word.at, tr!("\"{given}\" is one word too many", "多了 \"{given}\"", given)).allowed(tr!(
+    problems.add(word.at, tr!("unexpected \"{given}\"", "多余的 \"{given}\"", given)).allowed(tr!(
         "\"A.sent SET #2 + 1s\", \"redis.executed SET by A\"",
         "\"A.sent SET #2 + 1s\"、\"redis.executed SET by A\""
     ));
@@ -144,15 +143,17 @@ fn nothing_more(word: Option<Word>, problems: &mut Problems) -> Option<()> {
 
 fn shape(word: &Word, problems: &mut Problems) {
     let given = config::short(word.text);
-    problems.add(word.at.clone(), tr!("\"{given}\" is not a moment", "\"{given}\" 不是时刻", given)).allowed(tr!(
+    problems.add(word.at.clone(), tr!("invalid trigger \"{given}\"", "触发条件 \"{given}\" 无效", given)).allowed(tr!(
         "a time such as \"5s\", or an event such as \"A.acquired + 2s\", \"A.sent SET\", \"redis.executed SET by A\"",
         "时间（如 \"5s\"），或事件（如 \"A.acquired + 2s\"、\"A.sent SET\"、\"redis.executed SET by A\"）"
     ));
 }
 
-/// A trimmed part of a word, with its place.
+/// Trims `part`, which must be a slice of `input.text`, and computes its source location.
 fn sub<'w>(word: &Word<'w>, part: &'w str, problems: &Problems) -> Word<'w> {
     let text = part.trim();
     let start = text.as_ptr() as usize - word.text.as_ptr() as usize;
     Word { text, at: word.part(start..start + text.len().max(1), problems) }
 }
+//@ OCCURRENCES MAX_OCCURRENCE, moment fault_time, plus delay, who machine, nothing_more expect_end, shape report_invalid_trigger, sub substring
+//@ problems diagnostics, word input, most max
