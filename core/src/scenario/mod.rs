@@ -1,33 +1,33 @@
 //! Scenarios: the servers, lock, resource, clients, network and faults of a run. See `docs/scenario.md`.
 
-mod comparison;
 mod complete;
+mod custom_lock;
 mod edit;
 mod expectation;
 mod fault;
+mod format;
 pub mod library;
 mod milestone;
-mod own;
 mod parse;
-mod parts;
 mod set;
-mod write;
+mod settings;
+mod verify;
 
 pub use crate::config::{FileErrors, Problem};
-pub use comparison::Comparison;
 pub use complete::{Completion, complete};
+pub use custom_lock::{own_lock, with_own_lock};
 pub use edit::{with_fault, without_fault};
 pub use expectation::Expectation;
 pub use fault::{Fault, FaultKind, Leg, Moment, Trigger};
+pub use format::{written_faults, written_moment};
 pub use milestone::Milestone;
-pub use own::{own_lock, with_own_lock};
 pub use parse::{SLOWEST, fault_keys, file_keys};
-pub use parts::{
+pub use set::{SetError, set};
+pub use settings::{
     ClientSetting, DatabaseSetting, LinkSetting, LockSetting, Memory, NetworkSetting, Persistence, ResourceHome,
     ResourceSetting, ServerSetting, Topology,
 };
-pub use set::{SetError, set};
-pub use write::{written_faults, written_moment};
+pub use verify::Comparison;
 
 use std::sync::Arc;
 

@@ -6,6 +6,7 @@
 mod amount;
 mod client;
 mod clock;
+mod consistency;
 mod expect;
 mod fault;
 mod kind;
@@ -13,7 +14,6 @@ mod lock;
 mod names;
 mod network;
 mod resource;
-mod sense;
 mod servers;
 mod steps;
 mod trigger;
@@ -171,10 +171,10 @@ fn scenario(name: &str, document: &DeTable, playing: &[&str], problems: &mut Pro
     let home = resource_table.as_ref().map(|fields| fields.key_at("home")).unwrap_or(0..0);
     let resource = resource::resource(resource_table, problems);
     if resource.home == ResourceHome::Database && servers.topology != Some(Topology::Database) {
-        sense::resource_needs_database(home.clone(), problems);
+        consistency::resource_needs_database(home.clone(), problems);
     }
     if resource.home == ResourceHome::Redis {
-        sense::resource_needs_redis(servers.topology.as_ref(), home, problems);
+        consistency::resource_needs_redis(servers.topology.as_ref(), home, problems);
     }
     let lock = lock(&root, &resource, problems);
     let (clients, names) = clients(&root, lock.as_ref(), &resource, servers.topology.as_ref(), problems);
@@ -244,7 +244,8 @@ fn clients(
             let taken = names.contains(&name) || nodes.iter().any(|(node, _)| *node == name);
             if taken {
                 let name = short(&name);
-                problems.add(at.clone(), tr!("the name \"{name}\" is already in use", "名称 \"{name}\" 已被使用", name));
+                problems
+                    .add(at.clone(), tr!("the name \"{name}\" is already in use", "名称 \"{name}\" 已被使用", name));
             }
             names.push(name);
         }
@@ -309,7 +310,7 @@ fn faults(
         ));
     }
     if problems.is_empty() {
-        sense::faults(&faults, clients, until, problems);
+        consistency::faults(&faults, clients, until, problems);
     }
     faults.into_iter().map(|(fault, _)| fault).collect()
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
 
-use serde::{Deserialize, Serialize};
 use annotate_snippets::{AnnotationKind, Level, Origin, Renderer, Snippet};
+use serde::{Deserialize, Serialize};
 use unicode_width::UnicodeWidthChar;
 
 use crate::i18n::{Language, Text, by_likeness, did_you_mean, nearest};
@@ -20,10 +20,10 @@ pub struct Problem {
     pub column: usize,
     /// The length of the erroneous text in characters, at least 1.
     pub length: usize,
-/// The part of the source line around the error.
-pub excerpt: String,
-/// The byte range of the erroneous text in `excerpt`.
-pub highlight: Range<usize>,
+    /// The part of the source line around the error.
+    pub excerpt: String,
+    /// The byte range of the erroneous text in `excerpt`.
+    pub highlight: Range<usize>,
     /// The error message.
     pub message: Text,
     /// A description of the valid values.
@@ -48,12 +48,13 @@ pub struct FileErrors {
 impl FileErrors {
     /// Renders the errors in the style of rustc, without color or a trailing newline.
     pub fn render(&self, language: Language) -> String {
-let mut blocks: Vec<String> = self.problems.iter().map(|problem| problem.render(&self.name, language)).collect();
-if self.more > 0 {
-let note = tr!("... and {count} more", "……另有 {count} 处", count = self.more.to_string());
-blocks.push(note.in_language(language).to_owned());
-}
-blocks.join("\n\n")
+        let mut blocks: Vec<String> =
+            self.problems.iter().map(|problem| problem.render(&self.name, language)).collect();
+        if self.more > 0 {
+            let note = tr!("... and {count} more", "……另有 {count} 处", count = self.more.to_string());
+            blocks.push(note.in_language(language).to_owned());
+        }
+        blocks.join("\n\n")
     }
 }
 
@@ -66,17 +67,26 @@ impl fmt::Display for FileErrors {
 impl std::error::Error for FileErrors {}
 
 impl Problem {
-fn render(&self, path: &str, language: Language) -> String {
-let (error, allowed, hint) = match language {
-Language::English => ("error", "allowed", "hint"),
-Language::Chinese => ("错误", "允许", "提示"),
-};
-let notes = [(allowed, &self.allowed), (hint, &self.hint)].into_iter().filter_map(|(label, text)| Some(Level::HELP.with_name(label).message(text.as_ref()?.in_language(language))));
-let snippet = Snippet::source(&self.excerpt).line_start(self.line).annotation(AnnotationKind::Primary.span(self.highlight.clone()));
-// The origin is explicit because the excerpt may start in the middle of the line.
-let report = Level::ERROR.with_name(error).primary_title(self.message.in_language(language)).element(Origin::path(path).line(self.line).char_column(self.column)).element(snippet).elements(notes);
-Renderer::plain().term_width(4 * WIDTH).render(&[report])
-}
+    fn render(&self, path: &str, language: Language) -> String {
+        let (error, allowed, hint) = match language {
+            Language::English => ("error", "allowed", "hint"),
+            Language::Chinese => ("错误", "允许", "提示"),
+        };
+        let notes = [(allowed, &self.allowed), (hint, &self.hint)].into_iter().filter_map(|(label, text)| {
+            Some(Level::HELP.with_name(label).message(text.as_ref()?.in_language(language)))
+        });
+        let snippet = Snippet::source(&self.excerpt)
+            .line_start(self.line)
+            .annotation(AnnotationKind::Primary.span(self.highlight.clone()));
+        // The origin is explicit because the excerpt may start in the middle of the line.
+        let report = Level::ERROR
+            .with_name(error)
+            .primary_title(self.message.in_language(language))
+            .element(Origin::path(path).line(self.line).char_column(self.column))
+            .element(snippet)
+            .elements(notes);
+        Renderer::plain().term_width(4 * WIDTH).render(&[report])
+    }
 }
 
 /// Collects the diagnostics for one file.
@@ -148,18 +158,19 @@ impl<'t> Problems<'t> {
         let line_end = self.text[start..].find('\n').map_or(self.text.len(), |newline| start + newline);
         let end = floor_boundary(self.text, at.end).clamp(start, line_end);
         let before = &self.text[line_start..start];
-let column = before.chars().count() + 1;
-let length = self.text[start..end].chars().count().max(1);
-let skipped = (column - 1).saturating_sub(WIDTH / 2);
-let printable = |char: char| if char.width().unwrap_or(0) == 0 { ' ' } else { char };
-let excerpt: String = self.text[line_start..line_end].chars().skip(skipped).take(WIDTH).map(printable).collect();
-let offset = |column: usize| excerpt.chars().take(column - 1 - skipped).map(char::len_utf8).sum();
+        let column = before.chars().count() + 1;
+        let length = self.text[start..end].chars().count().max(1);
+        let skipped = (column - 1).saturating_sub(WIDTH / 2);
+        let printable = |char: char| if char.width().unwrap_or(0) == 0 { ' ' } else { char };
+        let excerpt: String =
+            self.text[line_start..line_end].chars().skip(skipped).take(WIDTH).map(printable).collect();
+        let offset = |column: usize| excerpt.chars().take(column - 1 - skipped).map(char::len_utf8).sum();
         Problem {
             line: self.text[..line_start].matches('\n').count() + 1,
-column,
-length,
-highlight: offset(column)..offset(column + length),
-excerpt,
+            column,
+            length,
+            highlight: offset(column)..offset(column + length),
+            excerpt,
             message,
             allowed: None,
             hint: None,

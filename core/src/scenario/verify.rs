@@ -50,13 +50,14 @@ impl Expectation {
     /// Checks that exactly the declared faults were ineffective, so that a test cannot pass without its faults.
     fn strikes<'a>(&'a self, report: &'a Report) -> impl Iterator<Item = Text> + 'a {
         let was_unstruck = |fault: u32| report.unstruck.iter().any(|unstruck| unstruck.fault == fault);
-        let missing = report.unstruck.iter().filter(|unstruck| !self.unstruck.contains(&unstruck.fault)).map(|unstruck| {
-            tr!(
-                "fault {fault} had no effect; if this is intended, add unstruck = [{fault}] to [expect]",
-                "故障 {fault} 未生效；如果这符合预期，请在 [expect] 中加上 unstruck = [{fault}]",
-                fault = unstruck.fault
-            )
-        });
+        let missing =
+            report.unstruck.iter().filter(|unstruck| !self.unstruck.contains(&unstruck.fault)).map(|unstruck| {
+                tr!(
+                    "fault {fault} had no effect; if this is intended, add unstruck = [{fault}] to [expect]",
+                    "故障 {fault} 未生效；如果这符合预期，请在 [expect] 中加上 unstruck = [{fault}]",
+                    fault = unstruck.fault
+                )
+            });
         let surplus = self.unstruck.iter().filter(move |fault| !was_unstruck(**fault)).map(|fault| {
             tr!(
                 "expected fault {fault} to have no effect, but it was injected",

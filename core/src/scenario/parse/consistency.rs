@@ -21,7 +21,7 @@ pub(super) fn milestone_is_possible(
     }
     let name = &client.name;
     let steps = Text::list(client.steps.iter().map(ToString::to_string));
-let steps = Text::from_fn(|language| short(steps.in_language(language)));
+    let steps = Text::from_fn(|language| short(steps.in_language(language)));
     problems
         .add(
             at.clone(),
@@ -52,7 +52,10 @@ pub(super) fn faults(
             && Time::START + fault.at.plus >= until
         {
             problems
-                .add(at.clone(), Text::new("the run ends before this fault is injected", "运行在注入该故障之前就已结束"))
+                .add(
+                    at.clone(),
+                    Text::new("the run ends before this fault is injected", "运行在注入该故障之前就已结束"),
+                )
                 .hint(tr!("`until` is {until}", "`until` 是 {until}", until = until.to_string()));
         }
         for (earlier, _) in &faults[..index] {
@@ -124,7 +127,10 @@ pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>
 /// Reports a resource with `home = "database"` in a scenario without a database.
 pub(super) fn resource_needs_database(at: Range<usize>, problems: &mut Problems) {
     problems
-        .add(at, Text::new("`home = \"database\"` requires a database server", "`home = \"database\"` 需要数据库服务器"))
+        .add(
+            at,
+            Text::new("`home = \"database\"` requires a database server", "`home = \"database\"` 需要数据库服务器"),
+        )
         .hint(tr!(
             "set `service = \"database\"` in [servers], or remove `home`",
             "在 [servers] 里写 `service = \"database\"`，或者去掉 `home`"
