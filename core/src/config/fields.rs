@@ -174,11 +174,9 @@ pub(crate) fn tables<'t>(
     match value.get_ref() {
         DeValue::Array(list) => list.iter().filter_map(|item| Some((table(item, problems)?, item.span()))).collect(),
         DeValue::Table(_) => {
-            problems.add(value.span(), tr!("`{name}` must be an array of tables", "`{name}` 必须是表数组", name)).hint(tr!(
-                "write `[[{name}]]`",
-                "写成 `[[{name}]]`",
-                name
-            ));
+            problems
+                .add(value.span(), tr!("`{name}` must be an array of tables", "`{name}` 必须是表数组", name))
+                .hint(tr!("write `[[{name}]]`", "写成 `[[{name}]]`", name));
             Vec::new()
         }
         other => {
@@ -237,8 +235,7 @@ pub(crate) fn span(word: &Word, bounds: RangeInclusive<Span>, problems: &mut Pro
 /// Reports a malformed duration.
 pub(crate) fn not_a_span(word: &Word, error: SpanError, problems: &mut Problems) {
     let given = short(word.text);
-    let problem =
-        problems.add(word.at.clone(), tr!("invalid duration \"{given}\"", "时长 \"{given}\" 无效", given));
+    let problem = problems.add(word.at.clone(), tr!("invalid duration \"{given}\"", "时长 \"{given}\" 无效", given));
     problem.allowed(tr!(
         "a number with a unit: us, ms, s, m, h or d, such as \"250ms\"",
         "数字加单位：us、ms、s、m、h 或 d，例如 \"250ms\""
@@ -276,7 +273,7 @@ pub(crate) fn number(value: &Value, bounds: RangeInclusive<i64>, problems: &mut 
 pub(crate) fn unknown_key(at: Range<usize>, given: &str, table: &str, keys: &[&str], problems: &mut Problems) {
     let given = short(given);
     let message = match table {
-        "" => tr!("unknown key `{given}`", "没有 `{given}` 这个键", given),
+        "" => tr!("unknown key `{given}`", "未知的键 `{given}`", given),
         table => {
             tr!("unknown key `{given}` in {table}", "{table} 中有未知的键 `{given}`", given, table)
         }
@@ -292,8 +289,9 @@ pub(crate) fn unknown_name<'n, 'p>(
     problems: &'p mut Problems,
 ) -> &'p mut Problem {
     let given = short(word.text);
-let message = tr!("unknown {noun} \"{given}\"", "未知的{noun} \"{given}\"", noun = Text::new(noun.0, noun.1), given);
-problems.add(word.at.clone(), message).names(&given, names)
+    let message =
+        tr!("unknown {noun} \"{given}\"", "未知的{noun} \"{given}\"", noun = Text::new(noun.0, noun.1), given);
+    problems.add(word.at.clone(), message).names(&given, names)
 }
 
 /// Reports a type mismatch. `expected` describes the correct type in English and Chinese.
@@ -307,8 +305,8 @@ pub(crate) fn wrong_type(at: Range<usize>, wanted: (&str, &str), given: &DeValue
         DeValue::Array(_) => ("an array", "数组"),
         DeValue::Table(_) => ("a table", "表"),
     };
-let (wanted, found) = (Text::new(wanted.0, wanted.1), Text::new(en, zh));
-problems.add(at, tr!("expected {wanted}, found {found}", "应为{wanted}，实际为{found}", wanted, found));
+    let (wanted, found) = (Text::new(wanted.0, wanted.1), Text::new(en, zh));
+    problems.add(at, tr!("expected {wanted}, found {found}", "应为{wanted}，实际为{found}", wanted, found));
 }
 
 /// Truncates user input to 40 characters and replaces control characters, for quoting in a message.

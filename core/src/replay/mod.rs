@@ -1,20 +1,19 @@
-//! The address of a run: a short text from which the run can be played again.
+//! Replay codes: short strings that reproduce a run exactly.
 //!
-//! Scenario, lock, changed parameters and choices are the run; a short check of its history tells whether the same run came out. The last
-//! line of a report, `locklab replay` and the page's address bar carry the same text:
+//! A code holds the scenario, the lock, the overrides and the choices, plus a checksum of the history to detect a
+//! replay that diverges. Reports, `locklab replay` and links to the web page all use the same format:
 //!
 //! ```text
-//! L1-AQAPZXhwaXJ5L2djLXBhdXNl...      L, the format's version, -, then bytes in base64url:
-//!
-//! packing | body (deflated where that is shorter) | the first 4 bytes of the SHA-256 of all before
-//! body:  scenario | lock | changes | choices | check
+//! code    = "L" version "-" base64url(payload)
+//! payload = compression flag | body (deflated if that is shorter) | first 4 bytes of the SHA-256 of both
+//! body    = scenario | lock | overrides | choices | history checksum
 //! ```
 //!
-//! A text from anywhere is read in bounded time and memory, and is an [`AddressError`] at worst.
+//! Parsing takes bounded time and memory, so it is safe on untrusted input.
 
 mod bytes;
+mod codec;
 mod error;
-mod text;
 
 pub use error::AddressError;
 
@@ -27,43 +26,43 @@ use crate::choices::{Choices, Taken};
 use crate::i18n::Text;
 use crate::tr;
 
-/// The version of the address format that this build writes.
+/// The format version that this build writes.
 pub const VERSION: u32 = 1;
 
-/// The most bytes that a scenario may take inside an address, compressed. A larger one is named, not carried.
+/// The maximum compressed size of an embedded scenario in bytes. Larger scenarios are referenced by path.
 pub const MOST_INSIDE: usize = 8 * 1024;
 
-/// The most characters of an address that is read.
+/// The maximum length of a replay code in bytes.
 pub const MOST_TEXT: usize = 256 * 1024;
 
-/// Everything that is needed to play a run again.
+/// A decoded replay code. Use `Display` and `FromStr` to convert it to and from text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Address {
     /// The scenario.
     pub scenario: ScenarioAddress,
     /// The lock's canonical name.
     pub lock: String,
-    /// Parameters that differ from the scenario's, in the order in which they were given.
+    /// The parameter overrides, in the order of application.
     pub changes: Vec<Change>,
     /// The run's choices.
     pub choices: ChoicesAddress,
-    /// What its history amounted to when the address was made.
+    /// The checksum of the original run's history.
     pub check: Check,
 }
 
-/// A parameter that differs from the scenario's: `--set KEY=VALUE`.
+/// A parameter override: `--set KEY=VALUE`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// Which.
+    /// The key; see [`crate::scenario::set`].
     pub key: String,
-    /// What it is instead, as it was typed.
+    /// The unparsed value.
     pub value: String,
 }
 
 impl Change {
-    /// What follows a scenario's title and question, which speak of the scenario as it was written: what is not so in this run.
+    /// Returns the note that lists the overrides under a scenario's title.
     pub fn told(changes: &Text) -> Text {
-        tr!("Changed here: {changes}", "本次改动：{changes}", changes)
+        tr!("Overrides: {changes}", "参数覆盖：{changes}", changes)
     }
 }
 
@@ -73,50 +72,50 @@ impl fmt::Display for Change {
     }
 }
 
-/// Where the scenario of a run is.
+/// The scenario of a replay code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ScenarioAddress {
-    /// In every Locklab.
+    /// A built-in scenario.
     BuiltIn {
-        /// Its name, such as `expiry/gc-pause`.
+        /// The name, such as `expiry/gc-pause`.
         name: String,
-        /// A check of its text.
+        /// The checksum of the source.
         check: Check,
     },
-    /// In the address itself.
+    /// A scenario that is embedded in the code.
     Inside {
-        /// Its name.
+        /// The name.
         name: String,
-        /// Its text.
+        /// The TOML source.
         text: String,
     },
-    /// In a file that was too large to be carried.
+    /// A file that is too large to embed.
     File {
-        /// Its path, as it was given.
+        /// The path, as given by the user.
         path: String,
-        /// A check of its text.
+        /// The checksum of the source.
         check: Check,
     },
 }
 
-/// How the choices of a run are made.
+/// A serializable description of a run's [`Choices`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChoicesAddress {
-    /// Every default.
+    /// The default at every choice point.
     #[default]
     Defaults,
-    /// Drawn from a seed.
+    /// Random choices from this seed.
     Seed(u64),
-    /// These, and defaults elsewhere.
+    /// These recorded choices, and the default elsewhere.
     Taken(Vec<Taken>),
 }
 
-/// The beginning of a SHA-256: enough to tell that something has changed, no proof against a forger.
+/// The first 48 bits of a SHA-256 hash. Detects accidental changes, but not tampering.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Check(pub [u8; 6]);
 
 impl Check {
-    /// The check of some bytes.
+    /// Computes the checksum of `bytes`.
     pub fn of(bytes: impl AsRef<[u8]>) -> Check {
         let digest = Sha256::digest(bytes);
         let mut check = [0; 6];
@@ -126,12 +125,12 @@ impl Check {
 }
 
 impl ScenarioAddress {
-    /// The address of a scenario that is in every Locklab.
+    /// Refers to a built-in scenario.
     pub fn built_in(name: &str, text: &str) -> ScenarioAddress {
         ScenarioAddress::BuiltIn { name: name.to_owned(), check: Check::of(text) }
     }
 
-    /// The address of any other scenario: inside where it fits, else the file. `path` is how its user named it.
+    /// Embeds a user's scenario, or refers to `path` if the scenario is too large.
     pub fn of(path: &str, text: &str) -> ScenarioAddress {
         if bytes::deflated(text.as_bytes()).len() <= MOST_INSIDE {
             ScenarioAddress::Inside { name: path.to_owned(), text: text.to_owned() }
@@ -140,7 +139,7 @@ impl ScenarioAddress {
         }
     }
 
-    /// Its name or path.
+    /// Returns the scenario's name or path.
     pub fn name(&self) -> &str {
         match self {
             ScenarioAddress::BuiltIn { name, .. } | ScenarioAddress::Inside { name, .. } => name,
@@ -150,7 +149,7 @@ impl ScenarioAddress {
 }
 
 impl ChoicesAddress {
-    /// The choices that a run began with.
+    /// Creates the [`Choices`] for a new run.
     pub fn choices(&self) -> Choices {
         match self {
             ChoicesAddress::Defaults => Choices::scripted(),
@@ -162,3 +161,4 @@ impl ChoicesAddress {
 
 #[cfg(test)]
 mod tests;
+//@ MOST_INSIDE MAX_EMBEDDED_BYTES, MOST_TEXT MAX_CODE_BYTES, Address ReplayCode, ScenarioAddress ScenarioRef, ChoicesAddress ChoiceSpec, Change Override, changes overrides, Check Checksum, check checksum, told note, Inside Embedded, ChoicesAddress.Taken Recorded, taken recorded, Check.of new, ScenarioAddress.of custom

@@ -89,4 +89,4 @@ impl Expectation {
         }
     }
 }
-//@ Comparison ExpectationResult, strikes fault_mismatches, was_unstruck was_ineffective, unstruck ineffective, surplus unexpected, differs verdict_mismatch, happens events
+//@ Comparison ExpectationDiff, strikes fault_mismatches, was_unstruck was_ineffective, unstruck ineffective, surplus unexpected, differs verdict_mismatch, happens events

@@ -92,14 +92,14 @@ fn client(fields: &Fields, around: &Around, problems: &mut Problems) -> Option<C
     let every = fields.span("every", Span(1)..=YEAR, problems).unwrap_or_default();
     if every > Span::ZERO && fields.value("runs").is_none() {
         problems
-            .add(fields.key_at("`every` requires `runs`"), Text::new("`every` without `runs`", "写了 `every` 却没有 `runs`"))
+            .add(fields.key_at("every"), tr!("`every` requires `runs`", "`every` 需要与 `runs` 一起使用"))
             .hint(tr!("set the number of iterations, such as `runs = 10`", "写上次数：`runs = 10`"));
     }
     let cell = cell(fields, around.resource, problems);
     let amount = fields.number("amount", -1_000_000..=1_000_000, problems);
     if amount.is_some() && around.resource.kind != crate::history::ResourceKind::Ledger {
         problems
-            .add(fields.key_at("`amount` requires a ledger resource"), Text::new("only a ledger adds an amount", "只有 ledger 才有金额"))
+            .add(fields.key_at("amount"), tr!("`amount` requires a ledger resource", "`amount` 仅适用于 ledger 资源"))
             .hint(tr!("set `kind = \"ledger\"` in [resource]", "在 [resource] 里写 `kind = \"ledger\"`"));
     }
     let mode = fields.one_of("mode", &MODES, problems).unwrap_or_default();
@@ -112,7 +112,10 @@ fn client(fields: &Fields, around: &Around, problems: &mut Problems) -> Option<C
     let attempts = fields.number("attempts", 1..=1_000, problems).map(|attempts| attempts as u32);
     if attempts.is_some() && when_rejected != Reaction::Retry {
         problems
-            .add(fields.key_at("`attempts` has no effect without retries"), Text::new("`attempts` without a retry", "写了 `attempts` 却不会重试"))
+            .add(
+                fields.key_at("attempts"),
+                tr!("`attempts` has no effect without retries", "未启用重试时 `attempts` 无效"),
+            )
             .hint(tr!("set `when_rejected = \"retry\"`", "写 `when_rejected = \"retry\"`"));
     }
     let starts = Time::START + fields.span("starts", Span::ZERO..=YEAR, problems).unwrap_or_default();
@@ -146,12 +149,7 @@ fn cell(fields: &Fields, resource: &ResourceSetting, problems: &mut Problems) ->
     let Some(word) = fields.word("cell", problems) else { return 0 };
     let found = resource.cells.iter().position(|cell| **cell == *word.text);
     if found.is_none() {
-        unknown_name(
-            &word,
-            ("resource cell", "资源单元"),
-            resource.cells.iter().map(|cell| &**cell),
-            problems,
-        );
+        unknown_name(&word, ("resource cell", "资源单元"), resource.cells.iter().map(|cell| &**cell), problems);
     }
     found.unwrap_or(0) as u8
 }

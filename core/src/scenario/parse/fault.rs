@@ -88,14 +88,7 @@ fn no_single_kind(table: &DeTable, at: Range<usize>, kinds: &[&Kind], problems: 
         let key = table.keys().find(|key| key.get_ref() == second.key).map_or(at, toml::Spanned::span);
         let all: Vec<String> = kinds.iter().map(|kind| format!("`{}`", kind.key)).collect();
         problems
-            .add(
-                key,
-                tr!(
-                    "conflicting fault types: {kinds}",
-                    "故障类型冲突：{kinds}",
-                    kinds = Text::list(all)
-                ),
-            )
+            .add(key, tr!("conflicting fault types: {kinds}", "故障类型冲突：{kinds}", kinds = Text::list(all)))
             .hint(tr!("use a separate [[fault]] for each", "每种各写一个 [[fault]]"));
         return;
     }
@@ -106,9 +99,7 @@ fn no_single_kind(table: &DeTable, at: Range<usize>, kinds: &[&Kind], problems: 
     match unknown {
         Some(key) => unknown_key(key.span(), key.get_ref(), "[[fault]]", &fault_keys().collect::<Vec<_>>(), problems),
         None => {
-            problems
-                .add(at, Text::new("missing fault type", "缺少故障类型"))
-                .names("", fault_keys());
+            problems.add(at, Text::new("missing fault type", "缺少故障类型")).names("", fault_keys());
         }
     }
 }
@@ -187,10 +178,8 @@ fn crash(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<Fa
     }
     let client = reader.names.client_or_server(word, problems)?;
     if data_kept.is_some() {
-        problems.add(
-            reader.fields.key_at("data"),
-            Text::new("`data` applies only to servers", "`data` 仅适用于服务器"),
-        );
+        problems
+            .add(reader.fields.key_at("data"), Text::new("`data` applies only to servers", "`data` 仅适用于服务器"));
     }
     Some(vec![FaultKind::Crash { client, restart }])
 }
@@ -256,7 +245,10 @@ fn clock_error(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<
         (Some(step), None) => {
             if length.is_some() {
                 problems
-                    .add(reader.fields.key_at("`for` does not apply to a clock jump"), Text::new("a step has no length", "时钟跳变没有持续时间"))
+                    .add(
+                        reader.fields.key_at("for"),
+                        tr!("`for` does not apply to a clock jump", "`for` 不适用于时钟跳变"),
+                    )
                     .hint(tr!("add a second fault to move the clock back", "要跳回去，请再写一个故障"));
             }
             let by = clock::step(&step, problems)?;

@@ -109,7 +109,7 @@ fn keys(fields: &Fields, cells: &[Arc<str>], problems: &mut Problems) -> (Vec<Ar
             );
         }
         if words.is_empty() || words.len() > MOST_KEYS {
-            problems.add(fields.key_at("invalid number of keys"), Text::new("no keys, or too many", "键的个数不对")).allowed(tr!(
+            problems.add(fields.key_at("keys"), tr!("invalid number of keys", "键的数量无效")).allowed(tr!(
                 "1 to {most}",
                 "1 到 {most} 个",
                 most = MOST_KEYS.to_string()
@@ -119,8 +119,7 @@ fn keys(fields: &Fields, cells: &[Arc<str>], problems: &mut Problems) -> (Vec<Ar
         for word in words.iter().take(MOST_KEYS) {
             if is_key(word, problems) && keys.iter().any(|key| **key == *word.text) {
                 let given = short(word.text);
-                problems
-                    .add(word.at.clone(), tr!("duplicate key \"{given}\"", "键 \"{given}\" 重复", given));
+                problems.add(word.at.clone(), tr!("duplicate key \"{given}\"", "键 \"{given}\" 重复", given));
             }
             keys.push(Arc::from(word.text));
         }
@@ -142,12 +141,10 @@ fn is_key(word: &Word, problems: &mut Problems) -> bool {
         && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter));
     if !good {
         let given = short(word.text);
-        problems.add(word.at.clone(), tr!("invalid key \"{given}\"", "键 \"{given}\" 无效", given)).allowed(
-            tr!(
-                "1 to 64 characters without spaces, quotes or braces; `{{cell}}` expands to the client's cell",
-                "1 到 64 个字符，不含空格、引号和花括号；`{{cell}}` 代表客户端的单元"
-            ),
-        );
+        problems.add(word.at.clone(), tr!("invalid key \"{given}\"", "键 \"{given}\" 无效", given)).allowed(tr!(
+            "1 to 64 characters without spaces, quotes or braces; `{{cell}}` expands to the client's cell",
+            "1 到 64 个字符，不含空格、引号和花括号；`{{cell}}` 代表客户端的单元"
+        ));
     }
     good
 }
@@ -162,12 +159,7 @@ fn extra_value(value: &TomlValue, problems: &mut Problems) -> Option<Value> {
             Err(_) => Value::Word(text.to_string()),
         }),
         other => {
-            wrong_type(
-                value.span(),
-                ("a boolean, an integer or a string", "布尔值、整数或字符串"),
-                other,
-                problems,
-            );
+            wrong_type(value.span(), ("a boolean, an integer or a string", "布尔值、整数或字符串"), other, problems);
             None
         }
     }

@@ -31,7 +31,7 @@ pub(super) fn network(fields: Option<Fields>, names: &Names, problems: &mut Prob
         };
         let Some((from, to)) = pair(&words, &fields, names, problems) else { continue };
         if setting.links.iter().any(|(one, other, _)| [(*one, *other), (*other, *one)].contains(&(from, to))) {
-            problems.add(fields.key_at("duplicate link"), Text::new("this link is described twice", "这条链路写了两次"));
+            problems.add(fields.key_at("between"), tr!("duplicate link", "链路重复"));
         }
         setting.links.push((from, to, link));
     }
@@ -85,7 +85,10 @@ pub(super) fn pair(
 ) -> Option<(Machine, Machine)> {
     let [from, to] = words else {
         problems
-            .add(fields.key_at("`between` must name exactly two machines"), Text::new("a link has two ends", "一条链路有两端"))
+            .add(
+                fields.key_at("between"),
+                tr!("`between` must name exactly two machines", "`between` 必须恰好包含两台机器"),
+            )
             .hint(tr!("for example: `between = [\"A\", \"redis\"]`", "例如写成 `between = [\"A\", \"redis\"]`"));
         return None;
     };

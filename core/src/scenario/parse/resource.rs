@@ -73,7 +73,10 @@ pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> Resou
             problems
                 .add(
                     fields.key_at("guard"),
-                    Text::new("in a database, the `unique-key` guard requires a job resource", "数据库里的唯一键只能保护 job"),
+                    Text::new(
+                        "in a database, the `unique-key` guard requires a job resource",
+                        "数据库里的唯一键只能保护 job",
+                    ),
                 )
                 .hint(tr!(
                     "set `kind = \"job\"`, or use the `version` or `state-machine` guard",
@@ -93,7 +96,10 @@ fn timestamp(setting: &ResourceSetting, fields: &Fields, problems: &mut Problems
         problems
             .add(
                 fields.key_at("guard"),
-                Text::new("the `timestamp` guard requires a resource in a database", "`timestamp` 防护要求资源位于数据库中"),
+                Text::new(
+                    "the `timestamp` guard requires a resource in a database",
+                    "`timestamp` 防护要求资源位于数据库中",
+                ),
             )
             .hint(tr!("set `home = \"database\"`", "写 `home = \"database\"`"));
     }
@@ -121,7 +127,7 @@ fn initial(kind: ResourceKind, fields: &Fields, problems: &mut Problems) -> i64 
         ResourceKind::Register | ResourceKind::Job => {
             let name = name_of(kind);
             problems
-                .add(fields.key_at("a {name} has no initial value"), tr!("a {name} has no number to begin with", "{name} 没有初始数值", name))
+                .add(fields.key_at("initial"), tr!("a {name} has no initial value", "{name} 没有初始值", name))
                 .hint(tr!("`initial` applies only to a stock or a ledger", "`initial` 用于 stock 或 ledger"));
             return 0;
         }
@@ -146,8 +152,7 @@ fn cells(fields: &Fields, problems: &mut Problems) -> Vec<Arc<str>> {
                 .add(word.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
                 .allowed(Text::new(super::NAMES.0, super::NAMES.1));
         } else if cells.iter().any(|cell| **cell == *word.text) {
-            problems
-                .add(word.at.clone(), tr!("duplicate cell \"{given}\"", "单元 \"{given}\" 重复", given));
+            problems.add(word.at.clone(), tr!("duplicate cell \"{given}\"", "单元 \"{given}\" 重复", given));
         }
         cells.push(Arc::from(word.text));
     }

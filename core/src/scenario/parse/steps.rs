@@ -52,8 +52,14 @@ fn short_form(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut P
     let span = fields.span("work", Span::ZERO..=YEAR, problems)?;
     if lock.is_some_and(|lock| lock.keys == Keys::Named) {
         problems
-            .add(fields.key_at("`work` cannot be used with named lock keys"), Text::new("`work` does not say which lock", "`work` 没有说明用哪把锁"))
-            .hint(tr!("list the steps explicitly: `steps = [\"lock a\", ...]`", "写出各步：`steps = [\"lock a\", ...]`"));
+            .add(
+                fields.key_at("work"),
+                tr!("`work` cannot be used with named lock keys", "使用 `keys` 时不能使用 `work`"),
+            )
+            .hint(tr!(
+                "list the steps explicitly: `steps = [\"lock a\", ...]`",
+                "写出各步：`steps = [\"lock a\", ...]`"
+            ));
         return None;
     }
     let slot = 0;
@@ -64,7 +70,7 @@ fn short_form(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut P
 fn written(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut Problems) -> Option<Steps> {
     let words = fields.words("steps", problems)?;
     if words.is_empty() || words.len() > MOST {
-        problems.add(fields.key_at("invalid number of steps"), Text::new("no steps, or too many", "步骤的个数不对")).allowed(tr!(
+        problems.add(fields.key_at("steps"), tr!("invalid number of steps", "步骤数量无效")).allowed(tr!(
             "1 to {most}",
             "1 到 {most} 步",
             most = MOST.to_string()
@@ -157,7 +163,7 @@ impl Reader<'_> {
                             tr!("unknown lock key \"{given}\"", "没有名为 \"{given}\" 的锁", given)
                         }
                         None => {
-tr!("\"{step}\" needs a lock key", "\"{step}\" 缺少锁的键名", step = word.text)
+                            tr!("\"{step}\" needs a lock key", "\"{step}\" 缺少锁的键名", step = word.text)
                         }
                     };
                     problems.add(word.at.clone(), message).names(&given, keys.iter().map(|key| &**key));
@@ -227,7 +233,11 @@ fn span_or_complaint(word: &Word, problems: &mut Problems) -> Option<Step> {
     if let Some(near) = nearest(&given, WORDS) {
         problem.meant(near);
     }
-problem.allowed(tr!("{keywords}, or a duration such as 3s", "{keywords}，或时长（如 3s）", keywords = Text::list(WORDS)));
+    problem.allowed(tr!(
+        "{keywords}, or a duration such as 3s",
+        "{keywords}，或时长（如 3s）",
+        keywords = Text::list(WORDS)
+    ));
     None
 }
 //@ MOST MAX_STEPS, WORDS KEYWORDS, named slots, short_form shorthand, written explicit_steps, Reader Parser, reader parser, object argument, plain step, slot_of intern_slot, span_or_complaint work_step, begins_like_one starts_with_digit
