@@ -1,4 +1,4 @@
-//! Which faults are on, and when the last one ended: what `progress` and `available` are measured from.
+//! Tracks active faults, which determine when the `progress` and `available` bounds apply.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use crate::history::{Event, FaultEvent, Header, Machine, NodeRole, What};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
-/// A fault that lasts until it is lifted.
+/// A fault that remains active until a recovery event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Lasting {
     Pause(ClientId),
@@ -16,31 +16,28 @@ enum Lasting {
     Slow(NodeId),
 }
 
-/// The faults of a run, as far as they last.
+/// The faults that are currently active.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Troubles {
     on: Vec<Lasting>,
-    /// The instant at which a fault last struck or was lifted.
+    /// The time of the most recent fault or recovery.
     pub last_change: Option<Time>,
-    /// Since when servers have been unreachable: down, or cut off.
+    /// The start of the current period in which some server is down or partitioned.
     pub unreachable_since: Option<Time>,
     masters: Arc<[NodeId]>,
 }
 
 impl Troubles {
-    /// No fault yet.
-    pub fn start(header: &Header) -> Troubles {
+    pub fn new(header: &Header) -> Troubles {
         let nodes = (0..).map(NodeId).zip(&header.nodes);
         let masters = nodes.filter(|(_, node)| node.role == NodeRole::Master).map(|(id, _)| id).collect();
         Troubles { on: Vec::new(), last_change: None, unreachable_since: None, masters }
     }
 
-    /// Whether every fault that lasts has been lifted.
     pub fn all_lifted(&self) -> bool {
         self.on.is_empty()
     }
 
-    /// Takes in one event.
     pub fn step(&mut self, event: &Event) {
         let What::Fault(fault) = &event.what else { return };
         self.last_change = Some(event.at);
@@ -51,7 +48,7 @@ impl Troubles {
             }
             FaultEvent::Down { node } => self.begin(Lasting::Down(*node)),
             FaultEvent::Up { node, .. } => self.lift(Lasting::Down(*node)),
-            // Clients ask the promoted server from now on: the old master is missed no longer.
+            // Clients now use the promoted server, so faults on the old master no longer count.
             FaultEvent::Promoted { node } => {
                 for master in std::mem::replace(&mut self.masters, [*node].into()).iter().copied() {
                     self.lift(Lasting::Down(master));
@@ -70,8 +67,8 @@ impl Troubles {
         self.unreachable_since = unreachable.then(|| self.unreachable_since.unwrap_or(event.at));
     }
 
-    /// Feeds what is on into a hasher. Since when is for those to write who count from it.
-    pub fn remember<H: Hasher>(&self, hasher: &mut H) {
+    /// Hashes the active faults. Monitors that depend on the timestamps hash those themselves.
+    pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
         self.on.hash(hasher);
         self.masters.hash(hasher);
     }
@@ -90,3 +87,4 @@ impl Troubles {
 fn touches(from: Machine, to: Machine, machine: Machine) -> bool {
     from == machine || to == machine
 }
+//@ Lasting Fault, Cut Partition, Troubles ActiveFaults, on active, all_lifted is_empty, begin insert, lift remove, place index, touches involves

@@ -1,126 +1,129 @@
-//! The judge: runs the folds of some properties, event by event.
+//! Incremental property checking.
 
 use std::hash::Hasher;
 
 use educe::Educe;
 
-use super::monitor::{Finding, Monitor, Watch};
-use super::state::{ClientFacts, Facts};
+use super::monitor::{Monitor, PropertyMonitor, Status};
+use super::state::{ClientFacts, RunState};
 use super::{Property, Verdict, Violation};
 use crate::history::{EndReason, Event, Header, What};
 use crate::time::Time;
 
-/// The state of judging a run that may not be over.
+/// Checks a set of properties one event at a time.
 ///
-/// A search keeps one with every state of the world: [`Judge::remember`] gives what has to be compared, [`Judge::broken`] what has been found so far.
+/// A search clones the checker with each state, and includes it in the fingerprint via [`Checker::hash_state`].
 #[derive(Educe, Debug, PartialEq, Eq)]
 #[educe(Clone)]
 pub struct Judge {
-    facts: Facts,
+    state: RunState,
     monitors: Vec<(Property, Monitor)>,
 }
 
 impl Judge {
-    /// A judge of these properties, before the first event.
+    /// Creates a checker for `properties`.
     pub fn start(header: &Header, properties: impl IntoIterator<Item = Property>) -> Judge {
-        let monitors = properties.into_iter().map(|property| (property, Monitor::start(property, header)));
-        Judge { facts: Facts::start(header), monitors: monitors.collect() }
+        let monitors = properties.into_iter().map(|property| (property, Monitor::new(property, header)));
+        Judge { state: RunState::new(header), monitors: monitors.collect() }
     }
 
-    /// Takes in the next event. An event must not be earlier than the one before it; if it is, it counts as simultaneous.
+    /// Processes the next event. A timestamp in the past is treated as the current time.
     pub fn step(&mut self, event: &Event) {
         self.advance(event.at);
         for (_, monitor) in &mut self.monitors {
-            monitor.step(&self.facts, event);
+            monitor.step(&self.state, event);
         }
-        self.facts.step(event);
+        self.state.step(event);
     }
 
-    /// Lets time pass without an event.
+    /// Advances the clock without an event.
     pub fn advance(&mut self, to: Time) {
-        if to > self.facts.now {
+        if to > self.state.now {
             for (_, monitor) in &mut self.monitors {
-                monitor.elapse(&self.facts, to);
+                monitor.elapse(&self.state, to);
             }
-            self.facts.now = to;
+            self.state.now = to;
         }
     }
 
-    /// The verdict on one of the judge's properties; `Unknown` for another, and for one that is unbroken while the run goes on.
+    /// Returns the verdict for `property`: `Unknown` if it is not being checked, or if the run is still in progress and
+    /// has not violated it.
     pub fn verdict(&self, property: Property) -> Verdict {
         let found = self.monitors.iter().find(|(of, _)| *of == property);
         found.map_or(Verdict::Unknown, |(_, monitor)| self.judged(monitor))
     }
 
-    /// Every verdict, in the order of the properties that the judge was started with.
+    /// Returns all verdicts, in the order given to [`Checker::new`].
     pub fn verdicts(&self) -> Vec<(Property, Verdict)> {
         self.monitors.iter().map(|(property, monitor)| (*property, self.judged(monitor))).collect()
     }
 
-    /// The properties that are broken by what has happened so far.
+    /// Returns the properties violated so far.
     ///
-    /// A lost update can come back while the run goes on (a client writes on top of the value that had it); every other one stays broken.
+    /// Violations are permanent, except that a lost update is restored if a later write is based on a value that
+    /// included it.
     pub fn broken(&self) -> impl Iterator<Item = Property> + '_ {
         let broken =
-            |(property, monitor): &(Property, Monitor)| (monitor.finding() == Finding::Broken).then_some(*property);
+            |(property, monitor): &(Property, Monitor)| (monitor.status() == Status::Broken).then_some(*property);
         self.monitors.iter().filter_map(broken)
     }
 
-    /// Whether a property has been put to the test, and whether it is broken, by what has happened so far.
+    /// Returns `(exercised, violated)` for `property`, based on the events so far.
     pub fn found(&self, property: Property) -> (bool, bool) {
         let of = self.monitors.iter().find(|(of, _)| *of == property);
-        let finding = of.map_or(Finding::Untested, |(_, monitor)| monitor.finding());
-        (finding != Finding::Untested, finding == Finding::Broken)
+        let status = of.map_or(Status::Untested, |(_, monitor)| monitor.status());
+        (status != Status::Untested, status == Status::Broken)
     }
 
-    /// When the first violation of a property began: one that has been found, or would be if the run ended now for this reason. That a wait is too long, or an update lost, shows long
-    /// after it began.
+    /// Returns the start time of the first violation of `property`, including one that would be detected if the run
+    /// ended now with reason `end`.
+    ///
+    /// Stalls and lost updates can be detected long after they start.
     pub fn began(&self, property: Property, end: EndReason) -> Option<Time> {
         let (_, monitor) = self.monitors.iter().find(|(of, _)| *of == property)?;
         let first = |monitor: &Monitor| monitor.violations().first().map(|violation| violation.from);
-        if monitor.finding() == Finding::Broken {
+        if monitor.status() == Status::Broken {
             return first(monitor);
         }
-        // Nothing more can come.
-        if self.facts.ended.is_some() {
+        if self.state.ended.is_some() {
             return None;
         }
         let mut monitor = monitor.clone();
-        monitor.step(&self.facts, &Event { at: self.facts.now, what: What::End(end) });
-        (monitor.finding() == Finding::Broken).then(|| first(&monitor)).flatten()
+        monitor.step(&self.state, &Event { at: self.state.now, what: What::End(end) });
+        (monitor.status() == Status::Broken).then(|| first(&monitor)).flatten()
     }
 
-    /// Whether anybody has ever got a lock.
+    /// Returns whether any client has entered a critical section.
     pub fn has_been_got(&self) -> bool {
-        self.facts.clients.iter().any(ClientFacts::has_been_inside)
+        self.state.clients.iter().any(ClientFacts::has_been_inside)
     }
 
-    /// No longer judges a property: a search that has its answer need not tell worlds apart by it.
+    /// Stops checking `property`, so that its monitor no longer distinguishes search states.
     pub fn forget(&mut self, property: Property) {
         self.monitors.retain(|(of, _)| *of != property);
     }
 
-    /// The violations of one property so far.
+    /// Returns the violations of `property` so far.
     pub fn violations(&self, property: Property) -> Vec<Violation> {
         let found = self.monitors.iter().find(|(of, _)| *of == property);
         found.map_or(Vec::new(), |(_, monitor)| monitor.violations())
     }
 
-    /// Feeds everything on which a later verdict can depend into a hasher, in times relative to now; evidence is left out.
+    /// Hashes all state that can affect a future verdict. Times are relative to now, and evidence is excluded.
     pub fn remember<H: Hasher>(&self, hasher: &mut H) {
-        self.facts.remember(self.facts.now, hasher);
+        self.state.hash_state(self.state.now, hasher);
         for (_, monitor) in &self.monitors {
-            monitor.remember(&self.facts, hasher);
+            monitor.hash_state(&self.state, hasher);
         }
     }
 
-    /// Whether the history said that the run is over, and why.
+    /// Returns the reason that the run ended, or `None` if it is still in progress.
     pub fn ended(&self) -> Option<EndReason> {
-        self.facts.ended
+        self.state.ended
     }
 
-    pub(super) fn facts(&self) -> &Facts {
-        &self.facts
+    pub(super) fn state(&self) -> &RunState {
+        &self.state
     }
 
     pub(super) fn monitors(&self) -> impl Iterator<Item = &Monitor> {
@@ -128,11 +131,12 @@ impl Judge {
     }
 
     fn judged(&self, monitor: &Monitor) -> Verdict {
-        match (monitor.finding(), self.facts.ended) {
-            (Finding::Broken, _) => Verdict::Broken { evidence: monitor.violations() },
-            (Finding::Untested, Some(EndReason::Quiet | EndReason::Until)) => Verdict::NotApplicable,
-            (Finding::Kept, Some(EndReason::Quiet | EndReason::Until)) => Verdict::Holds,
-            (Finding::Untested | Finding::Kept | Finding::Open, _) => Verdict::Unknown,
+        match (monitor.status(), self.state.ended) {
+            (Status::Broken, _) => Verdict::Broken { evidence: monitor.violations() },
+            (Status::Untested, Some(EndReason::Quiet | EndReason::Until)) => Verdict::NotApplicable,
+            (Status::Kept, Some(EndReason::Quiet | EndReason::Until)) => Verdict::Holds,
+            (Status::Untested | Status::Kept | Status::Open, _) => Verdict::Unknown,
         }
     }
 }
+//@ Judge Checker, Judge.start new, Judge.broken violated, broken if_violated, Judge.found status, began first_violation_time, has_been_got was_ever_acquired, forget remove_property, remember hash_state, ended end_reason, judged monitor_verdict, of entry

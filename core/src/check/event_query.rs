@@ -1,6 +1,7 @@
-//! What happened, by name: `A.acquired`, `B.write-refused`.
+//! Named event queries, such as `A.acquired` or `B.write-refused`.
 //!
-//! A name is a client's name, a dot and one of [`happenings`]; `any` stands for every client. Names mean the same for every lock.
+//! A query is a client name (or `any`), a dot, and one of the [`event_names`]. Names have the same meaning for every
+//! lock.
 
 use super::UnknownName;
 use crate::history::{
@@ -10,7 +11,7 @@ use crate::history::{
 use crate::i18n::Text;
 use crate::wire::ClientId;
 
-/// A thing that can happen to a client.
+/// A named kind of client event.
 #[derive(Clone, Copy, Debug)]
 struct Happening {
     name: &'static str,
@@ -19,14 +20,16 @@ struct Happening {
     is: fn(&What) -> Option<ClientId>,
 }
 
-/// Every happening: the part of its name after the client's, and what it means.
+/// Returns each event name, without the client prefix, and its description.
 pub fn happenings() -> impl Iterator<Item = (&'static str, Text)> {
     HAPPENINGS.iter().map(|happening| (happening.name, Text::new(happening.en, happening.zh)))
 }
 
-/// Whether something happened in a run, by its name such as `A.write-refused`; `any.acquired` asks about every client.
+/// Returns whether `history` contains an event that matches `name`, such as `A.write-refused` or `any.acquired`.
 ///
-/// Errors: [`UnknownName`] for a client or a happening that does not exist, with the nearest name.
+/// # Errors
+///
+/// Returns [`UnknownName`] if the client or the event name does not exist.
 pub fn happened(history: &History, name: &str) -> Result<bool, UnknownName> {
     let (who, what) = name.split_once('.').unwrap_or((name, ""));
     let clients = || (0..).map(ClientId).zip(history.header.clients.iter().map(|client| client.name.as_str()));
@@ -36,7 +39,7 @@ pub fn happened(history: &History, name: &str) -> Result<bool, UnknownName> {
     }
     let Some(happening) = HAPPENINGS.iter().find(|happening| happening.name == what) else {
         let names = HAPPENINGS.iter().map(|happening| format!("{who}.{}", happening.name));
-        return Err(UnknownName::new("happening", name, names));
+        return Err(UnknownName::new("event", name, names));
     };
     let is = |event: &Event| (happening.is)(&event.what).is_some_and(|id| client.is_none_or(|client| client == id));
     Ok(history.events.iter().any(is))
@@ -63,30 +66,29 @@ fn is_refused(effect: &Effect) -> bool {
     matches!(effect.outcome, Outcome::Refused { .. })
 }
 
-/// The table of happenings.
 const HAPPENINGS: &[Happening] = &[
     Happening {
         name: "acquired",
-        en: "It was told \"acquired\".",
-        zh: "被告知加锁成功。",
+        en: "The client's acquire reported success.",
+        zh: "客户端获取锁返回成功。",
         is: on!(What::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquired { .. }, .. } } => *client),
     },
     Happening {
         name: "reentered",
-        en: "It entered once more while inside.",
+        en: "The client re-entered a lock that it already held.",
         zh: "在持有期间重入。",
         is: on!(What::Client { client, event: ClientEvent::Lock { event: LockEvent::Reentered { .. }, .. } } => *client),
     },
     Happening {
         name: "refused",
-        en: "It did not get the lock and gave up.",
-        zh: "没有得到锁并放弃。",
+        en: "The client failed to acquire the lock and gave up.",
+        zh: "获取锁失败并放弃。",
         is: on!(What::Client { client, event: ClientEvent::Lock { event: LockEvent::Refused { .. }, .. } } => *client),
     },
     Happening {
         name: "renewed",
-        en: "A renewal took effect, as far as it knows.",
-        zh: "得知续期成功。",
+        en: "A renewal reported success.",
+        zh: "续期返回成功。",
         is: on!(What::Client { client, event: ClientEvent::Lock { event: LockEvent::Extended { .. }, .. } } => *client),
     },
     Happening {
@@ -97,164 +99,165 @@ const HAPPENINGS: &[Happening] = &[
     },
     Happening {
         name: "lost",
-        en: "It learned that the lock is no longer its own.",
+        en: "The client learned that it had lost the lock.",
         zh: "得知锁已不再属于自己。",
         is: on!(What::Client { client, event: ClientEvent::Lock { event: LockEvent::Lost, .. } } => *client),
     },
     Happening {
         name: "stopped",
-        en: "It was told of the loss and stopped its work.",
+        en: "The client stopped working after learning that it had lost the lock.",
         zh: "得知丢锁后停止了工作。",
         is: on!(What::Client { client, event: ClientEvent::Left { why: LeaveReason::Stopped, .. } } => *client),
     },
     Happening {
         name: "check-passed",
-        en: "It looked, and the lock was still its own.",
+        en: "An ownership check confirmed that the client held the lock.",
         zh: "检查时锁仍属于自己。",
         is: on!(What::Client { client, event: ClientEvent::Lock { event: LockEvent::Looked { mine: true }, .. } } => *client),
     },
     Happening {
         name: "check-failed",
-        en: "It looked, and the lock was no longer its own.",
+        en: "An ownership check found that the client no longer held the lock.",
         zh: "检查时锁已不属于自己。",
         is: on!(What::Client { client, event: ClientEvent::Lock { event: LockEvent::Looked { mine: false }, .. } } => *client),
     },
     Happening {
         name: "released",
-        en: "It released the lock, as far as it knows.",
-        zh: "得知解锁成功。",
+        en: "A release reported success.",
+        zh: "释放锁返回成功。",
         is: on!(What::Client { client, event: ClientEvent::Lock { event: LockEvent::Released, .. } } => *client),
     },
     Happening {
         name: "release-failed",
-        en: "Its release freed nothing, or it does not know.",
-        zh: "解锁没有释放任何东西，或结果未知。",
+        en: "A release failed, or its result is unknown.",
+        zh: "释放锁失败，或结果未知。",
         is: on!(What::Client { client, event: ClientEvent::Lock { event: LockEvent::ReleaseFailed { .. }, .. } } => *client),
     },
     Happening {
         name: "entered",
-        en: "It entered its section.",
+        en: "The client entered the critical section.",
         zh: "进入临界区。",
         is: on!(What::Client { client, event: ClientEvent::Entered { .. } } => *client),
     },
     Happening {
         name: "read",
-        en: "The resource accepted its read.",
+        en: "The resource accepted the client's read.",
         zh: "资源接受了它的读取。",
         is: on!(What::Effect(effect) if is_read(effect) && is_accepted(effect) => effect.client),
     },
     Happening {
         name: "read-refused",
-        en: "The resource's guard refused its read.",
-        zh: "资源的防护拒绝了它的读取。",
+        en: "The resource's guard rejected the client's read.",
+        zh: "资源的防护机制拒绝了它的读取。",
         is: on!(What::Effect(effect) if is_read(effect) && is_refused(effect) => effect.client),
     },
     Happening {
         name: "wrote",
-        en: "The resource accepted a change of it.",
+        en: "The resource accepted the client's write.",
         zh: "资源接受了它的写入。",
         is: on!(What::Effect(effect) if !is_read(effect) && is_accepted(effect) => effect.client),
     },
     Happening {
         name: "write-refused",
-        en: "The resource's guard refused a change of it.",
-        zh: "资源的防护拒绝了它的写入。",
+        en: "The resource's guard rejected the client's write.",
+        zh: "资源的防护机制拒绝了它的写入。",
         is: on!(What::Effect(effect) if !is_read(effect) && is_refused(effect) => effect.client),
     },
     Happening {
         name: "sold-out",
-        en: "There was nothing left for it to take.",
-        zh: "没有库存可取。",
+        en: "The client found the stock sold out.",
+        zh: "库存已售罄。",
         is: on!(What::Effect(effect) if effect.outcome == Outcome::SoldOut => effect.client),
     },
     Happening {
         name: "unanswered",
-        en: "It did not hear from the resource in time.",
-        zh: "没有及时收到资源的答复。",
+        en: "A request to the resource timed out.",
+        zh: "发往资源的请求超时。",
         is: on!(What::Client { client, event: ClientEvent::Unanswered { .. } } => *client),
     },
     Happening {
         name: "finished",
-        en: "It did all its steps.",
+        en: "The client completed all its steps.",
         zh: "完成了所有步骤。",
         is: on!(What::Client { client, event: ClientEvent::Finished { done: true } } => *client),
     },
     Happening {
         name: "gave-up",
-        en: "It gave up before its last step.",
-        zh: "没有做完就放弃了。",
+        en: "The client gave up before its last step.",
+        zh: "未完成所有步骤即放弃。",
         is: on!(What::Client { client, event: ClientEvent::Finished { done: false } } => *client),
     },
     Happening {
         name: "paused",
-        en: "It stood still.",
-        zh: "停顿。",
+        en: "The client was paused.",
+        zh: "暂停。",
         is: on!(What::Fault(FaultEvent::Paused { client, .. }) => *client),
     },
     Happening {
         name: "resumed",
-        en: "It went on after a pause.",
-        zh: "停顿后恢复。",
+        en: "The client resumed after a pause.",
+        zh: "暂停后恢复。",
         is: on!(What::Fault(FaultEvent::Resumed { client }) => *client),
     },
     Happening {
         name: "crashed",
-        en: "It crashed.",
+        en: "The client crashed.",
         zh: "崩溃。",
         is: on!(What::Fault(FaultEvent::Crashed { client }) => *client),
     },
     Happening {
         name: "restarted",
-        en: "It started again after a crash.",
+        en: "The client restarted after a crash.",
         zh: "崩溃后重启。",
         is: on!(What::Fault(FaultEvent::Restarted { client }) => *client),
     },
     Happening {
         name: "granted",
-        en: "A lease of it began, by the service's records.",
-        zh: "服务端记录中它的租约开始。",
+        en: "The lock service granted the client a lease.",
+        zh: "锁服务向它授予了租约。",
         is: on!(What::Grant { event: GrantEvent::Granted { holder, .. }, .. } => *holder),
     },
     Happening {
         name: "freed",
-        en: "A command of it ended a lease, its own or another's.",
+        en: "The client's command ended a lease (its own or another client's).",
         zh: "它的命令结束了一个租约（自己的或他人的）。",
         is: on!(What::Grant { event: GrantEvent::Ended { why: GrantEnd::Removed, by: Some(by), .. }, .. } => *by),
     },
     Happening {
         name: "deleted",
-        en: "A command of it deleted a record.",
+        en: "The client's command deleted a key.",
         zh: "它的命令删除了一条记录。",
         is: on!(What::Key { change: KeyChange::Deleted, by: Some(by), .. } => *by),
     },
     Happening {
         name: "timed-out",
-        en: "It gave up waiting for a server's reply.",
+        en: "A request to a server timed out.",
         zh: "等待服务器回复超时。",
         is: on!(What::Missed { client, why: LossReason::TimedOut, .. } => *client),
     },
     Happening {
         name: "disconnected",
-        en: "Its connection to a server was refused or reset.",
+        en: "A connection to a server was refused or reset.",
         zh: "与服务器的连接被拒绝或重置。",
         is: on!(What::Missed { client, why: LossReason::Disconnected, .. } => *client),
     },
     Happening {
         name: "acquire-executed",
-        en: "A server ran a command of it to get the lock.",
+        en: "A server executed the client's acquire command.",
         zh: "服务器执行了它的加锁命令。",
         is: on!(What::Executed { client: Some(client), phase: Phase::Acquire, .. } => *client),
     },
     Happening {
         name: "renew-executed",
-        en: "A server ran a command of it to keep the lock.",
+        en: "A server executed the client's renew command.",
         zh: "服务器执行了它的续期命令。",
         is: on!(What::Executed { client: Some(client), phase: Phase::Renew, .. } => *client),
     },
     Happening {
         name: "release-executed",
-        en: "A server ran a command of it to give the lock back.",
+        en: "A server executed the client's release command.",
         zh: "服务器执行了它的解锁命令。",
         is: on!(What::Executed { client: Some(client), phase: Phase::Release, .. } => *client),
     },
 ];
+//@ Happening NamedEvent, HAPPENINGS NAMED_EVENTS, happenings event_names, happening named_event, Happening.is matching_client, is is_match, who client_name, happened.what event_name, is_refused is_rejected

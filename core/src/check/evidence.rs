@@ -1,15 +1,15 @@
-//! What a monitor has seen go wrong: kept for the reader, never part of the judging state.
+//! Violation details, kept for reporting and excluded from the checker's state.
 
 use std::hash::{Hash, Hasher};
 
 use super::Violation;
 
-/// How many violations can go on at once; what is further back is over.
+/// How many recent violations [`Evidence::extend`] searches. Older ones are assumed to have ended.
 const GOING_ON: usize = 1_000;
 
-/// The violations that a monitor has found so far.
+/// The violations that a monitor has found.
 ///
-/// It counts in no comparison and no hash: two monitors that judge alike are equal, whatever they can tell about it.
+/// All values compare equal and hash to nothing, so evidence never distinguishes two search states.
 #[derive(Clone, Debug, Default)]
 pub struct Evidence(Vec<Violation>);
 
@@ -19,7 +19,8 @@ impl Evidence {
         self.0.push(violation);
     }
 
-    /// Adds a violation that lasts: if the same parties' last one ended where this begins, or is this as known so far, that one goes on instead.
+    /// Adds an ongoing violation, merging it into an earlier one with the same clients and lock that is adjacent or has
+    /// the same start time.
     pub fn extend(&mut self, violation: Violation) {
         let same = |earlier: &&mut Violation| {
             (earlier.until == violation.from || earlier.from == violation.from)
@@ -32,7 +33,7 @@ impl Evidence {
         }
     }
 
-    /// The violations, by the instant at which they began.
+    /// Returns the violations ordered by start time.
     pub fn sorted(&self) -> Vec<Violation> {
         let mut violations = self.0.clone();
         violations.sort_by_key(|violation| (violation.from, violation.event));
@@ -51,3 +52,4 @@ impl Eq for Evidence {}
 impl Hash for Evidence {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
+//@ GOING_ON MERGE_WINDOW, same is_continued

@@ -1,8 +1,8 @@
-//! The figures that no property needs: counts, waiting, holding, idleness.
+//! Collects the metrics that no monitor tracks: counters and wait, hold and idle times.
 
 use std::collections::BTreeMap;
 
-use super::state::{Facts, Lease};
+use super::state::{Lease, RunState};
 use super::totals::{Interval, Ratio};
 use super::{Judge, Totals};
 use crate::check::monitor::Monitor;
@@ -13,19 +13,19 @@ use crate::history::{
 use crate::time::Time;
 use crate::wire::{ClientId, LockId, NodeId, RecordValue};
 
-/// The fold of the figures. Stepped with what was so before each event, like a monitor.
+/// Accumulates metrics. Like a monitor, it receives each event with the preceding run state.
 #[derive(Clone, Debug)]
 pub struct Figures {
     totals: Totals,
     clients: Vec<ClientFigures>,
-    /// The clients' names, by id.
+    /// Client names, indexed by id.
     names: Vec<String>,
-    /// The keys of the locks, by id.
+    /// Lock keys, indexed by id.
     keys: Vec<String>,
     messages: u64,
     /// The version of each cell of the resource.
     versions: BTreeMap<CellId, u32>,
-    /// Whether the resource refuses by version, and so can report a conflict.
+    /// Whether the resource's guard detects concurrent modification.
     finds_conflicts: bool,
     done: Vec<Option<bool>>,
     hold_counts: Vec<u64>,
@@ -33,13 +33,13 @@ pub struct Figures {
 
 #[derive(Clone, Debug, Default)]
 struct ClientFigures {
-    /// The line of the lock's code that opens each of its tries.
+    /// The line of the lock definition that starts each acquire attempt.
     first_line: Option<u16>,
-    /// The nodes asked in the present try.
+    /// The nodes contacted in the current attempt.
     asked: Vec<NodeId>,
-    /// Until when it counts on its lease, by what it was told.
+    /// The lease that the client believes it has.
     claims: Option<Claim>,
-    /// The version that it read last.
+    /// The last version that the client read.
     read: Option<u32>,
 }
 
@@ -50,8 +50,7 @@ struct Claim {
 }
 
 impl Figures {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Figures {
+    pub fn new(header: &Header) -> Figures {
         Figures {
             totals: Totals::default(),
             clients: vec![ClientFigures::default(); header.clients.len()],
@@ -65,11 +64,11 @@ impl Figures {
         }
     }
 
-    /// Lets time pass from `facts.now` to `until`.
-    pub fn elapse(&mut self, facts: &Facts, until: Time) {
-        let from = facts.now;
+    /// Advances time from `state.now` to `until`.
+    pub fn elapse(&mut self, state: &RunState, until: Time) {
+        let from = state.now;
         let length = until.since(from);
-        for (lock, holds) in facts.each_lock() {
+        for (lock, holds) in state.each_lock() {
             let conflicts = |left: &Lease, right: &Lease| {
                 left.holder != right.holder && !(left.mode == Mode::Shared && right.mode == Mode::Shared)
             };
@@ -79,16 +78,16 @@ impl Figures {
                     self.totals.lease_overlap += end.since(from);
                 }
             }
-            let orphans = holds.leases.iter().filter(|lease| orphaned(facts, lock, lease));
+            let orphans = holds.leases.iter().filter(|lease| orphaned(state, lock, lease));
             if let Some(end) = orphans.map(|lease| lease.ends.unwrap_or(Time::NEVER)).max() {
                 extend(&mut self.totals.orphan, from, until.min(end));
             }
-            if facts.idle(lock) {
+            if state.idle(lock) {
                 extend(&mut self.totals.idle, from, until);
                 self.totals.idle_time += length;
             }
         }
-        for (_, client) in facts.each_client() {
+        for (_, client) in state.each_client() {
             for inside in &client.inside {
                 self.totals.hold_time += length;
                 self.totals.longest_hold = self.totals.longest_hold.max(until.since(inside.since));
@@ -98,11 +97,10 @@ impl Figures {
                 self.totals.longest_wait = self.totals.longest_wait.max(until.since(waiting.since));
             }
         }
-        self.claimed(facts, until);
+        self.claimed(state, until);
     }
 
-    /// Takes in one event.
-    pub fn step(&mut self, before: &Facts, event: &Event) {
+    pub fn step(&mut self, before: &RunState, event: &Event) {
         match &event.what {
             What::Sent { client, node, phase, code, .. } => {
                 self.totals.commands += 1;
@@ -147,7 +145,7 @@ impl Figures {
         }
     }
 
-    /// All figures, with those that the judge's monitors keep.
+    /// Returns all metrics, including those tracked by the checker's monitors.
     pub fn totals(&self, judge: &Judge) -> Totals {
         let count = |done: bool| self.done.iter().filter(|is| **is == Some(done)).count() as u64;
         let mut totals = Totals {
@@ -157,10 +155,10 @@ impl Figures {
             messages_per_acquisition: Ratio { of: self.messages, by: self.totals.grants },
             ..self.totals.clone()
         };
-        // A lease that nobody uses when the run is over goes on until its own end.
-        let now = judge.facts().now;
-        for (id, lock) in judge.facts().each_lock() {
-            for lease in lock.leases.iter().filter(|lease| orphaned(judge.facts(), id, lease)) {
+        // A lease that is orphaned when the run ends stays orphaned until it expires.
+        let now = judge.state().now;
+        for (id, lock) in judge.state().each_lock() {
+            for lease in lock.leases.iter().filter(|lease| orphaned(judge.state(), id, lease)) {
                 extend(&mut totals.orphan, now, lease.ends.unwrap_or(Time::NEVER));
             }
         }
@@ -191,7 +189,7 @@ impl Figures {
         totals
     }
 
-    /// Counts a try when it opens: the first line of the lock's code is sent to a node that this try has not asked yet.
+    /// Counts acquire attempts. Sending the lock's first command to several different nodes is a single attempt.
     fn attempt(&mut self, client: ClientId, node: NodeId, line: Option<u16>) {
         let Some(client) = self.clients.get_mut(usize::from(client.0)) else { return };
         let first = client.first_line.map_or(line, |first| line.map(|line| line.min(first)));
@@ -206,11 +204,11 @@ impl Figures {
         client.asked.push(node);
     }
 
-    fn effect(&mut self, before: &Facts, effect: &Effect) {
+    fn effect(&mut self, before: &RunState, effect: &Effect) {
         let Some(client) = self.clients.get_mut(usize::from(effect.client.0)) else { return };
         let version = self.versions.entry(effect.cell).or_default();
         let changes = matches!(effect.operation, Operation::Write | Operation::Atomic);
-        // Where there is no lock to try for, a change is what is tried.
+        // Without a lock, each write counts as an attempt.
         self.totals.attempts += u64::from(changes && !before.exclusion);
         match &effect.outcome {
             Outcome::Accepted(effected) => {
@@ -226,7 +224,7 @@ impl Figures {
         }
     }
 
-    fn told(&mut self, before: &Facts, client: ClientId, lock: LockId, told: &LockEvent, at: Time) {
+    fn told(&mut self, before: &RunState, client: ClientId, lock: LockId, told: &LockEvent, at: Time) {
         let totals = &mut self.totals;
         let own = &mut self.clients[usize::from(client.0)];
         let holds = before.own_lease(client, lock).is_some();
@@ -255,18 +253,18 @@ impl Figures {
         }
     }
 
-    fn claimed(&mut self, facts: &Facts, until: Time) {
+    fn claimed(&mut self, state: &RunState, until: Time) {
         let claims: Vec<(ClientId, Claim)> = (0..)
             .map(ClientId)
             .zip(&self.clients)
             .filter_map(|(id, client)| Some((id, client.claims?)))
-            .filter(|(id, claim)| facts.section(*id, claim.lock).is_some())
+            .filter(|(id, claim)| state.section(*id, claim.lock).is_some())
             .collect();
-        let shared = |client: ClientId, lock| facts.section(client, lock).is_some_and(|own| own.mode == Mode::Shared);
+        let shared = |client: ClientId, lock| state.section(client, lock).is_some_and(|own| own.mode == Mode::Shared);
         for (index, (first, left)) in claims.iter().enumerate() {
             for (second, right) in claims[index + 1..].iter().filter(|(_, right)| right.lock == left.lock) {
                 if !(shared(*first, left.lock) && shared(*second, left.lock)) {
-                    self.totals.claimed_overlap += until.min(left.until).min(right.until).since(facts.now);
+                    self.totals.claimed_overlap += until.min(left.until).min(right.until).since(state.now);
                 }
             }
         }
@@ -279,19 +277,19 @@ impl Figures {
     }
 }
 
-/// Whether a lease is on although its holder is neither inside nor on the way in.
-fn orphaned(facts: &Facts, lock: LockId, lease: &Lease) -> bool {
-    let over = lease.ends.is_some_and(|ends| ends <= facts.now);
-    let coming = facts.client(lease.holder).and_then(|client| client.waiting).is_some_and(|waits| waits.lock == lock);
-    !over && (lease.holder_died.is_some() || (facts.section(lease.holder, lock).is_none() && !coming))
+/// Returns whether a lease is valid although its holder is neither in the critical section nor acquiring.
+fn orphaned(state: &RunState, lock: LockId, lease: &Lease) -> bool {
+    let over = lease.ends.is_some_and(|ends| ends <= state.now);
+    let coming = state.client(lease.holder).and_then(|client| client.waiting).is_some_and(|waits| waits.lock == lock);
+    !over && (lease.holder_died.is_some() || (state.section(lease.holder, lock).is_none() && !coming))
 }
 
-/// Whether a field of a record is a client's own, such as `A` or `A:1`: what stands there counts its holds.
+/// Returns whether a hash field, such as `A` or `A:1`, stores the reentrancy count of client `name`.
 fn is_of(field: &str, name: &str) -> bool {
     field.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with([':', '-']))
 }
 
-/// Whether a guard refuses because something changed since it was read. The others refuse who is late, or what was done before.
+/// Returns whether `guard` rejects concurrent modifications, as opposed to stale or duplicate requests.
 fn finds_conflicts(guard: Guard) -> bool {
     match guard {
         Guard::Version | Guard::Timestamp => true,
@@ -299,7 +297,7 @@ fn finds_conflicts(guard: Guard) -> bool {
     }
 }
 
-/// Whether a lease's end moved to a later instant.
+/// Compares expiry times, where `None` means no expiry.
 fn reaches(new: Option<Time>, old: Option<Time>) -> bool {
     new.unwrap_or(Time::NEVER) > old.unwrap_or(Time::NEVER)
 }
@@ -313,3 +311,4 @@ fn extend(intervals: &mut Vec<Interval>, from: Time, until: Time) {
         _ => intervals.push((from, until)),
     }
 }
+//@ Figures MetricsCollector, ClientFigures ClientMetrics, asked contacted, ClientFigures.claims claim, read read_version, finds_conflicts detects_conflicts, elapse.holds lock_state, holds has_lease, inside section, Figures.told on_lock_event, told lock_event, Figures.effect on_effect, attempt count_attempt, claimed add_claimed_overlap, forget clear_claim, orphaned is_orphaned, over expired, coming acquiring, is_of is_owner_field, reaches is_later, place index, judge checker, is result, changes is_write, told.own metrics, claimed.own section, effected accepted, length elapsed

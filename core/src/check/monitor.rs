@@ -1,4 +1,4 @@
-//! A property's fold: what it keeps, and what it is asked.
+//! The interface shared by the per-property monitors.
 
 use std::hash::Hasher;
 
@@ -6,89 +6,89 @@ use super::properties::{
     available, continuity, exactly_once, fairness, false_success, fencing_monotonic, foreign_release, lost_update,
     mutual_exclusion, no_deadlock, overrun, oversell, progress, stale_write,
 };
-use super::state::Facts;
+use super::state::RunState;
 use super::{Property, Violation};
 use crate::history::{Event, Header};
 use crate::time::Time;
 
-/// What a monitor knows so far.
+/// A monitor's result so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Finding {
-    /// Nothing happened that could break the property.
+pub enum Status {
+    /// Nothing has happened that could violate the property.
     Untested,
-    /// It was put to the test and is not broken.
+    /// The property was exercised and not violated.
     Kept,
-    /// Whether it is broken depends on what did not happen any more.
+    /// The result depends on events after the end of the history.
     Open,
-    /// It is broken.
+    /// The property was violated.
     Broken,
 }
 
-/// The fold of one property.
+/// A state machine that checks one property.
 ///
-/// State is of two kinds: what is needed to judge, bounded and compared, and the evidence, which only readers want.
-pub trait Watch {
-    /// Time goes from `facts.now` to `until` and nothing happens meanwhile; `until` is later.
-    fn elapse(&mut self, _facts: &Facts, _until: Time) {}
+/// Its checking state should be bounded, because searches hash it. Details for reports belong in `Evidence`.
+pub trait PropertyMonitor {
+    /// Advances time from `state.now` to the later time `until`, with no events in between.
+    fn elapse(&mut self, _state: &RunState, _until: Time) {}
 
-    /// `event` happens; `before` is what was so just before it.
-    fn step(&mut self, before: &Facts, event: &Event);
+    /// Processes `event`. `before` is the run state immediately before it.
+    fn step(&mut self, before: &RunState, event: &Event);
 
-    /// What is known now.
-    fn finding(&self) -> Finding;
+    /// Returns the result so far.
+    fn status(&self) -> Status;
 
-    /// The violations so far, by time.
+    /// Returns the violations so far, ordered by start time.
     fn violations(&self) -> Vec<Violation>;
 
-    /// Feeds the judging state into a hasher, in times relative to `facts.now`.
-    fn remember<H: Hasher>(&self, facts: &Facts, hasher: &mut H);
+    /// Hashes the checking state, with times relative to `state.now`.
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H);
 }
 
-/// `Broken`, `Kept` or `Untested`, for the usual monitor.
-pub fn finding(broken: bool, tested: bool) -> Finding {
+/// Returns the status of a monitor that is never undecided.
+pub fn status(broken: bool, tested: bool) -> Status {
     match (broken, tested) {
-        (true, _) => Finding::Broken,
-        (false, true) => Finding::Kept,
-        (false, false) => Finding::Untested,
+        (true, _) => Status::Broken,
+        (false, true) => Status::Kept,
+        (false, false) => Status::Untested,
     }
 }
 
 macro_rules! monitors {
     ($($property:ident => $module:ident),* $(,)?) => {
-        /// The monitor of one property.
+        /// Static dispatch over all monitors.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum Monitor {
             $($property($module::Monitor)),*
         }
 
         impl Monitor {
-            /// The monitor of a property before the first event.
-            pub fn start(property: Property, header: &Header) -> Monitor {
+            /// Creates the monitor for `property`.
+            pub fn new(property: Property, header: &Header) -> Monitor {
                 match property {
-                    $(Property::$property => Monitor::$property($module::Monitor::start(header))),*
+                    $(Property::$property => Monitor::$property($module::Monitor::new(header))),*
                 }
             }
         }
 
-        impl Watch for Monitor {
-            fn elapse(&mut self, facts: &Facts, until: Time) {
-                match self { $(Monitor::$property(monitor) => monitor.elapse(facts, until)),* }
+        impl PropertyMonitor for Monitor {
+            fn elapse(&mut self, state: &RunState, until: Time) {
+                match self { $(Monitor::$property(monitor) => monitor.elapse(state, until)),* }
             }
 
-            fn step(&mut self, before: &Facts, event: &Event) {
+            fn step(&mut self, before: &RunState, event: &Event) {
                 match self { $(Monitor::$property(monitor) => monitor.step(before, event)),* }
             }
 
-            fn finding(&self) -> Finding {
-                match self { $(Monitor::$property(monitor) => monitor.finding()),* }
+            fn status(&self) -> Status {
+                match self { $(Monitor::$property(monitor) => monitor.status()),* }
             }
 
             fn violations(&self) -> Vec<Violation> {
                 match self { $(Monitor::$property(monitor) => monitor.violations()),* }
             }
 
-            fn remember<H: Hasher>(&self, facts: &Facts, hasher: &mut H) {
-                match self { $(Monitor::$property(monitor) => monitor.remember(facts, hasher)),* }
+            fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
+                match self { $(Monitor::$property(monitor) => monitor.hash_state(state, hasher)),* }
             }
         }
     };
@@ -110,3 +110,4 @@ monitors! {
     ExactlyOnce => exactly_once,
     Fairness => fairness,
 }
+//@ Kept Holds, Open Undecided, Broken Violated, broken violated

@@ -48,7 +48,7 @@ impl Report {
 /// Checks every property against `history` and computes its metrics.
 pub fn check(history: &History) -> Report {
     let mut judge = Judge::start(&history.header, Property::ALL);
-    let mut figures = Figures::start(&history.header);
+    let mut figures = Figures::new(&history.header);
     for event in &history.events {
         step(&mut judge, &mut figures, event);
     }
@@ -63,11 +63,11 @@ pub fn check(history: &History) -> Report {
 }
 
 fn step(judge: &mut Judge, figures: &mut Figures, event: &Event) {
-    if event.at > judge.facts().now {
-        figures.elapse(judge.facts(), event.at);
+    if event.at > judge.state().now {
+        figures.elapse(judge.state(), event.at);
         judge.advance(event.at);
     }
-    figures.step(judge.facts(), event);
+    figures.step(judge.state(), event);
     judge.step(event);
 }
 //@ unstruck ineffective_faults, harm corrupting_properties, broken violated, judge checker, figures metrics

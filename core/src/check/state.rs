@@ -1,6 +1,6 @@
-//! The facts that properties share: who is inside, whose lease is on, who waits, which faults are on.
+//! The run state shared by all monitors: critical sections, leases, waiters and active faults.
 //!
-//! A fold over the events, bounded by the numbers of clients, locks and nodes. Properties look at it as it is just before each event.
+//! Its size is bounded by the number of clients, locks and nodes.
 
 use std::hash::{Hash, Hasher};
 
@@ -14,117 +14,104 @@ use crate::history::{
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId};
 
-/// How many of a client's past holds keep their grant, for effects that arrive late.
+/// The number of past acquisitions kept per client, to attribute delayed writes to their grants.
 const REMEMBERED_HOLDS: usize = 4;
 
-/// A client inside its section.
+/// A critical section in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Inside {
-    /// Of which lock.
     pub lock: LockId,
-    /// Which of the client's holds.
+    /// The client's acquisition counter.
     pub hold: u32,
-    /// Alone or with others.
     pub mode: Mode,
-    /// Since when.
     pub since: Time,
-    /// The client's current grant: the latest that it was granted; `None`: it was never granted one.
+    /// The client's most recent grant, if it ever had one.
     pub grant: Option<GrantId>,
 }
 
-/// A client that tries to get a lock.
+/// An acquire in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Waiting {
-    /// Which lock.
     pub lock: LockId,
-    /// Since when.
     pub since: Time,
 }
 
-/// A lease that is on, by the records of the service that decides.
+/// An active lease, as recorded by the lock service.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Lease {
-    /// Which grant.
     pub grant: GrantId,
-    /// Whose.
     pub holder: ClientId,
-    /// Alone or with others.
     pub mode: Mode,
-    /// When it began.
     pub since: Time,
-    /// The first instant at which it is over if nothing else happens; `None`: it does not end by itself.
+    /// The first instant at which the lease is expired, or `None` if it has no TTL.
     pub ends: Option<Time>,
-    /// When its holder crashed, if it has since.
+    /// The time at which the holder crashed, if it did.
     pub holder_died: Option<Time>,
 }
 
-/// One client, as far as judging needs it.
+/// The checker's view of one client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ClientFacts {
-    /// Its sections; more than one only for a client that holds several locks.
+    /// One critical section for each lock that the client believes it holds.
     pub inside: SmallVec<[Inside; 1]>,
-    /// What it waits for.
     pub waiting: Option<Waiting>,
-    /// Whether it stands still.
     pub paused: bool,
-    /// Whether it has crashed, or has done all its steps, and has not started again.
+    /// Whether the client has crashed or finished, and has not restarted.
     pub gone: bool,
-    /// What its last executed command was for.
+    /// The phase of the client's last executed command.
     pub phase: Option<Phase>,
-    /// The last holds and their grants, latest last.
+    /// Recent acquisitions and their grants, oldest first.
     holds: SmallVec<[(u32, LockId, Option<GrantId>); REMEMBERED_HOLDS]>,
 }
 
-/// One lock, as far as judging needs it.
+/// The checker's view of one lock.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct LockFacts {
-    /// The leases that are on, oldest first.
+    /// The active leases, oldest first.
     pub leases: SmallVec<[Lease; 1]>,
-    /// The latest grant of each client, by client.
+    /// Each client's most recent grant, indexed by client id.
     pub latest: SmallVec<[Option<GrantId>; 4]>,
-    /// The latest grant of all.
+    /// The most recent grant to any client.
     pub newest: GrantId,
 }
 
-/// What is so at one instant of a run.
+/// The state of a run at one instant.
 #[derive(Educe, Debug, PartialEq, Eq)]
 #[educe(Clone)]
-pub struct Facts {
-    /// True time.
+pub struct RunState {
+    /// The current time, unaffected by clock faults.
     pub now: Time,
-    /// How many events have happened.
+    /// The number of events processed.
     pub seen: usize,
-    /// Whether the lock promises that sections exclude each other; false: there is no lock.
+    /// Whether the lock guarantees mutual exclusion. False if the run has no lock.
     pub exclusion: bool,
-    /// The bound for progress and availability.
+    /// The time limit for the `progress` and `available` properties.
     pub within: Span,
     /// The clients, by id.
     pub clients: Vec<ClientFacts>,
     /// The locks, by id.
     pub locks: Vec<LockFacts>,
-    /// The faults that are on, and when the last one ended.
     pub troubles: Troubles,
-    /// Why the run is over, once it is.
+    /// The reason that the run ended, once it has.
     pub ended: Option<EndReason>,
 }
 
-impl Facts {
-    /// What is so before the first event.
-    pub fn start(header: &Header) -> Facts {
+impl RunState {
+    pub fn new(header: &Header) -> RunState {
         let lock = LockFacts { latest: smallvec![None; header.clients.len()], ..LockFacts::default() };
-        Facts {
+        RunState {
             now: Time::START,
             seen: 0,
             exclusion: header.promises.exclusion,
             within: header.within,
             clients: vec![ClientFacts::default(); header.clients.len()],
             locks: vec![lock; header.locks.len()],
-            troubles: Troubles::start(header),
+            troubles: Troubles::new(header),
             ended: None,
         }
     }
 
-    /// Takes in one event.
+    /// Applies one event.
     pub fn step(&mut self, event: &Event) {
         self.now = self.now.max(event.at);
         self.seen += 1;
@@ -143,39 +130,35 @@ impl Facts {
         }
     }
 
-    /// A client's facts; `None` for an id that the header does not know.
     pub fn client(&self, client: ClientId) -> Option<&ClientFacts> {
         self.clients.get(usize::from(client.0))
     }
 
-    /// A lock's facts; `None` for an id that the header does not know.
     pub fn lock(&self, lock: LockId) -> Option<&LockFacts> {
         self.locks.get(usize::from(lock.0))
     }
 
-    /// All clients with their ids.
     pub fn each_client(&self) -> impl Iterator<Item = (ClientId, &ClientFacts)> {
         (0..).map(ClientId).zip(&self.clients)
     }
 
-    /// All locks with their ids.
     pub fn each_lock(&self) -> impl Iterator<Item = (LockId, &LockFacts)> {
         (0..).map(LockId).zip(&self.locks)
     }
 
-    /// A client's own lease of a lock that is on now; the one that ends last, if there are several.
+    /// Returns the client's valid lease on `lock`. If there are several, returns the last to expire.
     pub fn own_lease(&self, client: ClientId, lock: LockId) -> Option<&Lease> {
         let leases = &self.lock(lock)?.leases;
         let own = |lease: &&Lease| lease.holder == client && lease.ends.is_none_or(|ends| ends > self.now);
         leases.iter().filter(own).max_by_key(|lease| lease.ends.unwrap_or(Time::NEVER))
     }
 
-    /// The client's section of a lock, if it is inside.
+    /// Returns the client's critical section for `lock`, if it is in one.
     pub fn section(&self, client: ClientId, lock: LockId) -> Option<&Inside> {
         self.client(client)?.inside.iter().find(|inside| inside.lock == lock)
     }
 
-    /// The clients that wait for a lock and could take it if they got it: neither paused nor gone.
+    /// Returns the running (not paused or crashed) clients that are waiting for `lock`.
     pub fn waiters(&self, lock: LockId) -> impl Iterator<Item = (ClientId, Waiting)> + '_ {
         self.each_client().filter(|(_, client)| !client.paused).filter_map(move |(id, client)| {
             let waiting = client.waiting.filter(|waiting| waiting.lock == lock)?;
@@ -183,24 +166,25 @@ impl Facts {
         })
     }
 
-    /// Whether anyone is inside a section of a lock.
+    /// Returns whether any client is in the critical section of `lock`.
     pub fn anyone_inside(&self, lock: LockId) -> bool {
         self.clients.iter().any(|client| client.inside.iter().any(|inside| inside.lock == lock))
     }
 
-    /// Whether nobody is inside a lock while somebody waits for it.
+    /// Returns whether a client is waiting for `lock` while its critical section is empty.
     pub fn is_wanted(&self, lock: LockId) -> bool {
         !self.anyone_inside(lock) && self.waiters(lock).next().is_some()
     }
 
-    /// Whether that is so, and nobody of them is about to be told that he has it.
+    /// Like [`Self::is_vacant_with_waiters`], but false if a waiter has been granted the lock and is awaiting the
+    /// reply.
     pub fn idle(&self, lock: LockId) -> bool {
-        // The lease of a process that has died keeps out the one that is started in its place.
+        // A restarted client cannot use the lease from before its crash.
         let is_told_soon = |client| self.own_lease(client, lock).is_some_and(|lease| lease.holder_died.is_none());
         self.is_wanted(lock) && !self.waiters(lock).any(|(client, _)| is_told_soon(client))
     }
 
-    /// The lock and grant of a client's hold, for judging an effect; `None` outside any hold.
+    /// Returns the lock and grant of the client's acquisition number `hold`, if it is current or recent.
     pub fn hold(&self, client: ClientId, hold: u32) -> Option<(LockId, Option<GrantId>)> {
         let client = self.client(client)?;
         let current = client.inside.iter().find(|inside| inside.hold == hold).map(|inside| (inside.lock, inside.grant));
@@ -208,19 +192,19 @@ impl Facts {
         current.or_else(past)
     }
 
-    /// Feeds what is so into a hasher, in times relative to `now`.
-    pub fn remember<H: Hasher>(&self, now: Time, hasher: &mut H) {
+    /// Hashes the state, with times relative to `now`.
+    pub fn hash_state<H: Hasher>(&self, now: Time, hasher: &mut H) {
         for client in &self.clients {
             (client.paused, client.gone, client.phase).hash(hasher);
             client.waiting.map(|waiting| (waiting.lock, self.earlier_waits(waiting))).hash(hasher);
-            // What a client that is gone has asked for may still arrive.
+            // A write from the last acquisition may still be in flight.
             client.holds.last().map(|(_, lock, grant)| (*lock, grant.map(|grant| self.age(*lock, grant)))).hash(hasher);
             for inside in &client.inside {
                 (inside.lock, inside.mode, inside.grant.map(|grant| self.age(inside.lock, grant))).hash(hasher);
             }
         }
         for (id, lock) in self.each_lock() {
-            // Whoever enters without a lease does so by the last one that he had.
+            // A client that enters without a lease is attributed to its most recent grant.
             let latest = lock.latest.iter();
             latest.for_each(|grant| grant.map(|grant| lock.newest.0 - grant.0).hash(hasher));
             lock.leases.len().hash(hasher);
@@ -228,26 +212,26 @@ impl Facts {
                 let left = lease.ends.map(|ends| ends.since(now));
                 (lock.newest.0 - lease.grant.0, lease.holder, lease.mode, left, lease.holder_died.is_some())
                     .hash(hasher);
-                // Asked about a lease that has no end of its own, once something else ends it.
+                // The deadlock monitor reads this when a lease without a TTL is lost.
                 (lease.ends.is_none() && self.is_unheard(id, lease)).hash(hasher);
             }
         }
-        self.troubles.remember(hasher);
+        self.troubles.hash_state(hasher);
     }
 
-    /// How many grants of the lock are newer.
+    /// Returns the number of grants of `lock` that are newer than `grant`.
     pub fn age(&self, lock: LockId, grant: GrantId) -> u32 {
-        self.lock(lock).map_or(0, |facts| facts.newest.0.saturating_sub(grant.0))
+        self.lock(lock).map_or(0, |state| state.newest.0.saturating_sub(grant.0))
     }
 
-    /// Whether the holder of a lease asked for it, and has neither been told of it nor asked again.
+    /// Returns whether the holder is still waiting for the reply to the acquire that created `lease`.
     pub fn is_unheard(&self, lock: LockId, lease: &Lease) -> bool {
         let waiting = self.client(lease.holder).and_then(|client| client.waiting);
         self.section(lease.holder, lock).is_none()
             && waiting.is_some_and(|waiting| waiting.lock == lock && waiting.since <= lease.since)
     }
 
-    /// How many clients have waited longer: of the instants at which waits began, only the order matters.
+    /// Returns the number of clients that have waited longer. Only this order matters, not the start times.
     fn earlier_waits(&self, than: Waiting) -> usize {
         let waits = self.clients.iter().filter_map(|client| client.waiting);
         waits.filter(|waiting| waiting.since < than.since).count()
@@ -283,24 +267,24 @@ impl Facts {
 
     fn grant_event(&mut self, lock: LockId, event: &GrantEvent) {
         let now = self.now;
-        let Some(facts) = self.locks.get_mut(usize::from(lock.0)) else { return };
+        let Some(state) = self.locks.get_mut(usize::from(lock.0)) else { return };
         match event {
             GrantEvent::Granted { grant, holder, mode, ends } => {
                 let (grant, holder, mode, ends) = (*grant, *holder, *mode, *ends);
-                facts.leases.push(Lease { grant, holder, mode, since: now, ends, holder_died: None });
-                facts.newest = facts.newest.max(grant);
+                state.leases.push(Lease { grant, holder, mode, since: now, ends, holder_died: None });
+                state.newest = state.newest.max(grant);
                 let Some(client) = self.clients.get_mut(usize::from(holder.0)) else { return };
-                facts.latest[usize::from(holder.0)] = Some(grant);
+                state.latest[usize::from(holder.0)] = Some(grant);
                 for inside in client.inside.iter_mut().filter(|inside| inside.lock == lock) {
                     inside.grant = Some(grant);
                 }
             }
             GrantEvent::Moved { grant, ends, .. } => {
-                for lease in facts.leases.iter_mut().filter(|lease| lease.grant == *grant) {
+                for lease in state.leases.iter_mut().filter(|lease| lease.grant == *grant) {
                     lease.ends = *ends;
                 }
             }
-            GrantEvent::Ended { grant, .. } => facts.leases.retain(|lease| lease.grant != *grant),
+            GrantEvent::Ended { grant, .. } => state.leases.retain(|lease| lease.grant != *grant),
         }
     }
 
@@ -312,25 +296,25 @@ impl Facts {
         else {
             return;
         };
-        let Some(facts) = self.clients.get_mut(usize::from(client.0)) else { return };
-        facts.paused = matches!(fault, FaultEvent::Paused { .. });
+        let Some(state) = self.clients.get_mut(usize::from(client.0)) else { return };
+        state.paused = matches!(fault, FaultEvent::Paused { .. });
         match fault {
             FaultEvent::Crashed { .. } => {
-                facts.gone = true;
-                facts.waiting = None;
-                facts.leave(|_| true);
+                state.gone = true;
+                state.waiting = None;
+                state.leave(|_| true);
                 let now = self.now;
                 let leases = self.locks.iter_mut().flat_map(|lock| &mut lock.leases);
                 leases.filter(|lease| lease.holder == *client).for_each(|lease| lease.holder_died = Some(now));
             }
-            FaultEvent::Restarted { .. } => facts.gone = false,
+            FaultEvent::Restarted { .. } => state.gone = false,
             _ => {}
         }
     }
 }
 
 impl ClientFacts {
-    /// Whether it has ever been inside a section.
+    /// Returns whether the client has ever entered a critical section.
     pub fn has_been_inside(&self) -> bool {
         !self.inside.is_empty() || !self.holds.is_empty()
     }
@@ -344,3 +328,4 @@ impl ClientFacts {
         self.holds.drain(..surplus);
     }
 }
+//@ REMEMBERED_HOLDS MAX_PAST_HOLDS, Inside CriticalSection, ClientFacts.inside sections, inside section, ClientFacts ClientState, LockFacts LockState, Lease.ends expires_at, holder_died holder_crashed_at, gone exited, holds past_holds, seen event_count, within wait_limit, troubles faults, ended end_reason, each_client iter_clients, each_lock iter_locks, own_lease valid_lease, own is_valid, anyone_inside is_occupied, is_wanted is_vacant_with_waiters, idle is_idle, is_told_soon is_granted, is_unheard is_reply_pending, earlier_waits queue_position, than wait, has_been_inside has_entered, which predicate, left remaining, why reason, client_event on_client_event, grant_event on_grant_event, fault_event on_fault_event

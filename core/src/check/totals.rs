@@ -1,37 +1,37 @@
-//! The figures of a run, each with a name.
+//! The named metrics of a run (`totals` in TOML and JSON).
 
 use super::UnknownName;
 use crate::i18n::{Language, Localize, Text};
 use crate::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-/// A figure of a run.
+/// The value of a metric.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Amount {
-    /// A length of time.
+    /// A duration.
     Span(Span),
-    /// A number of things.
+    /// A count.
     Count(u64),
-    /// Stretches of time, each with its first instant and the first instant after it; [`Time::NEVER`]: without end.
+    /// A list of time intervals.
     Intervals(Vec<Interval>),
-    /// So many of one thing for so many of another; nothing divided by nothing stays as it is.
+    /// A ratio of two counts.
     Ratio(Ratio),
 }
 
-/// A stretch of time: its first instant, and the first instant after it ([`Time::NEVER`]: it has no end).
+/// A half-open interval `[start, end)`. The end is [`Time::NEVER`] if it is unbounded.
 pub type Interval = (Time, Time);
 
-/// A ratio of two numbers, kept as the two numbers.
+/// An exact, unreduced ratio.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ratio {
-    /// What is divided.
+    /// The numerator.
     pub of: u64,
-    /// By what.
+    /// The denominator, which may be zero.
     pub by: u64,
 }
 
 impl Amount {
-    /// Whether it is nothing: no time, none, no stretch.
+    /// Returns whether the value is zero or empty.
     pub fn is_zero(&self) -> bool {
         match self {
             Amount::Span(span) => *span == Span::ZERO,
@@ -42,7 +42,7 @@ impl Amount {
     }
 }
 
-/// Worded for a reader: `2 s`, `3`, `[5s, 8s)`, `2.5`.
+/// Formats as `2 s`, `3`, `[5s, 8s)` or `2.5`.
 impl Localize for Amount {
     fn localize(&self, language: Language) -> String {
         match self {
@@ -96,25 +96,25 @@ impl From<Ratio> for Amount {
     }
 }
 
-/// A figure's name, and what it means in one line.
+/// The name and one-line definition of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TotalInfo {
     /// The canonical name.
     pub name: &'static str,
-    /// What it means, in English.
+    /// The English definition.
     pub en: &'static str,
-    /// What it means, in Chinese.
+    /// The Chinese definition.
     pub zh: &'static str,
 }
 
 impl TotalInfo {
-    /// The figure of a name, or of another name that the cases use for it.
+    /// Looks up a metric by name or alias.
     pub fn find(name: &str) -> Option<&'static TotalInfo> {
         let name = canonical(name);
         TOTALS.iter().find(|total| total.name == name)
     }
 
-    /// What it means.
+    /// Returns the definition.
     pub fn meaning(&self) -> Text {
         Text::new(self.en, self.zh)
     }
@@ -122,17 +122,18 @@ impl TotalInfo {
 
 macro_rules! totals {
     ($($name:ident: $type:ty, $en:literal, $zh:literal;)*) => {
-        /// The figures of a run. A property that has a figure is broken exactly when it is judged and the figure is above zero.
+        /// The metrics of a run. If a property applies and has a metric, it is violated exactly when that metric is
+        /// nonzero.
         #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
         pub struct Totals {
             $(#[doc = $en] pub $name: $type,)*
         }
 
-        /// Every figure, in the order in which they are listed.
+        /// All metrics, in display order.
         pub const TOTALS: &[TotalInfo] = &[$(TotalInfo { name: stringify!($name), en: $en, zh: $zh }),*];
 
         impl Totals {
-            /// A figure by its name, or by another name that the cases use for it (`overlap_conflicting`, `orphans`).
+            /// Returns a metric by name or alias (`overlap_conflicting`, `orphans`), or an error if there is none.
             pub fn by_name(&self, name: &str) -> Result<Amount, UnknownName> {
                 match canonical(name) {
                     $(stringify!($name) => Ok(self.$name.clone().into()),)*
@@ -144,42 +145,42 @@ macro_rules! totals {
 }
 
 totals! {
-    overlap: Span, "Time in which sections that exclude each other overlapped, summed over all pairs of clients.", "互斥的临界区重叠的时间，按客户端两两相加。";
-    lease_overlap: Span, "Time in which leases that exclude each other were granted at once, summed over all pairs.", "互斥的租约同时有效的时间，两两相加。";
-    claimed_overlap: Span, "Time in which two clients inside at once both still counted on their leases, by what they were told.", "两个客户端同时处于临界区、且都认为自己的租约仍有效的时间。";
-    overrun: Span, "Time inside sections without a lease of one's own, such as after it has ended.", "处于临界区、自己却没有租约的时间，比如租约到期之后。";
-    stale_writes: u64, "Changes that the resource accepted from an old grant after a request of a newer one.", "资源在处理过后来持锁者的请求之后，又接受的先前持锁者的写入次数。";
-    rejected_writes: u64, "Changes that the resource's guard refused.", "被资源的防护拒绝的写入次数。";
-    false_conflicts: u64, "Changes that were refused as a conflict although nothing had changed since they were read.", "读取之后并没有任何改动、却被当作冲突拒绝的写入次数。";
-    lost_updates: u64, "Accepted updates that are not part of the final value.", "已被接受、但没有保留在最终值里的更新次数。";
-    foreign_releases: u64, "Grants removed by somebody else than their holder.", "锁被持有者以外的人删除的次数。";
-    foreign_renewals: u64, "Grants whose end was moved by somebody else than their holder.", "锁的到期时间被持有者以外的人改动的次数。";
-    false_success: u64, "Times a caller was told \"acquired\" or \"extended\" without a lease.", "没有租约却被告知加锁或续期成功的次数。";
-    false_failure: u64, "Times a caller was told of failure although it held the lock, or the lock was free.", "明明持有锁或锁空闲、却被告知失败的次数。";
-    resurrections: u64, "Leases that began again within one hold after a gap.", "在一次持有期间中断后又恢复的租约数。";
-    orphan: Vec<Interval>, "Stretches in which a lease was on and its holder neither inside nor on the way in.", "租约有效、但持有者不在临界区也不在加锁途中的时段。";
-    idle: Vec<Interval>, "Stretches in which nobody was inside while somebody waited, though the lock may have been taken.", "有客户端在等待、却没有人在临界区内的时段；锁本身可能仍被占着。";
-    idle_time: Span, "Time in which nobody was inside while somebody waited, though the lock may have been taken.", "有客户端在等待、却没有人在临界区内的总时间；锁本身可能仍被占着。";
-    grants: u64, "Times somebody was told \"acquired\".", "被告知加锁成功的次数。";
-    attempts: u64, "Tries to acquire that were sent; without a lock, tries to change the resource.", "发出的加锁尝试次数；没有锁时，为尝试修改资源的次数。";
-    winners: u64, "Clients whose last run was done in the end.", "最终完成工作的客户端数。";
-    failures: u64, "Clients whose last run was given up.", "最终放弃的客户端数。";
-    runs: u64, "Times a job took effect.", "任务生效的次数。";
-    missed_runs: u64, "Runs of a job that somebody began and that took effect for nobody.", "有人开始、却始终没有任何人完成的任务执行次数。";
-    oversold: u64, "How much more was sold than there was.", "超卖的数量。";
-    renewals: u64, "Renewals that took effect at the service.", "在服务端生效的续期次数。";
-    failed_renewals: u64, "Renewals that failed, as far as their client knows.", "客户端得知失败的续期次数。";
-    hold_count: u64, "The re-entry count that the service's records show at the end.", "结束时服务端记录中的重入计数。";
-    hold_time: Span, "Time inside sections, summed over all clients.", "所有客户端处于临界区的时间之和。";
-    longest_hold: Span, "The longest section.", "最长的一次持有。";
-    wait_time: Span, "Time spent trying to acquire, summed over all clients.", "所有客户端等待加锁的时间之和。";
-    longest_wait: Span, "The longest wait for the lock.", "最长的一次等待。";
-    most_overtaken: u64, "The most often that one waiter was overtaken in one wait.", "单次等待中被插队的最多次数。";
-    commands: u64, "Commands that clients sent to servers.", "客户端发往服务器的命令数。";
-    messages_per_acquisition: Ratio, "Messages for the lock, requests and replies, for each time it was acquired.", "平均每次加锁所需的消息数（请求与回复）。";
+    overlap: Span, "Overlap between conflicting critical sections, summed over client pairs.", "互斥的临界区重叠的时间，按客户端两两累加。";
+    lease_overlap: Span, "Overlap between conflicting leases, summed over pairs.", "互斥的租约同时有效的时间，两两累加。";
+    claimed_overlap: Span, "Critical section overlap while both clients considered their leases valid.", "两个客户端同时处于临界区、且都认为自己的租约仍有效的时间。";
+    overrun: Span, "Time spent in the critical section without a valid lease.", "在没有有效租约的情况下处于临界区的时间。";
+    stale_writes: u64, "Writes accepted from an earlier holder after a newer holder's request.", "资源处理过新持有者的请求后，仍接受旧持有者写入的次数。";
+    rejected_writes: u64, "Writes rejected by the resource's guard.", "被资源的防护机制拒绝的写入次数。";
+    false_conflicts: u64, "Writes rejected as conflicts although the value was unchanged since the read.", "读取后值未改变、却被当作冲突拒绝的写入次数。";
+    lost_updates: u64, "Accepted updates missing from the final value.", "已被接受、但未保留在最终值中的更新次数。";
+    foreign_releases: u64, "Locks deleted by a non-holder.", "锁被非持有者删除的次数。";
+    foreign_renewals: u64, "Lease expiry times changed by a non-holder.", "租约的到期时间被非持有者修改的次数。";
+    false_success: u64, "Acquires and renewals that reported success without a valid lease.", "没有有效租约，获取或续期却返回成功的次数。";
+    false_failure: u64, "Operations that reported failure although the caller held the lock or it was free.", "调用方持有锁或锁空闲，操作却返回失败的次数。";
+    resurrections: u64, "Leases that lapsed and resumed within one critical section.", "在同一次临界区内中断后又恢复的租约数。";
+    orphan: Vec<Interval>, "Intervals in which a lease was valid but its holder was neither using nor acquiring it.", "租约有效、但持有者既不在临界区也不在获取锁的时段。";
+    idle: Vec<Interval>, "Intervals with a waiting client and an empty critical section, even if the lock was held.", "有客户端等待而临界区为空的时段；锁可能仍被占用。";
+    idle_time: Span, "Time with a waiting client and an empty critical section, even if the lock was held.", "有客户端等待而临界区为空的总时间；锁可能仍被占用。";
+    grants: u64, "Acquires that reported success.", "获取锁返回成功的次数。";
+    attempts: u64, "Acquire attempts sent, or write attempts if there is no lock.", "尝试获取锁的次数；没有锁时为尝试写入的次数。";
+    winners: u64, "Clients that completed their last run.", "完成了最后一次工作的客户端数。";
+    failures: u64, "Clients that gave up or crashed in their last run.", "在最后一次工作中放弃或崩溃的客户端数。";
+    runs: u64, "Job executions that took effect.", "任务生效的次数。";
+    missed_runs: u64, "Scheduled job runs that started but never took effect.", "已开始但始终未生效的任务调度次数。";
+    oversold: u64, "Items sold beyond the initial stock.", "超卖的数量。";
+    renewals: u64, "Renewals applied by the lock service.", "在服务端生效的续期次数。";
+    failed_renewals: u64, "Renewals that reported failure to the client.", "向客户端返回失败的续期次数。";
+    hold_count: u64, "Reentrancy count stored on the server at the end of the run.", "运行结束时服务端记录的重入计数。";
+    hold_time: Span, "Time spent in the critical section, summed over clients.", "所有客户端处于临界区的时间之和。";
+    longest_hold: Span, "Duration of the longest critical section.", "单次处于临界区的最长时间。";
+    wait_time: Span, "Time spent waiting for the lock, summed over clients.", "所有客户端等待锁的时间之和。";
+    longest_wait: Span, "Duration of the longest wait for the lock.", "单次等待锁的最长时间。";
+    most_overtaken: u64, "Maximum number of times a client was overtaken in one wait.", "单次等待中被插队的最多次数。";
+    commands: u64, "Commands sent from clients to servers.", "客户端发往服务器的命令数。";
+    messages_per_acquisition: Ratio, "Lock requests and replies per successful acquire.", "平均每次成功获取锁所需的消息数（请求与回复）。";
 }
 
-/// The figures that tell what went wrong, or what stopped it.
+/// Metrics that measure violations, or the guards that prevented them.
 const OF_SAFETY: [&str; 15] = [
     "overlap",
     "lease_overlap",
@@ -198,25 +199,24 @@ const OF_SAFETY: [&str; 15] = [
     "orphan",
 ];
 
-/// The figures that an operator watches.
+/// Metrics that measure performance and load.
 const OF_OPERATION: [&str; 6] =
     ["hold_time", "wait_time", "idle_time", "failed_renewals", "commands", "messages_per_acquisition"];
 
 impl Totals {
-    /// The figures that a reader should see: what went wrong and by how much, then what an operator watches; none that is nothing.
+    /// Returns the nonzero safety metrics followed by the nonzero operational metrics.
     pub fn telling(&self) -> Vec<(&'static TotalInfo, Amount)> {
         let mut figures = self.of_safety();
         figures.extend(self.above_zero(&OF_OPERATION));
         figures
     }
 
-    /// The figures that tell what went wrong, or what stopped it; none that is nothing.
+    /// Returns the nonzero safety metrics.
     pub fn of_safety(&self) -> Vec<(&'static TotalInfo, Amount)> {
         self.above_zero(&OF_SAFETY)
     }
 
     fn above_zero(&self, names: &[&str]) -> Vec<(&'static TotalInfo, Amount)> {
-        // A ratio to nothing says nothing.
         let is_undefined = |amount: &Amount| matches!(amount, Amount::Ratio(Ratio { by: 0, .. }));
         let infos = names.iter().filter_map(|name| TOTALS.iter().find(|info| info.name == *name));
         infos
@@ -233,3 +233,4 @@ fn canonical(name: &str) -> &str {
         name => name,
     }
 }
+//@ Ratio.of numerator, Ratio.by denominator, of numerator, by denominator, meaning description, OF_SAFETY SAFETY_METRICS, OF_OPERATION OPERATIONAL_METRICS, telling notable_metrics, of_safety safety_metrics, above_zero nonzero, figures metrics, each formatted

@@ -1,25 +1,26 @@
-//! Waiting too long for a lock: what the properties that bound a wait have in common.
+//! Wait time limits, shared by the `progress` and `available` monitors.
 
 use std::hash::{Hash, Hasher};
 
 use super::evidence::Evidence;
-use super::monitor::Finding;
-use super::state::Facts;
+use super::monitor::Status;
+use super::state::RunState;
 use super::{Property, Violation};
 use crate::history::{EndReason, Header};
 use crate::time::Time;
 use crate::wire::LockId;
 
-/// A lock and the instant since when it is wanted in vain, as the property that is judged counts.
+/// A lock that clients are failing to acquire, and the time at which that began.
 pub type Stretch = (LockId, Time);
 
-/// Since when each lock is wanted in vain, and whether that was too long.
+/// Tracks stalls and checks them against the time limit in the history header.
 ///
-/// A wait that reaches the header's bound breaks the property, and so does any wait in a run that goes quiet: nothing will ever happen. A run that is cut during a wait leaves it open.
+/// A stall is a violation if it reaches the limit, or if the run becomes quiescent (no further event is possible). If
+/// the run is cut short during a stall, the result is undecided.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Patience {
     property: Property,
-    promised: bool,
+    applies: bool,
     tested: bool,
     since: Vec<Option<Time>>,
     broken: bool,
@@ -28,11 +29,10 @@ pub struct Patience {
 }
 
 impl Patience {
-    /// Before the first event.
     pub fn new(property: Property, header: &Header) -> Patience {
         Patience {
             property,
-            promised: header.promises.exclusion,
+            applies: header.promises.exclusion,
             tested: false,
             since: vec![None; header.locks.len()],
             broken: false,
@@ -41,76 +41,75 @@ impl Patience {
         }
     }
 
-    /// The property has been put to the test.
+    /// Records that the property was exercised.
     pub fn test(&mut self) {
         self.tested = true;
     }
 
-    /// A lock is wanted in vain, from now on or from earlier.
+    /// Starts a stall on `lock`, unless one is in progress.
     pub fn begin(&mut self, lock: LockId, now: Time) {
         if let Some(since) = self.since.get_mut(usize::from(lock.0)) {
             since.get_or_insert(now);
         }
     }
 
-    /// Nobody wants a lock in vain any more.
+    /// Ends the stall on `lock`.
     pub fn end(&mut self, lock: LockId) {
         if let Some(since) = self.since.get_mut(usize::from(lock.0)) {
             *since = None;
         }
     }
 
-    /// The locks that are wanted in vain, and since when.
+    /// Returns the stalls in progress.
     pub fn stretches(&self) -> impl Iterator<Item = Stretch> {
         (0..).map(LockId).zip(&self.since).filter_map(|(lock, since)| Some((lock, (*since)?)))
     }
 
-    /// Time goes on to `until` while these stretches last.
-    pub fn elapse(&mut self, facts: &Facts, stretches: Vec<Stretch>, until: Time) {
+    /// Advances time to `until` and records each of `stalls` that reaches the limit.
+    pub fn elapse(&mut self, state: &RunState, stretches: Vec<Stretch>, until: Time) {
         for (lock, from) in stretches {
-            if until >= from + facts.within {
-                self.found(facts, lock, from, until);
+            if until >= from + state.within {
+                self.found(state, lock, from, until);
             }
         }
     }
 
-    /// The run ends during these stretches.
-    pub fn conclude(&mut self, facts: &Facts, stretches: Vec<Stretch>, why: EndReason) {
+    /// Handles the end of the run, with `stalls` still in progress.
+    pub fn conclude(&mut self, state: &RunState, stretches: Vec<Stretch>, why: EndReason) {
         self.cut = !stretches.is_empty();
         if why == EndReason::Quiet {
             for (lock, from) in stretches {
-                self.found(facts, lock, from, Time::NEVER);
+                self.found(state, lock, from, Time::NEVER);
             }
         }
     }
 
-    fn found(&mut self, facts: &Facts, lock: LockId, from: Time, until: Time) {
+    fn found(&mut self, state: &RunState, lock: LockId, from: Time, until: Time) {
         self.broken = true;
-        let waiters = facts.waiters(lock).map(|(client, _)| client).collect();
-        let violation = Violation::at(self.property, from, facts.seen.saturating_sub(1), waiters).of_lock(lock);
+        let waiters = state.waiters(lock).map(|(client, _)| client).collect();
+        let violation = Violation::at(self.property, from, state.seen.saturating_sub(1), waiters).of_lock(lock);
         self.evidence.extend(Violation { until, ..violation });
     }
 
-    /// What is known now.
-    pub fn finding(&self) -> Finding {
-        match (self.promised && self.tested, self.broken, self.cut) {
-            (false, ..) => Finding::Untested,
-            (true, true, _) => Finding::Broken,
-            (true, false, true) => Finding::Open,
-            (true, false, false) => Finding::Kept,
+    pub fn status(&self) -> Status {
+        match (self.applies && self.tested, self.broken, self.cut) {
+            (false, ..) => Status::Untested,
+            (true, true, _) => Status::Broken,
+            (true, false, true) => Status::Open,
+            (true, false, false) => Status::Kept,
         }
     }
 
-    /// The violations so far, by time.
     pub fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    /// Feeds what is known, and how long these stretches have lasted, into a hasher.
-    pub fn remember<H: Hasher>(&self, facts: &Facts, stretches: impl Iterator<Item = Stretch>, hasher: &mut H) {
+    /// Hashes the status and the duration of each stall.
+    pub fn hash_state<H: Hasher>(&self, state: &RunState, stretches: impl Iterator<Item = Stretch>, hasher: &mut H) {
         (self.tested, self.broken, self.cut).hash(hasher);
         for (lock, from) in stretches {
-            (lock, facts.now.since(from).min(facts.within)).hash(hasher);
+            (lock, state.now.since(from).min(state.within)).hash(hasher);
         }
     }
 }
+//@ Stretch Stall, stretches stalls, Patience WaitBound, broken violated, cut truncated, test mark_tested, conclude finish, found record_violation, why reason

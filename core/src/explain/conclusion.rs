@@ -1,64 +1,64 @@
-//! What it comes to: the last sentences of a story.
+//! The closing sentences of an explanation.
 
 use super::names;
 use super::scope::Scope;
-use crate::check::state::Facts;
+use crate::check::state::RunState;
 use crate::check::{Property, Totals, Verdict, Violation};
 use crate::history::{ClientEvent, Event, Header, History, LockEvent, Refusal, What};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
 
-/// One sentence for each broken property that the story so far has not told in full; one in all where nothing broke.
+/// Returns a summary of each violation that the narrative has not fully covered, or of the run if it has no violations.
 ///
-/// `facts` are those at the end of the run.
+/// `state` is the state at the end of the run.
 pub fn of(
     history: &History,
     verdicts: &[(Property, Verdict)],
     scope: &Scope,
     totals: &Totals,
-    facts: &Facts,
+    state: &RunState,
 ) -> Vec<Text> {
     if scope.firsts.is_empty() {
         let first = [unbroken(&history.header, verdicts, totals)];
-        return first.into_iter().chain(left_over(totals)).chain(left_waiting(&history.header, facts)).collect();
+        return first.into_iter().chain(left_over(totals)).chain(left_waiting(&history.header, state)).collect();
     }
     Property::ALL
         .into_iter()
         .filter_map(|property| scope.firsts.iter().find(|violation| violation.property == property))
-        .filter_map(|violation| sentence(history, verdicts, scope, violation, totals, facts))
+        .filter_map(|violation| sentence(history, verdicts, scope, violation, totals, state))
         .collect()
 }
 
-/// A lock that stays taken for longer than this although nobody is inside is more than a message on its way.
+/// Orphaned locks and waits up to this duration are treated as normal latency.
 const LONG: Span = Span::from_secs(1);
 
-/// What a run in which nothing broke leaves behind all the same: a lock that is taken, and of use to nobody.
+/// Describes the longest period in which the lock was held but unused.
 fn left_over(totals: &Totals) -> Option<Text> {
-    // Of several that are as long, the first: somebody may have waited for its end.
+    // On a tie, prefer the earliest period: it is the most likely to have blocked a client.
     let (from, until) = totals.orphan.iter().rev().copied().max_by_key(|(from, until)| until.since(*from))?;
     (until.since(from) > LONG).then(|| {
         tr!(
-            "However, nobody was inside from {from} to {until}, and the lock stayed taken all that time.",
-            "不过，从 {from}到 {until}临界区里没有人，锁却一直被占着。",
+            "However, the lock remained held from {from} to {until} while its holder was not using it.",
+            "不过，从 {from}到 {until}，锁一直被占用，而持有者并未使用它。",
             from,
             until
         )
     })
 }
 
-/// Whether the first client of a violation stands still at the end.
-fn stands_still(facts: &Facts, violation: &Violation) -> bool {
-    violation.clients.first().and_then(|client| facts.client(*client)).is_some_and(|client| client.paused)
+/// Returns whether the violation's first client is still paused.
+fn stands_still(state: &RunState, violation: &Violation) -> bool {
+    violation.clients.first().and_then(|client| state.client(*client)).is_some_and(|client| client.paused)
 }
 
-/// Who still waits for a lock at the end of a run that was cut.
-fn left_waiting(header: &Header, facts: &Facts) -> Option<Text> {
-    let (who, waiting) = facts.each_client().find_map(|(who, client)| Some((who, client.waiting?)))?;
-    (facts.now.since(waiting.since) > LONG).then(|| {
+/// Describes a client that was still waiting when the run ended.
+fn left_waiting(header: &Header, state: &RunState) -> Option<Text> {
+    let (who, waiting) = state.each_client().find_map(|(who, client)| Some((who, client.waiting?)))?;
+    (state.now.since(waiting.since) > LONG).then(|| {
         tr!(
-            "However, {who} asked for the lock from {since} on, and had not got it when the run ended.",
-            "不过，{who} 从 {since}起等待加锁，直到运行结束也没有得到。",
+            "{who} started waiting for the lock at {since} and had not acquired it when the run ended.",
+            "{who} 从 {since}起等待锁，直到运行结束仍未获取到。",
             who = names::client(header, who),
             since = waiting.since
         )
@@ -71,7 +71,7 @@ fn sentence(
     scope: &Scope,
     violation: &Violation,
     totals: &Totals,
-    facts: &Facts,
+    state: &RunState,
 ) -> Option<Text> {
     let header = &history.header;
     let who = names::clients(header, &violation.clients);
@@ -81,105 +81,109 @@ fn sentence(
     Some(match violation.property {
         Property::MutualExclusion => overlaps(header, scope, totals),
         Property::NoOverrun => overrun(header, verdicts, violation, totals),
-        // Told where the write was accepted; what is left is why the release did not help.
+        // The narrative covers the write itself.
         Property::NoStaleWrite => return careful_release(history, violation),
-        // Told where the first write was accepted that left one out.
+        // The narrative covers the first lost update.
         Property::NoLostUpdate => return more_lost(header, verdicts),
-        // Told where the grant was removed.
+        // Fully covered by the narrative.
         Property::NoForeignRelease => return None,
         Property::NoFalseSuccess => tr!(
-            "So {first} was told of a success at {from} that was none.",
-            "结果，{first} 在 {from}得到的“成功”并不是真的成功。",
+            "The success reported to {first} at {from} was false: it had no valid lease.",
+            "{first} 在 {from}得到的是虚假成功：它当时没有有效的租约。",
             first,
             from = violation.from
         ),
         Property::Continuity => tr!(
-            "{first}'s lease had ended at {from} and began again at {until}: its hold looks unbroken and is not.",
-            "{first} 的租约在 {from}已经结束，{until}又重新开始：看上去一直持有，其实中断过。",
+            "{first}'s lease lapsed at {from} and resumed at {until}, so it did not hold the lock continuously.",
+            "{first} 的租约在 {from}中断，又在 {until}恢复，因此它并未连续持有锁。",
             first,
             from = violation.from,
             until = violation.until
         ),
         Property::NoDeadlock if violation.grant.is_some() && forever => tr!(
-            "So the lock stays taken for ever: its owner {first} is gone, and its record has no end of its own.",
-            "结果，锁被永远占住：持有者 {first} 已经不在，而锁的记录没有过期时间。",
+            "The lock is held forever: {first} will never release it, and it has no TTL.",
+            "锁被永久占用：{first} 不会再释放它，而它没有 TTL。",
             first
         ),
         Property::NoDeadlock if violation.grant.is_some() => tr!(
-            "The lock stayed taken until an operator removed it at {until}: its owner {first} was gone, and its record had no end of its own.",
-            "锁一直被占住，直到 {until}由运维人员删除：持有者 {first} 已经不在，而锁的记录没有过期时间。",
+            "The lock was held until an operator deleted it at {until}: {first} had abandoned it, and it had no TTL.",
+            "锁一直被占用，直到 {until}由运维人员删除：{first} 没有释放它，而它没有 TTL。",
             first,
             until = violation.until
         ),
-        Property::NoDeadlock if who.len() < 2 && forever && stands_still(facts, violation) => tr!(
-            "So the lock stays taken for ever: {first} stopped before it could go on, and its record has no end of its own.",
-            "结果，锁被永远占住：{first} 停住之后再也没有继续，而锁的记录没有过期时间。",
+        Property::NoDeadlock if who.len() < 2 && forever && stands_still(state, violation) => tr!(
+            "The lock is held forever: {first} never resumed from its pause, and the lock has no TTL.",
+            "锁被永久占用：{first} 暂停后再未恢复，而锁没有 TTL。",
             first
         ),
         Property::NoDeadlock if who.len() < 2 && forever => tr!(
-            "So {first} waits for itself, since {from}: it holds the very lock that it wants, and can never go on.",
-            "结果，{first} 从 {from}起在等待自己：它想要的锁正被它自己持有，永远无法继续。",
+            "{first} deadlocked at {from}: it is waiting for a lock that it already holds.",
+            "{first} 从 {from}起陷入死锁：它在等待自己已持有的锁。",
             first,
             from = violation.from
         ),
         Property::NoDeadlock if who.len() < 2 => tr!(
-            "So {first} waited for itself from {from} to {until}: only the end of its own lease let it go on.",
-            "结果，{first} 从 {from}到 {until}一直在等待自己：直到自己的租约到期才得以继续。",
+            "{first} was blocked by its own lock from {from} until its lease ended at {until}.",
+            "{first} 从 {from}起被自己持有的锁阻塞，直到租约在 {until}结束。",
             first,
             from = violation.from,
             until = violation.until
         ),
         Property::NoDeadlock if !forever => tr!(
-            "So {who} waited for each other in a circle from {from} to {until}, when one of them had to give up.",
-            "结果，{who} 从 {from}到 {until}循环等待，直到其中一个不得不放弃。",
+            "{who} were deadlocked from {from} until one of their leases ended at {until}.",
+            "{who} 从 {from}起循环等待，直到其中一方的租约在 {until}结束。",
             who,
             from = violation.from,
             until = violation.until
         ),
         Property::NoDeadlock => tr!(
-            "So {who} wait for each other in a circle, since {from}: none of them gives up what the next one needs.",
-            "结果，{who} 从 {from}起循环等待：谁也不放开下一个所需的锁。",
+            "{who} deadlocked at {from}: each holds a lock that another is waiting for.",
+            "{who} 从 {from}起陷入死锁：各自持有另一方正在等待的锁。",
             who,
             from = violation.from
         ),
         Property::Progress => tr!(
-            "{who} waited from {from} on for a lock that nobody used, and did not get it within {within}.",
-            "{who} 从 {from}起等待一把无人使用的锁，在 {within}内没有得到。",
+            "Starting at {from}, {who} waited for an unused lock and did not acquire it within {within}.",
+            "{who} 从 {from}起等待一把无人使用的锁，未能在 {within}内获取。",
             who,
             from = violation.from,
             within = header.within
         ),
         Property::Available => tr!(
-            "With servers unreachable, nobody got the lock from {from} on, for longer than {within}.",
-            "在服务器不可达期间，从 {from}起超过 {within}，没有任何客户端得到锁。",
+            "Starting at {from}, while servers were unreachable, no client acquired the lock within {within}.",
+            "从 {from}起，在服务器不可达期间，没有客户端能在 {within}内获取到锁。",
             from = violation.from,
             within = header.within
         ),
         Property::FencingMonotonic => tr!(
-            "{first}'s grant is later than {second}'s, but its token is not greater: at {from} the resource cannot tell which one is newer.",
-            "{first} 拿到锁晚于 {second}，令牌却没有更大：从 {from}起，资源无法判断谁先谁后。",
+            "{first} was granted the lock after {second} but did not receive a higher fencing token. From {from}, the tokens no longer identify the newer holder.",
+            "{first} 晚于 {second} 获得锁，防护令牌却没有更大。从 {from}起，令牌无法区分新旧持有者。",
             first,
             second,
             from = violation.from
         ),
         Property::NoOversell => {
-            tr!("In all {oversold} too many were sold.", "总计超卖 {oversold} 件。", oversold = totals.oversold)
+            tr!(
+                "In total, sales exceeded the stock by {oversold}.",
+                "总计超卖 {oversold} 件。",
+                oversold = totals.oversold
+            )
         }
         Property::ExactlyOnce if violation.clients.is_empty() && totals.runs == 0 => {
             tr!("The job never took effect.", "任务始终没有生效。")
         }
         Property::ExactlyOnce if violation.clients.is_empty() => tr!(
-            "Of the runs of the job, {runs} took effect and {missed} never did.",
+            "Of the scheduled job runs, {runs} took effect and {missed} did not.",
             "任务的各次运行中，{runs} 次生效，{missed} 次始终没有生效。",
             runs = totals.runs,
             missed = totals.missed_runs
         ),
         Property::ExactlyOnce => {
-            tr!("In all the job took effect {runs} times.", "任务总计生效 {runs} 次。", runs = totals.runs)
+            tr!("In total, the job took effect {runs} times.", "任务总计生效 {runs} 次。", runs = totals.runs)
         }
         Property::Fairness => tr!(
-            "At {from} {first}, who had come later, got the lock before {second}, who had been overtaken too often already.",
-            "{from}时，后到的 {first} 先于 {second} 得到锁，而 {second} 被插队的次数已经超过承诺。",
+            "At {from}, {first} acquired the lock ahead of {second}, which had waited longer. This exceeded the lock's fairness bound.",
+            "{from}时，后到的 {first} 先于 {second} 获得锁，超出了锁的公平性上限。",
             from = violation.from,
             first,
             second
@@ -187,15 +191,14 @@ fn sentence(
     })
 }
 
-/// The lost writes after the first.
+/// Describes the lost updates after the first.
 fn more_lost(header: &Header, verdicts: &[(Property, Verdict)]) -> Option<Text> {
-    /// More than this are only counted.
     const NAMED: usize = 4;
     let (_, more) = evidence(verdicts, Property::NoLostUpdate).split_first()?;
     let each = more.iter().take(NAMED).map(|violation| {
         let who = names::clients(header, &violation.clients);
         tr!(
-            "{victim}'s write ({culprit} wrote over it at {at})",
+            "{victim}'s write (overwritten by {culprit} at {at})",
             "{victim} 的写入（{at}时被 {culprit} 覆盖）",
             culprit = who.first().cloned().unwrap_or_default(),
             victim = who.get(1).cloned().unwrap_or_default(),
@@ -207,35 +210,30 @@ fn more_lost(header: &Header, verdicts: &[(Property, Verdict)]) -> Option<Text> 
         0 => Text::same(""),
         count => tr!("; and {count} more", "；另有 {count} 次", count = count as u64),
     };
-    Some(tr!("Lost as well: {each}{rest}.", "同样丢失的还有：{each}{rest}。", each, rest))
+    Some(tr!("Also lost: {each}{rest}.", "同样丢失的还有：{each}{rest}。", each, rest))
 }
 
-/// The violations of a property, by time.
-fn evidence(verdicts: &[(Property, Verdict)], of: Property) -> &[Violation] {
-    let found = verdicts.iter().find_map(|(property, verdict)| match verdict {
-        Verdict::Broken { evidence } if *property == of => Some(evidence.as_slice()),
-        _ => None,
-    });
-    found.unwrap_or_default()
+fn evidence(verdicts: &[(Property, Verdict)], property: Property) -> &[Violation] {
+    verdicts.iter().find(|(candidate, _)| *candidate == property).map_or(&[], |(_, verdict)| verdict.violations())
 }
 
-/// Who was inside without a lease; where others were too, how long it was itself.
+/// Describes the first lease overrun, and the total across clients.
 fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation, totals: &Totals) -> Text {
     let who = names::clients(header, &first.clients).first().cloned().unwrap_or_default();
     let all = evidence(verdicts, Property::NoOverrun);
     let (own, others): (Vec<_>, Vec<_>) = all.iter().partition(|violation| violation.clients == first.clients);
     if others.is_empty() || own.iter().any(|violation| violation.until == Time::NEVER) {
         return tr!(
-            "{who} was inside without a lease from {from} on; in all {overrun} were spent inside without one.",
-            "{who} 从 {from}起在没有租约的情况下处于临界区；这样的时间总计 {overrun}。",
+            "{who} was in the critical section without a lease from {from} (total overrun: {overrun}).",
+            "{who} 从 {from}起在没有租约的情况下处于临界区（超期总计 {overrun}）。",
             who,
             from = first.from,
             overrun = totals.overrun
         );
     }
     tr!(
-        "{who} was inside without a lease from {from} on, for {own}; with others {overrun} were spent inside without one.",
-        "{who} 从 {from}起在没有租约的情况下处于临界区，共 {own}；连同其他客户端，这样的时间总计 {overrun}。",
+        "{who} was in the critical section without a lease for {own}, starting at {from} (total overrun across clients: {overrun}).",
+        "{who} 从 {from}起在没有租约的情况下处于临界区，共 {own}（所有客户端超期总计 {overrun}）。",
         who,
         from = first.from,
         own = own.iter().fold(Span::ZERO, |sum, violation| sum + violation.until.since(violation.from)),
@@ -243,14 +241,14 @@ fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation,
     )
 }
 
-/// The release after a stale write, where it noticed that the lock was no longer its own.
+/// Explains why an ownership check on release did not prevent a stale write.
 fn careful_release(history: &History, violation: &Violation) -> Option<Text> {
     let writer = *violation.clients.first()?;
     let of_writer = |event: &Event| match &event.what {
         What::Client { client, event: ClientEvent::Lock { event, .. } } if *client == writer => Some(event.clone()),
         _ => None,
     };
-    // Up to the writer's next try only: a later release is another hold's.
+    // A release after the next acquire belongs to a different critical section.
     let after = history.events.iter().skip(violation.event);
     let mut reports = after.filter_map(|event| Some((event.at, of_writer(event)?)));
     let (at, _) = reports
@@ -258,8 +256,8 @@ fn careful_release(history: &History, violation: &Violation) -> Option<Text> {
         .take_while(|(_, event)| *event != LockEvent::Acquiring)
         .find(|(_, event)| *event == LockEvent::ReleaseFailed { why: Refusal::NotHolder })?;
     Some(tr!(
-        "{who}'s release could not help: it learned at {at} that the lock was no longer {who}'s, and freed nobody else's. That protects the lock, not the data, and the write was done by then.",
-        "{who} 的解锁帮不上忙：{at}时它得知锁已不属于 {who}，没有误删别人的锁。但这样保护的是锁，不是数据，而此时写入早已完成。",
+        "At {at}, {who}'s release detected that it no longer held the lock. That check protects other holders' locks, but came too late to prevent the write.",
+        "{at}时，{who} 在释放时发现自己已不再持有锁。这项检查能避免误删他人的锁，但无法阻止已经发生的写入。",
         who = names::client(&history.header, writer),
         at
     ))
@@ -269,7 +267,7 @@ fn overlaps(header: &Header, scope: &Scope, totals: &Totals) -> Text {
     let overlaps = || scope.firsts.iter().filter(|violation| violation.property == Property::MutualExclusion);
     let told = overlaps().fold(Span::ZERO, |sum, violation| sum + violation.until.since(violation.from));
     let others = match told < totals.overlap {
-        true => tr!("; and others later", "；之后还有别的"),
+        true => tr!("; and more later", "；此后还有其他重叠"),
         false => Text::same(""),
     };
     let each = overlaps()
@@ -285,8 +283,8 @@ fn overlaps(header: &Header, scope: &Scope, totals: &Totals) -> Text {
         .reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right))
         .unwrap_or_default();
     tr!(
-        "So two clients were inside at the same time: {each}{others}; {overlap} of overlap in all.",
-        "结果，两个客户端同时处于临界区：{each}{others}；重叠总计 {overlap}。",
+        "Critical sections overlapped for {overlap} in total: {each}{others}.",
+        "临界区重叠总计 {overlap}：{each}{others}。",
         each,
         others,
         overlap = totals.overlap
@@ -296,27 +294,31 @@ fn overlaps(header: &Header, scope: &Scope, totals: &Totals) -> Text {
 fn unbroken(header: &Header, verdicts: &[(Property, Verdict)], totals: &Totals) -> Text {
     if verdicts.iter().any(|(_, verdict)| *verdict == Verdict::Unknown) {
         return tr!(
-            "Nothing broke as far as this run goes; it ends too early to say more.",
-            "就这次运行所及，没有任何性质被破坏；但它结束得太早，无法断言更多。"
+            "No violation was found, but the run ended before every property could be decided.",
+            "未发现违例，但运行过早结束，部分性质无法判定。"
         );
     }
     match (totals.rejected_writes, totals.grants) {
         (0, _) if !header.promises.exclusion => {
-            tr!("Nothing broke, although there was no lock.", "没有任何性质被破坏，尽管没有锁。")
+            tr!("No property was violated, even without a lock.", "尽管没有锁，也未发现违例。")
         }
-        (0, 0) => tr!("Nothing broke: nobody ever got the lock.", "没有任何性质被破坏：始终没有人得到锁。"),
+        (0, 0) => tr!(
+            "No property was violated, but no client ever acquired the lock.",
+            "未发现违例，但始终没有客户端获取到锁。"
+        ),
         (0, 1) => tr!(
-            "Nothing broke: the lock was acquired once, and nobody was inside without it.",
-            "没有任何性质被破坏：加锁成功 1 次，没有人在无锁的情况下进入临界区。"
+            "No property was violated: the lock was acquired once, and no client was in the critical section without it.",
+            "未发现违例：成功获取锁 1 次，没有客户端在无锁时处于临界区。"
         ),
         (0, grants) => tr!(
-            "Nothing broke: the lock was acquired {grants} times, and nobody was inside who had to wait.",
-            "没有任何性质被破坏：加锁成功 {grants} 次，没有人在该等待时进入临界区。",
+            "No property was violated: the lock was acquired {grants} times, with no conflicting critical sections.",
+            "未发现违例：成功获取锁 {grants} 次，临界区没有冲突。",
             grants
         ),
         (_, _) => tr!(
-            "Nothing broke: the resource's guard refused what came too late.",
-            "没有任何性质被破坏：资源的防护拒绝了迟到的请求。"
+            "No property was violated. The resource's guard rejected at least one write.",
+            "未发现违例。资源的防护机制至少拒绝了一次写入。"
         ),
     }
 }
+//@ of summarize, LONG MIN_NOTABLE_DURATION, left_over orphaned_lock, stands_still is_paused, left_waiting unserved_waiter, left_waiting.who waiter, overrun.who name, careful_release.who name, who clients, sentence summarize_violation, more_lost other_lost_updates, NAMED MAX_LISTED, each list, careful_release late_ownership_check, of_writer writer_event, told listed, unbroken no_violations

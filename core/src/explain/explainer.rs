@@ -1,10 +1,10 @@
-//! The walk through a history that tells what took part in the violations.
+//! Replays a history and collects a sentence for each relevant event.
 
 use std::collections::BTreeMap;
 
 use super::scope::Scope;
 use super::{effect, fault, lock};
-use crate::check::state::Facts;
+use crate::check::state::RunState;
 use crate::history::{
     ClientEvent, Effect, Event, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, History, LockEvent, Operation,
     Outcome, Phase, Refusal, Trouble, What,
@@ -13,90 +13,89 @@ use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId, NodeId};
 
-/// What the teller remembers of a client.
+/// Per-client context for later sentences.
 #[derive(Clone, Debug, Default)]
 pub struct Notes {
-    /// When it last read the resource.
+    /// The time of the client's last read.
     pub read_at: Option<Time>,
-    /// Whether it had no lock then.
+    /// Whether that read happened outside the critical section.
     pub read_outside: bool,
-    /// Since when it stands still.
     pub paused_since: Option<Time>,
-    /// When it woke, as long as that has not been told.
+    /// The time at which the client resumed, until a sentence mentions it.
     pub woke: Option<Time>,
-    /// The servers that it cannot reach.
+    /// The servers that the client cannot reach.
     pub cut_from: Vec<NodeId>,
-    /// Whether it has ever tried to renew a lease.
+    /// Whether the client has ever attempted a renewal.
     pub renews: bool,
-    /// How often its renewals have failed in this hold.
+    /// The number of failed renewals in this critical section.
     pub failed_renewals: u32,
-    /// How long it has stood still in this hold, and waited for messages that were late.
+    /// Time spent paused in this critical section.
     pub stood: Span,
+    /// Total message delay in this critical section.
     pub kept_waiting: Span,
-    /// When its last lease ended, if that was while it was inside.
+    /// The time at which the lease ended, if that was during the critical section.
     pub lease_ended: Option<Time>,
-    /// The last server that ran a command of it.
+    /// The last server that executed one of the client's commands.
     pub asked: Option<NodeId>,
-    /// It has been refused, and has not tried again.
+    /// Whether the last acquire failed and has not been retried.
     pub refused: bool,
-    /// That it changes the record of a lock that another has, when it only asks for it, has been told.
+    /// Whether a sentence already says that the client's acquire modifies another holder's key.
     pub meddled: bool,
-    /// It has been granted the lock since it began to ask for it.
+    /// Whether the current acquire has been granted.
     pub granted: bool,
-    /// What it takes itself for, inside.
     pub belief: Belief,
-    /// That it waits has been told, and why it was refused, since it last got a lock.
+    /// Whether the current wait has been described.
     pub wait_told: bool,
+    /// The last acquire failure described during the current wait.
     pub refusal_told: Option<Refusal>,
 }
 
-/// What a client that is inside takes itself for.
+/// A client's view of its lock while in the critical section.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Belief {
-    /// The holder.
+    /// The client believes that it holds the lock.
     #[default]
     Holds,
-    /// Somebody who has lost the lock.
+    /// The client knows that it lost the lock.
     HasLost,
-    /// Somebody who never got it, and went on all the same.
+    /// The client failed to acquire the lock and proceeded anyway.
     NeverHad,
 }
 
-/// How a lock became free.
+/// The reason that a lock became free.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Freed {
-    /// What has just been told.
+    /// An earlier sentence already gave the reason.
     Told,
-    /// Its holder gave it back.
+    /// The holder released it.
     GivenBack(ClientId),
-    /// Its holder's lease ended by itself.
+    /// The holder's lease expired.
     Expired(ClientId),
 }
 
-/// The teller.
+/// Builds the narrative part of an explanation.
 pub struct Teller<'a> {
     pub(super) header: &'a Header,
     pub(super) history: &'a History,
     pub(super) scope: &'a Scope,
-    /// What is so just before the event that is told.
-    pub(super) facts: Facts,
+    /// The run state immediately before the current event.
+    pub(super) state: RunState,
     pub(super) notes: Vec<Notes>,
-    /// The last fault of a server, until something follows from it.
+    /// The most recent server fault, until it is blamed for the end of a lease.
     pub(super) last_server_fault: Option<FaultEvent>,
-    /// What has made each lock free, until somebody else has it.
+    /// The reason that each lock became free, kept until its next acquisition.
     freed: BTreeMap<LockId, Freed>,
-    /// What is told, each with the instant at which a reader finds it in the timeline.
+    /// The sentences so far, each with the time at which the timeline shows its event.
     sentences: Vec<(Time, Text)>,
 }
 
 impl<'a> Teller<'a> {
-    /// Before the first event.
-    pub fn start(history: &'a History, scope: &'a Scope) -> Teller<'a> {
+    pub fn new(history: &'a History, scope: &'a Scope) -> Teller<'a> {
         Teller {
             header: &history.header,
             history,
             scope,
-            facts: Facts::start(&history.header),
+            state: RunState::new(&history.header),
             notes: vec![Notes::default(); history.header.clients.len()],
             last_server_fault: None,
             freed: BTreeMap::new(),
@@ -104,9 +103,9 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// Takes in one event, and tells it if it took part.
+    /// Processes one event, and describes it if it is in scope.
     pub fn step(&mut self, position: usize, event: &Event) {
-        self.facts.now = self.facts.now.max(event.at);
+        self.state.now = self.state.now.max(event.at);
         let sentence = self.sentence(position, event);
         if let What::Grant { lock, event: GrantEvent::Ended { grant, why, by } } = &event.what {
             let freed = if sentence.is_some() { Some(Freed::Told) } else { self.freeing(*lock, *grant, *why, *by) };
@@ -118,31 +117,30 @@ impl<'a> Teller<'a> {
         let sentence = sentence.map(|sentence| (self.told_at(position, event), sentence));
         self.sentences.extend(sentence);
         self.note(event);
-        self.facts.step(event);
+        self.state.step(event);
     }
 
-    /// Everything told.
+    /// Returns the sentences in time order.
     pub fn finish(mut self) -> Vec<Text> {
         self.sentences.sort_by_key(|(at, _)| *at);
         self.sentences.into_iter().map(|(_, sentence)| sentence).collect()
     }
 
-    /// How a lock became free that somebody has just got.
+    /// Removes and returns the reason that `lock` became free.
     pub fn take_freed(&mut self, lock: LockId) -> Option<Freed> {
         self.freed.remove(&lock)
     }
 
-    /// Whether a client's doings are told.
+    /// Returns whether the client's actions are described.
     pub fn follows(&self, client: ClientId) -> bool {
         self.scope.clients.contains(&client)
     }
 
-    /// What is remembered of a client.
     pub fn noted(&self, client: ClientId) -> &Notes {
         &self.notes[usize::from(client.0)]
     }
 
-    /// How long a pause that begins at `position` lasts: as the scenario said, or until the client goes on.
+    /// Returns the duration of the pause at `position`: the configured one, or else the time until the client resumes.
     pub fn pause_length(&self, position: usize, who: ClientId, said: Option<Span>) -> Option<Span> {
         let from = self.history.events[position].at;
         let resumed = self.history.events[position..]
@@ -151,12 +149,12 @@ impl<'a> Teller<'a> {
         said.or_else(|| resumed.map(|event| event.at.since(from)))
     }
 
-    /// Whether a client asked the resource outside any section of a lock that promises something.
+    /// Returns whether the run has a lock and `effect` was requested outside its critical section.
     pub fn is_outside(&self, effect: &Effect) -> bool {
-        self.header.promises.exclusion && self.facts.hold(effect.client, effect.hold).is_none()
+        self.header.promises.exclusion && self.state.hold(effect.client, effect.hold).is_none()
     }
 
-    /// When a client that begins to ask for a lock at `position` is heard by a server: the instant at which a timeline shows it.
+    /// Returns the time at which a server executes the acquire that starts at `position`.
     pub fn heard_at(&self, position: usize, who: ClientId) -> Time {
         self.history.events[self.heard(position, who).unwrap_or(position)].at
     }
@@ -169,7 +167,7 @@ impl<'a> Teller<'a> {
         heard.map(|(heard, _)| heard)
     }
 
-    /// Whether a client that begins to ask for a lock at `position` gets it without anybody's lease having to end first.
+    /// Returns whether the acquire that starts at `position` is granted before any lease ends.
     pub fn gets_it_at_once(&self, position: usize, who: ClientId, wanted: LockId) -> bool {
         let after = &self.history.events[self.heard(position, who).unwrap_or(position)..];
         let grants = after.iter().filter_map(|event| match &event.what {
@@ -184,11 +182,11 @@ impl<'a> Teller<'a> {
         decisive.next().unwrap_or(false)
     }
 
-    /// The instant at which a reader finds in the timeline what is told of an event.
+    /// Returns the time at which the timeline shows `event`.
     fn told_at(&self, position: usize, event: &Event) -> Time {
         match &event.what {
             What::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::Acquiring } }
-                if self.facts.section(*client, *lock).is_none() =>
+                if self.state.section(*client, *lock).is_none() =>
             {
                 self.heard_at(position, *client)
             }
@@ -196,7 +194,7 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// When a client leaves the section in which it is at `position`; `None`: never.
+    /// Returns the time at which the client next leaves a critical section, if it ever does.
     pub fn leaves_at(&self, position: usize, who: ClientId) -> Option<Time> {
         let mut after = self.history.events[position..].iter();
         let left = after.find(
@@ -205,7 +203,7 @@ impl<'a> Teller<'a> {
         left.map(|event| event.at)
     }
 
-    /// Whether a client hears at the instant of an event that it has no lock.
+    /// Returns whether the client learns that it has no lock at the same instant as the event at `position`.
     pub fn hears_of_it(&self, position: usize, who: ClientId) -> bool {
         let at = self.history.events[position].at;
         let mut now = self.history.events[position..].iter().take_while(|event| event.at == at);
@@ -217,7 +215,7 @@ impl<'a> Teller<'a> {
         })
     }
 
-    /// The next promotion of a server, or return of one without its data, from `position` on.
+    /// Returns the next failover or restart without data, starting at `position`.
     pub fn successor(&self, position: usize) -> Option<&'a FaultEvent> {
         self.history.events[position..].iter().find_map(|event| match &event.what {
             What::Fault(fault @ (FaultEvent::Promoted { .. } | FaultEvent::Up { data_kept: false, .. })) => Some(fault),
@@ -233,7 +231,7 @@ impl<'a> Teller<'a> {
             }
             _ if !told => None,
             What::Grant { event: GrantEvent::Granted { holder, .. }, .. }
-                if self.follows(*holder) && self.facts.client(*holder).is_some_and(|holder| holder.paused) =>
+                if self.follows(*holder) && self.state.client(*holder).is_some_and(|holder| holder.paused) =>
             {
                 Some(lock::unheard(self, event.at, *holder))
             }
@@ -251,9 +249,9 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// What the end of a lease means for whoever wants the lock next.
+    /// Classifies the end of a lease for the sentence about the next acquisition.
     fn freeing(&self, lock: LockId, grant: GrantId, why: GrantEnd, by: Option<ClientId>) -> Option<Freed> {
-        let holder = self.facts.lock(lock)?.leases.iter().find(|lease| lease.grant == grant)?.holder;
+        let holder = self.state.lock(lock)?.leases.iter().find(|lease| lease.grant == grant)?.holder;
         match why {
             GrantEnd::Removed if by == Some(holder) => Some(Freed::GivenBack(holder)),
             GrantEnd::Expired => Some(Freed::Expired(holder)),
@@ -298,11 +296,11 @@ impl<'a> Teller<'a> {
                 self.notes[usize::from(holder.0)].granted = true;
             }
             What::Grant { lock, event: GrantEvent::Ended { grant, why, .. } } => {
-                let leases = self.facts.lock(*lock).map_or(&[][..], |lock| &lock.leases);
+                let leases = self.state.lock(*lock).map_or(&[][..], |lock| &lock.leases);
                 let Some(holder) = leases.iter().find(|lease| lease.grant == *grant).map(|lease| lease.holder) else {
                     return;
                 };
-                if self.facts.section(holder, *lock).is_some() {
+                if self.state.section(holder, *lock).is_some() {
                     self.notes[usize::from(holder.0)].lease_ended = Some(at);
                 }
                 if *why != GrantEnd::Removed {
@@ -349,3 +347,4 @@ impl<'a> Teller<'a> {
         }
     }
 }
+//@ Notes ClientContext, Teller.notes clients, notes context, woke resumed_at, cut_from partitioned_from, stood paused_time, kept_waiting delay_time, asked last_server, refused acquire_failed, meddled overwrite_described, wait_told wait_described, refusal_told described_failure, NeverHad NeverAcquired, Freed FreeReason, Told Described, GivenBack Released, Teller Explainer, follows is_in_scope, noted context, who target, said configured, heard_at acquire_executed_at, Teller.heard find_acquire_execution, heard execution, gets_it_at_once is_granted_immediately, told_at display_time, hears_of_it is_notified, successor next_recovery, told in_scope, did action, answered request, freeing free_reason, note update_context, note_fault on_fault, why reason, cut other, is_outside is_unlocked, read_outside read_unlocked, pause_length pause_duration

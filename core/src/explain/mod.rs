@@ -1,7 +1,8 @@
-//! The cause, told as a chain of sentences: because this, then that; however, this; so two clients write.
+//! Explains a run in prose, as a chain of causes and effects.
 //!
-//! The teller walks the history once, from the first hold that took part in a violation. It mentions what took part in it (grants, faults, ends of leases,
-//! effects) and says how one follows from the other; the conclusion sums up what broke. A stranger must understand it without the timeline.
+//! The explainer replays the history from the first acquisition involved in a violation and describes the relevant
+//! grants, faults, expiries and writes. A conclusion then summarizes each violation. Every sentence must follow from
+//! the history and make sense without the timeline.
 
 mod conclusion;
 mod effect;
@@ -20,19 +21,21 @@ use crate::history::History;
 use crate::i18n::Text;
 use crate::tr;
 
-/// A longer story is shortened in its middle.
+/// The maximum number of sentences before the conclusion.
 const TOLD: usize = 24;
 
-/// Why a run broke, sentence by sentence; for a run in which nothing broke, what it withstood.
+/// Returns the sentences that explain the violations in `report`, or that summarize the run if there are none.
+///
+/// `report` must be the result of checking `history`.
 pub fn explain(history: &History, report: &Report) -> Vec<Text> {
     let Report { verdicts, violations, totals, unstruck, .. } = report;
     let scope = Scope::of(history, violations);
-    let mut teller = Teller::start(history, &scope);
+    let mut explainer = Teller::new(history, &scope);
     for (position, event) in history.events.iter().enumerate() {
-        teller.step(position, event);
+        explainer.step(position, event);
     }
-    let conclusion = conclusion::of(history, verdicts, &scope, totals, &teller.facts);
-    let mut sentences = shortened(teller.finish(), scope.firsts.is_empty());
+    let conclusion = conclusion::of(history, verdicts, &scope, totals, &explainer.state);
+    let mut sentences = shortened(explainer.finish(), scope.firsts.is_empty());
     sentences.extend(conclusion);
     sentences.extend(mixed_units(history));
     sentences.extend(unstruck.iter().map(|fault| {
@@ -42,30 +45,10 @@ pub fn explain(history: &History, report: &Report) -> Vec<Text> {
             reason = fault.why
         )
     }));
-    unrepeated(sentences)
-}
-
-/// "However" says something only once in a row.
-fn unrepeated(mut sentences: Vec<Text>) -> Vec<Text> {
-    for place in (1..sentences.len()).rev() {
-        if let (Some(_), Some(rest)) = (after_however(&sentences[place - 1]), after_however(&sentences[place])) {
-            sentences[place] = rest;
-        }
-    }
     sentences
 }
 
-/// What follows "However" in a sentence that begins with it.
-fn after_however(text: &Text) -> Option<Text> {
-    let en = text.en.strip_prefix("However, ")?;
-    let begun = [("at ", "At "), ("a late ", "A late ")];
-    let begun = begun.iter().find_map(|(small, large)| Some(format!("{large}{}", en.strip_prefix(small)?)));
-    let en = begun.unwrap_or_else(|| en.to_owned());
-    let zh = ["然而", "不过，"].iter().find_map(|however| text.zh.strip_prefix(however)).unwrap_or(&text.zh);
-    Some(Text::new(en, zh.trim_start()))
-}
-
-/// At most [`TOLD`] sentences: the beginning and the end of a longer story. A long run in which nothing broke is not told at all.
+/// Drops the middle of a narrative longer than [`MAX_SENTENCES`], or all of it if the run has no violations.
 fn shortened(mut sentences: Vec<Text>, unbroken: bool) -> Vec<Text> {
     if sentences.len() <= TOLD {
         return sentences;
@@ -74,7 +57,8 @@ fn shortened(mut sentences: Vec<Text>, unbroken: bool) -> Vec<Text> {
         return Vec::new();
     }
     let surplus = sentences.len() - TOLD;
-    let gap = tr!("({count} more steps.)", "（其间还有 {count} 步。）", count = surplus as u64);
+    let gap = tr!("(Steps omitted: {count}.)", "（省略 {count} 步。）", count = surplus as u64);
     sentences.splice(TOLD / 2..TOLD / 2 + surplus, [gap]);
     sentences
 }
+//@ TOLD MAX_SENTENCES, shortened truncate, unbroken no_violations, unstruck ineffective_faults

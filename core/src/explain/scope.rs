@@ -1,34 +1,35 @@
-//! What a story is about: which violations, whose, from where to where.
+//! Selects the violations, clients and events that an explanation covers.
 
 use std::collections::BTreeMap;
 
-use crate::check::state::Facts;
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, History, LockEvent, What};
 use crate::wire::ClientId;
 
-/// More clients than this are not followed one by one.
+/// The maximum number of clients whose actions are described.
 const FOLLOWED: usize = 4;
 
-/// More faults than this are told only from the first hold on.
+/// In a run with more fault events than this, those before the first relevant acquisition are omitted.
 const FAULTS_TOLD: usize = 12;
 
-/// What a story is about.
+/// The part of a history that an explanation covers.
 pub struct Scope {
-    /// The first violation of each property, and the overlap that a foreign release led to.
+    /// The first violation of each property, plus any overlap caused by a foreign release.
     pub firsts: Vec<Violation>,
-    /// The violations among them that are made visible by one event, by its position.
+    /// The same violations, keyed by the index of the event that revealed them.
     pub at: BTreeMap<usize, Vec<Violation>>,
-    /// The clients whose doings are told.
+    /// The clients whose actions are described.
     pub clients: Vec<ClientId>,
-    /// The position of the first event that is told, and of the first that no longer is.
+    /// The indices of the events that are described.
     pub events: std::ops::Range<usize>,
-    /// From which position on faults are told.
+    /// The event index from which faults are described.
     pub faults_from: usize,
 }
 
 impl Scope {
-    /// The scope of a history with these violations, given by time. Without any, the whole run and its first clients.
+    /// Computes the scope for `violations`, which must be ordered by time. If there are none, the scope is the whole
+    /// run and its first few clients.
     pub fn of(history: &History, violations: &[Violation]) -> Scope {
         let mut firsts: Vec<Violation> = Vec::new();
         for violation in violations {
@@ -70,13 +71,13 @@ impl Scope {
         }
     }
 
-    /// The violation of a property that an event makes visible, if it is the first.
+    /// Returns the in-scope violation of `property` revealed by the event at `position`.
     pub fn violation(&self, position: usize, property: Property) -> Option<&Violation> {
         self.at.get(&position)?.iter().find(|violation| violation.property == property)
     }
 }
 
-/// The overlap that a foreign release led to: who came in beside the client whose lock was removed.
+/// Returns the first overlap that involves the victim of a foreign release.
 fn consequence(violations: &[Violation], firsts: &[Violation]) -> Option<Violation> {
     let release = firsts.iter().find(|violation| violation.property == Property::NoForeignRelease)?;
     let victim = release.clients.last()?;
@@ -89,24 +90,24 @@ fn consequence(violations: &[Violation], firsts: &[Violation]) -> Option<Violati
     violations.iter().find(later).cloned()
 }
 
-/// Whether a violation is about clients that wait, for which everybody matters.
+/// Returns whether any client may be relevant to `violation`, as with deadlocks and stalls.
 fn about_waiting(violation: &Violation) -> bool {
     matches!(violation.property, Property::NoDeadlock | Property::Progress | Property::Available)
         || violation.clients.is_empty()
 }
 
-/// The position at which the earliest hold or wait began of those in play when something first broke.
+/// Returns the event index of the earliest acquire involved in the first violation.
 fn first_hold(history: &History, firsts: &[Violation]) -> usize {
     let Some(first) = firsts.iter().map(|violation| violation.event).min() else { return 0 };
-    let mut facts = Facts::start(&history.header);
+    let mut state = RunState::new(&history.header);
     let mut began = vec![None; history.header.clients.len()];
     for (position, event) in history.events.iter().enumerate().take(first + 1) {
         if let What::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquiring, .. } } = &event.what {
-            let outside = facts.client(*client).is_some_and(|client| client.inside.is_empty());
+            let outside = state.client(*client).is_some_and(|client| client.inside.is_empty());
             let began = &mut began[usize::from(client.0)];
             *began = if outside { Some(position) } else { began.or(Some(position)) };
         }
-        facts.step(event);
+        state.step(event);
     }
     if firsts.iter().any(about_waiting) {
         return began.into_iter().flatten().min().unwrap_or(0);
@@ -114,3 +115,4 @@ fn first_hold(history: &History, firsts: &[Violation]) -> usize {
     let involved = firsts.iter().filter(|violation| violation.event == first).flat_map(|violation| &violation.clients);
     involved.filter_map(|client| began[usize::from(client.0)]).min().unwrap_or(0)
 }
+//@ FOLLOWED MAX_CLIENTS, FAULTS_TOLD MAX_FAULTS, firsts primary, at by_event, of new, over end, consequence overlap_after_foreign_release, about_waiting involves_all_clients, first_hold first_relevant_acquire, began starts

@@ -1,8 +1,8 @@
-//! Where an instant lies on the page, and back.
+//! Maps between run time and horizontal pixel positions.
 //!
-//! Real runs are bursts of microseconds between long silences. The *linear* axis is true to scale; the *readable* one gives every turn
-//! of the story room, keeps the order of simultaneous events, and lets a silence grow with its logarithm only. Both are integers,
-//! monotone, and can be asked in both directions.
+//! Runs consist of short bursts of events separated by long gaps. The linear axis is to scale. The readable axis gives
+//! each significant event its own space, keeps simultaneous events in order, and scales gaps logarithmically. Both are
+//! monotonic and use only integers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,37 +10,37 @@ use std::sync::Arc;
 use super::{BarKind, Element, Point, Scene, Weight};
 use crate::time::Time;
 
-/// How time is laid out.
+/// The scale of the time axis.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum AxisMode {
-    /// Bursts spread, silences compressed.
+    /// Expands bursts and compresses gaps.
     #[default]
     Readable,
-    /// True to scale.
+    /// Proportional to time.
     Linear,
 }
 
-/// A monotone mapping between the run's time and pixels from 0 to a width. Cheap to clone and to resize.
+/// A monotonic mapping between run time and pixels in `0..=width`. Cheap to clone and resize.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Axis {
     knots: Arc<[Knot]>,
     times: Arc<[Time]>,
-    /// The greatest `x` of the knots, at least 1.
+    /// The `x` of the last knot, at least 1.
     whole: i64,
     width: i64,
 }
 
-/// A fixed point of the mapping; between two of them time runs evenly.
+/// A control point. The mapping is linear between consecutive knots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Knot {
     event: u32,
     at: Time,
-    /// Its place in units that are stretched to the axis' width.
+    /// The position before scaling to the axis width.
     x: i64,
 }
 
 impl Axis {
-    /// An axis for a scene, `width` pixels long (at least 1).
+    /// Creates an axis that is `width` pixels wide (at least 1).
     pub fn new(scene: &Scene, mode: AxisMode, width: u32) -> Axis {
         match mode {
             AxisMode::Readable => Axis::readable(scene, width),
@@ -48,7 +48,7 @@ impl Axis {
         }
     }
 
-    /// An axis true to scale that ends at an instant, such as the end of a longer run beside this one.
+    /// Creates a linear axis that ends at `end`, so that runs of different lengths can share a scale.
     pub fn linear(scene: &Scene, end: Time, width: u32) -> Axis {
         let first = Knot { event: 0, at: Time::START, x: 0 };
         let last = Knot { event: scene.times.len() as u32, at: end, x: 1 };
@@ -82,17 +82,17 @@ impl Axis {
         Axis { knots: knots.into(), times, whole, width: i64::from(width.max(1)) }
     }
 
-    /// The same axis, `width` pixels long (at least 1).
+    /// Returns a copy scaled to `width` pixels (at least 1).
     pub fn resized(&self, width: u32) -> Axis {
         Axis { width: i64::from(width.max(1)), ..self.clone() }
     }
 
-    /// The instant at which the axis ends.
+    /// Returns the time at the right edge.
     pub fn end(&self) -> Time {
         self.knots.last().map_or(Time::START, |knot| knot.at)
     }
 
-    /// How long the axis would have to be for every turn of the story to have all the room that it asks for, in pixels.
+    /// Returns the width in pixels at which every event gets its preferred spacing.
     pub fn comfortable(&self) -> i64 {
         self.whole
     }
@@ -101,12 +101,12 @@ impl Axis {
         knot.x * self.width / self.whole
     }
 
-    /// The length of the axis in pixels.
+    /// Returns the width in pixels.
     pub fn width(&self) -> i64 {
         self.width
     }
 
-    /// Where a point lies.
+    /// Returns the position of `point`.
     pub fn x(&self, point: Point) -> i64 {
         let next = self.knots.partition_point(|knot| knot.event <= point.event).max(1);
         let knot = self.knots[next - 1];
@@ -117,7 +117,7 @@ impl Axis {
         }
     }
 
-    /// Where an event lies; the end of the axis for an index past the last event.
+    /// Returns the position of an event, or the right edge if the index is out of range.
     pub fn x_of_event(&self, event: u32) -> i64 {
         match self.times.get(event as usize) {
             Some(at) => self.x(Point { at: *at, event }),
@@ -125,14 +125,14 @@ impl Axis {
         }
     }
 
-    /// Where an instant lies, after all that happens in it.
+    /// Returns the position of time `at`, after all its events.
     pub fn x_of_time(&self, at: Time) -> i64 {
         let next = self.knots.partition_point(|knot| knot.at <= at).max(1);
         let knot = self.knots[next - 1];
         self.knots.get(next).map_or(self.place(knot), |following| self.between(at, knot, *following))
     }
 
-    /// Where an instant begins: before all that happens in it.
+    /// Returns the position of time `at`, before any of its events.
     pub fn start_of_time(&self, at: Time) -> i64 {
         let first = self.knots.partition_point(|knot| knot.at < at);
         match self.knots.get(first) {
@@ -141,19 +141,19 @@ impl Axis {
         }
     }
 
-    /// The instant at a pixel; the inverse of [`Axis::x_of_time`] as far as pixels can tell instants apart.
+    /// Returns the time at pixel `x`. This inverts [`Axis::x_of_time`] to pixel precision.
     pub fn time_at(&self, x: i64) -> Time {
         let next = self.knots.partition_point(|knot| self.place(*knot) <= x).max(1);
         let knot = self.knots[next - 1];
         let Some(following) = self.knots.get(next) else { return knot.at };
         let from = self.place(knot);
         let (span, length) = (following.at.0 - knot.at.0, (self.place(*following) - from).max(1));
-        // Rounded up: the first instant that is drawn at this pixel.
+        // Round up to get the earliest time drawn at this pixel.
         let part = (u128::from(span) * (x - from).max(0) as u128).div_ceil(length as u128);
         Time(knot.at.0 + part as u64)
     }
 
-    /// The last event drawn at or before a pixel; `None` before the first.
+    /// Returns the index of the last event at or before pixel `x`, if any.
     pub fn event_at(&self, x: i64) -> Option<u32> {
         let (mut low, mut high) = (0, self.times.len() as u32);
         while low < high {
@@ -166,7 +166,6 @@ impl Axis {
         low.checked_sub(1)
     }
 
-    /// Where an instant between two knots lies.
     fn between(&self, at: Time, before: Knot, after: Knot) -> i64 {
         let (from, to) = (self.place(before), self.place(after));
         let span = after.at.0.saturating_sub(before.at.0);
@@ -178,7 +177,7 @@ impl Axis {
     }
 }
 
-/// How much room a silence gets: more for a longer one, but only by its logarithm.
+/// Returns the unscaled width of a gap between events, which is logarithmic in its duration.
 fn silence(micros: u64) -> i64 {
     match micros {
         0 => 0,
@@ -187,12 +186,12 @@ fn silence(micros: u64) -> i64 {
     }
 }
 
-/// The events that get room of their own, in order, each with how much it needs after it.
+/// Returns `(event index, spacing after it)` for each event that gets a knot, in order.
 fn turns(scene: &Scene) -> Vec<(u32, i64)> {
     let mut turns: Vec<(u32, i64)> = Vec::new();
     let mut attached = BTreeSet::new();
     for (index, exchange) in scene.exchanges.iter().enumerate() {
-        // What it brings about at once is drawn at the same place; the room comes after that.
+        // Immediate effects share the exchange's position, so the spacing follows them.
         let settled = scene.settled(Element::Exchange(index as u32), exchange.told_at());
         attached.extend(exchange.told_at().event + 1..=settled);
         turns.push((settled, 26));
@@ -221,14 +220,14 @@ fn turns(scene: &Scene) -> Vec<(u32, i64)> {
     let events = scene.times.len() as u32;
     turns.retain(|(event, _)| *event < events && !is_inside_fold(scene, *event));
     turns.sort_unstable();
-    // Of several needs at one event the greatest counts.
+    // Keep the largest spacing for each event.
     turns.reverse();
     turns.dedup_by_key(|(event, _)| *event);
     turns.reverse();
     turns
 }
 
-/// Whether an event is a repetition that its fold tells, other than the first and the last.
+/// Returns whether an event belongs to a fold and is not one of its endpoints.
 fn is_inside_fold(scene: &Scene, event: u32) -> bool {
     match scene.owners.get(event as usize) {
         Some(Element::Fold(index)) => {
@@ -260,7 +259,7 @@ mod tests {
         let entered = scene.marks.iter().find(|mark| mark.label.en == "enters").expect("A enters");
         assert!(axis.x(entered.at) > axis.x(scene.exchanges[0].told_at()));
         let silence = axis.x_of_time(Time(16_000_000)) - axis.x_of_time(Time(13_000_000));
-        assert!(silence < 150, "{silence} pixels for 3 s in which nothing happens");
+        assert!(silence < 150, "a 3 s gap takes {silence} pixels");
     }
 
     proptest! {
@@ -292,3 +291,4 @@ mod tests {
         }
     }
 }
+//@ whole unscaled_width, room spacing, needs next_spacing, comfortable preferred_width, place scaled_x, between interpolate, silence gap_width, turns anchors, settled last_effect, places positions, simultaneous_turns_keep_their_order_and_a_silence_does_not_swallow_the_page orders_simultaneous_events_and_compresses_gaps, later_is_never_further_left positions_are_monotonic, a_pixel_leads_back_to_what_is_drawn_there pixel_lookup_inverts_positions

@@ -1,28 +1,27 @@
-//! Where two runs of one scenario part: the same clients, the same faults, another lock.
+//! Finds the visible differences between two runs of a scenario with different locks.
 //!
-//! Locks speak to their services in words of their own, which is no difference to speak of. What is compared is what a reader of both drawings wants to know: who
-//! waits, who acts as holder, who holds the lock by the records, who is stopped, and what the resource answers. The same a little earlier or later is no
-//! difference either: one lock asks once more than another, and everything after that is a millisecond late. What counts is what can be seen, a hundredth of
-//! the drawing.
+//! Compares waits, critical sections, leases, pauses, crashes, failures and resource replies. Lock commands are ignored
+//! because they always differ, as are small time shifts such as an extra round trip.
 
 use std::collections::BTreeMap;
 
 use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, Mark, MarkKind, Scene, Tone, Whose};
+use crate::i18n::Text;
 use crate::time::Time;
 use crate::wire::ClientId;
 
-/// Something in one run that is not so in another.
+/// An element of one run that has no match in the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Difference {
-    /// When the two runs part: where it begins, or where it ends in one of them and goes on in the other.
+    /// The time at which the runs diverge: the element's start, or the earlier end if only the ends differ.
     pub at: Time,
-    /// What draws it in the first of the two.
+    /// The element in the first run.
     pub element: Element,
 }
 
-/// Everything in a run that is not so in another run of the same scenario, in the order of time.
+/// Returns the elements of `one` that have no match in `other`, in time order.
 ///
-/// Two things that happen to the same client are one and the same if they begin and end within a hundredth of the longer run of each other.
+/// Elements of the same kind and client match if their start and end times differ by at most 1% of the longer run.
 pub fn differences(one: &Scene, other: &Scene) -> Vec<Difference> {
     let unseen = one.end.max(other.end).0 / 100;
     let near = |one: Time, other: Time| one.0.abs_diff(other.0) <= unseen;
@@ -33,7 +32,7 @@ pub fn differences(one: &Scene, other: &Scene) -> Vec<Difference> {
         let (ours, theirs) =
             unpaired(ours, theirs, |one, other| near(one.from, other.from) && near(one.until, other.until));
         let begins_as = |one: &Lasting, other: &Lasting| near(one.from, other.from);
-        // What begins alike differs from where the first of the two ends.
+        // If the starts match, the runs diverge at the earlier end.
         let mut ends = theirs.iter();
         for lasting in ours {
             let other = ends.clone().position(|other| begins_as(&lasting, other)).and_then(|place| ends.nth(place));
@@ -45,7 +44,7 @@ pub fn differences(one: &Scene, other: &Scene) -> Vec<Difference> {
     found
 }
 
-/// What two lists in the order of time do not share: both are walked through at once, and of two that are not alike the earlier is alone.
+/// Merges two time-ordered lists and returns the unmatched entries of each.
 fn unpaired(
     ours: Vec<Lasting>,
     theirs: Vec<Lasting>,
@@ -66,14 +65,14 @@ fn unpaired(
     (only_ours.into_iter().chain(ours).collect(), only_theirs.into_iter().chain(theirs).collect())
 }
 
-/// What is compared, apart from when it is so.
+/// The time-independent identity of an element.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Fact {
     client: Option<ClientId>,
     what: What,
 }
 
-/// When something is so, and what draws it.
+/// An element and its time interval.
 #[derive(Clone, Copy, Debug)]
 struct Lasting {
     from: Time,
@@ -84,15 +83,15 @@ struct Lasting {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum What {
     Lasts(BarKind),
-    /// The resource's answer: it is the same words for every lock.
-    Asks(ExchangeTarget, String),
-    Fails(String),
+    /// A resource request and the result drawn next to it.
+    Asks(ExchangeTarget, Text),
+    Fails(Text),
 }
 
-/// What a scene says, each with all the times when it is so, in their order.
+/// Groups the scene's elements by key, each group in time order.
 fn facts(scene: &Scene) -> BTreeMap<Fact, Vec<Lasting>> {
     let bars = scene.bars.iter().enumerate().filter_map(|(index, bar)| {
-        // What lasts until the run is over does so in both runs, whichever is longer.
+        // Bars that are still open at the end match even if the runs differ in length.
         let until = if bar.open { Time(u64::MAX) } else { bar.until.at };
         Some((of_bar(scene, bar)?, Lasting { from: bar.from.at, until, element: Element::Bar(index as u32) }))
     });
@@ -118,7 +117,7 @@ fn facts(scene: &Scene) -> BTreeMap<Fact, Vec<Lasting>> {
 fn of_bar(scene: &Scene, bar: &Bar) -> Option<Fact> {
     let client = match bar.kind {
         BarKind::Waiting | BarKind::Section | BarKind::Paused | BarKind::Dead => client_of(scene, bar.lane),
-        // Whose lease it is matters, and not on which of the services it is kept.
+        // Compare leases by holder, regardless of the server.
         BarKind::Lease => match bar.tone {
             Tone::Client(client) => Some(client),
             Tone::Plain | Tone::Fault | Tone::Broken | Tone::Refused => None,
@@ -127,7 +126,7 @@ fn of_bar(scene: &Scene, bar: &Bar) -> Option<Fact> {
             return None;
         }
     };
-    // A lease of no length, a client that got the lock at once: nothing is drawn.
+    // Zero-length waits and leases are not drawn.
     let is_drawn = bar.from.at < bar.until.at || bar.kind == BarKind::Section;
     is_drawn.then_some(Fact { client, what: What::Lasts(bar.kind) })
 }
@@ -135,14 +134,14 @@ fn of_bar(scene: &Scene, bar: &Bar) -> Option<Fact> {
 fn of_exchange(scene: &Scene, exchange: &Exchange) -> Option<Fact> {
     let what = match exchange.target {
         ExchangeTarget::Service(_) => return None,
-        target => What::Asks(target, exchange.label.en.clone()),
+        target => What::Asks(target, exchange.label.clone()),
     };
     Some(Fact { client: client_of(scene, exchange.client), what })
 }
 
 fn of_mark(scene: &Scene, mark: &Mark) -> Option<Fact> {
     let client = client_of(scene, mark.lane).filter(|_| mark.kind == MarkKind::Refused)?;
-    Some(Fact { client: Some(client), what: What::Fails(mark.label.en.clone()) })
+    Some(Fact { client: Some(client), what: What::Fails(mark.label.clone()) })
 }
 
 fn client_of(scene: &Scene, lane: LaneId) -> Option<ClientId> {
@@ -168,10 +167,10 @@ mod tests {
     fn what_ends_elsewhere_differs_from_there_on_and_what_is_missing_from_where_it_begins() {
         let here = scene(&gc_pause(), Vec::new());
         let mut there = here.clone();
-        let section = here.bars.iter().rposition(|bar| bar.kind == BarKind::Section).expect("somebody gets the lock");
+        let section = here.bars.iter().rposition(|bar| bar.kind == BarKind::Section).expect("a critical section");
         there.bars[section].until.at = Time(there.bars[section].until.at.0 - 500_000);
         let change = here.exchanges.iter().position(|exchange| matches!(exchange.target, ExchangeTarget::Changing(_)));
-        let change = change.expect("somebody writes");
+        let change = change.expect("a write");
         there.exchanges[change].target = ExchangeTarget::Changing(Some(false));
         let found = differences(&here, &there);
         let expected = [
@@ -180,7 +179,7 @@ mod tests {
         ];
         assert_eq!(found.len(), 2, "{found:?}");
         assert!(expected.iter().all(|(at, element)| found.contains(&Difference { at: *at, element: *element })));
-        // Seen from the other run, the same instants.
+        // The reverse comparison reports the same times.
         let back = differences(&there, &here);
         assert!(back.iter().map(|difference| difference.at).eq(found.iter().map(|difference| difference.at)));
     }
@@ -213,3 +212,4 @@ mod tests {
         assert_eq!(differences(&here, &there), []);
     }
 }
+//@ unseen tolerance, Fact Key, fact key, facts occurrences, Lasting Occurrence, lasting occurrence, What Kind, what kind, Lasts Bar, Asks Request, Fails Failure, begins_as same_start, place index, unpaired unmatched, alike is_match, of_bar bar_key, of_exchange exchange_key, of_mark mark_key, here original, there modified, back reversed, what_ends_elsewhere_differs_from_there_on_and_what_is_missing_from_where_it_begins reports_time_of_divergence, what_nobody_can_see_is_no_difference_and_what_can_be_seen_is_one ignores_shifts_within_tolerance, the_words_that_a_lock_and_its_service_exchange_are_no_difference ignores_lock_commands

@@ -1,34 +1,34 @@
-//! What the checker found, as the drawings show it.
+//! Converts violations into timeline highlights.
 
 use super::scene::Names;
 use super::{BarKind, ExchangeTarget, Highlight, Point, Scene};
 use crate::check::{Property, Report, Violation};
 use crate::history::Header;
-use crate::i18n::{Language, Short, Text};
+use crate::i18n::{Short, Text};
 use crate::time::Time;
 use crate::tr;
 
 impl Highlight {
-    /// The violations of a report, in its order.
+    /// Returns a highlight for each violation in `report`, in the same order.
     pub fn of(report: &Report, header: &Header) -> Vec<Highlight> {
         report.violations.iter().map(|violation| highlight(violation, Names(header))).collect()
     }
 
-    /// Where it begins: at its event, or at its instant.
+    /// Returns the point at which the highlight starts.
     pub fn begins(&self, scene: &Scene) -> Point {
         let at = self.from;
         let event = self.event.unwrap_or_else(|| scene.times.partition_point(|time| *time < at) as u32);
         Point { at, event }
     }
 
-    /// Its last instant on a drawing of this scene: what has no end lasts until the run's.
+    /// Returns the end time, clamped to the end of the scene.
     pub fn until_in(&self, scene: &Scene) -> Time {
         self.until.min(scene.end)
     }
 }
 
-/// Gives each violation its event: the one that the checker names, or at its instant the client that enters, the lease that ends, the
-/// resource's answer.
+/// Anchors each highlight to an event at its start time: the one that the checker reported, or else the last write,
+/// critical section entry or lease end.
 pub(super) fn place(scene: &mut Scene) {
     let entered = scene.bars.iter().filter(|bar| bar.kind == BarKind::Section).map(|bar| bar.from);
     let ended = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease).map(|bar| bar.until);
@@ -48,72 +48,65 @@ pub(super) fn place(scene: &mut Scene) {
 
 fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
     let lasting = matches!(violation.property, Property::MutualExclusion | Property::NoOverrun);
-    let title = violation.property.title();
-    let length = match violation.length() {
-        Some(span) if violation.until > violation.from => tr!(" for {span}", " {span}", span = Short(span)),
+    let name = violation.property.violation();
+    let duration = match violation.length() {
+        Some(span) if violation.until > violation.from => tr!(" for {span}", "，持续 {span}", span = Short(span)),
         Some(_) => Text::default(),
-        None => tr!(", without end", "，没有尽头"),
+        None => tr!(" forever", "，永久持续"),
     };
-    let what = sentence(violation, names);
+    let clients: Vec<String> = violation.clients.iter().map(|client| names.client(*client)).collect();
+    let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", "（{clients}）", clients) };
+    let detail = describe(violation, &clients);
     Highlight {
         from: violation.from,
         until: violation.until,
         event: (!lasting).then_some(violation.event as u32),
         clients: violation.clients.clone(),
         resource: violation.cell.is_some(),
-        label: tr!("{what}{length}", "{what}{length}", what, length),
-        words: Text::new(
-            format!("{}: {}{}", violation.property, what.en, length.en),
-            format!("{}：{}{}", title.zh, what.zh, length.zh),
-        ),
+        label: tr!("{name}{involved}{duration}", "{name}{involved}{duration}", name, involved, duration),
+        words: tr!("{name}: {detail}{duration}", "{name}：{detail}{duration}", name, detail, duration),
     }
 }
 
-/// What happened, in a few words.
-fn sentence(violation: &Violation, names: Names<'_>) -> Text {
-    let clients: Vec<String> = violation.clients.iter().map(|client| names.client(*client)).collect();
-    let one = clients.first().cloned().unwrap_or_default();
-    let all = Text::new(listed(&clients, Language::English), listed(&clients, Language::Chinese));
+fn describe(violation: &Violation, clients: &[String]) -> Text {
+    let [first, second] = [0, 1].map(|index| clients.get(index).map_or("", String::as_str));
     match violation.property {
-        Property::MutualExclusion => tr!("{all} are both inside", "{all} 同时在临界区内", all),
-        Property::NoOverrun => tr!("{one} is inside without a lease", "{one} 没有租约却还在临界区内", one),
-        Property::NoStaleWrite => tr!("{one}'s late write is accepted", "{one} 迟到的写入被接受", one),
-        Property::NoLostUpdate => tr!("an update is lost ({all})", "有更新丢失（{all}）", all),
-        Property::NoForeignRelease => match clients.get(1) {
-            Some(other) => tr!("{one} touches {other}'s lease", "{one} 动了 {other} 的租约", one, other),
-            None => tr!("somebody else touches {one}'s lease", "别人动了 {one} 的租约", one),
-        },
-        Property::NoFalseSuccess => {
-            tr!("{one} is told of a lease that it does not have", "{one} 被告知拥有并不存在的租约", one)
+        Property::MutualExclusion => tr!("{clients} overlap", "{clients} 同时处于临界区", clients),
+        Property::NoOverrun | Property::NoFalseSuccess | Property::Continuity => {
+            tr!("{first} has no lease", "{first} 没有租约", first)
         }
-        Property::Continuity => tr!("{one}'s lease was interrupted", "{one} 的租约中断过", one),
+        Property::NoStaleWrite => tr!(
+            "accepted from {first} after {second} took over",
+            "{second} 接手后，{first} 的写入仍被接受",
+            first,
+            second
+        ),
+        Property::NoLostUpdate => {
+            tr!("{first} overwrites {second}'s update", "{first} 覆盖了 {second} 的更新", first, second)
+        }
+        Property::NoForeignRelease if clients.len() == 1 => {
+            tr!("{first}'s lock is deleted while in use", "{first} 的锁在使用中被删除", first)
+        }
+        Property::NoForeignRelease => {
+            tr!("{first} deletes or renews {second}'s lock", "{first} 删除或续期了 {second} 的锁", first, second)
+        }
         Property::NoDeadlock if violation.grant.is_some() => {
-            tr!("{one} is gone and its lock stays", "{one} 已经不在，它的锁却留着", one)
+            tr!("{first}'s abandoned lock stays held", "{first} 遗留的锁未被释放", first)
         }
-        Property::NoDeadlock if clients.len() == 1 => tr!("{one} waits for itself", "{one} 在等自己", one),
-        Property::NoDeadlock => tr!("{all} wait for each other", "{all} 互相等待", all),
-        Property::Progress => tr!("nobody uses the lock, and nobody gets it in time", "没有人在用锁，却没人按时拿到"),
-        Property::Available => tr!("nobody gets the lock in time", "没有人按时拿到锁"),
+        Property::NoDeadlock if clients.len() == 1 => {
+            tr!("{first} waits for its own lock", "{first} 等待自己持有的锁", first)
+        }
+        Property::NoDeadlock => tr!("{clients} wait for each other", "{clients} 互相等待", clients),
+        Property::Progress => tr!("clients wait on an unused lock", "客户端等待一把无人使用的锁"),
+        Property::Available => tr!("clients fail to acquire the lock", "客户端无法获取锁"),
         Property::FencingMonotonic => {
-            tr!("{one}'s token is not greater than an earlier one", "{one} 的令牌没有比之前的更大", one)
+            tr!("{first}'s token is not higher than {second}'s", "{first} 的令牌不大于 {second} 的令牌", first, second)
         }
-        Property::NoOversell => tr!("more is sold than there was ({one})", "卖出的比库存多（{one}）", one),
-        Property::ExactlyOnce if clients.is_empty() => {
-            tr!("a run of the job never took effect", "任务的一次运行始终没有生效")
-        }
-        Property::ExactlyOnce => tr!("the job takes effect once too often", "任务多生效了一次"),
-        Property::Fairness => tr!("{one} is overtaken too often", "{one} 被插队太多次", one),
+        Property::NoOversell => tr!("{first}'s sale exceeds the stock", "{first} 的售出超过库存", first),
+        Property::ExactlyOnce if clients.is_empty() => tr!("a scheduled run never takes effect", "一次调度始终未生效"),
+        Property::ExactlyOnce => tr!("{first} runs the job again", "{first} 重复执行了任务", first),
+        Property::Fairness => tr!("{first} overtakes {second}", "{first} 插队到 {second} 之前", first, second),
     }
 }
-
-fn listed(names: &[String], language: Language) -> String {
-    let (comma, and) = match language {
-        Language::English => (", ", " and "),
-        Language::Chinese => ("、", " 和 "),
-    };
-    match names {
-        [] => String::new(),
-        [one] => one.clone(),
-        [first @ .., last] => format!("{}{and}{last}", first.join(comma)),
-    }
-}
+//@ of from_report, begins start, place anchor_to_events, turns transitions, named reported, lasting is_interval
+//@ words description

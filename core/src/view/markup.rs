@@ -1,17 +1,16 @@
-//! Writing markup: every text and attribute escaped, every element closed.
+//! A minimal SVG and HTML writer that escapes all text and closes every element.
 
 use std::fmt::{Display, Write};
 
-/// SVG or HTML under construction.
+/// An SVG or HTML document being written.
 #[derive(Default)]
 pub(in crate::view) struct Markup {
     text: String,
     open: Vec<&'static str>,
-    /// The group that was opened last, as long as it has at most one shape.
+    /// The innermost collapsible group, buffered while it has at most one child.
     thin: Option<Thin>,
 }
 
-/// A group that may turn out to be needless.
 struct Thin {
     attributes: Attributes,
     shape: Option<(&'static str, Attributes)>,
@@ -26,7 +25,7 @@ impl Markup {
         self.open.push(name);
     }
 
-    /// Opens a group that is not written around a single shape, which then has its attributes: half as many elements for a browser to lay out.
+    /// Opens a `<g>` that is merged into its child if it has only one. This roughly halves the size of the DOM.
     pub fn open_thin(&mut self, attributes: &[(&'static str, &dyn Display)]) {
         self.settle();
         self.thin = Some(Thin { attributes: owned(attributes), shape: None });
@@ -42,7 +41,7 @@ impl Markup {
         }
     }
 
-    /// An element without children.
+    /// Writes an element without children.
     pub fn leaf(&mut self, name: &'static str, attributes: &[(&'static str, &dyn Display)]) {
         match &mut self.thin {
             Some(Thin { shape: shape @ None, .. }) => *shape = Some((name, owned(attributes))),
@@ -50,20 +49,20 @@ impl Markup {
         }
     }
 
-    /// An element with only text in it.
+    /// Writes an element that contains only text.
     pub fn text(&mut self, name: &'static str, attributes: &[(&str, &dyn Display)], text: &str) {
         self.tag(name, attributes, ">");
         escape_into(&mut self.text, text);
         let _ = writeln!(self.text, "</{name}>");
     }
 
-    /// Markup of our own, such as a style sheet; never anything from a history.
+    /// Writes trusted markup without escaping it. Never pass text from a history.
     pub fn raw(&mut self, markup: &str) {
         self.settle();
         self.text.push_str(markup);
     }
 
-    /// The finished markup; whatever is still open is closed.
+    /// Closes any open elements and returns the document.
     pub fn finish(mut self) -> String {
         while self.thin.is_some() || !self.open.is_empty() {
             self.close();
@@ -71,7 +70,7 @@ impl Markup {
         self.text
     }
 
-    /// Writes the group that waited for a second shape: it is needed.
+    /// Writes the pending group as an ordinary `<g>`.
     fn settle(&mut self) {
         if let Some(Thin { attributes, shape }) = self.thin.take() {
             self.open("g", &borrowed(&attributes));
@@ -99,7 +98,7 @@ fn borrowed(attributes: &Attributes) -> Vec<(&'static str, &dyn Display)> {
     attributes.iter().map(|(key, value)| (*key, value as &dyn Display)).collect()
 }
 
-/// The attributes of a group and of its only shape: the classes of both; they have nothing else in common.
+/// Merges a group's attributes with its child's. Classes are concatenated; otherwise the group wins.
 fn joined(group: Attributes, shape: Attributes) -> Attributes {
     let mut joined = group;
     for (key, value) in shape {
@@ -112,7 +111,7 @@ fn joined(group: Attributes, shape: Attributes) -> Attributes {
     joined
 }
 
-/// Text that is escaped as it is written.
+/// A writer that escapes its input.
 struct Escaped<'t>(&'t mut String);
 
 impl Write for Escaped<'_> {
@@ -130,7 +129,7 @@ pub fn escape(text: &str) -> String {
 }
 
 fn escape_into(into: &mut String, text: &str) {
-    // Most of a drawing is numbers and names.
+    // Fast path for numbers and plain names.
     if text.bytes().all(|byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'&' | b'<' | b'>' | b'"' | b'\'')) {
         return into.push_str(text);
     }
@@ -176,3 +175,4 @@ mod tests {
         );
     }
 }
+//@ Thin PendingGroup, thin pending, open_thin open_collapsible, settle flush_pending, joined merge_attributes, joined.joined merged, own child_attributes, a_group_stands_only_around_what_is_more_than_one_shape single_child_group_is_collapsed, a_hostile_name_stays_text escapes_text_and_attributes

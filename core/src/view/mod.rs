@@ -1,15 +1,15 @@
-//! Drawing: a history becomes a scene, and a scene becomes a text timeline, an SVG or a page of its own.
+//! Renders a history as a text timeline, an SVG image or a standalone HTML page.
 //!
 //! ```text
-//! History --- scene ---> Scene (lanes, bars, marks, exchanges: integers only)
-//!    |                     +-- text ---> swimlanes for a terminal, and the golden timelines
-//!    |                     +-- axis ---> where an instant lies on the page, and back
-//!    |                     +-- svg  ---> one drawing, themed by classes
-//!    |                     +-- html ---> the drawing with a cursor, in one file
-//!    +-- moment -------> what every machine knew at one instant, for the cursor
+//! History --- scene ---> Scene (lanes, bars, marks and exchanges)
+//!    |                     +-- text ---> swimlanes for terminals and golden files
+//!    |                     +-- axis ---> mapping between time and pixels
+//!    |                     +-- svg  ---> an image styled by CSS classes
+//!    |                     +-- html ---> a single file with the image and playback controls
+//!    +-- snapshot -----> the state of every machine at one instant
 //! ```
 //!
-//! Nothing here knows a lock, a server or a scenario: a live run is drawn by the same pen.
+//! Rendering depends only on the history and its report, so simulated and live runs are drawn the same way.
 
 mod axis;
 pub mod chart;
@@ -17,8 +17,8 @@ mod difference;
 mod highlight;
 mod html;
 mod markup;
-mod moment;
 mod scene;
+mod snapshot;
 mod state;
 mod step;
 pub mod svg;
@@ -31,11 +31,11 @@ pub use axis::{Axis, AxisMode};
 pub use difference::{Difference, differences};
 pub use html::html;
 pub use markup::escape;
-pub use moment::{Belief, CellMoment, ClientMoment, Lease, Moment, Moments, NodeMoment};
 pub use scene::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, Highlight, Lane, LaneId, Mark, MarkKind, NoElement, Point,
     Scene, Tone, Weight, Whose, scene,
 };
+pub use snapshot::{Belief, CellMoment, ClientMoment, Lease, Moment, Moments, NodeMoment};
 pub use state::StateLine;
 pub use step::{Step, steps};
 pub use text::{Fragment, Line, Style, Timeline, timeline};

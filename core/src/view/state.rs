@@ -1,38 +1,37 @@
-//! A moment in words: one line a machine.
+//! Formats a snapshot as one line of text per machine.
 
 use super::Whose;
-use super::moment::{Belief, ClientMoment, Moment, NodeMoment};
 use super::scene::{Names, signed, value};
+use super::snapshot::{Belief, ClientMoment, Moment, NodeMoment};
 use crate::history::{CellId, Header};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, NodeId, Record, RecordValue};
 
-/// What one machine knows at a moment.
+/// The formatted state of one machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateLine {
-    /// Whose line it is.
+    /// The machine.
     pub whose: Whose,
-    /// What it is called.
+    /// The display name.
     pub name: Text,
-    /// What it believes or holds: one thing each, the most important first.
+    /// The parts of its state, most important first.
     pub parts: Vec<Text>,
-    /// The line of the lock's code that it ran last, where the lock names one.
+    /// The last line of the lock definition that a client executed, if known.
     pub code: Option<Text>,
 }
 
 impl StateLine {
-    /// What it believes or holds, in one line.
+    /// Joins all parts into one line.
     pub fn state(&self) -> Text {
-        let (en, zh): (Vec<&str>, Vec<&str>) =
-            self.parts.iter().chain(&self.code).map(|part| (&*part.en, &*part.zh)).unzip();
-        Text::new(en.join("; "), zh.join("；"))
+        let parts = self.parts.iter().chain(&self.code).cloned();
+        parts.reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right)).unwrap_or_default()
     }
 }
 
 impl Moment {
-    /// What every machine knows, in words: the clients, the servers, the resource.
+    /// Returns a line for each client, server and resource cell, in that order.
     pub fn lines(&self, header: &Header) -> Vec<StateLine> {
         let names = Names(header);
         let mut lines = Vec::new();
@@ -48,12 +47,12 @@ impl Moment {
         }
         for (index, cell) in header.resource.cells.iter().enumerate() {
             let part = match self.cells.get(&CellId(index as u8)) {
-                None => tr!("untouched", "尚未被访问"),
+                None => tr!("not accessed yet", "尚未被访问"),
                 Some(held) => {
                     let (version, by) = (held.version.to_string(), names.client(held.by));
                     tr!(
-                        "{value}, version {version}, last served {by}",
-                        "{value}，版本 {version}，上一次服务 {by}",
+                        "{value}, version {version}, last accessed by {by}",
+                        "{value}，版本 {version}，最近由 {by} 访问",
                         value = value(&held.value),
                         version,
                         by
@@ -67,26 +66,30 @@ impl Moment {
 
     fn client_state(&self, client: &ClientMoment) -> Vec<Text> {
         let mut parts = vec![match client.belief {
-            Belief::Idle => tr!("outside", "在临界区外"),
-            Belief::Waiting => tr!("waits for the lock", "等待锁"),
-            Belief::Inside => tr!("INSIDE", "在临界区内"),
-            Belief::Lost => tr!("was told that the lock is lost", "得知锁已丢失"),
-            Belief::Dead => tr!("dead", "已死"),
+            Belief::Idle => tr!("outside the critical section", "在临界区外"),
+            Belief::Waiting => tr!("waiting for the lock", "等待锁"),
+            Belief::Inside => tr!("in the critical section", "在临界区内"),
+            Belief::Lost => tr!("knows it lost the lock", "得知锁已丢失"),
+            Belief::Dead => tr!("crashed", "已崩溃"),
         }];
         if let (Belief::Inside, Some(until)) = (client.belief, client.sure_until) {
             parts.push(match until > self.at {
                 true => {
-                    tr!("sure of it for {left} more", "自认为还能持有 {left}", left = Short(until.since(self.at)))
+                    tr!(
+                        "expects its lease to last another {left}",
+                        "预计租约还剩 {left}",
+                        left = Short(until.since(self.at))
+                    )
                 }
-                false => tr!("its lease was over at {until}", "它的租约在 {until}已结束", until),
+                false => tr!("its lease was valid until {until}", "租约有效期截至 {until}", until),
             });
         }
         if let Some(since) = client.stopped_since {
-            parts.push(tr!("STOPPED since {since}", "从 {since}起停顿", since));
+            parts.push(tr!("paused since {since}", "从 {since}起暂停", since));
         }
         if let Some(step) = &client.step {
             parts.push(match step.parse::<Span>() {
-                Ok(work) => tr!("its work takes {work}", "工作需要 {work}", work),
+                Ok(work) => tr!("step: work for {work}", "步骤：工作 {work}", work),
                 Err(_) => tr!("step: {step}", "步骤：{step}", step = step.to_string()),
             });
         }
@@ -97,10 +100,10 @@ impl Moment {
     fn node_state(&self, node: &NodeMoment) -> Vec<Text> {
         let mut parts = Vec::new();
         if node.is_down {
-            parts.push(tr!("DOWN", "宕机"));
+            parts.push(tr!("down", "宕机"));
         }
         match node.records.is_empty() {
-            true => parts.push(tr!("holds nothing", "没有记录")),
+            true => parts.push(tr!("no keys", "没有记录")),
             false => parts.extend(node.records.iter().map(|(key, record)| self.record(key, record))),
         }
         parts.extend(clock(node.clock_error));
@@ -117,9 +120,9 @@ impl Moment {
         };
         match self.remaining(record) {
             Some(left) => {
-                tr!("{key} = {value}, {left} left", "{key} = {value}，还剩 {left}", key, value, left = Short(left))
+                tr!("{key} = {value}, TTL {left}", "{key} = {value}，还剩 {left}", key, value, left = Short(left))
             }
-            None => tr!("{key} = {value}, without end", "{key} = {value}，永不到期", key, value),
+            None => tr!("{key} = {value}, no TTL", "{key} = {value}，永不到期", key, value),
         }
     }
 }
@@ -128,9 +131,11 @@ fn code(client: &ClientMoment, header: &Header) -> Option<Text> {
     let code = client.code?;
     let line = header.listing.lines().nth(usize::from(code.line).checked_sub(1)?)?;
     let number = code.line.to_string();
-    Some(tr!("code line {number}: {line}", "代码第 {number} 行：{line}", number, line = line.trim()))
+    Some(tr!("line {number}: {line}", "代码第 {number} 行：{line}", number, line = line.trim()))
 }
 
 fn clock(error: i64) -> Option<Text> {
     (error != 0).then(|| tr!("clock {error}", "时钟 {error}", error = signed(error)))
 }
+//@ held stored
+//@ whose owner

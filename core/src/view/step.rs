@@ -1,41 +1,35 @@
-//! The story step by step, for whoever walks through it.
+//! Playback steps.
 
 use super::text::Style;
 use super::text::rows::rows;
 use super::{Element, Point, Scene};
 use crate::i18n::Text;
 
-/// One turn of the story, as the text timeline tells it too.
+/// A playback step, which corresponds to one row of the text timeline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// When.
+    /// The position in the history.
     pub at: Point,
-    /// How many events have happened when it is over. Never fewer than at the step before.
+    /// The number of events applied after this step. It never decreases.
     pub events: usize,
-    /// What draws it.
+    /// The element that shows the step.
     pub element: Option<Element>,
-    /// What happens.
+    /// A one-sentence description.
     pub words: Text,
-    /// Whether a promise is broken here.
+    /// Whether the step reports a violation.
     pub is_violation: bool,
 }
 
-/// All steps of a scene, in order.
+/// Returns the scene's steps in order.
 pub fn steps(scene: &Scene) -> Vec<Step> {
     let mut events = 0;
     let step = |row: super::text::rows::Row| {
         events = events.max(row.state as usize + 1).min(scene.times.len());
         let element = scene.owners.get(row.at.event as usize).copied();
         let is_violation = row.style == Style::Broken;
-        Step { at: row.at, events, element, words: unmarked(row.words), is_violation }
+        Step { at: row.at, events, element, words: row.words, is_violation }
     };
     rows(scene).into_iter().map(step).collect()
-}
-
-/// The words without the sign that a text timeline needs for want of colour.
-fn unmarked(words: Text) -> Text {
-    let bare = |words: String| words.strip_prefix("!! ").map(str::to_owned).unwrap_or(words);
-    Text::new(bare(words.en), bare(words.zh))
 }
 
 #[cfg(test)]
@@ -54,3 +48,4 @@ mod tests {
         assert!(steps.iter().all(|step| step.events <= history.events.len() && step.element.is_some()));
     }
 }
+//@ words description

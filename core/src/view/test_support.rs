@@ -1,4 +1,4 @@
-//! Small histories for the tests of the drawings.
+//! Hand-written histories for rendering tests.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ pub const A: ClientId = ClientId(0);
 pub const B: ClientId = ClientId(1);
 const LOCK: LockId = LockId(0);
 
-/// Writes a history down event by event. Times are in milliseconds.
+/// Builds a history one event at a time. Times are in milliseconds.
 pub struct Story {
     pub history: History,
     requests: u32,
@@ -28,7 +28,7 @@ impl Story {
         let header = Header {
             version: VERSION,
             scenario: "expiry/example".into(),
-            title: Text::new("A pause outlives the lease", "停顿比租约更长"),
+            title: Text::new("A pause outlives the lease", "暂停比租约更长"),
             question: Text::new("Who may write?", "谁还能写？"),
             lock: "token-lua".into(),
             listing: "acquire:\n    SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\nrelease:\n    EVAL @release 1 {key} {token}".into(),
@@ -64,8 +64,8 @@ impl Story {
         self.at(millis, What::Fault(fault));
     }
 
-    #[expect(clippy::too_many_arguments, reason = "a test reads better with the words in place")]
-    /// A command and its reply, with `effects` between its execution and its reply.
+    #[expect(clippy::too_many_arguments, reason = "keeps test histories compact")]
+    /// Adds a command, its `effects` and its reply.
     pub fn command(
         &mut self,
         millis: u64,
@@ -96,7 +96,7 @@ impl Story {
         self.at(millis, What::Got { client, node, request, phase, reply });
     }
 
-    /// Acquires with success: the lease number `grant` begins, and the client enters.
+    /// Adds a successful acquire with grant number `grant`, and enters the critical section.
     pub fn acquire(&mut self, millis: u64, client: ClientId, node: NodeId, grant: u32) {
         let name = self.history.header.clients[usize::from(client.0)].name.clone();
         let effects = [
@@ -129,7 +129,7 @@ impl Story {
         self.command(millis, client, node, Phase::Acquire, &format!("SET lock {name}-1 NX PX 10000"), Reply::Nil, &[]);
     }
 
-    /// A request that gets no answer within 100 ms, executed or not.
+    /// Adds a request that fails without a reply after 100 ms.
     pub fn missed(&mut self, millis: u64, client: ClientId, node: NodeId, why: LossReason) {
         let (request, phase) = (RequestId(self.requests), Phase::Acquire);
         self.requests += 1;
@@ -196,7 +196,7 @@ impl Story {
     }
 }
 
-/// A stops for 15 s inside a 10 s lease; B polls, enters and writes; A writes too.
+/// A is paused for 15 s during a 10 s lease. B acquires the lock and writes, then A overwrites it.
 pub fn gc_pause() -> History {
     let redis = NodeId(0);
     let mut story = Story::new(&["A", "B"], &[("redis", NodeRole::Master)]);
@@ -223,7 +223,7 @@ pub fn gc_pause() -> History {
     story.end(17_000)
 }
 
-/// What the checker finds in [`gc_pause`].
+/// Two of the violations in [`gc_pause`].
 pub fn gc_pause_highlights() -> Vec<Highlight> {
     vec![
         Highlight {
@@ -232,10 +232,10 @@ pub fn gc_pause_highlights() -> Vec<Highlight> {
             event: None,
             clients: vec![A, B],
             resource: false,
-            label: Text::new("two inside", "两个都在临界区"),
+            label: Text::new("concurrent holders", "同时持锁"),
             words: Text::new(
-                "mutual-exclusion: A and B are both inside for 2s",
-                "mutual-exclusion：A 和 B 同时在临界区内 2s",
+                "concurrent holders: A and B overlap for 2s",
+                "同时持锁：A 和 B 同时处于临界区，持续 2 秒",
             ),
         },
         Highlight {
@@ -244,16 +244,13 @@ pub fn gc_pause_highlights() -> Vec<Highlight> {
             event: None,
             clients: vec![A],
             resource: true,
-            label: Text::new("stale write", "迟到写入"),
-            words: Text::new(
-                "no-stale-write: A writes after B, whose grant is newer",
-                "no-stale-write：A 在更新的持有者 B 之后写入",
-            ),
+            label: Text::new("stale write", "过期写入"),
+            words: Text::new("stale write: accepted from A after B took over", "过期写入：B 接手后，A 的写入仍被接受"),
         },
     ]
 }
 
-/// The master dies with the lock before its replica hears of it; B gets the lock from the new master.
+/// The master crashes before replicating A's lock, and B acquires it on the new master.
 pub fn failover() -> History {
     let (master, replica) = (NodeId(0), NodeId(1));
     let mut story = Story::new(&["A", "B"], &[("master", NodeRole::Master), ("replica", NodeRole::Replica)]);
@@ -277,7 +274,7 @@ pub fn failover() -> History {
     story.end(7_000)
 }
 
-/// Two clients take turns for long, and a third one polls every 10 ms: about 20,000 events.
+/// Two clients alternate while a third polls, for about 20,000 events.
 pub fn long() -> History {
     let (redis, poller) = (NodeId(0), ClientId(2));
     let mut story = Story::new(&["A", "B", "poller"], &[("redis", NodeRole::Master)]);
@@ -295,7 +292,7 @@ pub fn long() -> History {
     story.end(40_000)
 }
 
-/// A gets three of five independent nodes; a request and a reply are lost on the way; B finds no quorum; A crashes.
+/// A acquires three of five nodes despite a lost request and a lost reply. B fails to reach a quorum, then A crashes.
 pub fn quorum() -> History {
     let names = ["node-1", "node-2", "node-3", "node-4", "node-5"];
     let nodes: Vec<(&str, NodeRole)> = names.iter().map(|name| (*name, NodeRole::Independent)).collect();
@@ -335,3 +332,4 @@ pub fn quorum() -> History {
     );
     story.end(10_001)
 }
+//@ Story HistoryBuilder, story builder, what kind, words line, refused failed_acquire, missed no_reply, ended end_lease, why reason, long long_run

@@ -1,8 +1,10 @@
-//! Text in columns: breaking, cutting and measuring, with double-width characters counted as two.
+//! Wraps and truncates text by display width, counting wide characters as two columns.
 
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
-/// Breaks a text into lines of at most `first` columns, then `rest`: at spaces, between Chinese characters, and inside a word only if it must.
+/// Wraps `text` to `first` columns on the first line and `rest` on the others.
+///
+/// Breaks at spaces and between Chinese characters, and within a word only if it does not fit on a line.
 pub(super) fn wrap(text: &str, first: usize, rest: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     let mut line = String::new();
@@ -31,7 +33,7 @@ pub(super) fn wrap(text: &str, first: usize, rest: usize) -> Vec<String> {
     lines
 }
 
-/// The unbreakable pieces of a text, each with the spaces that follow it.
+/// Splits `text` at line break opportunities, keeping trailing spaces.
 fn pieces(text: &str) -> Vec<&str> {
     let mut pieces = Vec::new();
     let mut start = 0;
@@ -55,12 +57,12 @@ fn is_wide(char: char) -> bool {
     char.width() == Some(2)
 }
 
-/// Punctuation that does not begin a line.
+/// Returns whether `char` is punctuation that must not start a line.
 fn forbidden_at_start(char: char) -> bool {
     matches!(char, '，' | '。' | '；' | '：' | '！' | '？' | '）' | '」' | '、' | ',' | '.' | ';' | ':' | ')')
 }
 
-/// Cuts a text to at most `width` columns, with an ellipsis where something is cut.
+/// Truncates `text` to `width` columns, including an ellipsis.
 pub(super) fn cut(text: &str, width: usize) -> String {
     if text.width() <= width {
         return text.to_owned();
@@ -78,8 +80,8 @@ pub(super) fn cut(text: &str, width: usize) -> String {
     short
 }
 
-/// Cuts a name to at most `width` columns in its middle: what tells `replica-1` from `replica-2` stands at the end. Where there is room for little else, that is
-/// kept of a number only.
+/// Truncates a name in the middle, so that `replica-1` and `replica-2` stay distinct. At very small widths, the suffix
+/// is kept only if it ends in a digit.
 pub(super) fn cut_name(name: &str, width: usize) -> String {
     let tail: String = name.chars().skip(name.chars().count().saturating_sub(2)).collect();
     let head = if name.ends_with(|last: char| last.is_ascii_digit()) { 1 } else { 2 };
@@ -127,3 +129,4 @@ mod tests {
         }
     }
 }
+//@ pieces segments, piece segment, cut truncate, cut_name truncate_name, a_long_name_keeps_the_end_that_tells_it_from_others truncated_name_keeps_suffix, nothing_is_lost_and_no_line_is_too_wide wrapping_preserves_text_and_fits, a_cut_text_fits truncated_text_fits, chinese_is_broken_between_characters_but_not_before_a_full_stop chinese_wraps_between_characters_but_not_before_punctuation

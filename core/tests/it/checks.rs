@@ -1,6 +1,7 @@
-//! Verdicts, figures and causes of hand-made histories.
+//! Tests of verdicts, metrics and explanations on hand-written histories.
 
-mod causes;
-mod figures;
+mod explanations;
+mod metrics;
 mod properties;
 mod random;
+mod run_verdict;

@@ -11,7 +11,7 @@ mod game;
 mod history_lines;
 mod ineffective_faults;
 mod lessons;
-mod long_story;
+mod long_timeline;
 mod redis_behaviour;
 mod redis_properties;
 mod redis_recorded;

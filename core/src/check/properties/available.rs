@@ -1,53 +1,55 @@
-//! available: while servers are unreachable, somebody still gets the lock in time.
+//! `available`: while servers are unreachable, some client still acquires the lock in time.
 
 use std::hash::Hasher;
 
-use crate::check::monitor::{Finding, Watch};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status};
+use crate::check::state::RunState;
 use crate::check::wait_bound::Patience;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, Header, LockEvent, What};
 use crate::time::Time;
 use crate::wire::LockId;
 
-/// Broken when, while a server is down or cut off, somebody has tried to get a lock and for the header's bound nobody was inside it.
+/// Violated if a client tries to acquire while a server is down or partitioned, and the critical section then stays
+/// empty for the header's time limit.
 ///
-/// The bound runs from the first try or the start of the fault, whichever is later, and starts again whenever somebody is inside. Clients that gave up meanwhile do not make the lock available:
-/// a run that goes quiet with nobody served is broken at once; one that is cut before the bound has passed is unknown. A promotion ends the fault of the old master.
-/// Tested once somebody tried to get a lock while a server was unreachable.
+/// The limit runs from the later of the first attempt and the start of the fault, and restarts whenever a client
+/// enters. Giving up does not stop it: a run that becomes quiescent with no client served is a violation, and a run cut
+/// short before the limit is unknown. A failover ends the old master's fault.
+///
+/// Exercised once a client tries to acquire while a server is unreachable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     patience: Patience,
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         Monitor { patience: Patience::new(Property::Available, header) }
     }
 
-    fn want(&mut self, facts: &Facts, lock: LockId) {
-        if facts.troubles.unreachable_since.is_some() && !facts.anyone_inside(lock) {
+    fn want(&mut self, state: &RunState, lock: LockId) {
+        if state.troubles.unreachable_since.is_some() && !state.anyone_inside(lock) {
             self.patience.test();
-            self.patience.begin(lock, facts.now);
+            self.patience.begin(lock, state.now);
         }
     }
 }
 
-impl Watch for Monitor {
-    fn elapse(&mut self, facts: &Facts, until: Time) {
-        for (lock, _) in facts.each_lock() {
-            if facts.troubles.unreachable_since.is_none() || facts.anyone_inside(lock) {
+impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, until: Time) {
+        for (lock, _) in state.each_lock() {
+            if state.troubles.unreachable_since.is_none() || state.anyone_inside(lock) {
                 self.patience.end(lock);
-            } else if facts.waiters(lock).next().is_some() {
-                self.want(facts, lock);
+            } else if state.waiters(lock).next().is_some() {
+                self.want(state, lock);
             }
         }
         let stretches = self.patience.stretches().collect();
-        self.patience.elapse(facts, stretches, until);
+        self.patience.elapse(state, stretches, until);
     }
 
-    fn step(&mut self, before: &Facts, event: &Event) {
+    fn step(&mut self, before: &RunState, event: &Event) {
         match &event.what {
             What::Client { event: ClientEvent::Lock { lock, event: LockEvent::Acquiring }, .. } => {
                 self.want(before, *lock);
@@ -61,15 +63,16 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
-        self.patience.finding()
+    fn status(&self) -> Status {
+        self.patience.status()
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.patience.violations()
     }
 
-    fn remember<H: Hasher>(&self, facts: &Facts, hasher: &mut H) {
-        self.patience.remember(facts, self.patience.stretches(), hasher);
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
+        self.patience.hash_state(state, self.patience.stretches(), hasher);
     }
 }
+//@ patience bound, want on_attempt, stretches stalls, why reason

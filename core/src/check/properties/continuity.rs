@@ -1,29 +1,32 @@
-//! continuity: within one hold a lease does not end and later begin again.
+//! `continuity`: a lease never lapses and resumes within one critical section.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, GrantEvent, GrantId, Header, What};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId};
 
-/// Broken when, within one hold, a client's lease ended and later began again, after an instant in which the lock was free or another's.
+/// Violated if a client in the critical section loses its lease and gets a new one after the lock was free or held by
+/// another client.
 ///
-/// The holder then looks as if it had held the lock all the time, although somebody else may have worked in the gap. A lease that only ends is no-overrun's business; one that is replaced at
-/// the same instant, with nobody in between, goes on. Tested once a lease ended within a hold.
+/// The client appears to have held the lock throughout, but another may have used it in the gap. A lease that ends for
+/// good is covered by `no-overrun`. Replacing a lease at the same instant, with no grant in between, is allowed.
+///
+/// Exercised once a lease ends during a critical section.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    promised: bool,
+    applies: bool,
     lapses: Vec<Lapse>,
     tested: bool,
     resurrections: u32,
     evidence: Evidence,
 }
 
-/// A lease that ended while its client stayed inside.
+/// A lease that ended while its holder was in the critical section.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Lapse {
     client: ClientId,
@@ -34,10 +37,9 @@ struct Lapse {
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         Monitor {
-            promised: header.promises.exclusion,
+            applies: header.promises.exclusion,
             lapses: Vec::new(),
             tested: false,
             resurrections: 0,
@@ -45,26 +47,26 @@ impl Monitor {
         }
     }
 
-    /// Leases that began again so far.
+    /// Returns the number of leases that resumed after a gap.
     pub fn resurrections(&self) -> u32 {
         self.resurrections
     }
 
-    fn lapse(&mut self, facts: &Facts, at: Time, lock: LockId, grant: GrantId) {
-        let ended = facts.lock(lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == grant));
+    fn lapse(&mut self, state: &RunState, at: Time, lock: LockId, grant: GrantId) {
+        let ended = state.lock(lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == grant));
         let Some(client) = ended.map(|lease| lease.holder) else { return };
-        if facts.section(client, lock).is_some() {
+        if state.section(client, lock).is_some() {
             self.tested = true;
             self.lapses.push(Lapse { client, lock, grant, at, another: false });
         }
     }
 
-    fn granted(&mut self, facts: &Facts, at: Time, lock: LockId, holder: ClientId) {
+    fn granted(&mut self, state: &RunState, at: Time, lock: LockId, holder: ClientId) {
         let again = self.lapses.iter().position(|lapse| lapse.client == holder && lapse.lock == lock);
         let again = again.map(|place| self.lapses.remove(place));
         if let Some(lapse) = again.filter(|lapse| lapse.another || at > lapse.at) {
             self.resurrections += 1;
-            let violation = Violation::at(Property::Continuity, lapse.at, facts.seen, vec![holder]);
+            let violation = Violation::at(Property::Continuity, lapse.at, state.seen, vec![holder]);
             self.evidence.add(Violation { until: at, ..violation.of_lock(lock).of_grant(Some(lapse.grant)) });
         }
         for lapse in self.lapses.iter_mut().filter(|lapse| lapse.lock == lock) {
@@ -73,8 +75,8 @@ impl Monitor {
     }
 }
 
-impl Watch for Monitor {
-    fn step(&mut self, before: &Facts, event: &Event) {
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
         match &event.what {
             What::Grant { lock, event: GrantEvent::Ended { grant, .. } } => self.lapse(before, event.at, *lock, *grant),
             What::Grant { lock, event: GrantEvent::Granted { holder, .. } } => {
@@ -90,18 +92,19 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
-        finding(self.promised && self.resurrections > 0, self.promised && self.tested)
+    fn status(&self) -> Status {
+        status(self.applies && self.resurrections > 0, self.applies && self.tested)
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, facts: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         (self.resurrections > 0, self.tested).hash(hasher);
         for lapse in &self.lapses {
-            (lapse.client, lapse.lock, lapse.another || facts.now > lapse.at).hash(hasher);
+            (lapse.client, lapse.lock, lapse.another || state.now > lapse.at).hash(hasher);
         }
     }
 }
+//@ another granted_to_other, Monitor.lapse on_lease_end, granted on_grant, again resumed, place index

@@ -1,31 +1,33 @@
-//! exactly-once: a job takes effect once, not twice, not never.
+//! `exactly-once`: each scheduled run of a job takes effect exactly once.
 
 use std::hash::{Hash, Hasher};
 
 use litemap::LiteMap;
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{CellId, ClientEvent, Effect, EndReason, Event, Header, Operation, Outcome, ResourceKind, What};
 
-/// Broken when a job's effect was accepted twice, or when the run is over and it was never accepted.
+/// Violated if the resource accepts a job run's effect twice, or if a job run that started has had no effect by the end
+/// of the history.
 ///
-/// The effect is the job's write or atomic step; a job that only calls a third party has its calls as effect. Each cell is a job of its own, and so is each
-/// of its scheduled runs: the first runs of all clients that work on a cell are one, their second runs the next. *Never* concerns the runs that somebody
-/// began. Tested once a client started; no lock is needed.
+/// The effect is a write, an atomic update or a third-party call. Each cell is a separate job, and the nth runs of all
+/// clients on that cell are the same scheduled run.
+///
+/// Exercised once a client starts. Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     job: bool,
-    /// Each client's cell, and which of its runs it is in; 0 before the first.
+    /// Each client's cell and current run number (0 before its first run).
     clients: Vec<(CellId, u32)>,
     jobs: LiteMap<(CellId, u32), Effects>,
     missed: u32,
     evidence: Evidence,
 }
 
-/// How often one run of a job took effect.
+/// The accepted effects of one scheduled run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct Effects {
     writes: u32,
@@ -39,8 +41,7 @@ impl Effects {
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         Monitor {
             job: header.resource.kind == ResourceKind::Job,
             clients: header.clients.iter().map(|client| (client.cell.unwrap_or_default(), 0)).collect(),
@@ -50,17 +51,17 @@ impl Monitor {
         }
     }
 
-    /// How often jobs took effect so far.
+    /// Returns the number of job executions that took effect.
     pub fn runs(&self) -> u32 {
         self.jobs.values().map(|effects| effects.count()).sum()
     }
 
-    /// How many runs that somebody began never took effect; known when all is over.
+    /// Returns the number of started runs that never took effect. Zero until the history ends.
     pub fn missed(&self) -> u32 {
         self.missed
     }
 
-    fn effect(&mut self, before: &Facts, event: &Event, effect: &Effect) {
+    fn effect(&mut self, before: &RunState, event: &Event, effect: &Effect) {
         let run = self.clients.get(usize::from(effect.client.0)).map_or(0, |client| client.1);
         let effects = self.jobs.entry((effect.cell, run.max(1))).or_default();
         if !matches!(effect.outcome, Outcome::Accepted(_)) {
@@ -78,8 +79,8 @@ impl Monitor {
     }
 }
 
-impl Watch for Monitor {
-    fn step(&mut self, before: &Facts, event: &Event) {
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
         match &event.what {
             _ if !self.job => {}
             What::Client { client, event: ClientEvent::Started { run } } => {
@@ -99,16 +100,16 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
+    fn status(&self) -> Status {
         let twice = self.jobs.values().any(|effects| effects.count() > 1);
-        finding(twice || self.missed > 0, !self.jobs.is_empty())
+        status(twice || self.missed > 0, !self.jobs.is_empty())
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, _: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         (self.missed > 0).hash(hasher);
         for (_, run) in &self.clients {
             run.hash(hasher);
@@ -118,3 +119,4 @@ impl Watch for Monitor {
         }
     }
 }
+//@ Monitor.job is_job, Monitor.effect on_effect, twice duplicated

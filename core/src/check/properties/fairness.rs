@@ -1,21 +1,23 @@
-//! fairness: a waiter is not overtaken more often than the lock promises.
+//! `fairness`: a waiter is overtaken no more often than the lock allows.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, Header, LockEvent, What};
 
-/// Broken when, during one wait, a client sees more others get the lock who began to wait later than it did, than the lock promises at most.
+/// Violated if, during one wait, a client is overtaken by later arrivals more often than the lock's bound.
 ///
-/// Only locks that promise a bound are judged. Waiting begins when a client starts to acquire. Tested once somebody got the lock while another waited for it.
+/// Applies only to locks that declare a bound. A wait begins when the client starts to acquire.
+///
+/// Exercised once a client acquires the lock while another is waiting.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    /// The promised bound; `None`: nothing is promised.
+    /// The lock's overtaking bound, if it declares one.
     bound: Option<u32>,
-    /// How often each client has been overtaken in its present wait.
+    /// The number of times each client has been overtaken in its current wait.
     overtaken: Vec<u32>,
     worst: u32,
     tested: bool,
@@ -23,8 +25,7 @@ pub struct Monitor {
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         Monitor {
             bound: header.promises.overtaking,
             overtaken: vec![0; header.clients.len()],
@@ -34,14 +35,14 @@ impl Monitor {
         }
     }
 
-    /// The most often that one client was overtaken in one wait.
+    /// Returns the maximum number of times a client was overtaken in one wait.
     pub fn worst(&self) -> u32 {
         self.worst
     }
 }
 
-impl Watch for Monitor {
-    fn step(&mut self, before: &Facts, event: &Event) {
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
         let What::Client { client, event: ClientEvent::Lock { lock, event: told } } = &event.what else { return };
         match told {
             LockEvent::Acquiring => {
@@ -69,17 +70,18 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
+    fn status(&self) -> Status {
         let broken = self.bound.is_some_and(|bound| self.worst > bound);
-        finding(broken, self.bound.is_some() && self.tested)
+        status(broken, self.bound.is_some() && self.tested)
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, _: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         self.overtaken.hash(hasher);
         (self.worst, self.tested).hash(hasher);
     }
 }
+//@ worst max_overtaken, told lock_event, mine winner, broken violated

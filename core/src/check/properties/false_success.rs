@@ -1,39 +1,40 @@
-//! no-false-success: whoever is told "acquired" or "extended" has a lease at that instant.
+//! `no-false-success`: an acquire or renewal reports success only if the client has a lease.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, Header, LockEvent, What};
 
-/// Broken when a caller is told that it acquired, re-entered or extended the lock while its client has no lease of it.
+/// Violated if an acquire, re-entry or renewal reports success while the client has no valid lease.
 ///
-/// A lease of which this instant is the first without it counts as none. That the news came late (the client stood still between the answer and its caller) is no excuse: the caller acts on it now. Tested
-/// once anybody was told so by a lock that promises exclusion.
+/// A lease that expires at that instant is not valid. A result that was true when sent but delayed, for example by a
+/// pause, still counts because the caller acts on it now.
+///
+/// Exercised once a lock that guarantees exclusion reports a success.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    promised: bool,
+    applies: bool,
     told: bool,
     count: u32,
     evidence: Evidence,
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
-        Monitor { promised: header.promises.exclusion, told: false, count: 0, evidence: Evidence::default() }
+    pub fn new(header: &Header) -> Monitor {
+        Monitor { applies: header.promises.exclusion, told: false, count: 0, evidence: Evidence::default() }
     }
 
-    /// False successes so far.
+    /// Returns the number of false successes.
     pub fn count(&self) -> u32 {
         self.count
     }
 }
 
-impl Watch for Monitor {
-    fn step(&mut self, before: &Facts, event: &Event) {
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
         let What::Client { client, event: ClientEvent::Lock { lock, event: told } } = &event.what else { return };
         if !matches!(told, LockEvent::Acquired { .. } | LockEvent::Reentered { .. } | LockEvent::Extended { .. }) {
             return;
@@ -47,15 +48,16 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
-        finding(self.promised && self.count > 0, self.promised && self.told)
+    fn status(&self) -> Status {
+        status(self.applies && self.count > 0, self.applies && self.told)
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, _: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         (self.count > 0, self.told).hash(hasher);
     }
 }
+//@ Monitor.told tested, told lock_event

@@ -1,18 +1,20 @@
-//! fencing-monotonic: every later grant carries a greater token.
+//! `fencing-monotonic`: fencing tokens increase with each grant.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, GrantId, Guard, Header, LockEvent, Token, What};
 use crate::wire::{ClientId, LockId};
 
-/// Broken when a later grant of a lock carries a token that is not greater than that of an earlier grant.
+/// Violated if a grant's token is not greater than the token of an earlier grant of the same lock.
 ///
-/// Later and earlier are those of the grants, not of the news about them. A token without an order, such as a UUID, is never greater. Each client's latest token is compared. Tested once two
-/// grants have shown a token, and the lock promises growing ones or the resource relies on them.
+/// Grants are ordered at the lock service, not by when clients receive replies. An unordered token, such as a UUID, is
+/// never greater. Only each client's latest token is kept for comparison.
+///
+/// Exercised once two grants have tokens, if the lock guarantees fencing or the resource checks tokens.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     relied_on: bool,
@@ -31,15 +33,14 @@ struct Shown {
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         let relied_on = header.promises.fencing || header.resource.guard == Guard::Fencing;
         Monitor { relied_on, shown: Vec::new(), tested: false, broken: false, evidence: Evidence::default() }
     }
 }
 
-impl Watch for Monitor {
-    fn step(&mut self, before: &Facts, event: &Event) {
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
         let What::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::Acquired { token, .. } } } =
             &event.what
         else {
@@ -63,18 +64,18 @@ impl Watch for Monitor {
         self.shown.push(new);
     }
 
-    fn finding(&self) -> Finding {
-        finding(self.broken, self.tested)
+    fn status(&self) -> Status {
+        status(self.broken, self.tested)
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, facts: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         (self.broken, self.tested).hash(hasher);
         for shown in &self.shown {
-            (shown.lock, shown.client, facts.age(shown.lock, shown.grant), &shown.token).hash(hasher);
+            (shown.lock, shown.client, state.age(shown.lock, shown.grant), &shown.token).hash(hasher);
         }
     }
 }
@@ -85,3 +86,4 @@ fn grows(earlier: &Token, later: &Token) -> bool {
         (Token::Opaque(_), _) | (_, Token::Opaque(_)) => false,
     }
 }
+//@ relied_on applies, Shown IssuedToken, shown issued, broken violated, grows increases

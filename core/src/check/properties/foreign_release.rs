@@ -1,21 +1,24 @@
-//! no-foreign-release: nobody releases or renews a lock that somebody else holds.
+//! `no-foreign-release`: no client releases or renews another client's lock.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::{Facts, Lease};
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::{Lease, RunState};
 use crate::check::{Property, Violation};
 use crate::history::{Event, GrantEnd, GrantEvent, Header, Mode, Phase, What};
 use crate::wire::{ClientId, LockId};
 
-/// Broken when a release or renewal removed or changed another holder's grant, or an operator removed the grant of a client that was inside.
+/// Violated if a release or renewal removes or changes another client's grant, or if an operator removes the grant of a
+/// client in the critical section.
 ///
-/// Whose command it was and what it was for decide, not what it meant: comparing a token that two clients share does not help. A command sent to acquire is none of the two (a take-over
-/// is judged as overlap); a reader that moves the end that it shares with a living reader does not harm it. Tested once a release or renewal was executed.
+/// Ownership is by client, so comparing a token that two clients share does not help. Acquire commands are exempt
+/// (`mutual-exclusion` covers takeovers), as is a reader that changes an expiry shared with another live reader.
+///
+/// Exercised once a release or renewal is executed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    promised: bool,
+    applies: bool,
     tried: bool,
     releases: u32,
     renewals: u32,
@@ -23,10 +26,9 @@ pub struct Monitor {
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         Monitor {
-            promised: header.promises.exclusion,
+            applies: header.promises.exclusion,
             tried: false,
             releases: 0,
             renewals: 0,
@@ -34,25 +36,25 @@ impl Monitor {
         }
     }
 
-    /// Grants removed by somebody else so far.
+    /// Returns the number of grants removed by a non-holder.
     pub fn releases(&self) -> u32 {
         self.releases
     }
 
-    /// Grants renewed by somebody else so far.
+    /// Returns the number of grants renewed by a non-holder.
     pub fn renewals(&self) -> u32 {
         self.renewals
     }
 
-    fn found(&mut self, facts: &Facts, event: &Event, lock: LockId, lease: &Lease, by: Option<ClientId>) {
+    fn found(&mut self, state: &RunState, event: &Event, lock: LockId, lease: &Lease, by: Option<ClientId>) {
         let clients = by.into_iter().chain([lease.holder]).collect();
-        let violation = Violation::at(Property::NoForeignRelease, event.at, facts.seen, clients);
+        let violation = Violation::at(Property::NoForeignRelease, event.at, state.seen, clients);
         self.evidence.add(violation.of_lock(lock).of_grant(Some(lease.grant)));
     }
 }
 
-impl Watch for Monitor {
-    fn step(&mut self, before: &Facts, event: &Event) {
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
         if let What::Executed { client: Some(_), phase: Phase::Release | Phase::Renew, .. } = event.what {
             self.tried = true;
         }
@@ -79,27 +81,28 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
-        finding(self.promised && self.releases + self.renewals > 0, self.promised && self.tried)
+    fn status(&self) -> Status {
+        status(self.applies && self.releases + self.renewals > 0, self.applies && self.tried)
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, _: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         (self.releases + self.renewals > 0, self.tried).hash(hasher);
     }
 }
 
-/// Whether what `by` did to another's lease was a release or a renewal that it had no right to.
-fn meddles(facts: &Facts, lock: LockId, lease: &Lease, by: ClientId, removed: bool) -> bool {
-    let phase = facts.client(by).and_then(|client| client.phase);
+/// Returns whether client `by`'s change to another client's lease counts as a violation.
+fn meddles(state: &RunState, lock: LockId, lease: &Lease, by: ClientId, removed: bool) -> bool {
+    let phase = state.client(by).and_then(|client| client.phase);
     if phase == Some(Phase::Acquire) {
         return false;
     }
     let both_read = lease.mode == Mode::Shared
         && lease.holder_died.is_none()
-        && facts.own_lease(by, lock).is_some_and(|own| own.mode == Mode::Shared);
+        && state.own_lease(by, lock).is_some_and(|own| own.mode == Mode::Shared);
     removed || !both_read
 }
+//@ tried tested, found record_violation, meddles is_unauthorized, both_read both_readers

@@ -1,19 +1,23 @@
-//! no-lost-update: every accepted update is still part of the final value.
+//! `no-lost-update`: the final value reflects every accepted update.
 
 use std::hash::{Hash, Hasher};
 
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{CellId, Event, Header, Operation, Outcome, What, Written};
 use crate::time::Time;
 use crate::wire::ClientId;
 
-/// Broken when an accepted update is not part of the cell's final value, so that the value fits no serial order of the accepted updates.
+/// Violated if an accepted update is missing from a cell's final value, so that no serial order of the updates explains
+/// the value.
 ///
-/// A write stores what was computed from the version that its client had read, so the updates inside it are those of that base and its own; an atomic step is computed from the version
-/// just before it. Lost are the accepted updates less those inside the current version. An update that was lost can come back, when somebody who had read it writes later. A write that arrives twice is one update: the second time it loses only what came between. Calls
-/// to third parties have no value and do not count. Tested once two updates have reached the same cell, refused ones included; no lock is needed.
+/// Each update has a base version: the one its client read or, for an atomic update, the current one. An update is lost
+/// if it is not in the chain of bases that leads to the current version. A later write based on it restores it. A
+/// duplicated write is one update, and its second delivery loses only the updates in between. Third-party calls are
+/// ignored.
+///
+/// Exercised once two updates, accepted or rejected, reach the same cell. Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Monitor {
     cells: Vec<Cell>,
@@ -23,7 +27,7 @@ pub struct Monitor {
 struct Cell {
     cell: CellId,
     asked: u32,
-    /// The accepted updates; the first makes version 1.
+    /// The accepted updates. Index 0 produced version 1.
     updates: Vec<Update>,
 }
 
@@ -37,12 +41,11 @@ struct Update {
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(_: &Header) -> Monitor {
+    pub fn new(_: &Header) -> Monitor {
         Monitor { cells: Vec::new() }
     }
 
-    /// Updates that are lost as things stand.
+    /// Returns the number of updates that are currently lost.
     pub fn lost(&self) -> u32 {
         self.cells.iter().map(Cell::lost).sum()
     }
@@ -64,9 +67,9 @@ impl Cell {
         self.updates.len() as u32
     }
 
-    /// The versions whose updates are inside `version`, newest first, itself included.
+    /// Returns `version` and its chain of base versions, newest first.
     fn inside(&self, version: u32) -> impl Iterator<Item = u32> + '_ {
-        // A base is always older than its update, so the walk ends.
+        // Terminates because a base is always older than its update.
         std::iter::successors(Some(version), |version| {
             Some(self.updates.get((*version as usize).checked_sub(1)?)?.base)
         })
@@ -77,7 +80,7 @@ impl Cell {
         self.version() - self.inside(self.version()).count() as u32
     }
 
-    /// For each lost update, the update that first left it out.
+    /// Returns one violation per lost update, attributed to the first write that omitted it.
     fn violations(&self) -> impl Iterator<Item = Violation> + '_ {
         let kept: Vec<u32> = self.inside(self.version()).collect();
         let lost = (1..=self.version()).filter(move |version| !kept.contains(version));
@@ -90,8 +93,8 @@ impl Cell {
     }
 }
 
-impl Watch for Monitor {
-    fn step(&mut self, before: &Facts, event: &Event) {
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
         let What::Effect(effect) = &event.what else { return };
         if !matches!(effect.operation, Operation::Write | Operation::Atomic) {
             return;
@@ -107,8 +110,8 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
-        finding(self.lost() > 0, self.cells.iter().any(|cell| cell.asked > 1))
+    fn status(&self) -> Status {
+        status(self.lost() > 0, self.cells.iter().any(|cell| cell.asked > 1))
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -117,7 +120,7 @@ impl Watch for Monitor {
         violations
     }
 
-    fn remember<H: Hasher>(&self, _: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         for cell in &self.cells {
             (cell.cell, cell.asked, cell.lost()).hash(hasher);
             for (version, update) in (1..).zip(&cell.updates) {
@@ -126,3 +129,4 @@ impl Watch for Monitor {
         }
     }
 }
+//@ asked attempts, inside ancestry, place index, is_again is_duplicate, again original, effected accepted

@@ -1,4 +1,4 @@
-//! The properties, one a file: each a doc comment that says exactly what breaks it, and the fold that finds out.
+//! One monitor per property. Each monitor's doc comment is the exact definition of its property.
 
 pub mod available;
 pub mod continuity;

@@ -1,22 +1,24 @@
-//! mutual-exclusion: the sections of two clients that exclude each other do not overlap.
+//! `mutual-exclusion`: conflicting critical sections never overlap.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::{Facts, Inside};
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::{Inside, RunState};
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, Header, LockEvent, Mode, What};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId};
 
-/// Broken when two clients are inside sections of the same lock for more than no time, unless both are there as readers.
+/// Violated if two clients are in the critical section of the same lock for a nonzero time, unless both are readers.
 ///
-/// A section lasts from "acquired" until its client starts to release, dies, or stops because it was told of the loss: a paused client is still inside. Sections that only
-/// touch do not overlap. Tested once a lock that promises exclusion was entered and two clients had tried to get it.
+/// A critical section starts when the acquire succeeds. It ends when the client starts to release, crashes, or stops
+/// after learning that it lost the lock. A pause does not end it. Adjacent sections do not overlap.
+///
+/// Exercised once two clients have tried a lock that guarantees exclusion, and one has entered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    promised: bool,
+    applies: bool,
     locks: Vec<Contest>,
     overlap: Span,
     evidence: Evidence,
@@ -30,17 +32,16 @@ struct Contest {
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         Monitor {
-            promised: header.promises.exclusion,
+            applies: header.promises.exclusion,
             locks: vec![Contest::default(); header.locks.len()],
             overlap: Span::ZERO,
             evidence: Evidence::default(),
         }
     }
 
-    /// The overlap so far: the sum over all pairs of clients.
+    /// Returns the overlap, summed over all pairs of clients.
     pub fn overlap(&self) -> Span {
         self.overlap
     }
@@ -52,22 +53,22 @@ impl Monitor {
     }
 }
 
-impl Watch for Monitor {
-    fn elapse(&mut self, facts: &Facts, until: Time) {
-        for (first, left) in facts.each_client() {
-            for (second, right) in facts.each_client().skip(usize::from(first.0) + 1) {
+impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, until: Time) {
+        for (first, left) in state.each_client() {
+            for (second, right) in state.each_client().skip(usize::from(first.0) + 1) {
                 let Some(inside) = left.inside.iter().find(|inside| excluded(inside, &right.inside)) else { continue };
-                self.overlap += until.since(facts.now);
+                self.overlap += until.since(state.now);
                 self.evidence.extend(Violation {
                     until,
-                    ..Violation::at(Property::MutualExclusion, facts.now, facts.seen - 1, vec![first, second])
+                    ..Violation::at(Property::MutualExclusion, state.now, state.seen - 1, vec![first, second])
                         .of_lock(inside.lock)
                 });
             }
         }
     }
 
-    fn step(&mut self, _: &Facts, event: &Event) {
+    fn step(&mut self, _: &RunState, event: &Event) {
         match &event.what {
             What::Client { client, event: ClientEvent::Entered { lock, .. } } => self.tried(*client, *lock, true),
             What::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::Acquiring } } => {
@@ -77,26 +78,27 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
+    fn status(&self) -> Status {
         let tested = self.locks.iter().any(|contest| contest.contested && contest.entered);
-        finding(self.promised && self.overlap > Span::ZERO, self.promised && tested)
+        status(self.applies && self.overlap > Span::ZERO, self.applies && tested)
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, _: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         (self.overlap > Span::ZERO).hash(hasher);
         for lock in &self.locks {
-            // Once two have tried, nobody asks who was the first.
+            // Once the lock is contended, the first client no longer matters.
             (lock.contested, lock.entered, lock.first.filter(|_| !lock.contested)).hash(hasher);
         }
     }
 }
 
-/// Whether one of `others` is a section that must not overlap with `inside`.
+/// Returns whether `section` conflicts with any of `others`.
 fn excluded(inside: &Inside, others: &[Inside]) -> bool {
     let shared = |other: &Inside| inside.mode == Mode::Shared && other.mode == Mode::Shared;
     others.iter().any(|other| other.lock == inside.lock && !shared(other))
 }
+//@ Contest Contention, contest contention, contested contended, tried on_attempt, inside section, excluded conflicts

@@ -1,36 +1,39 @@
-//! no-deadlock: no lock stays taken for ever, and nobody waits for himself or in a circle.
+//! `no-deadlock`: no lock is held forever, and no client waits for itself or in a cycle.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::{Facts, Lease};
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::{Lease, RunState};
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, EndReason, Event, GrantEnd, GrantEvent, Header, LockEvent, What};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId};
 
-/// Broken when the owner of a lease without end is gone, or when clients wait for themselves or in a circle.
+/// Violated if a lock without a TTL is abandoned, or if the wait-for graph has a cycle.
 ///
-/// *Gone*: it crashed since, or it is neither inside nor on the way in. That is found when the run is over, or when an operator has to remove the lease by hand. *Wait for*: a client that tries to get
-/// a lock waits for whoever is inside with a lease of it, or has one without end. A circle (of one, too) is found when the run is over, or when only the end of a lease breaks it. Tested
-/// once a lock that promises exclusion was tried.
+/// A lock is abandoned if its holder crashed, or is neither in the critical section nor acquiring. This is reported
+/// when the run ends or an operator deletes the lock.
+///
+/// An acquiring client waits for each holder that is in the critical section or has no TTL. A cycle, including a
+/// self-loop, is reported when the run ends or when the loss of a lease resolves it.
+///
+/// Exercised once a client tries a lock that guarantees exclusion.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    promised: bool,
+    applies: bool,
     tried: bool,
     broken: bool,
-    /// When somebody stood before a lock that nobody was left to free.
+    /// The intervals in which a client was waiting for an abandoned lock.
     wanted: Evidence,
     evidence: Evidence,
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
-        let promised = header.promises.exclusion;
+    pub fn new(header: &Header) -> Monitor {
+        let applies = header.promises.exclusion;
         let (wanted, evidence) = (Evidence::default(), Evidence::default());
-        Monitor { promised, tried: false, broken: false, wanted, evidence }
+        Monitor { applies, tried: false, broken: false, wanted, evidence }
     }
 
     fn found(&mut self, violation: Violation) {
@@ -38,51 +41,51 @@ impl Monitor {
         self.evidence.add(violation);
     }
 
-    fn abandoned(&mut self, facts: &Facts, lock: LockId, lease: &Lease, until: Time) {
-        if lease.ends.is_none() && owner_gone(facts, lock, lease) {
-            // It matters from where somebody wants the lock; if nobody does, it is only left behind.
+    fn abandoned(&mut self, state: &RunState, lock: LockId, lease: &Lease, until: Time) {
+        if lease.ends.is_none() && owner_gone(state, lock, lease) {
+            // The violation starts when a client is first blocked, if any ever is.
             let of_lease = |wanted: &Violation| (wanted.lock, wanted.grant) == (Some(lock), Some(lease.grant));
             let wanted = self.wanted.sorted().into_iter().find(of_lease).map(|wanted| wanted.from);
             let since = wanted.or(lease.holder_died).unwrap_or(lease.since);
-            let violation = Violation::at(Property::NoDeadlock, since, facts.seen, vec![lease.holder]);
+            let violation = Violation::at(Property::NoDeadlock, since, state.seen, vec![lease.holder]);
             self.found(Violation { until, ..violation.of_lock(lock).of_grant(Some(lease.grant)) });
         }
     }
 
-    fn circles(&mut self, facts: &Facts, until: Time, broken_by: Option<ClientId>) {
+    fn circles(&mut self, state: &RunState, until: Time, broken_by: Option<ClientId>) {
         let mut told: Vec<ClientId> = Vec::new();
-        for (client, _) in facts.each_client() {
+        for (client, _) in state.each_client() {
             if told.contains(&client) {
                 continue;
             }
-            let Some(circle) = circle_from(facts, client) else { continue };
+            let Some(circle) = circle_from(state, client) else { continue };
             told.extend(&circle);
             if broken_by.is_some_and(|by| !circle.contains(&by)) {
                 continue;
             }
-            let waits = circle.iter().filter_map(|client| facts.client(*client)?.waiting);
-            let since = waits.clone().map(|waiting| waiting.since).max().unwrap_or(facts.now);
+            let waits = circle.iter().filter_map(|client| state.client(*client)?.waiting);
+            let since = waits.clone().map(|waiting| waiting.since).max().unwrap_or(state.now);
             let lock = waits.map(|waiting| waiting.lock).next().unwrap_or_default();
-            let violation = Violation::at(Property::NoDeadlock, since, facts.seen, circle);
+            let violation = Violation::at(Property::NoDeadlock, since, state.seen, circle);
             self.found(Violation { until, ..violation.of_lock(lock) });
         }
     }
 }
 
-impl Watch for Monitor {
-    fn elapse(&mut self, facts: &Facts, until: Time) {
-        for (id, lock) in facts.each_lock() {
-            let is_left = |lease: &&Lease| lease.ends.is_none() && owner_gone(facts, id, lease);
+impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, until: Time) {
+        for (id, lock) in state.each_lock() {
+            let is_left = |lease: &&Lease| lease.ends.is_none() && owner_gone(state, id, lease);
             for lease in lock.leases.iter().filter(is_left) {
-                if facts.waiters(id).any(|(client, _)| client != lease.holder) {
-                    let wanted = Violation::at(Property::NoDeadlock, facts.now, facts.seen - 1, vec![lease.holder]);
+                if state.waiters(id).any(|(client, _)| client != lease.holder) {
+                    let wanted = Violation::at(Property::NoDeadlock, state.now, state.seen - 1, vec![lease.holder]);
                     self.wanted.extend(Violation { until, ..wanted.of_lock(id).of_grant(Some(lease.grant)) });
                 }
             }
         }
     }
 
-    fn step(&mut self, before: &Facts, event: &Event) {
+    fn step(&mut self, before: &RunState, event: &Event) {
         match &event.what {
             What::Client { event: ClientEvent::Lock { event: LockEvent::Acquiring, .. }, .. }
             | What::Client { event: ClientEvent::Entered { .. }, .. } => self.tried = true,
@@ -97,7 +100,7 @@ impl Watch for Monitor {
                 event: GrantEvent::Ended { grant, why: GrantEnd::Expired | GrantEnd::Vanished, .. },
             } => {
                 let lease = before.lock(*lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == *grant));
-                // Who has not heard of its lease yet waits for an answer, not for itself.
+                // A client that is awaiting its acquire reply is not waiting for itself.
                 if let Some(lease) = lease.filter(|lease| !before.is_unheard(*lock, lease)) {
                     self.circles(before, event.at, Some(lease.holder));
                 }
@@ -114,42 +117,42 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
-        finding(self.promised && self.broken, self.promised && self.tried)
+    fn status(&self) -> Status {
+        status(self.applies && self.broken, self.applies && self.tried)
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, _: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         (self.broken, self.tried).hash(hasher);
     }
 }
 
-fn owner_gone(facts: &Facts, lock: LockId, lease: &Lease) -> bool {
-    let Some(owner) = facts.client(lease.holder) else { return true };
+fn owner_gone(state: &RunState, lock: LockId, lease: &Lease) -> bool {
+    let Some(owner) = state.client(lease.holder) else { return true };
     let coming = owner.waiting.is_some_and(|waiting| waiting.lock == lock);
-    lease.holder_died.is_some() || (facts.section(lease.holder, lock).is_none() && !coming)
+    lease.holder_died.is_some() || (state.section(lease.holder, lock).is_none() && !coming)
 }
 
-/// The clients that `client` waits for: not only until a lease that nobody uses ends by itself.
-fn waits_for(facts: &Facts, client: ClientId) -> Vec<ClientId> {
-    let Some(waiting) = facts.client(client).and_then(|client| client.waiting) else { return Vec::new() };
-    let leases = facts.lock(waiting.lock).map_or(&[][..], |lock| &lock.leases);
+/// Returns the clients that block `client`. An unused lease that will expire does not count.
+fn waits_for(state: &RunState, client: ClientId) -> Vec<ClientId> {
+    let Some(waiting) = state.client(client).and_then(|client| client.waiting) else { return Vec::new() };
+    let leases = state.lock(waiting.lock).map_or(&[][..], |lock| &lock.leases);
     let blocks = |lease: &&Lease| {
-        lease.holder_died.is_none() && (lease.ends.is_none() || facts.section(lease.holder, waiting.lock).is_some())
+        lease.holder_died.is_none() && (lease.ends.is_none() || state.section(lease.holder, waiting.lock).is_some())
     };
     leases.iter().filter(blocks).map(|lease| lease.holder).collect()
 }
 
-/// The shortest circle of waiting clients that begins and ends with `client`.
-fn circle_from(facts: &Facts, client: ClientId) -> Option<Vec<ClientId>> {
+/// Returns the shortest wait-for cycle through `client`.
+fn circle_from(state: &RunState, client: ClientId) -> Option<Vec<ClientId>> {
     let mut paths = vec![vec![client]];
-    for _ in 0..facts.clients.len() {
+    for _ in 0..state.clients.len() {
         let mut longer = Vec::new();
         for path in &paths {
-            for next in waits_for(facts, *path.last().expect("a path is never empty")) {
+            for next in waits_for(state, *path.last().expect("a path is never empty")) {
                 if next == client {
                     return Some(path.clone());
                 }
@@ -165,3 +168,4 @@ fn circle_from(facts: &Facts, client: ClientId) -> Option<Vec<ClientId>> {
     }
     None
 }
+//@ tried tested, broken violated, wanted blocked, found record_violation, abandoned check_abandoned, of_lease matches_lease, circles check_cycles, circle cycle, circle_from find_cycle, told visited, broken_by resolved_by, is_left is_abandoned, coming acquiring, owner_gone is_holder_gone

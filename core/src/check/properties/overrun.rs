@@ -1,56 +1,57 @@
-//! no-overrun: a client is inside its section only during its own leases.
+//! `no-overrun`: a client is in the critical section only while its lease is valid.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, Event, Header, What};
 use crate::time::{Span, Time};
 
-/// Broken when a client is inside a section for more than no time without a lease of its own of that lock, noticed or not.
+/// Violated if a client spends a nonzero time in the critical section without a lease, whether or not it notices.
 ///
-/// A lease counts until its end by the records of the service that decides: expiry, release, deletion, loss in a failover. What the client was promised does not count.
-/// Tested once a lock that promises exclusion was entered.
+/// The lock service determines when a lease ends (by expiry, release, deletion or failover), regardless of the validity
+/// reported to the client.
+///
+/// Exercised once a client enters a lock that guarantees exclusion.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    promised: bool,
+    applies: bool,
     entered: bool,
     overrun: Span,
     evidence: Evidence,
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         Monitor {
-            promised: header.promises.exclusion,
+            applies: header.promises.exclusion,
             entered: false,
             overrun: Span::ZERO,
             evidence: Evidence::default(),
         }
     }
 
-    /// The overrun so far: the sum over all clients and locks.
+    /// Returns the overrun, summed over all clients and locks.
     pub fn overrun(&self) -> Span {
         self.overrun
     }
 }
 
-impl Watch for Monitor {
-    fn elapse(&mut self, facts: &Facts, until: Time) {
-        for (client, inside) in facts.each_client().flat_map(|(id, client)| client.inside.iter().map(move |i| (id, i)))
+impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, until: Time) {
+        for (client, inside) in state.each_client().flat_map(|(id, client)| client.inside.iter().map(move |i| (id, i)))
         {
-            let from = match facts.own_lease(client, inside.lock) {
+            let from = match state.own_lease(client, inside.lock) {
                 Some(lease) => lease.ends.unwrap_or(Time::NEVER),
-                None => facts.now,
+                None => state.now,
             };
             if from < until {
                 self.overrun += until.since(from);
                 self.evidence.extend(Violation {
                     until,
-                    ..Violation::at(Property::NoOverrun, from, facts.seen - 1, vec![client])
+                    ..Violation::at(Property::NoOverrun, from, state.seen - 1, vec![client])
                         .of_lock(inside.lock)
                         .of_grant(inside.grant)
                 });
@@ -58,19 +59,20 @@ impl Watch for Monitor {
         }
     }
 
-    fn step(&mut self, _: &Facts, event: &Event) {
+    fn step(&mut self, _: &RunState, event: &Event) {
         self.entered |= matches!(event.what, What::Client { event: ClientEvent::Entered { .. }, .. });
     }
 
-    fn finding(&self) -> Finding {
-        finding(self.promised && self.overrun > Span::ZERO, self.promised && self.entered)
+    fn status(&self) -> Status {
+        status(self.applies && self.overrun > Span::ZERO, self.applies && self.entered)
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, _: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         (self.overrun > Span::ZERO, self.entered).hash(hasher);
     }
 }
+//@ inside section

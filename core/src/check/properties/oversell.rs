@@ -1,42 +1,44 @@
-//! no-oversell: not more is sold than there was.
+//! `no-oversell`: sales never exceed the initial stock.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{CellId, Event, Header, Operation, Outcome, ResourceKind, What, Written};
 
-/// Broken when more sales of a stock were accepted than it held at the start: honest books would show it below zero.
+/// Violated if the resource accepts more sales than the initial stock.
 ///
-/// Every accepted write or atomic step sells one, also one that overwrote another sale, so that the stored number looks fine. A write that arrives twice sells once: it stores the same number again. Tested once anybody tried to buy; no lock is needed.
+/// Each accepted write or atomic update sells one item, even if it overwrites another sale and leaves a plausible
+/// count. A duplicated write stores the same count again and sells once.
+///
+/// Exercised once a client attempts a sale. Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    /// What each cell held at the start; `None`: the resource is no stock.
+    /// The initial stock of each cell, or `None` if the resource is not a stock.
     stock: Option<i64>,
     sold: Vec<(CellId, i64)>,
-    /// The writes that were accepted.
+    /// The accepted writes, for detecting duplicates.
     written: Vec<Written>,
     evidence: Evidence,
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         let stock = (header.resource.kind == ResourceKind::Stock).then_some(header.resource.initial);
         Monitor { stock, sold: Vec::new(), written: Vec::new(), evidence: Evidence::default() }
     }
 
-    /// How much more was sold than there was, so far.
+    /// Returns the number of items sold beyond the initial stock.
     pub fn oversold(&self) -> u32 {
         let surplus = |(_, sold): &(CellId, i64)| (sold - self.stock.unwrap_or(*sold)).max(0) as u32;
         self.sold.iter().map(surplus).sum()
     }
 }
 
-impl Watch for Monitor {
-    fn step(&mut self, before: &Facts, event: &Event) {
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
         let (What::Effect(effect), Some(stock)) = (&event.what, self.stock) else { return };
         if !matches!(effect.operation, Operation::Write | Operation::Atomic) {
             return;
@@ -60,15 +62,16 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
-        finding(self.oversold() > 0, !self.sold.is_empty())
+    fn status(&self) -> Status {
+        status(self.oversold() > 0, !self.sold.is_empty())
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, _: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         self.sold.hash(hasher);
     }
 }
+//@ place index, is_again is_duplicate

@@ -1,65 +1,66 @@
-//! progress: after the faults, whoever waits for a lock that nobody uses gets it in time.
+//! `progress`: after the last fault, a client waiting for an unused lock acquires it in time.
 
 use std::hash::Hasher;
 
-use crate::check::monitor::{Finding, Watch};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status};
+use crate::check::state::RunState;
 use crate::check::wait_bound::{Patience, Stretch};
 use crate::check::{Property, Violation};
 use crate::history::{ClientEvent, EndReason, Event, Header, What};
 use crate::time::Time;
 
-/// Broken when, with every fault lifted, a lock is idle for the header's bound without a break.
+/// Violated if, with no fault active, a lock is continuously idle for the header's time limit.
 ///
-/// *Idle*: nobody is inside, somebody who is neither paused nor gone tries to get it, and none of them is about to be told that he has it. Who takes the lock and gives it back without having
-/// entered has not ended the idleness. The bound runs from the last change of any fault or from the start of the idleness, whichever is later. A run that
-/// goes quiet with a client still waiting is broken at once: nothing will ever happen. A run that is cut before the bound has passed is unknown. Tested once
-/// a client waited while no fault was on.
+/// A lock is idle if its critical section is empty, a running client is waiting, and no waiter has been granted it. A
+/// grant that is released without entering does not restart the limit, which runs from the later of the last fault
+/// event and the start of the idle period. A run that becomes quiescent with a waiting client is a violation, and a run
+/// cut short before the limit is unknown.
+///
+/// Exercised once a client waits while no fault is active.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     patience: Patience,
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         Monitor { patience: Patience::new(Property::Progress, header) }
     }
 
-    /// The idle stretches that count: none while a fault is on, and none from before the last change of one.
-    fn counted(&self, facts: &Facts) -> impl Iterator<Item = Stretch> {
-        let last_change = facts.troubles.last_change.unwrap_or(Time::START);
-        let counts = facts.troubles.all_lifted();
+    /// Returns the stalls, measured from no earlier than the last fault event. Empty while a fault is active.
+    fn counted(&self, state: &RunState) -> impl Iterator<Item = Stretch> {
+        let last_change = state.troubles.last_change.unwrap_or(Time::START);
+        let counts = state.troubles.all_lifted();
         self.patience.stretches().filter(move |_| counts).map(move |(lock, since)| (lock, since.max(last_change)))
     }
 
-    /// Takes note of the locks that are wanted in vain as things stand.
-    fn look(&mut self, facts: &Facts) {
-        for (lock, _) in facts.each_lock() {
-            if facts.is_wanted(lock) {
-                self.patience.begin(lock, facts.now);
+    /// Starts and ends stalls to match the current state.
+    fn look(&mut self, state: &RunState) {
+        for (lock, _) in state.each_lock() {
+            if state.is_wanted(lock) {
+                self.patience.begin(lock, state.now);
             } else {
                 self.patience.end(lock);
             }
-            if facts.troubles.all_lifted() && facts.waiters(lock).next().is_some() {
+            if state.troubles.all_lifted() && state.waiters(lock).next().is_some() {
                 self.patience.test();
             }
         }
     }
 }
 
-impl Watch for Monitor {
-    fn elapse(&mut self, facts: &Facts, until: Time) {
-        self.look(facts);
-        let stretches = self.counted(facts).filter(|(lock, _)| facts.idle(*lock)).collect();
-        self.patience.elapse(facts, stretches, until);
+impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, until: Time) {
+        self.look(state);
+        let stretches = self.counted(state).filter(|(lock, _)| state.idle(*lock)).collect();
+        self.patience.elapse(state, stretches, until);
     }
 
-    fn step(&mut self, before: &Facts, event: &Event) {
+    fn step(&mut self, before: &RunState, event: &Event) {
         match &event.what {
             What::Client { event: ClientEvent::Entered { lock, .. }, .. } => self.patience.end(*lock),
             What::End(why) => {
-                // A lock may have become free at the very end, and nobody will take it any more.
+                // The lock may have become free in the last instant, with no waiter left to retry.
                 if *why == EndReason::Quiet {
                     self.look(before);
                 }
@@ -70,15 +71,16 @@ impl Watch for Monitor {
         }
     }
 
-    fn finding(&self) -> Finding {
-        self.patience.finding()
+    fn status(&self) -> Status {
+        self.patience.status()
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.patience.violations()
     }
 
-    fn remember<H: Hasher>(&self, facts: &Facts, hasher: &mut H) {
-        self.patience.remember(facts, self.counted(facts), hasher);
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
+        self.patience.hash_state(state, self.counted(state), hasher);
     }
 }
+//@ patience bound, counted fault_free_stalls, counts is_fault_free, look update_stalls, stretches stalls, why reason

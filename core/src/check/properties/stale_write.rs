@@ -1,34 +1,36 @@
-//! no-stale-write: the resource accepts no effect of an old grant after a request of a newer one.
+//! `no-stale-write`: after serving a newer holder, the resource accepts no write from an earlier one.
 
 use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
-use crate::check::monitor::{Finding, Watch, finding};
-use crate::check::state::Facts;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
 use crate::history::{CellId, Effect, Event, GrantId, Header, Operation, Outcome, What};
 use crate::wire::{ClientId, LockId};
 
-/// Broken when the resource accepts a change (a write, an atomic step, a call) of a grant after it has accepted any request, a read too, of a newer grant of
-/// the same lock on the same cell.
+/// Violated if a cell accepts a write, atomic update or call under one grant after accepting any request, including a
+/// read, under a newer grant of the same lock.
 ///
-/// An effect belongs to the latest grant of its client's hold; a hold that was never granted anything counts as older than every grant. Tested once requests of two different
-/// grants have reached the same cell, one of them a change, refused ones included.
+/// A request belongs to the latest grant of its critical section. A critical section without a grant is older than
+/// every grant.
+///
+/// Exercised once a cell has received requests, accepted or rejected, under two grants, including at least one write.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    promised: bool,
+    applies: bool,
     cells: Vec<Seen>,
     rivals: bool,
     stale: u32,
     evidence: Evidence,
 }
 
-/// What one cell has seen of one lock's grants.
+/// The requests that one cell has received under one lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Seen {
     cell: CellId,
     lock: LockId,
-    /// The newest accepted, and whose.
+    /// The newest grant with an accepted request, and its holder.
     newest: Option<(GrantId, ClientId)>,
     first: GrantId,
     several: bool,
@@ -36,10 +38,9 @@ struct Seen {
 }
 
 impl Monitor {
-    /// Before the first event.
-    pub fn start(header: &Header) -> Monitor {
+    pub fn new(header: &Header) -> Monitor {
         Monitor {
-            promised: header.promises.exclusion,
+            applies: header.promises.exclusion,
             cells: Vec::new(),
             rivals: false,
             stale: 0,
@@ -47,13 +48,13 @@ impl Monitor {
         }
     }
 
-    /// Stale changes accepted so far.
+    /// Returns the number of stale writes accepted.
     pub fn stale(&self) -> u32 {
         self.stale
     }
 
-    fn effect(&mut self, facts: &Facts, event: &Event, effect: &Effect) {
-        let Some((lock, grant)) = facts.hold(effect.client, effect.hold) else { return };
+    fn effect(&mut self, state: &RunState, event: &Event, effect: &Effect) {
+        let Some((lock, grant)) = state.hold(effect.client, effect.hold) else { return };
         let grant = grant.unwrap_or_default();
         let change = effect.operation != Operation::Read;
         let seen = self.seen(effect.cell, lock, grant);
@@ -67,7 +68,7 @@ impl Monitor {
                     if change {
                         self.stale += 1;
                         let clients = vec![effect.client, whose];
-                        let violation = Violation::at(Property::NoStaleWrite, event.at, facts.seen, clients);
+                        let violation = Violation::at(Property::NoStaleWrite, event.at, state.seen, clients);
                         self.evidence.add(violation.of_lock(lock).of_grant(Some(newest)).of_cell(effect.cell));
                     }
                 }
@@ -89,26 +90,27 @@ impl Monitor {
     }
 }
 
-impl Watch for Monitor {
-    fn step(&mut self, before: &Facts, event: &Event) {
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
         if let What::Effect(effect) = &event.what {
             self.effect(before, event, effect);
         }
     }
 
-    fn finding(&self) -> Finding {
-        finding(self.promised && self.stale > 0, self.promised && self.rivals)
+    fn status(&self) -> Status {
+        status(self.applies && self.stale > 0, self.applies && self.rivals)
     }
 
     fn violations(&self) -> Vec<Violation> {
         self.evidence.sorted()
     }
 
-    fn remember<H: Hasher>(&self, facts: &Facts, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         (self.stale > 0, self.rivals).hash(hasher);
         for seen in &self.cells {
-            let newest = seen.newest.map(|(grant, _)| facts.age(seen.lock, grant));
-            (seen.cell, seen.lock, newest, facts.age(seen.lock, seen.first), seen.several, seen.changed).hash(hasher);
+            let newest = seen.newest.map(|(grant, _)| state.age(seen.lock, grant));
+            (seen.cell, seen.lock, newest, state.age(seen.lock, seen.first), seen.several, seen.changed).hash(hasher);
         }
     }
 }
+//@ Seen Accesses, Monitor.seen accesses, seen accesses, rivals tested, several multiple_grants, changed has_write, change is_write, whose newer_holder, place index, Monitor.effect on_effect, stale stale_writes

@@ -1,4 +1,4 @@
-//! A curve with its uncertainty, over a scale that is logarithmic upwards: each line is a tenth of the one above.
+//! A line chart with confidence intervals and a logarithmic y axis.
 
 use std::fmt::Write as _;
 
@@ -10,31 +10,31 @@ use crate::i18n::{Language, Text};
 use crate::tr;
 use crate::view::svg::StyleSheet;
 
-/// One point of a curve; heights are in thousandths of a power of ten, so that -3,000 is a thousandth.
+/// A data point. Its y values are `1000 * log10(y)`, so -3,000 means 0.001.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CurvePoint {
-    /// Where on the axis.
+    /// The x value, in the curve's unit.
     pub at: u64,
-    /// The estimate; `None`: only an upper bound is known.
+    /// The estimate, or `None` if only an upper bound is known.
     pub height: Option<i64>,
-    /// The lower bound; `None`: zero cannot be excluded.
+    /// The lower bound, or `None` if it is zero.
     pub low: Option<i64>,
     /// The upper bound.
     pub high: i64,
-    /// The estimate in words.
+    /// The formatted estimate.
     pub words: String,
 }
 
-/// A curve.
+/// A series of estimates over one parameter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Curve {
-    /// What is shown.
+    /// The chart title.
     pub title: String,
-    /// What the axis counts.
+    /// The x axis label.
     pub axis: Text,
-    /// In which unit.
+    /// The x axis unit.
     pub unit: Unit,
-    /// The points, rising.
+    /// The points, in ascending order of x.
     pub points: Vec<CurvePoint>,
 }
 
@@ -46,7 +46,7 @@ impl Curve {
         (low, (highest.unwrap_or(0).div_euclid(1_000) + 1).saturating_mul(1_000).max(low + 1_000))
     }
 
-    /// The curve for a terminal: a line a point, with a bar from the lower to the upper bound.
+    /// Renders one line of text per point, with a bar for its confidence interval.
     pub fn text(&self, language: Language, columns: usize) -> String {
         let (low, high) = self.heights();
         let shown: Vec<String> = self.points.iter().map(|point| self.unit.localize(point.at, language)).collect();
@@ -75,15 +75,15 @@ impl Curve {
             high / 1_000
         );
         let key = tr!(
-            "{axis}: ● the estimate  ─ its 95 % interval  ◁ only an upper bound is known",
-            "{axis}：● 估计值  ─ 95% 区间  ◁ 只知道上限",
+            "{axis}: ● estimate  ─ 95% confidence interval  ◁ upper bound only",
+            "{axis}：● 估计值  ─ 95% 置信区间  ◁ 仅有上界",
             axis = self.axis
         );
         let _ = writeln!(page, "{}  {}", " ".repeat(label), key.in_language(language));
         page
     }
 
-    /// The curve as one SVG element, `width` pixels wide.
+    /// Renders an SVG element that is `width` pixels wide.
     pub fn svg(&self, language: Language, width: u64, style: StyleSheet) -> String {
         const TOP: i64 = 40;
         const LEFT: u64 = 80;
@@ -153,3 +153,4 @@ mod tests {
         assert!(svg.contains("class=\"bound\"") && svg.contains("1s: 1e-2"), "{svg}");
     }
 }
+//@ words label, text.words value_width, text.label label_width, heights y_range, shown x_text, place column, page out, TALL PLOT_HEIGHT, foot bottom, key legend, what_was_not_seen_is_drawn_as_a_bound point_without_estimate_is_drawn_as_upper_bound

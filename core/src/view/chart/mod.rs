@@ -1,6 +1,4 @@
-//! Charts of what a search or a sample has found: strips that say held or broken along a figure, and curves.
-//!
-//! Numbers only, with their words: who made them does not matter here. Drawn as text for a terminal and as SVG in the colours of the timeline.
+//! Text and SVG charts: verdicts over a parameter range ([`StripChart`]) and probability curves ([`Curve`]).
 
 mod curve;
 mod scale;
@@ -13,10 +11,10 @@ pub use strips::{Piece, Strip, Strips, Tone};
 use crate::view::markup::Markup;
 use crate::view::svg::{STYLE, StyleSheet};
 
-/// What charts need beyond the drawing's own style sheet.
+/// Chart rules that extend the timeline's style sheet.
 const CHART: &str = include_str!("style.css");
 
-/// A chart's paper with its title: what is drawn on it, and the end of its element, are still to come.
+/// Writes the background and title, leaving the root element and the chart group open.
 fn paper(title: &str, (width, height): (u64, u64), style: StyleSheet) -> Markup {
     let mut out = Markup::default();
     let view = format!("0 0 {width} {height}");
@@ -40,3 +38,4 @@ fn paper(title: &str, (width, height): (u64, u64), style: StyleSheet) -> Markup 
     out.text("text", &[("class", &"title"), ("x", &12), ("y", &22)], title);
     out
 }
+//@ CHART CHART_STYLE, paper begin_chart

@@ -1,9 +1,9 @@
-//! Where a value lies on a chart, and which values are written at its edge.
+//! Linear chart scales and tick marks.
 
 use crate::i18n::{Language, Localize, Short};
 use crate::time::Span;
 
-/// What the numbers of an axis count.
+/// The unit of a chart axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
     /// Microseconds.
@@ -13,7 +13,7 @@ pub enum Unit {
 }
 
 impl Unit {
-    /// A value as a reader sees it in a list.
+    /// Formats `value` with a localized unit.
     pub fn localize(self, value: u64, language: Language) -> String {
         match self {
             Unit::Micros => Short(Span(value)).localize(language),
@@ -21,7 +21,7 @@ impl Unit {
         }
     }
 
-    /// A value as it stands at the edge of a chart.
+    /// Formats `value` as a compact, language-independent tick label.
     pub fn show(self, value: u64) -> String {
         match self {
             Unit::Micros => Span(value).to_string(),
@@ -30,7 +30,7 @@ impl Unit {
     }
 }
 
-/// A stretch of numbers laid out over a stretch of pixels or columns.
+/// Maps the values `from..=to` onto `size` pixels or columns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Scale {
     pub from: u64,
@@ -39,14 +39,14 @@ pub(super) struct Scale {
 }
 
 impl Scale {
-    /// Where a value lies, from 0 to `size`.
+    /// Returns the position of `value` in `0..=size`.
     pub fn place(self, value: u64) -> u64 {
         let whole = self.to.saturating_sub(self.from).max(1);
         let part = value.clamp(self.from, self.to.max(self.from)) - self.from;
         (u128::from(part) * u128::from(self.size) / u128::from(whole)) as u64
     }
 
-    /// Round values, at most about `most` of them.
+    /// Returns up to about `max_ticks` round values.
     pub fn ticks(self, most: u64) -> Vec<u64> {
         let whole = self.to.saturating_sub(self.from).max(1);
         let mut step = 1_u64;
@@ -74,3 +74,4 @@ mod tests {
         assert_eq!(Scale { from: 7, to: 7, size: 9 }.ticks(4), [7]);
     }
 }
+//@ show format, place position, whole range, part offset, most max_ticks

@@ -1,4 +1,6 @@
-//! Strips: what holds and what breaks along a figure, one strip a property. With a second figure each property has a map: a strip for each of its values, without a gap.
+//! Strip charts, which show each property's verdict over a parameter range.
+//!
+//! With a second parameter, each property becomes a group of strips, one for each value of that parameter.
 
 use std::fmt::Write as _;
 
@@ -11,53 +13,53 @@ use crate::tr;
 use crate::view::markup::Markup;
 use crate::view::svg::StyleSheet;
 
-/// What a piece of a strip says.
+/// The verdict shown by a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tone {
-    /// It holds.
+    /// The property holds.
     Held,
-    /// It breaks.
+    /// The property is violated.
     Broken,
-    /// Nobody knows.
+    /// The result is unknown.
     Unknown,
 }
 
-/// A piece of a strip, both ends included.
+/// An inclusive parameter range with a single verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Piece {
-    /// Its first value.
+    /// The first value.
     pub from: u64,
-    /// Its last value.
+    /// The last value.
     pub to: u64,
-    /// What it says.
+    /// The verdict.
     pub tone: Tone,
 }
 
-/// One line of a chart.
+/// One row of a strip chart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Strip {
-    /// The map that it belongs to, with the strips beside it that say the same.
+    /// The heading shared by consecutive strips of a two-parameter chart.
     pub map: Option<String>,
-    /// What it is about.
+    /// The row label.
     pub label: String,
-    /// Its pieces, rising.
+    /// The segments, in ascending order.
     pub pieces: Vec<Piece>,
 }
 
-/// Strips above one another, over one axis.
+/// A stack of strips with a shared x axis.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Strips {
-    /// What is shown.
+    /// The chart title.
     pub title: String,
-    /// What the axis counts.
+    /// The x axis label.
     pub axis: Text,
-    /// In which unit.
+    /// The x axis unit.
     pub unit: Unit,
-    /// Its least value.
+    /// The minimum x value.
     pub from: u64,
-    /// Its greatest value.
+    /// The maximum x value.
     pub to: u64,
-    /// The strips, the topmost first.
+    /// The strips, from top to bottom.
     pub strips: Vec<Strip>,
 }
 
@@ -81,14 +83,14 @@ impl Tone {
     fn title(self) -> Text {
         match self {
             Tone::Held => tr!("holds", "成立"),
-            Tone::Broken => tr!("broken", "被破坏"),
+            Tone::Broken => tr!("violated", "违反"),
             Tone::Unknown => tr!("unknown", "无法判定"),
         }
     }
 }
 
 impl Strip {
-    /// The strip of a property; `row`: one of its map, for this value of a second figure.
+    /// Creates a strip for `property`. In a two-parameter chart, `row` is the second parameter's value.
     pub fn new(property: String, row: Option<String>, pieces: Vec<Piece>) -> Strip {
         match row {
             Some(label) => Strip { map: Some(property), label, pieces },
@@ -96,14 +98,14 @@ impl Strip {
         }
     }
 
-    /// Its height in a drawing, with the words above it.
+    /// Returns the height in pixels, including threshold labels.
     fn height(&self) -> u64 {
         if self.map.is_some() { 20 } else { 34 }
     }
 }
 
 impl Strips {
-    /// The chart for a terminal of so many columns.
+    /// Renders the chart as text for a terminal that is `columns` wide.
     pub fn text(&self, language: Language, columns: usize) -> String {
         let label = self.strips.iter().map(|strip| strip.label.width()).max().unwrap_or(0);
         let scale = Scale { from: self.from, to: self.to, size: columns.saturating_sub(label + 3).max(10) as u64 };
@@ -135,19 +137,19 @@ impl Strips {
         page
     }
 
-    /// The name of the map that begins with a strip.
+    /// Returns the group heading if strip `index` is the first of its group.
     fn heading(&self, index: usize) -> Option<&str> {
         let map = self.strips[index].map.as_deref()?;
         let before = index.checked_sub(1).and_then(|before| self.strips[before].map.as_deref());
         (before != Some(map)).then_some(map)
     }
 
-    /// The worst of what a column of the terminal stands for.
+    /// Returns the symbol for the worst verdict in a terminal column.
     fn sign(&self, strip: &Strip, scale: Scale, column: u64) -> char {
         let touches = |piece: &&Piece| (scale.place(piece.from)..=scale.place(piece.to)).contains(&column);
         let tones = || strip.pieces.iter().filter(touches).map(|piece| piece.tone);
         let worst = [Tone::Broken, Tone::Unknown, Tone::Held].into_iter().find(|tone| tones().any(|one| one == *tone));
-        // Between two samples that lie columns apart, the one before decides.
+        // A column between two samples takes the earlier sample's verdict.
         let before =
             || strip.pieces.iter().rev().find(|piece| scale.place(piece.from) <= column).map(|piece| piece.tone);
         worst.or_else(before).map_or(' ', Tone::sign)
@@ -159,7 +161,7 @@ impl Strips {
         all.into_iter().filter(has).collect()
     }
 
-    /// The chart as one SVG element, `width` pixels wide.
+    /// Renders an SVG element that is `width` pixels wide.
     pub fn svg(&self, language: Language, width: u64, style: StyleSheet) -> String {
         const TOP: u64 = 40;
         const HEADING: u64 = 32;
@@ -223,7 +225,7 @@ impl Strips {
                     ("height", &height),
                 ],
             );
-            // An edge is written above its place, in a map before it, unless its neighbour is there already.
+            // Label each threshold, unless it is too close to the previous label.
             if index > 0 && x >= last_word + 60 {
                 let words = self.unit.show(piece.from);
                 match (is_map, piece.tone) {
@@ -247,7 +249,7 @@ mod tests {
         let piece = |from, to, tone| Piece { from, to, tone };
         Strips {
             title: "a <lock>".into(),
-            axis: tr!("a pause", "停顿"),
+            axis: tr!("a pause", "暂停"),
             unit: Unit::Micros,
             from: 0,
             to: 20_000_000,
@@ -272,7 +274,11 @@ mod tests {
         map.strips.iter_mut().for_each(|strip| strip.map = Some("no-overrun".into()));
         for drawn in [map.text(Language::English, 60), map.svg(Language::English, 800, StyleSheet::Outside)] {
             assert!(drawn.find("no-overrun") < drawn.find("互斥"), "{drawn}");
-            assert_eq!(drawn.matches("no-overrun").count(), 2, "its name, and a row of that name: {drawn}");
+            assert_eq!(
+                drawn.matches("expected the heading and one row label: {drawn}").count(),
+                2,
+                "its name, and a row of that name: {drawn}"
+            );
         }
     }
 
@@ -281,13 +287,14 @@ mod tests {
         let text = strips().text(Language::English, 60);
         let first = text.lines().next().unwrap_or_default();
         assert!(first.starts_with("      互斥  ··") && first.contains("·█") && first.contains("█?"), "{text}");
-        assert!(text.contains("10s") && text.contains("a pause: · holds  █ broken  ? unknown"), "{text}");
+        assert!(text.contains("10s") && text.contains("a pause: · holds  █ violated  ? unknown"), "{text}");
     }
 
     #[test]
     fn a_drawing_escapes_its_words_and_writes_its_edges() {
         let svg = strips().svg(Language::Chinese, 800, StyleSheet::Inside);
         assert!(svg.contains("a &lt;lock&gt;") && svg.contains(">10s<") && svg.contains(">15.001s<"), "{svg}");
-        assert!(svg.contains("停顿") && svg.ends_with("</svg>\n"));
+        assert!(svg.contains("暂停") && svg.ends_with("</svg>\n"));
     }
 }
+//@ Held Holds, Broken Violated, Piece StripSegment, piece segment, pieces segments, Strips StripChart, map group, is_map is_grouped, sign symbol, words text, place position, page out, last_word last_label_x, one other, a_map_has_its_name_once_above_its_rows group_heading_appears_once_above_its_rows, strips_stand_under_one_another_in_a_terminal text_chart_aligns_strips, a_drawing_escapes_its_words_and_writes_its_edges svg_escapes_text_and_labels_thresholds

@@ -1,7 +1,7 @@
-//! The drawing with a cursor, in one file: for a mail, a ticket, a slide.
+//! Exports a run as a self-contained HTML file with playback controls.
 //!
-//! The file asks nothing of the network (its own content security policy says so) and needs no wasm: the steps and what every machine knew at
-//! each are in it as data, and a small script moves the cursor. Two drawings are in it, one for wide screens and one for phones.
+//! The file needs no network access or WebAssembly. It embeds a wide and a narrow SVG timeline, the state at each step
+//! as JSON, and a small script that moves the cursor.
 
 use super::markup::Markup;
 use super::svg::{Options, STYLE, StyleSheet, axis_of, svg};
@@ -12,10 +12,10 @@ use crate::history::History;
 use crate::i18n::{Language, Localize, Text};
 use crate::tr;
 
-/// The most steps that a file holds; what is beyond is drawn, but not stepped through.
+/// The maximum number of playback steps. Later events are still drawn.
 const MOST_STEPS: usize = 2_000;
 
-/// A page of its own: title, question, drawing, cursor, and why it broke.
+/// Renders the verdict, timeline, playback controls and explanation as an HTML document.
 pub fn html(history: &History, report: &Report, language: Language) -> String {
     let scene = scene(history, Highlight::of(report, &history.header));
     let wide =
@@ -44,9 +44,9 @@ pub fn html(history: &History, report: &Report, language: Language) -> String {
         scene.lock,
         history.header.played_on.words().in_language(language)
     );
-    page.text("p", &[("class", &"where")], &played_on);
+    page.text("p", &[("class", &"meta")], &played_on);
     page.text("p", &[("class", &"question")], &say(&history.header.question));
-    verdict(&mut page, report, language);
+    verdict(&mut page, history, report, language);
     for (class, options) in [("wide", &wide), ("narrow", &narrow)] {
         page.open("div", &[("class", &format!("drawing {class}"))]);
         page.raw(&svg(&scene, options));
@@ -64,33 +64,30 @@ pub fn html(history: &History, report: &Report, language: Language) -> String {
     page.finish()
 }
 
-/// What is broken, by name, or what the run amounts to.
-fn verdict(page: &mut Markup, report: &Report, language: Language) {
-    let broken: Vec<_> = report.broken().collect();
-    if !broken.is_empty() {
-        page.text("h2", &[], tr!("Broken promises", "被打破的承诺").in_language(language));
+fn verdict(page: &mut Markup, history: &History, report: &Report, language: Language) {
+    page.text("h2", &[], report.headline().in_language(language));
+    if let Some(summary) = report.data_summary(history) {
+        page.text("p", &[], summary.in_language(language));
     }
     page.open("ul", &[("class", &"verdict")]);
-    if broken.is_empty() {
-        page.text("li", &[("class", &"held")], report.headline().in_language(language));
-    }
-    for property in broken {
+    for property in report.broken() {
         page.open("li", &[("class", &"broken")]);
-        page.text("b", &[], &format!("✗ {}", property.title().in_language(language)));
-        page.text("span", &[], property.sentence().in_language(language));
+        page.text("b", &[], &format!("✗ {}", property.violation().in_language(language)));
+        let expected = tr!("Expected: {rule}", "应满足：{rule}", rule = property.sentence());
+        page.text("span", &[], expected.in_language(language));
         page.close();
     }
     page.close();
 }
 
-/// The slider, its buttons, the words of the step and what every machine knows at it.
+/// Writes the playback controls, the step description and the machine states.
 fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Language) {
     let label = |text: Text| text.in_language(language).to_owned();
     page.open("section", &[("class", &"cursor-panel"), ("aria-label", &label(tr!("Step through", "逐步查看")))]);
     page.open("div", &[("class", &"controls")]);
     let buttons = [
         ("back", "‹", tr!("Previous step", "上一步")),
-        ("play", "▶", tr!("Play or stop", "播放或停止")),
+        ("play", "▶", tr!("Play or pause", "播放或暂停")),
         ("next", "›", tr!("Next step", "下一步")),
     ];
     for (id, sign, name) in buttons {
@@ -104,7 +101,7 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
     ));
     page.text("output", &[("id", &"time")], "");
     page.close();
-    page.text("p", &[("id", &"words"), ("aria-live", &"polite")], "");
+    page.text("p", &[("id", &"description"), ("aria-live", &"polite")], "");
     page.open("dl", &[("id", &"state")]);
     for line in Moments::new(history).after(0).lines(&history.header) {
         let class = match line.whose {
@@ -117,8 +114,8 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
     page.close();
     if rows(scene).len() > MOST_STEPS {
         let most = MOST_STEPS.to_string();
-        let words = tr!("The first {most} steps can be stepped through.", "可以逐步查看前 {most} 步。", most);
-        page.text("p", &[("class", &"where")], words.in_language(language));
+        let words = tr!("Playback is limited to the first {most} steps.", "可以逐步查看前 {most} 步。", most);
+        page.text("p", &[("class", &"meta")], words.in_language(language));
     }
     page.close();
 }
@@ -127,7 +124,7 @@ fn cause(page: &mut Markup, sentences: &[Text], language: Language) {
     if sentences.is_empty() {
         return;
     }
-    page.open("section", &[("class", &"cause")]);
+    page.open("section", &[("class", &"explanation")]);
     page.text("h2", &[], tr!("What happened", "发生了什么").in_language(language));
     page.open("ol", &[]);
     for sentence in sentences {
@@ -143,7 +140,7 @@ fn step_rows(scene: &Scene) -> Vec<Row> {
     rows
 }
 
-/// The steps as JSON: time, words, place in both drawings, element, and the state lines.
+/// Serializes the playback steps as JSON for `page.js`.
 fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (&Options, &Options)) -> String {
     let moments = Moments::new(history);
     let (wide, narrow) = (axis_of(scene, wide), axis_of(scene, narrow));
@@ -159,10 +156,10 @@ fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (
             "state": state,
             "time": row.at.at.localize(language),
             "wide": wide.x(row.at),
-            "words": row.words.in_language(language),
+            "description": row.words.in_language(language),
         }));
     }
-    // Inside a script element only `<` could end it.
+    // Escape `<` so that the data cannot close its script element.
     serde_json::Value::Array(list).to_string().replace('<', "\\u003c")
 }
 
@@ -214,7 +211,12 @@ mod tests {
         history.header.clients[0].name = "</script><script>alert(1)</script>".into();
         history.header.title = Text::same("</title><script>alert(1)</script>");
         let page = page(&history, Language::English);
-        assert_eq!(page.matches("<script").count(), 2, "the data and the script of the page itself");
+        assert_eq!(
+            page.matches("only the step data and the playback script").count(),
+            2,
+            "the data and the script of the page itself"
+        );
         assert_eq!(page.matches("</script>").count(), 2);
     }
 }
+//@ MOST_STEPS MAX_STEPS, say localize, played_on subtitle, cause explanation, sign symbol, most max, words note, moments snapshots, moment snapshot, outside external, addresses urls, the_file_asks_nothing_of_the_network page_loads_no_external_resources, every_step_names_an_element_of_the_drawing_and_a_state_for_every_machine every_step_has_an_element_and_all_machine_states, a_hostile_name_cannot_leave_its_place names_cannot_inject_scripts

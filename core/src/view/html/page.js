@@ -8,7 +8,7 @@
   let current = 0;
   let player = null;
 
-  // Shows one step: its words, what every machine knows, and the cursor in both drawings.
+  // Updates the description, machine states and both cursors for one step.
   const show = (index) => {
     if (steps.length === 0) return;
     current = Math.max(0, Math.min(steps.length - 1, index));
@@ -64,7 +64,7 @@
     keys[event.key]();
   });
 
-  // A click on the drawing goes to the element under it, or to the nearest step; dragging scrubs.
+  // A click selects the element under the pointer or the nearest step. Dragging scrubs.
   for (const { name, svg } of drawings) {
     const nearest = (event) => {
       const box = svg.getBoundingClientRect();

@@ -1,4 +1,4 @@
-//! One pass over a history that turns each event into an element, or makes it part of one.
+//! Builds a scene in one pass, assigning each event to a new or existing element.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::tr;
 use crate::view::highlight;
 use crate::wire::{ClientId, LockId, NodeId};
 
-/// What is to be drawn of a run; `highlights` are what the checker found broken.
+/// Builds the scene for `history`. Use [`Highlight::from_report`] to get its `highlights`.
 pub fn scene(history: &History, highlights: Vec<Highlight>) -> Scene {
     let mut builder = Builder::new(history, highlights);
     for (index, event) in history.events.iter().enumerate() {
@@ -25,7 +25,7 @@ pub fn scene(history: &History, highlights: Vec<Highlight>) -> Scene {
     builder.finish()
 }
 
-/// What can be open on a lane, and is closed by a later event.
+/// Identifies a bar that a later event will close.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Open {
     Waiting(ClientId, LockId),
@@ -93,7 +93,7 @@ impl<'h> Builder<'h> {
             bar.open = true;
         }
         fault::stack(&mut self.scene);
-        fold::fold(&mut self.scene, self.names);
+        fold::fold(&mut self.scene, self.history);
         highlight::place(&mut self.scene);
         self.scene
     }
@@ -118,7 +118,7 @@ impl<'h> Builder<'h> {
             What::Grant { lock, event } => self.grant(point, *lock, event),
             What::Fault(fault) => self.fault(point, fault),
             What::Unstruck { fault, at, came } => {
-                let label = tr!("fault {fault} did nothing", "故障 {fault} 没有起作用", fault = *fault);
+                let label = tr!("fault {fault}: no effect", "故障 {fault} 未生效", fault = *fault);
                 let words = Unstruck::describe(*fault, at, *came);
                 self.mark(Whose::Faults, point, MarkKind::Strikes, Tone::Plain, Weight::Plain, label, words)
             }
@@ -190,3 +190,5 @@ impl<'h> Builder<'h> {
         lane_of(&self.scene.lanes, whose)
     }
 }
+//@ Open BarKey, Dead Crashed, Cut Partition, take add_event, settles is_failover_effect, came was_triggered, why reason, open.open key, close.open key, Builder.note add_note, Builder.mark add_mark
+//@ words description, whose owner, weight prominence

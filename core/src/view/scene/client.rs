@@ -1,4 +1,4 @@
-//! What clients do and believe.
+//! Scene elements for client events.
 
 use super::build::{Builder, Open};
 use super::messages;
@@ -19,7 +19,7 @@ impl Builder<'_> {
                 whose,
                 point,
                 Weight::Quiet,
-                tr!("{name} begins (run {run})", "{name} 开始（第 {run} 次）", name, run),
+                tr!("{name} starts run {run}", "{name} 开始（第 {run} 次）", name, run),
             ),
             ClientEvent::Step { step } => {
                 self.close(Open::Work(client), point);
@@ -53,9 +53,9 @@ impl Builder<'_> {
             ClientEvent::Finished { done } => {
                 self.close(Open::Work(client), point);
                 match done {
-                    true => self.note(whose, point, Weight::Quiet, tr!("{name} is done", "{name} 完成", name)),
+                    true => self.note(whose, point, Weight::Quiet, tr!("{name} finishes", "{name} 完成", name)),
                     false => {
-                        let words = tr!("{name} gives up its work", "{name} 放弃了它的工作", name);
+                        let words = tr!("{name} gives up", "{name} 放弃工作", name);
                         self.mark(
                             whose,
                             point,
@@ -79,8 +79,8 @@ impl Builder<'_> {
         let key = Open::Section(client, lock, hold);
         if !self.open.contains_key(&key) {
             let words = tr!(
-                "{name} acts as holder (hold {hold})",
-                "{name} 以持有者身份行事（第 {hold} 次持有）",
+                "{name} is in the critical section (entry {hold})",
+                "{name} 处于临界区（第 {hold} 次进入）",
                 name,
                 hold = hold.to_string()
             );
@@ -94,13 +94,13 @@ impl Builder<'_> {
                 Element::Mark(index)
             }
             None => {
-                let words = tr!("{name} ENTERS", "{name} 进入临界区", name);
+                let words = tr!("{name} enters the critical section", "{name} 进入临界区", name);
                 self.mark(whose, point, MarkKind::Entered, tone, Weight::Loud, label, words)
             }
         }
     }
 
-    /// The row of a client's lane on which one of its locks is drawn: in the order in which it first wants them.
+    /// Returns the row of the client's lane for `lock`. Rows are assigned in order of first use.
     fn row(&mut self, client: ClientId, lock: LockId) -> u8 {
         let locks = self.rows.entry(client).or_default();
         let row = locks.iter().position(|known| *known == lock).unwrap_or(locks.len());
@@ -114,29 +114,33 @@ impl Builder<'_> {
         let name = self.names.client(client);
         let (whose, tone) = (Whose::Client(client), Tone::Client(client));
         let empty = Text::default();
-        let of = self.section_of(lock);
         let believed = |span: Option<Span>| match span {
-            Some(span) => tr!(", sure of the lock for {span}", "，自认为还能持有 {span}", span = Short(span)),
+            Some(span) => tr!(" (lease valid for {span})", "（租约有效期 {span}）", span = Short(span)),
             None => Text::default(),
         };
         match event {
             LockEvent::Acquiring => {
-                let words = tr!("{name} wants the lock", "{name} 想要锁", name);
+                let words = tr!("{name} waits for the lock", "{name} 等待锁", name);
                 let row = self.row(client, lock);
                 self.open(Open::Waiting(client, lock), whose, row, BarKind::Waiting, tone, point, empty, words)
             }
             LockEvent::Checked => {
-                self.note(whose, point, Weight::Quiet, tr!("{name} reads its clock", "{name} 看自己的时钟", name))
+                self.note(whose, point, Weight::Quiet, tr!("{name} checks its clock", "{name} 检查本地时钟", name))
             }
             LockEvent::Acquired { token, valid_for } => {
                 self.close(Open::Waiting(client, lock), point);
-                let (token_en, token_zh) = self.shown_token(token.as_ref()).map_or_else(Default::default, |token| {
-                    (format!(" with token {token}"), format!("，令牌为 {token}"))
-                });
+                let key = self.lock_key(lock).map_or_else(Text::default, |key| tr!(" of {key}", "（{key}）", key));
+                let token = self
+                    .shown_token(token.as_ref())
+                    .map_or_else(Text::default, |token| tr!(" with token {token}", "，令牌为 {token}", token));
                 let believed = believed(*valid_for);
-                let words = Text::new(
-                    format!("{name} ENTERS{}{token_en}{}", of.en, believed.en),
-                    format!("{name} 进入临界区{}{token_zh}{}", of.zh, believed.zh),
+                let words = tr!(
+                    "{name} enters the critical section{key}{token}{believed}",
+                    "{name} 进入临界区{key}{token}{believed}",
+                    name,
+                    key,
+                    token,
+                    believed
                 );
                 let element = self.mark(whose, point, MarkKind::Note, tone, Weight::Plain, empty, words);
                 if let Element::Mark(index) = element {
@@ -148,46 +152,61 @@ impl Builder<'_> {
                 whose,
                 point,
                 Weight::Plain,
-                tr!("{name} enters once more (depth {count})", "{name} 重入（深度 {count}）", name, count),
+                tr!("{name} re-enters the lock (depth {count})", "{name} 重入（深度 {count}）", name, count),
             ),
             LockEvent::Refused { why } => {
                 self.close(Open::Waiting(client, lock), point);
                 let why = messages::refusal(why);
-                let words = tr!("{name} does not get the lock: {why}", "{name} 没有拿到锁：{why}", name, why);
-                self.mark(whose, point, MarkKind::Refused, tone, Weight::Loud, Text::new("no lock", "没拿到"), words)
+                let words = tr!("{name} fails to acquire the lock: {why}", "{name} 获取锁失败：{why}", name, why);
+                self.mark(
+                    whose,
+                    point,
+                    MarkKind::Refused,
+                    tone,
+                    Weight::Loud,
+                    Text::new("acquire fails", "获取失败"),
+                    words,
+                )
             }
             LockEvent::Looked { mine: true } => self.note(
                 whose,
                 point,
                 Weight::Plain,
-                tr!("{name} looks: the lock is still its own", "{name} 检查：锁还是自己的", name),
+                tr!("{name}'s ownership check passes", "{name} 的持有者检查通过", name),
             ),
             LockEvent::Looked { mine: false } => {
-                let words =
-                    tr!("{name} looks: the lock is NOT its own any more", "{name} 检查：锁已经不是自己的", name);
-                self.mark(whose, point, MarkKind::Refused, tone, Weight::Loud, Text::new("not mine", "不是我的"), words)
+                let words = tr!("{name}'s ownership check fails", "{name} 的持有者检查失败", name);
+                self.mark(
+                    whose,
+                    point,
+                    MarkKind::Refused,
+                    tone,
+                    Weight::Loud,
+                    Text::new("check fails", "检查失败"),
+                    words,
+                )
             }
             LockEvent::Extended { valid_for } => {
                 let believed = believed(*valid_for);
-                let words = tr!("{name} renewed{believed}", "{name} 续期成功{believed}", name, believed);
+                let words = tr!("{name} renews the lock{believed}", "{name} 续期成功{believed}", name, believed);
                 self.mark(whose, point, MarkKind::Renewed, tone, Weight::Quiet, Text::new("renewed", "续期"), words)
             }
             LockEvent::ExtendFailed { why } => {
                 let why = messages::refusal(why);
-                let words = tr!("{name}'s renewal FAILS: {why}", "{name} 续期失败：{why}", name, why);
+                let words = tr!("{name}'s renewal fails: {why}", "{name} 续期失败：{why}", name, why);
                 self.mark(
                     whose,
                     point,
                     MarkKind::Refused,
                     tone,
                     Weight::Plain,
-                    Text::new("not renewed", "续期失败"),
+                    Text::new("renewal fails", "续期失败"),
                     words,
                 )
             }
             LockEvent::Lost => {
-                let words = tr!("{name} learns that the lock is LOST", "{name} 得知锁已丢失", name);
-                self.mark(whose, point, MarkKind::Vanished, tone, Weight::Loud, Text::new("lost", "丢锁"), words)
+                let words = tr!("{name} learns that it lost the lock", "{name} 得知锁已丢失", name);
+                self.mark(whose, point, MarkKind::Vanished, tone, Weight::Loud, Text::new("lock lost", "锁丢失"), words)
             }
             LockEvent::Releasing => {
                 self.note(whose, point, Weight::Quiet, tr!("{name} starts to release", "{name} 开始释放锁", name))
@@ -197,21 +216,21 @@ impl Builder<'_> {
                 point,
                 Weight::Quiet,
                 tr!(
-                    "{name} gives back an inner hold (depth {count})",
+                    "{name} releases a nested lock (depth {count})",
                     "{name} 退出一层重入（深度 {count}）",
                     name,
                     count
                 ),
             ),
             LockEvent::Released => {
-                self.note(whose, point, Weight::Quiet, tr!("{name} released the lock", "{name} 已释放锁", name))
+                self.note(whose, point, Weight::Quiet, tr!("{name} releases the lock", "{name} 已释放锁", name))
             }
             LockEvent::ReleaseFailed { why } => {
                 let unknown = matches!(why, Refusal::TimedOut | Refusal::Disconnected);
                 let why = messages::refusal(why);
                 let words = match unknown {
                     true => tr!(
-                        "{name} does not know what its release did: {why}",
+                        "{name}'s release has an unknown result: {why}",
                         "{name} 不知道释放是否成功：{why}",
                         name,
                         why
@@ -230,10 +249,6 @@ impl Builder<'_> {
             }
         }
     }
-
-    /// Whose section, where the run has several locks: ` (stock)`.
-    pub(super) fn section_of(&self, lock: LockId) -> Text {
-        let key = self.which(lock);
-        Text::new(key.en.strip_prefix(" on ").map_or_else(String::new, |key| format!(" ({key})")), key.zh)
-    }
 }
+//@ believed validity, long duration, Builder.client on_client_event, entered on_enter, lock_event on_lock_event, why reason
+//@ words description, whose owner, weight prominence

@@ -1,4 +1,4 @@
-//! Requests and their replies, put together from the events at both ends.
+//! Combines the send, execute and reply events of a request into one exchange.
 
 use std::collections::BTreeMap;
 
@@ -11,24 +11,23 @@ use crate::time::Time;
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId, RequestId};
 
-/// Where the exchanges under way are in the scene, and which was executed last.
+/// Indexes into [`Scene::exchanges`](super::Scene::exchanges).
 #[derive(Default)]
 pub(super) struct Exchanges {
-    /// Grows with the run, and clients take turns in it.
     index: BTreeMap<(ClientId, RequestId), u32>,
     last_on: BTreeMap<NodeId, (Time, u32)>,
     last_by: BTreeMap<ClientId, (Time, u32)>,
-    /// How many exchanges there were when a client's process was started anew, which numbers its requests from the beginning.
+    /// The number of exchanges at each client's last restart. Request ids are reused after a restart.
     before: BTreeMap<ClientId, u32>,
 }
 
 impl Exchanges {
-    /// The exchange that a node executed at this very instant, if its last one was.
+    /// Returns the last exchange that `node` executed, if that was at time `at`.
     pub(super) fn just_executed(&self, at: Time, node: NodeId) -> Option<u32> {
         self.last_on.get(&node).filter(|(when, _)| *when == at).map(|(_, index)| *index)
     }
 
-    /// The exchange of a client that was executed at this very instant, if its last one was.
+    /// Returns the client's last executed exchange, if that was at time `at`.
     pub(super) fn just_executed_by(&self, at: Time, client: ClientId) -> Option<u32> {
         self.last_by.get(&client).filter(|(when, _)| *when == at).map(|(_, index)| *index)
     }
@@ -42,7 +41,7 @@ impl Exchanges {
 }
 
 impl Builder<'_> {
-    /// Takes an event of the wire.
+    /// Handles a network event.
     pub(super) fn message(&mut self, point: Point, what: &What) -> Element {
         match what {
             What::Sent { client, node, request, phase, code, command } => {
@@ -52,7 +51,7 @@ impl Builder<'_> {
             }
             What::Executed { client: None, node, command, .. } => {
                 let (node_name, command) = (self.names.node(*node), self.names.command(command, None));
-                let words = tr!("{node_name} runs {command}", "{node_name} 执行 {command}", node_name, command);
+                let words = tr!("{node_name} executes {command}", "{node_name} 执行 {command}", node_name, command);
                 self.exchanges.last_on.remove(node);
                 self.note(Whose::Node(*node), point, Weight::Quiet, words)
             }
@@ -60,7 +59,7 @@ impl Builder<'_> {
                 let known = request.and_then(|request| self.exchanges.index.get(&(*client, request)).copied());
                 let index = known.unwrap_or_else(|| self.begin_command(point, *client, *node, *phase, None, command));
                 if self.is_of_the_resource(index) {
-                    // The resource lives in this server: what the command did is told as its effect.
+                    // This server hosts the resource. The effect event describes the result.
                     return Element::Exchange(index);
                 }
                 self.exchanges.executed(point.at, *client, Some(*node), index);
@@ -68,13 +67,11 @@ impl Builder<'_> {
                 let exchange = &mut self.scene.exchanges[index as usize];
                 let again = exchange.executed.is_some() && exchange.answer.is_some();
                 if again {
-                    let words = Text::new(
-                        format!(
-                            "{} arrives once more: {}",
-                            exchange.asked.en,
-                            answer.map_or_else(String::new, |answer| answer.en)
-                        ),
-                        format!("{} 再次到达", exchange.asked.zh),
+                    let words = tr!(
+                        "{asked} is delivered again: {answer}",
+                        "{asked} 被重复送达：{answer}",
+                        asked = exchange.asked,
+                        answer = answer.unwrap_or_default()
                     );
                     return self.mark(
                         Whose::Node(*node),
@@ -92,15 +89,15 @@ impl Builder<'_> {
                 self.describe(index);
                 let exchange = &mut self.scene.exchanges[index as usize];
                 exchange.waits =
-                    waits.then(|| tr!("{asked}, and waits", "{asked}，等待回复", asked = exchange.words.clone()));
+                    waits.then(|| tr!("{asked} (blocks)", "{asked}（阻塞）", asked = exchange.words.clone()));
                 Element::Exchange(index)
             }
             What::Got { client, request, node, reply, .. } => {
                 let Some(index) = self.exchanges.index.get(&(*client, *request)).copied() else {
                     let (client_name, node_name) = (self.names.client(*client), self.names.node(*node));
                     let words = tr!(
-                        "{client_name} hears {node_name}: {reply}",
-                        "{client_name} 收到 {node_name}：{reply}",
+                        "{client_name} receives a reply from {node_name}: {reply}",
+                        "{client_name} 收到 {node_name} 的回复：{reply}",
                         client_name,
                         node_name,
                         reply = reply.to_string()
@@ -120,7 +117,7 @@ impl Builder<'_> {
                 let (client_name, node_name, message) =
                     (self.names.client(*client), self.names.node(*node), messages::reply(message));
                 let words = tr!(
-                    "{node_name} tells {client_name}: {message}",
+                    "{node_name} notifies {client_name}: {message}",
                     "{node_name} 通知 {client_name}：{message}",
                     node_name,
                     client_name,
@@ -136,16 +133,15 @@ impl Builder<'_> {
                     words,
                 )
             }
-            _ => unreachable!("only events of the wire are passed here"),
+            _ => unreachable!("not a network event"),
         }
     }
 
-    /// A client's process is started anew.
     pub(super) fn restarted(&mut self, client: ClientId) {
         self.exchanges.before.insert(client, self.scene.exchanges.len() as u32);
     }
 
-    /// A client asks the resource.
+    /// Handles a client's request to the resource.
     pub(super) fn asked(
         &mut self,
         point: Point,
@@ -165,12 +161,11 @@ impl Builder<'_> {
         Element::Exchange(index)
     }
 
-    /// Whether an exchange is one with the resource, wherever that lives.
     fn is_of_the_resource(&self, index: u32) -> bool {
         matches!(self.scene.exchanges[index as usize].target, ExchangeTarget::Reading | ExchangeTarget::Changing(_))
     }
 
-    /// The resource answers.
+    /// Handles the resource's execution of a request.
     pub(super) fn effect(&mut self, point: Point, effect: &Effect) -> Element {
         let known = self.exchanges.index.get(&(effect.client, effect.request)).copied();
         let index = known.unwrap_or_else(|| self.begin_ask(point, effect.client, effect.operation, effect.cell));
@@ -180,7 +175,7 @@ impl Builder<'_> {
         let token = self.shown_token(effect.token.as_ref());
         let exchange = &mut self.scene.exchanges[index as usize];
         if exchange.executed.is_some() {
-            let words = tr!("the request arrives once more: {answer}", "请求再次到达：{answer}", answer);
+            let words = tr!("the request is delivered again: {answer}", "请求被重复送达：{answer}", answer);
             return self.mark(
                 Whose::Resource,
                 point,
@@ -208,14 +203,14 @@ impl Builder<'_> {
         Element::Exchange(index)
     }
 
-    /// A client hears the resource's answer, or learns that it will not.
+    /// Handles the resource's reply, or a timeout if `received` is false.
     pub(super) fn answered(&mut self, point: Point, client: ClientId, request: RequestId, heard: bool) -> Element {
         if !heard {
             return self.missed(point, client, request, LossReason::TimedOut);
         }
         let Some(index) = self.exchanges.index.get(&(client, request)).copied() else {
             let name = self.names.client(client);
-            let words = tr!("{name} hears the resource", "{name} 收到资源的回复", name);
+            let words = tr!("{name} receives the resource's reply", "{name} 收到资源的回复", name);
             return self.note(Whose::Client(client), point, Weight::Quiet, words);
         };
         self.scene.exchanges[index as usize].heard.get_or_insert(point);
@@ -232,7 +227,7 @@ impl Builder<'_> {
                 tr!("{name}: {why}", "{name}：{why}", name, why),
             );
         };
-        // A loss on the wire is followed by the client's giving up: the first says why, the last says when.
+        // A lost message is followed by a timeout. Keep the first reason and the last time.
         let missed = &mut self.scene.exchanges[index as usize].missed;
         *missed = Some((point, missed.map_or(why, |(_, first)| first)));
         self.describe(index);
@@ -258,14 +253,14 @@ impl Builder<'_> {
         self.begin(sent, client, Whose::Resource, target(operation), asked.clone(), asked)
     }
 
-    /// A command on its way turns out to ask a resource that lives in the server: one exchange, with the resource.
+    /// Redirects a command's exchange to the resource lane, for a resource that the server hosts.
     fn turn_into_ask(&mut self, index: u32, operation: Operation, cell: CellId) {
         let resource = self.lane(Whose::Resource);
         let label = messages::operation(operation, self.names.cell(cell));
         let exchange = &mut self.scene.exchanges[index as usize];
         exchange.server = resource;
         exchange.target = target(operation);
-        exchange.asked = tr!("{label} by {asked}", "{label}（{asked}）", label, asked = exchange.asked);
+        exchange.asked = tr!("{label} via {asked}", "{label}（{asked}）", label, asked = exchange.asked);
         exchange.label = label;
         self.describe(index);
     }
@@ -301,7 +296,7 @@ impl Builder<'_> {
         index
     }
 
-    /// Puts what is known of an exchange into a sentence.
+    /// Rebuilds the description of an exchange.
     fn describe(&mut self, index: u32) {
         let exchange = &self.scene.exchanges[index as usize];
         let client = &self.scene.lanes[usize::from(exchange.client.0)].name;
@@ -329,10 +324,11 @@ impl Builder<'_> {
     }
 }
 
-/// What an operation of the resource is asked for.
 fn target(operation: Operation) -> ExchangeTarget {
     match operation {
         Operation::Read => ExchangeTarget::Reading,
         Operation::Write | Operation::Atomic | Operation::Call => ExchangeTarget::Changing(None),
     }
 }
+//@ before restart_boundary, Builder.message on_network_event, what kind, again is_duplicate, answer reply_text, waits blocks, restarted on_restart, Builder.asked on_resource_request, asked request_text, is_of_the_resource targets_resource, Builder.effect on_effect, answered on_resource_reply, heard received, Builder.missed on_no_reply, begin_ask begin_resource_request, turn_into_ask redirect_to_resource, asks_one_of_several needs_server_name, who route, why reason, known existing
+//@ words description

@@ -1,4 +1,4 @@
-//! What real life does to the machines.
+//! Scene elements for faults and clock offsets.
 
 use super::build::{Builder, Open};
 use super::lanes::whose;
@@ -18,7 +18,7 @@ impl Builder<'_> {
         match fault {
             FaultEvent::Paused { client, length, .. } => {
                 let words = words.clone();
-                let label = lasting(tr!("stopped", "停顿"), *length);
+                let label = lasting(tr!("paused", "暂停"), *length);
                 self.open(
                     Open::Paused(*client),
                     Whose::Client(*client),
@@ -41,7 +41,7 @@ impl Builder<'_> {
                 for lock in 0..self.history.header.locks.len() as u8 {
                     self.close(Open::Waiting(*client, LockId(lock)), point);
                 }
-                let label = Text::new("dead", "已死");
+                let label = Text::new("crashed", "崩溃");
                 self.open(
                     Open::Dead(*client),
                     Whose::Client(*client),
@@ -118,17 +118,16 @@ impl Builder<'_> {
         self.close(Open::Clock(machine), point);
         let name = self.names.machine(machine);
         if error == 0 {
-            let words = tr!("the clock of {name} is right", "{name} 的时钟准确", name);
+            let words = tr!("{name}'s clock is accurate", "{name} 的时钟准确", name);
             return self.note(whose(machine), point, Weight::Quiet, words);
         }
         let off = messages::signed(error);
-        let words = tr!("the clock of {name} is off by {off}", "{name} 的时钟偏差 {off}", name, off);
+        let words = tr!("{name}'s clock is off by {off}", "{name} 的时钟偏差 {off}", name, off);
         let label = tr!("clock {off}", "时钟 {off}", off);
         self.open(Open::Clock(machine), whose(machine), 0, BarKind::ClockOff, Tone::Fault, point, label, words)
     }
 }
 
-/// What happens, and for how long if that is known.
 fn lasting(what: Text, length: Option<Span>) -> Text {
     match length {
         Some(length) => tr!("{what} {length}", "{what} {length}", what, length = Short(length)),
@@ -136,16 +135,16 @@ fn lasting(what: Text, length: Option<Span>) -> Text {
     }
 }
 
-/// One or two words for a fault's mark.
+/// Returns the short label of a fault mark.
 fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
     match fault {
         FaultEvent::Paused { client, length, .. } => {
             let client = names.client(*client);
-            lasting(tr!("{client} stops", "{client} 停顿", client), *length)
+            lasting(tr!("{client} paused", "{client} 暂停", client), *length)
         }
         FaultEvent::Resumed { client } => {
             let client = names.client(*client);
-            tr!("{client} goes on", "{client} 恢复", client)
+            tr!("{client} resumes", "{client} 恢复", client)
         }
         FaultEvent::Crashed { client } => {
             let client = names.client(*client);
@@ -165,11 +164,11 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
         }
         FaultEvent::Promoted { node } => {
             let node = names.node(*node);
-            tr!("{node} is master", "{node} 升主", node)
+            tr!("{node} promoted", "{node} 升主", node)
         }
         FaultEvent::Cut { from, to } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
-            tr!("cut {from} | {to}", "断网 {from} | {to}", from, to)
+            tr!("partition {from} | {to}", "分区 {from} | {to}", from, to)
         }
         FaultEvent::Healed { .. } => Text::new("healed", "恢复"),
         FaultEvent::Request { .. } => Text::new("request", "请求"),
@@ -188,7 +187,7 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
     }
 }
 
-/// Gives bars of the faults' lane that overlap rows of their own.
+/// Assigns overlapping bars in the fault lane to separate rows.
 pub(super) fn stack(scene: &mut Scene) {
     let mut free_from: Vec<Point> = Vec::new();
     for bar in scene.bars.iter_mut().filter(|bar| bar.lane == LaneId(0)) {
@@ -201,3 +200,5 @@ pub(super) fn stack(scene: &mut Scene) {
     }
     scene.lanes[0].rows = free_from.len().max(1) as u8;
 }
+//@ Builder.fault on_fault, clock on_clock_change, off offset, lasting with_duration, what label, length duration, stack assign_rows, open key
+//@ words description, whose owner

@@ -1,29 +1,22 @@
-//! Folding: a client that repeats itself is told once, then counted.
+//! Collapses repetitive client activity, such as polling and renewals.
 //!
-//! A waiter that asks every 100 ms, a watchdog that renews for an hour: the first time is a story, the next thousand are not. A
-//! client's requests between two turns of its story are searched for blocks that repeat; all repetitions but the first become one
-//! [`Fold`]. Nothing is folded that changed the resource, nor across a section's begin or end.
+//! When a block of requests and marks repeats at least three times, the first occurrence is kept and the rest become
+//! one [`Fold`]. A fold never includes an accepted write or crosses the start or end of a critical section.
 
 use super::messages::{self, Names};
+use super::signature::{Signature, Signatures};
 use super::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, LaneId, Mark, MarkKind, Point, Scene, Weight, Whose,
 };
-use crate::history::{LossReason, Phase};
-use crate::i18n::{Language, Localize, Short, Text};
+use crate::history::{History, Phase};
+use crate::i18n::{Short, Text};
 use crate::time::{Span, Time};
 use crate::tr;
 
-/// The longest block that is searched for, in requests and notes: five nodes asked and released fit.
+/// The maximum number of items in a repeating block. Enough to acquire and release on five nodes.
 const LONGEST_BLOCK: usize = 24;
 
-/// What makes two requests or notes of a client the same to a reader.
-#[derive(Clone, PartialEq, Eq)]
-enum Signature {
-    Request(LaneId, ExchangeTarget, String, String, Option<String>, Option<LossReason>, usize),
-    Note(MarkKind, String),
-}
-
-/// Something that a client does: foldable if it has a signature, else a turn of its story.
+/// A client action. An item without a signature cannot be folded and separates repetitions.
 #[derive(Clone)]
 struct Item {
     element: Element,
@@ -31,11 +24,12 @@ struct Item {
     signature: Option<Signature>,
 }
 
-/// Folds what each client repeats, and renumbers what is left.
-pub(super) fn fold(scene: &mut Scene, names: Names<'_>) {
+/// Folds each client's repetitions and renumbers the remaining elements.
+pub(super) fn fold(scene: &mut Scene, history: &History) {
+    let names = Names(&history.header);
     let mut folded_exchanges = vec![None; scene.exchanges.len()];
     let mut folded_marks = vec![None; scene.marks.len()];
-    for (client, items) in items_by_client(scene).into_iter().enumerate() {
+    for (client, items) in items_by_client(scene, history).into_iter().enumerate() {
         for items in streams(&items, scene) {
             for (start, block, repeats) in repetitions(&items) {
                 let folded = &items[start + block..start + block * repeats];
@@ -71,8 +65,9 @@ pub(super) fn fold(scene: &mut Scene, names: Names<'_>) {
     keep(&mut scene.marks, &folded_marks);
 }
 
-/// What each client does, in order, by the place of its lane among the clients'.
-fn items_by_client(scene: &Scene) -> Vec<Vec<Item>> {
+/// Returns each client's actions in event order, indexed by client id.
+fn items_by_client(scene: &Scene, history: &History) -> Vec<Vec<Item>> {
+    let signatures = Signatures::new(scene, history);
     let clients: Vec<LaneId> = (0..scene.lanes.len() as u16)
         .map(LaneId)
         .filter(|lane| matches!(scene.lanes[usize::from(lane.0)].whose, Whose::Client(_)))
@@ -85,11 +80,11 @@ fn items_by_client(scene: &Scene) -> Vec<Vec<Item>> {
     };
     for (index, exchange) in scene.exchanges.iter().enumerate() {
         let element = Element::Exchange(index as u32);
-        push(exchange.client, Item { element, event: exchange.sent.event, signature: request_signature(exchange) });
+        push(exchange.client, Item { element, event: exchange.sent.event, signature: signatures.exchange(index) });
     }
     for (index, mark) in scene.marks.iter().enumerate() {
         let element = Element::Mark(index as u32);
-        push(mark.lane, Item { element, event: mark.at.event, signature: note_signature(mark) });
+        push(mark.lane, Item { element, event: mark.at.event, signature: signatures.mark(index) });
     }
     for (index, bar) in scene.bars.iter().enumerate() {
         let element = Element::Bar(index as u32);
@@ -103,8 +98,8 @@ fn items_by_client(scene: &Scene) -> Vec<Vec<Item>> {
     items
 }
 
-/// A client's trying and its renewing, each with the turns of the story between: a client that polls while its watchdog renews repeats
-/// itself in two ways at once. What came of a request goes with it; any other note belongs to the trying.
+/// Splits a client's actions into `[everything else, renewals]`, because polling and a watchdog repeat independently. A
+/// result goes with its request, and unfoldable items go in both streams.
 fn streams(items: &[Item], scene: &Scene) -> [Vec<Item>; 2] {
     let mut streams = [Vec::new(), Vec::new()];
     let mut last = 0;
@@ -125,64 +120,18 @@ fn streams(items: &[Item], scene: &Scene) -> [Vec<Item>; 2] {
     streams
 }
 
-/// Whether a note says what a renewal or a release came to. That somebody does not get the lock is a turn of its own.
+/// Returns whether a mark reports the result of a renewal or release.
 fn is_outcome(mark: &Mark) -> bool {
     mark.kind == MarkKind::Renewed || (mark.kind == MarkKind::Refused && mark.weight < Weight::Loud)
 }
 
-/// A pause, and a section's or a death's begin and end, are turns of the story.
+/// Returns the events of `bar` that a fold must not cross.
 fn turns(bar: &Bar) -> impl Iterator<Item = u32> {
     let turn = matches!(bar.kind, BarKind::Section | BarKind::Paused | BarKind::Dead);
     [bar.from.event, bar.until.event].into_iter().filter(move |_| turn)
 }
 
-fn request_signature(exchange: &Exchange) -> Option<Signature> {
-    let foldable = match exchange.target {
-        // Who enters a section has a turn of his own: a lock that is taken and given back in between came to nothing.
-        ExchangeTarget::Service(Phase::Acquire | Phase::Release | Phase::Renew | Phase::Check)
-        | ExchangeTarget::Reading
-        | ExchangeTarget::Changing(Some(false)) => true,
-        ExchangeTarget::Service(Phase::Resource) | ExchangeTarget::Changing(_) => false,
-    };
-    let label = match exchange.target {
-        // What was read there is told as its answer, too.
-        ExchangeTarget::Reading => without_numbers(&exchange.label.en),
-        _ => exchange.label.en.clone(),
-    };
-    foldable.then(|| {
-        Signature::Request(
-            exchange.server,
-            exchange.target,
-            label,
-            subject(&exchange.asked.en).to_owned(),
-            exchange.answer.as_ref().map(|answer| without_numbers(&answer.en)),
-            exchange.missed.map(|(_, why)| why),
-            exchange.effects.len(),
-        )
-    })
-}
-
-/// What a command is about: its key, or a script's first.
-fn subject(command: &str) -> &str {
-    let place = if command.starts_with("EVAL") { 3 } else { 1 };
-    command.split(' ').nth(place).unwrap_or_default()
-}
-
-fn note_signature(mark: &Mark) -> Option<Signature> {
-    let is_turn = mark.weight == Weight::Loud && mark.kind != MarkKind::Refused;
-    let foldable = !is_turn && !matches!(mark.kind, MarkKind::Entered | MarkKind::Left);
-    foldable.then(|| Signature::Note(mark.kind, without_numbers(&mark.words.en)))
-}
-
-/// Replies that differ only in numbers (a remaining time, a token) are the same to a reader; 0 and 1 are answers of their own.
-fn without_numbers(text: &str) -> String {
-    if text.len() <= 1 {
-        return text.to_owned();
-    }
-    text.chars().filter(|char| !char.is_ascii_digit()).collect()
-}
-
-/// Blocks that repeat at least three times: start, length and number of repeats, in order, not overlapping.
+/// Returns `(start, length, count)` for each non-overlapping block that occurs at least three times in a row.
 fn repetitions(items: &[Item]) -> Vec<(usize, usize, usize)> {
     let mut found = Vec::new();
     let mut start = 0;
@@ -202,7 +151,7 @@ fn repetitions(items: &[Item]) -> Vec<(usize, usize, usize)> {
     found
 }
 
-/// How often the block of this length at `start` stands there in a row, 1 if it does not repeat.
+/// Returns the number of consecutive occurrences of the `block` items at `start`.
 fn repeats_at(items: &[Item], start: usize, block: usize) -> usize {
     let same = |index: usize| match (items.get(index), items.get(index + block)) {
         (Some(one), Some(next)) => one.signature.is_some() && one.signature == next.signature,
@@ -212,7 +161,7 @@ fn repeats_at(items: &[Item], start: usize, block: usize) -> usize {
     1 + matching / block
 }
 
-/// The fold of these repetitions; `None` if there is nothing to tell.
+/// Builds the fold for `folded`, or returns `None` if there is nothing to display.
 fn tell(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: usize) -> Option<Fold> {
     let requests: Vec<&Exchange> = folded
         .iter()
@@ -242,17 +191,16 @@ fn tell(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: 
         .iter()
         .rev()
         .find_map(|request| request.effects.last())
-        .map_or_else(Text::default, |effect| tr!("; in the end, {effect}", "；最后，{effect}", effect));
-    let (verb_en, verb_zh, label) = match first.target {
+        .map_or_else(Text::default, |effect| tr!("; finally, {effect}", "；最后，{effect}", effect));
+    let (verb, label) = match first.target {
         ExchangeTarget::Service(Phase::Renew) => {
-            ("renews", "又续期", tr!("{count} renewals", "续期 {count} 次", count = count.to_string()))
+            (tr!("renews", "续期"), tr!("{count} renewals", "续期 {count} 次", count))
         }
         ExchangeTarget::Service(Phase::Check) => {
-            ("looks", "又检查", tr!("{count} looks", "检查 {count} 次", count = count.to_string()))
+            (tr!("checks", "检查"), tr!("{count} checks", "检查 {count} 次", count))
         }
-        _ => ("tries", "又尝试", tr!("{count} tries", "重试 {count} 次", count = count.to_string())),
+        _ => (tr!("tries", "尝试"), tr!("{count} retries", "重试 {count} 次", count)),
     };
-    let at = until.at;
     Some(Fold {
         client: first.client,
         server: first.server,
@@ -260,20 +208,21 @@ fn tell(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: 
         until,
         count,
         label,
-        words: Text::new(
-            format!("{name} {verb_en} {count} more times{}, until {at}: {}{}", every.en, each.en, effect.en),
-            format!(
-                "{name} {verb_zh} {count} 次{}，直到 {}：{}{}",
-                every.zh,
-                at.localize(Language::Chinese),
-                each.zh,
-                effect.zh
-            ),
+        words: tr!(
+            "{name} {verb} {count} more times{every}, until {at}: {each}{effect}",
+            "{name} 又{verb} {count} 次{every}，直到 {at}：{each}{effect}",
+            name,
+            verb,
+            count,
+            every,
+            at = until.at,
+            each,
+            effect
         ),
     })
 }
 
-/// What was asked, and what came of it.
+/// Formats a request with its result.
 fn answered(request: &Exchange, asked: &Text) -> Text {
     match (request.target, &request.answer, request.missed) {
         (ExchangeTarget::Reading, ..) => request.label.clone(),
@@ -286,7 +235,7 @@ fn answered(request: &Exchange, asked: &Text) -> Text {
     }
 }
 
-/// The same for repetitions in which nobody is asked anything, such as a client that refuses itself.
+/// Builds a fold of marks without requests, such as acquires that fail locally.
 fn tell_notes(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
     let marks = folded.iter().filter_map(|item| match item.element {
         Element::Mark(index) => Some(&scene.marks[index as usize]).filter(|mark| mark.weight > Weight::Quiet),
@@ -297,7 +246,8 @@ fn tell_notes(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
         return None;
     }
     let count = (folded.len() / block) as u32;
-    let every = interval(marks.filter(|mark| mark.words == first.words).map(|mark| mark.at.at))
+    let marks_per_block = (marks.clone().count() / count as usize).max(1);
+    let every = interval(marks.step_by(marks_per_block).map(|mark| mark.at.at))
         .map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)));
     Some(Fold {
         client: first.lane,
@@ -317,7 +267,7 @@ fn tell_notes(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
     })
 }
 
-/// The span between repetitions, if it is always the same.
+/// Returns the interval between repetitions, if it is constant.
 fn interval(starts: impl Iterator<Item = Time>) -> Option<Span> {
     let starts: Vec<Time> = starts.collect();
     let mut gaps = starts.windows(2).map(|pair| pair[1].since(pair[0]));
@@ -325,7 +275,7 @@ fn interval(starts: impl Iterator<Item = Time>) -> Option<Span> {
     gaps.all(|other| other == gap).then_some(gap)
 }
 
-/// The new index of each element that stays.
+/// Returns the new index of each element that was not folded.
 fn renumber(folded: &[Option<u32>]) -> Vec<Option<u32>> {
     let mut next = 0;
     let mut number = |fold: &Option<u32>| {
@@ -341,3 +291,5 @@ fn keep<T>(elements: &mut Vec<T>, folded: &[Option<u32>]) {
     let mut folded = folded.iter();
     elements.retain(|_| folded.next().is_some_and(Option::is_none));
 }
+//@ LONGEST_BLOCK MAX_BLOCK_LEN, told summary, tell summarize, tell_notes summarize_marks, place position, turns boundaries, turn is_boundary, a_block requests_per_block, each block_text, answered with_result, asked request_text, answer reply, why reason, keep remove_folded, new remap, one item
+//@ words description

@@ -1,4 +1,4 @@
-//! Who holds the lock by the records, and where the records lie.
+//! Scene elements for leases and for lock keys on individual servers.
 
 use super::build::{Builder, Open};
 use super::lanes::decided_together;
@@ -12,7 +12,7 @@ use crate::wire::{ClientId, LockId, NodeId};
 impl Builder<'_> {
     pub(super) fn grant(&mut self, point: Point, lock: LockId, event: &GrantEvent) -> Element {
         let whose = self.decider(lock);
-        let on = self.which(lock);
+        let on = self.lock_key(lock).map_or_else(Text::default, |key| tr!(" on {key}", "（{key}）", key));
         match event {
             GrantEvent::Granted { grant, holder, ends, .. } => {
                 let name = self.names.client(*holder);
@@ -34,7 +34,7 @@ impl Builder<'_> {
                 let holder = self.holders.get(&(lock, *grant)).copied();
                 let name = holder.map_or_else(String::new, |holder| self.names.client(holder));
                 let until = messages::lease_until(*ends);
-                let words = tr!("{name}'s lease{on} now runs {until}", "{name} 的租约{on}改为{until}", name, on, until);
+                let words = tr!("{name}'s lease{on} now {until}", "{name} 的租约{on}改为{until}", name, on, until);
                 let tone = holder.map_or(Tone::Plain, Tone::Client);
                 if let Some(exchange) = self.follows(point, *by, words.clone()) {
                     return Element::Exchange(exchange);
@@ -60,12 +60,12 @@ impl Builder<'_> {
                 }
                 let (kind, weight, label) = match why {
                     GrantEnd::Expired => (MarkKind::Expired, Weight::Loud, Text::new("expired", "到期")),
-                    GrantEnd::Vanished => (MarkKind::Vanished, Weight::Loud, Text::new("gone", "消失")),
+                    GrantEnd::Vanished => (MarkKind::Vanished, Weight::Loud, Text::new("lost", "丢失")),
                     GrantEnd::Removed if *by == holder => (MarkKind::Removed, Weight::Plain, Text::default()),
                     GrantEnd::Removed => match remover {
                         Remover::Successor(_) => (MarkKind::Removed, Weight::Loud, Text::new("taken over", "被抢占")),
                         Remover::Nobody => (MarkKind::Removed, Weight::Plain, Text::default()),
-                        _ => (MarkKind::Removed, Weight::Loud, Text::new("removed", "被删")),
+                        _ => (MarkKind::Removed, Weight::Loud, Text::new("deleted", "被删除")),
                     },
                 };
                 self.mark(whose, point, kind, tone, weight, label, words)
@@ -73,7 +73,7 @@ impl Builder<'_> {
         }
     }
 
-    /// Who removed a lease, by the last command that was run at that instant.
+    /// Attributes the removal of a lease to the last command executed at that instant.
     fn remover<'a>(&self, point: Point, by_holder: bool, other: Option<&'a str>) -> Remover<'a> {
         let before = self.history.events[..point.event as usize].iter().rev();
         let command = before.take_while(|event| event.at == point.at).find_map(|event| match &event.what {
@@ -131,7 +131,7 @@ impl Builder<'_> {
         }
     }
 
-    /// The new master decides from now on. Its records tell which leases go on, in the events of the same instant.
+    /// Switches to a new master. The remaining events of this instant determine which leases survive.
     pub(super) fn promote(&mut self, point: Point, node: NodeId) {
         if decided_together(&self.history.header) {
             return;
@@ -143,7 +143,7 @@ impl Builder<'_> {
         }
     }
 
-    /// Leases that outlive a promotion are drawn on the new master's lane from there on.
+    /// Continues the leases that survived a failover on the new master's lane.
     pub(super) fn move_leases(&mut self, promoted: Point) {
         let leases: Vec<Open> = self.open.keys().copied().filter(|open| matches!(open, Open::Lease(..))).collect();
         for lease in leases {
@@ -165,7 +165,7 @@ impl Builder<'_> {
         }
     }
 
-    /// The lane on which a lock's leases are drawn.
+    /// Returns the lane that shows the leases of `lock`.
     fn decider(&self, lock: LockId) -> Whose {
         match decided_together(&self.history.header) {
             true => Whose::Lock(lock),
@@ -173,25 +173,24 @@ impl Builder<'_> {
         }
     }
 
-    /// Which lock, where the run has several: ` on stock`.
-    pub(super) fn which(&self, lock: LockId) -> Text {
+    /// Returns the key of `lock` if the run has several locks to tell apart.
+    pub(super) fn lock_key(&self, lock: LockId) -> Option<&str> {
         let locks = &self.history.header.locks;
-        match locks.get(usize::from(lock.0)) {
-            Some(info) if locks.len() > 1 => tr!(" on {key}", "（{key}）", key = info.key),
-            _ => Text::default(),
-        }
+        locks.get(usize::from(lock.0)).filter(|_| locks.len() > 1).map(|info| info.key.as_str())
     }
 
-    /// Notes a consequence on the exchange that `by` has just had executed, if there is one.
+    /// Attaches an effect to the exchange just executed for client `by`, if any, and returns its index.
     fn follows(&mut self, point: Point, by: Option<ClientId>, words: Text) -> Option<u32> {
         let index = self.exchanges.just_executed_by(point.at, by?)?;
         self.scene.exchanges[index as usize].effects.push(words);
         Some(index)
     }
 
-    /// A token that tells a reader something: a number, or whatever is shown to a guard that wants one.
+    /// Formats `token` if it is numeric or the resource checks fencing tokens.
     pub(super) fn shown_token(&self, token: Option<&Token>) -> Option<String> {
         let guarded = self.history.header.resource.guard == Guard::Fencing;
         token.filter(|token| guarded || matches!(token, Token::Number(_))).map(messages::token)
     }
 }
+//@ Builder.grant on_grant_event, Builder.key on_key_change, on key_suffix, until expiry, decider lease_lane, decisive is_authoritative, follows attach_effect, shown_token display_token, why reason, open bar_key
+//@ words description, whose owner, weight prominence

@@ -1,4 +1,4 @@
-//! Which lanes a run has, and who lives where.
+//! Creates the lanes of a scene.
 
 use super::{Lane, LaneId, Whose};
 use crate::history::{Guard, Header, Machine, NodeRole, ResourceKind};
@@ -6,20 +6,24 @@ use crate::i18n::Text;
 use crate::tr;
 use crate::wire::{ClientId, LockId, NodeId};
 
-/// The lanes of a run in drawing order: faults, clients, the lock where no single server decides, servers, resource.
+/// Returns the lanes in display order: faults, clients, quorum locks, servers, resource.
 pub(super) fn lanes(header: &Header) -> Vec<Lane> {
     let lane = |whose, name, words| Lane { whose, name, words, rows: 1 };
     let mut lanes = vec![lane(
         Whose::Faults,
         Text::new("faults", "故障"),
-        Text::new("What real life does to the machines.", "现实世界对这些机器做了什么。"),
+        Text::new("Injected faults and recoveries.", "注入的故障及其恢复。"),
     )];
     for (index, client) in header.clients.iter().enumerate() {
         let name = &client.name;
         lanes.push(lane(
             Whose::Client(ClientId(index as u16)),
             Text::same(name),
-            tr!("Client {name}: what it believes and does.", "客户端 {name}：它相信什么、做什么。", name),
+            tr!(
+                "Client {name}: its actions and its view of the lock.",
+                "客户端 {name}：它的操作，以及它所认为的锁状态。",
+                name
+            ),
         ));
     }
     if decided_together(header) {
@@ -29,8 +33,8 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
                 Whose::Lock(LockId(index as u8)),
                 Text::same(key),
                 tr!(
-                    "Who holds {key}, by the records of all nodes together.",
-                    "综合所有节点的记录，谁持有 {key}。",
+                    "The holder of {key}, according to a quorum of the nodes.",
+                    "按多数派节点的记录确定的 {key} 的持有者。",
                     key
                 ),
             ));
@@ -51,17 +55,16 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
     lanes
 }
 
-/// Whether a lock is held by a quorum of independent nodes rather than by one server's word.
+/// Returns whether the holder is determined by a quorum of independent nodes.
 pub(super) fn decided_together(header: &Header) -> bool {
     header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count() > 1
 }
 
-/// The lane of someone; that of the faults for someone whom the header does not name.
+/// Returns the lane of `owner`, or the fault lane if there is none.
 pub(super) fn lane_of(lanes: &[Lane], whose: Whose) -> LaneId {
     LaneId(lanes.iter().position(|lane| lane.whose == whose).unwrap_or(0) as u16)
 }
 
-/// The lane that a machine lives on.
 pub(super) fn whose(machine: Machine) -> Whose {
     match machine {
         Machine::Client(client) => Whose::Client(client),
@@ -70,7 +73,6 @@ pub(super) fn whose(machine: Machine) -> Whose {
     }
 }
 
-/// What a resource is called.
 fn resource_name(kind: ResourceKind) -> Text {
     match kind {
         ResourceKind::Register => Text::new("register", "寄存器"),
@@ -83,28 +85,29 @@ fn resource_name(kind: ResourceKind) -> Text {
 fn guard_words(guard: Guard) -> Text {
     match guard {
         Guard::None => Text::new(
-            "The protected resource. It checks nothing: whoever asks is served.",
-            "被保护的资源。它什么都不检查：谁来都照办。",
+            "The protected resource. It has no guard and accepts requests from any client.",
+            "被保护的资源。它没有防护机制，接受任何客户端的请求。",
         ),
         Guard::Fencing => Text::new(
-            "The protected resource. It refuses a fencing token smaller than the greatest it has seen.",
-            "被保护的资源。它拒绝比见过的最大值更小的 fencing token。",
+            "The protected resource. It rejects fencing tokens lower than the highest it has seen.",
+            "被保护的资源。它拒绝小于已见最大值的防护令牌。",
         ),
         Guard::Version => Text::new(
-            "The protected resource. It refuses a write computed from an old version.",
+            "The protected resource. It rejects writes based on an old version.",
             "被保护的资源。它拒绝基于旧版本的写入。",
         ),
         Guard::Timestamp => Text::new(
-            "The protected resource. It refuses a write if the time of the last change is later than what the writer read.",
+            "The protected resource. It rejects a write if the last-modified time is later than the one the writer read.",
             "被保护的资源。最后修改时间晚于写入者读到的时间，就拒绝写入。",
         ),
-        Guard::UniqueKey => Text::new(
-            "The protected resource. It refuses a key that it has seen.",
-            "被保护的资源。它拒绝已经出现过的唯一键。",
-        ),
+        Guard::UniqueKey => {
+            Text::new("The protected resource. It rejects duplicate keys.", "被保护的资源。它拒绝已经出现过的唯一键。")
+        }
         Guard::StateMachine => Text::new(
-            "The protected resource. It refuses a step that its state does not allow.",
-            "被保护的资源。它拒绝当前状态不允许的步骤。",
+            "The protected resource. It rejects invalid state transitions.",
+            "被保护的资源。它拒绝非法的状态转换。",
         ),
     }
 }
+//@ decided_together uses_quorum, guard_words describe_guard, whose lane_owner, lanes.whose owner, lane_of.whose owner
+//@ words description

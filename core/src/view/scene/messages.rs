@@ -1,4 +1,4 @@
-//! The sentences of the drawing, in both languages.
+//! Labels and descriptions for scene elements.
 
 use unicode_width::UnicodeWidthStr;
 
@@ -11,10 +11,10 @@ use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId, Reply};
 
-/// The longest word of a command that is printed in full, in columns.
+/// The maximum display width of a command argument, in columns.
 const LONGEST_WORD: usize = 28;
 
-/// Names of a run's clients and servers; made up for ids that the header does not name.
+/// Looks up client and server names, with a placeholder for unknown ids.
 #[derive(Clone, Copy)]
 pub(in crate::view) struct Names<'h>(pub &'h Header);
 
@@ -35,13 +35,13 @@ impl Names<'_> {
         }
     }
 
-    /// A cell of the resource, where it has several.
+    /// Returns the cell's name if the resource has several cells.
     pub fn cell(&self, id: CellId) -> Option<&str> {
         let cells = &self.0.resource.cells;
         cells.get(usize::from(id.0)).filter(|_| cells.len() > 1).map(String::as_str)
     }
 
-    /// A command as a reader wants it: scripts by the name that the listing gives them, long words cut.
+    /// Formats a command, replacing a script with its name and truncating long arguments.
     pub fn command(self, command: &Command, code: Option<Code>) -> String {
         if command.is_sql() {
             return command.to_string();
@@ -58,7 +58,7 @@ impl Names<'_> {
         words.join(" ")
     }
 
-    /// The short form of a command: its script's name, or its own and the option that makes it a lock.
+    /// Returns a short label, such as `SET NX` or `@release`.
     pub fn command_label(self, command: &Command, code: Option<Code>) -> String {
         let name = command.name();
         let flag = |flag: &str| command.words().iter().skip(1).any(|word| word.eq_ignore_ascii_case(flag.as_bytes()));
@@ -71,14 +71,14 @@ impl Names<'_> {
         }
     }
 
-    /// The name of the script that a line of the listing runs, such as `@renew`.
+    /// Returns the name of the script on a line of the lock definition, such as `@renew`.
     fn script(self, code: Option<Code>) -> Option<String> {
         let line = self.0.listing.lines().nth(usize::from(code?.line).checked_sub(1)?)?;
         line.split_whitespace().find(|word| word.starts_with('@')).map(str::to_owned)
     }
 }
 
-/// The function that a `SELECT pg_...(...)` calls.
+/// Returns the function name in `SELECT pg_...(...)`.
 fn called(command: &Command) -> Option<String> {
     let (function, _) = command.word(1)?.split_once('(')?;
     function.starts_with("pg_").then(|| shorten(function))
@@ -98,7 +98,7 @@ fn shorten(word: &str) -> String {
     short + "…"
 }
 
-/// A reply as a reader wants it: the integer's type is clear from its digits.
+/// Formats a reply compactly, without type annotations.
 pub(super) fn reply(reply: &Reply) -> String {
     match reply {
         Reply::Integer(number) => number.to_string(),
@@ -109,7 +109,7 @@ pub(super) fn reply(reply: &Reply) -> String {
     }
 }
 
-/// Whether these are the answers to SUBSCRIBE or UNSUBSCRIBE, which only repeat what was asked.
+/// Returns whether `items` acknowledge a SUBSCRIBE or UNSUBSCRIBE.
 fn is_confirmation(items: &[Reply]) -> bool {
     let confirms = |item: &Reply| match item {
         Reply::Array(words) => words.first().and_then(Reply::text).is_some_and(|word| word.ends_with("subscribe")),
@@ -132,12 +132,12 @@ pub(super) fn token(token: &Token) -> String {
     }
 }
 
-/// What was asked of the resource, as an infinitive; `cell` says of which cell, where there are several.
+/// Names a resource operation and, if given, its cell.
 pub(super) fn operation(operation: Operation, cell: Option<&str>) -> Text {
     let verb = match operation {
         Operation::Read => tr!("read", "读取"),
         Operation::Write => tr!("write", "写入"),
-        Operation::Atomic => tr!("atomic step", "原子操作"),
+        Operation::Atomic => tr!("atomic update", "原子更新"),
         Operation::Call => tr!("call", "调用"),
     };
     match cell {
@@ -146,7 +146,7 @@ pub(super) fn operation(operation: Operation, cell: Option<&str>) -> Text {
     }
 }
 
-/// A value of the resource; that there is none can be read, too.
+/// Formats a resource value, which may be empty.
 pub(in crate::view) fn value(text: &str) -> Text {
     match text {
         "" => Text::new("(empty)", "（空）"),
@@ -154,7 +154,7 @@ pub(in crate::view) fn value(text: &str) -> Text {
     }
 }
 
-/// What the resource answered.
+/// Describes the resource's reply.
 pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
     let operation = effect.operation;
     match &effect.outcome {
@@ -180,51 +180,51 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
             let because = shorten(because);
             match guard {
                 Guard::Fencing if effect.token.is_none() => {
-                    Text::new("REFUSED: no token is shown", "拒绝：没有出示令牌")
+                    Text::new("rejected: no fencing token", "拒绝：未携带防护令牌")
                 }
                 Guard::Fencing => {
-                    tr!("REFUSED: it has seen token {because}", "拒绝：已经见过令牌 {because}", because)
+                    tr!("rejected: already saw token {because}", "拒绝：已经见过令牌 {because}", because)
                 }
                 Guard::Version => {
-                    tr!("REFUSED: the version is {because} now", "拒绝：版本已经是 {because}", because)
+                    tr!("rejected: current version is {because}", "拒绝：版本已经是 {because}", because)
                 }
                 Guard::Timestamp => tr!(
-                    "REFUSED: changed at {because} by the writer's clock",
+                    "rejected: last modified at {because} (writer's clock)",
                     "拒绝：按写入者的时钟，修改于 {because}",
                     because
                 ),
                 Guard::UniqueKey => {
-                    tr!("REFUSED: {because} is there already", "拒绝：{because} 已经存在", because)
+                    tr!("rejected: {because} already exists", "拒绝：{because} 已经存在", because)
                 }
-                Guard::StateMachine | Guard::None => tr!("REFUSED: {because}", "拒绝：{because}", because),
+                Guard::StateMachine | Guard::None => tr!("rejected: {because}", "拒绝：{because}", because),
             }
         }
         Outcome::SoldOut => Text::new("sold out", "已售罄"),
     }
 }
 
-/// What the resource did, in one or two words.
+/// Returns a short label for the resource's reply.
 pub(super) fn effect_label(operation: Operation, outcome: &Outcome) -> Text {
     match (outcome, operation) {
         (Outcome::Accepted(effected), Operation::Read) => {
             tr!("reads {value}", "读到 {value}", value = value(&effected.value))
         }
         (Outcome::Accepted(effected), _) => tr!("now {value}", "变为 {value}", value = value(&effected.value)),
-        (Outcome::Refused { .. }, _) => Text::new("REFUSED", "被拒绝"),
+        (Outcome::Refused { .. }, _) => Text::new("rejected", "被拒绝"),
         (Outcome::SoldOut, _) => Text::new("sold out", "已售罄"),
     }
 }
 
 pub(super) fn refusal(why: &Refusal) -> Text {
     match why {
-        Refusal::Held => Text::new("somebody else holds it", "锁在别人手里"),
-        Refusal::Expired => Text::new("what it got was no longer valid", "拿到时已经过期"),
-        Refusal::NoQuorum => Text::new("no quorum", "没有达到多数"),
-        Refusal::NotHolder => Text::new("it does not count as the holder", "它不算持有者"),
-        Refusal::TimedOut => Text::new("no answer in time", "等待回复超时"),
+        Refusal::Held => Text::new("already held", "锁已被占用"),
+        Refusal::Expired => Text::new("lease already expired", "租约已过期"),
+        Refusal::NoQuorum => Text::new("no quorum", "未达到多数派"),
+        Refusal::NotHolder => Text::new("not the holder", "不是持有者"),
+        Refusal::TimedOut => Text::new("timed out", "等待回复超时"),
         Refusal::Disconnected => Text::new("connection lost", "连接中断"),
         Refusal::Error(code) if **code == *Refusal::UNEXPECTED => {
-            tr!("an answer that its code does not list", "代码中没有列出这种答复")
+            tr!("unexpected reply", "意外的回复")
         }
         Refusal::Error(code) => tr!("error {code}", "错误 {code}", code),
     }
@@ -232,91 +232,88 @@ pub(super) fn refusal(why: &Refusal) -> Text {
 
 pub(in crate::view) fn loss(why: LossReason) -> Text {
     match why {
-        LossReason::RequestLost => Text::new("the request is lost", "请求丢失"),
-        LossReason::ReplyLost => Text::new("the reply is lost", "回复丢失"),
+        LossReason::RequestLost => Text::new("request lost", "请求丢失"),
+        LossReason::ReplyLost => Text::new("reply lost", "回复丢失"),
         LossReason::Disconnected => Text::new("connection lost", "连接中断"),
-        LossReason::TimedOut => Text::new("no answer in time", "等待回复超时"),
+        LossReason::TimedOut => Text::new("timed out", "等待回复超时"),
     }
 }
 
 pub(super) fn left(client: &str, why: LeaveReason) -> Text {
     match why {
-        LeaveReason::Releasing => tr!("{client} leaves", "{client} 离开临界区", client),
-        LeaveReason::Died => tr!("{client} dies inside", "{client} 在临界区内死亡", client),
-        LeaveReason::Stopped => tr!("{client} stops its work", "{client} 停止工作", client),
+        LeaveReason::Releasing => tr!("{client} leaves the critical section", "{client} 离开临界区", client),
+        LeaveReason::Died => tr!("{client} crashes in the critical section", "{client} 在临界区内崩溃", client),
+        LeaveReason::Stopped => tr!("{client} stops working", "{client} 停止工作", client),
     }
 }
 
-/// Who removed a lease, and by which command.
+/// The party that removed a lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Remover<'a> {
-    /// Its holder.
     Holder,
-    /// Another client that released or renewed.
+    /// Another client that deleted it.
     Client(&'a str),
-    /// Another client that acquired, or renewed what was no longer its own: it has taken the lock for itself.
+    /// Another client whose acquire or renewal overwrote it.
     Successor(&'a str),
-    /// An operator.
     Operator,
-    /// Nobody's command: a replica follows its master.
+    /// No command, as when a replica applies its master's deletion.
     Nobody,
 }
 
-/// How a lease ended, told by who ended it; `on` says which lock, where there are several.
+/// Describes the end of a lease. `key_suffix` names the lock if the run has several.
 pub(super) fn lease_ended(holder: &str, on: &Text, why: GrantEnd, by: Remover<'_>) -> Text {
     match (why, by) {
         (GrantEnd::Expired, _) => {
-            tr!("{holder}'s lease{on} is over: time is up", "{holder} 的租约{on}到期", holder, on)
+            tr!("{holder}'s lease{on} expires", "{holder} 的租约{on}到期", holder, on)
         }
         (GrantEnd::Vanished, _) => {
-            tr!("{holder}'s lease{on} is gone with its record", "{holder} 的租约{on}随记录一起消失", holder, on)
+            tr!("{holder}'s lease{on} is lost", "{holder} 的租约{on}丢失", holder, on)
         }
         (GrantEnd::Removed, Remover::Holder) => {
-            tr!("{holder}'s lease{on} ends: released", "{holder} 的租约{on}结束：已释放", holder, on)
+            tr!("{holder}'s lease{on} is released", "{holder} 的租约{on}已释放", holder, on)
         }
         (GrantEnd::Removed, Remover::Successor(by)) => {
-            tr!("{by} TAKES OVER {holder}'s lease{on}", "{by} 抢占了 {holder} 的租约{on}", by, holder, on)
+            tr!("{by} takes over {holder}'s lease{on}", "{by} 抢占了 {holder} 的租约{on}", by, holder, on)
         }
         (GrantEnd::Removed, Remover::Client(by)) => {
-            tr!("{by} REMOVES {holder}'s lease{on}", "{by} 删掉了 {holder} 的租约{on}", by, holder, on)
+            tr!("{by} deletes {holder}'s lease{on}", "{by} 删除了 {holder} 的租约{on}", by, holder, on)
         }
         (GrantEnd::Removed, Remover::Nobody) => {
-            tr!("{holder}'s lease{on} ends: its record is deleted", "{holder} 的租约{on}结束：记录已被删除", holder, on)
+            tr!("{holder}'s lease{on} is deleted", "{holder} 的租约{on}结束：记录已被删除", holder, on)
         }
         (GrantEnd::Removed, Remover::Operator) => {
-            tr!("an operator REMOVES {holder}'s lease{on}", "运维人员删掉了 {holder} 的租约{on}", holder, on)
+            tr!("an operator deletes {holder}'s lease{on}", "运维人员删除了 {holder} 的租约{on}", holder, on)
         }
     }
 }
 
-/// When a lease is over, if ever.
 pub(super) fn lease_until(ends: Option<Time>) -> Text {
     match ends {
-        Some(ends) => tr!("until {ends}", "持续到 {ends}", ends),
-        None => Text::new("without end", "永不到期"),
+        Some(ends) => tr!("expires at {ends}", "持续到 {ends}", ends),
+        None => Text::new("has no TTL", "永不到期"),
     }
 }
 
 pub(super) fn key_changed(node: &str, key: &str, change: KeyChange) -> Text {
     match change {
-        KeyChange::Created => tr!("{key} appears on {node}", "{key} 出现在 {node} 上", key, node),
+        KeyChange::Created => tr!("{key} is created on {node}", "{key} 在 {node} 上被创建", key, node),
         KeyChange::Changed => tr!("{key} changes on {node}", "{key} 在 {node} 上被修改", key, node),
         KeyChange::Deleted => tr!("{key} is deleted on {node}", "{key} 在 {node} 上被删除", key, node),
         KeyChange::Expired => tr!("{key} expires on {node}", "{key} 在 {node} 上过期", key, node),
         KeyChange::Evicted => tr!("{node} evicts {key}", "{node} 淘汰了 {key}", node, key),
-        KeyChange::Vanished => tr!("{key} is gone from {node}", "{key} 从 {node} 上消失", key, node),
+        KeyChange::Vanished => tr!("{key} is lost on {node}", "{key} 在 {node} 上丢失", key, node),
     }
 }
 
 pub(super) fn ended(why: EndReason) -> Text {
     match why {
-        EndReason::Quiet => Text::new("the run ends: nothing left to happen", "运行结束：不会再发生什么"),
-        EndReason::Until => Text::new("the run ends: its time is over", "运行结束：时间到"),
-        EndReason::Bound => Text::new("the run is cut off: it would not end", "运行被截断：它不会自己结束"),
+        EndReason::Quiet => Text::new("the run ends: no events remain", "运行结束：没有待处理的事件"),
+        EndReason::Until => Text::new("the run ends: time limit reached", "运行结束：达到时间上限"),
+        EndReason::Bound => Text::new("the run is truncated: limit reached", "运行被截断：达到上限"),
     }
 }
 
-/// A signed clock error: `+3s`, `-250ms`; `+3 秒`, `-250 毫秒`.
+/// Formats a signed clock offset, such as `+3s` or `-250ms`.
 pub(in crate::view) fn signed(micros: i64) -> Text {
     let sign = if micros < 0 { "-" } else { "+" };
     tr!("{sign}{span}", "{sign}{span}", sign, span = Short(Span(micros.unsigned_abs())))
@@ -326,21 +323,21 @@ fn trouble(trouble: Trouble) -> Text {
     match trouble {
         Trouble::Lost => Text::new("is lost", "丢失"),
         Trouble::Delayed(span) => tr!("is delayed by {span}", "延迟 {span}", span = Short(span)),
-        Trouble::Doubled => Text::new("arrives twice", "到达两次"),
+        Trouble::Doubled => Text::new("is delivered twice", "到达两次"),
     }
 }
 
-/// What a fault does, in a sentence.
+/// Describes a fault or recovery.
 pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
     match fault {
         FaultEvent::Paused { client, task, length } => {
             let client = names.client(*client);
             let long = length.map_or(Text::default(), |span| tr!(" for {span}", "，持续 {span}", span = Short(span)));
             match task {
-                false => tr!("{client} STOPS{long}", "{client} 整个进程停顿{long}", client, long),
+                false => tr!("{client} is paused{long}", "{client} 整个进程暂停{long}", client, long),
                 true => tr!(
-                    "{client}'s work STOPS{long}; its timers run on",
-                    "{client} 的工作停顿{long}，定时器照常运行",
+                    "{client}'s work is paused{long}; its timers keep running",
+                    "{client} 的工作暂停{long}，定时器照常运行",
                     client,
                     long
                 ),
@@ -348,59 +345,59 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
         }
         FaultEvent::Resumed { client } => {
             let client = names.client(*client);
-            tr!("{client} goes on, unaware of the pause", "{client} 恢复运行，并不知道自己停过", client)
+            tr!("{client} resumes", "{client} 恢复运行", client)
         }
         FaultEvent::Crashed { client } => {
             let client = names.client(*client);
-            tr!("{client} CRASHES", "{client} 崩溃", client)
+            tr!("{client} crashes", "{client} 崩溃", client)
         }
         FaultEvent::Restarted { client } => {
             let client = names.client(*client);
-            tr!("{client} starts again", "{client} 重新启动", client)
+            tr!("{client} restarts", "{client} 重新启动", client)
         }
         FaultEvent::Down { node } => {
             let node = names.node(*node);
-            tr!("{node} goes DOWN", "{node} 宕机", node)
+            tr!("{node} goes down", "{node} 宕机", node)
         }
         FaultEvent::Up { node, data_kept } => {
             let node = names.node(*node);
             match data_kept {
-                true => tr!("{node} is back with its data", "{node} 恢复，数据还在", node),
-                false => tr!("{node} is back WITHOUT its data", "{node} 恢复，数据全丢", node),
+                true => tr!("{node} comes back up with its data", "{node} 恢复，数据完好", node),
+                false => tr!("{node} restarts without its data", "{node} 重启，数据丢失", node),
             }
         }
         FaultEvent::Promoted { node } => {
             let node = names.node(*node);
-            tr!("{node} becomes the MASTER", "{node} 成为主节点", node)
+            tr!("{node} is promoted to master", "{node} 成为主节点", node)
         }
         FaultEvent::Cut { from, to } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
-            tr!("{from} and {to} are CUT OFF from each other", "{from} 与 {to} 之间网络断开", from, to)
+            tr!("{from} is partitioned from {to}", "{from} 与 {to} 之间发生网络分区", from, to)
         }
         FaultEvent::Healed { from, to } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
-            tr!("{from} and {to} reach each other again", "{from} 与 {to} 之间网络恢复", from, to)
+            tr!("the partition between {from} and {to} heals", "{from} 与 {to} 之间网络恢复", from, to)
         }
         FaultEvent::Request { client, to, trouble: how, .. } => {
             let (client, to, how) = (names.client(*client), names.machine(*to), trouble(*how));
-            tr!("a request of {client} to {to} {how}", "{client} 发给 {to} 的请求{how}", client, to, how)
+            tr!("a request from {client} to {to} {how}", "{client} 发给 {to} 的请求{how}", client, to, how)
         }
         FaultEvent::Reply { client, to, trouble: how, .. } => {
             let (client, to, how) = (names.client(*client), names.machine(*to), trouble(*how));
-            tr!("a reply of {to} to {client} {how}", "{to} 给 {client} 的回复{how}", to, client, how)
+            tr!("a reply from {to} to {client} {how}", "{to} 给 {client} 的回复{how}", to, client, how)
         }
         FaultEvent::Stepped { machine, by } => {
             let (machine, by) = (names.machine(*machine), signed(*by));
-            tr!("the clock of {machine} JUMPS by {by}", "{machine} 的时钟跳变 {by}", machine, by)
+            tr!("{machine}'s clock jumps by {by}", "{machine} 的时钟跳变 {by}", machine, by)
         }
         FaultEvent::Drifts { machine, ppm: 0 } => {
             let machine = names.machine(*machine);
-            tr!("the clock of {machine} runs true again", "{machine} 的时钟恢复正常走速", machine)
+            tr!("{machine}'s clock stops drifting", "{machine} 的时钟恢复正常走速", machine)
         }
         FaultEvent::Drifts { machine, ppm } => {
             let machine = names.machine(*machine);
             tr!(
-                "the clock of {machine} drifts by {ppm} ppm",
+                "{machine}'s clock drifts by {ppm} ppm",
                 "{machine} 的时钟漂移 {ppm} ppm",
                 machine,
                 ppm = ppm.to_string()
@@ -408,11 +405,11 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
         }
         FaultEvent::Slowed { node, by: Span::ZERO } => {
             let node = names.node(*node);
-            tr!("{node} is fast again", "{node} 恢复正常速度", node)
+            tr!("{node} returns to normal speed", "{node} 恢复正常速度", node)
         }
         FaultEvent::Slowed { node, by } => {
             let node = names.node(*node);
-            tr!("{node} is SLOW: {by} a command", "{node} 变慢：每条命令 {by}", node, by = Short(*by))
+            tr!("{node} slows to {by} per command", "{node} 变慢：每条命令 {by}", node, by = Short(*by))
         }
         FaultEvent::Evicted { node, key } => {
             let node = names.node(*node);
@@ -420,11 +417,12 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
         }
         FaultEvent::ScriptsFlushed { node } => {
             let node = names.node(*node);
-            tr!("{node} forgets its scripts", "{node} 的脚本缓存被清空", node)
+            tr!("{node}'s script cache is flushed", "{node} 的脚本缓存被清空", node)
         }
         FaultEvent::Operator { node, command } => {
             let (node, command) = (names.node(*node), names.command(command, None));
-            tr!("an operator on {node}: {command}", "运维人员在 {node} 上执行：{command}", node, command)
+            tr!("an operator runs {command} on {node}", "运维人员在 {node} 上执行：{command}", node, command)
         }
     }
 }
+//@ LONGEST_WORD MAX_ARG_WIDTH, words args, word arg, called pg_function, shorten_sentence shorten_reply, effected result, because detail, why reason, Nobody Server, on key_suffix, lease_until lease_expiry, ended run_ended, signed clock_offset, trouble message_fault, how effect, long duration, left left_section

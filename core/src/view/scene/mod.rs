@@ -1,7 +1,6 @@
-//! The scene: what is to be drawn, before anyone decides how.
+//! The scene, a format-independent model of a timeline.
 //!
-//! Everything is an integer or a text, and every event of the history belongs to exactly one element, so that a reader who points at
-//! an event finds its drawing and a reader who points at a drawing finds its events.
+//! Every event belongs to exactly one element, so a viewer can map between events and the shapes that show them.
 
 mod build;
 mod client;
@@ -11,6 +10,7 @@ mod fold;
 mod grant;
 mod lanes;
 mod messages;
+mod signature;
 
 pub use build::scene;
 pub(super) use messages::{Names, loss, signed, value};
@@ -27,33 +27,33 @@ pub struct Scene {
     pub title: Text,
     /// The lock's canonical name.
     pub lock: String,
-    /// The instant of the last event.
+    /// The time of the last event.
     pub end: Time,
-    /// The lanes from top to bottom. The first is that of the faults; it may be empty.
+    /// The lanes from top to bottom. The first is the fault lane, which may be empty.
     pub lanes: Vec<Lane>,
-    /// What lasts.
+    /// Intervals, such as leases and pauses.
     pub bars: Vec<Bar>,
-    /// What happens at an instant.
+    /// Instantaneous events.
     pub marks: Vec<Mark>,
     /// Requests with their replies.
     pub exchanges: Vec<Exchange>,
-    /// Long boring stretches, told as one.
+    /// Collapsed repetitions.
     pub folds: Vec<Fold>,
-    /// What is broken, as the checker found it.
+    /// Violations.
     pub highlights: Vec<Highlight>,
-    /// When each event happened, by its index.
+    /// The time of each event, by event index.
     pub times: Vec<Time>,
     /// The element that each event belongs to, by its index.
     pub owners: Vec<Element>,
 }
 
 impl Scene {
-    /// The lane of a client, if the run has one.
+    /// Returns the lane of `owner`, if there is one.
     pub fn lane_of(&self, whose: Whose) -> Option<LaneId> {
         self.lanes.iter().position(|lane| lane.whose == whose).map(|index| LaneId(index as u16))
     }
 
-    /// Whether anything is drawn on a lane.
+    /// Returns whether anything is drawn on `lane`.
     pub fn is_used(&self, lane: LaneId) -> bool {
         self.bars.iter().any(|bar| bar.lane == lane)
             || self.marks.iter().any(|mark| mark.lane == lane && mark.weight > Weight::Quiet)
@@ -61,7 +61,7 @@ impl Scene {
             || self.folds.iter().any(|fold| fold.client == lane)
     }
 
-    /// The last event of the same instant that still belongs to what an element brought about: its reply, a lease that begins.
+    /// Returns the index of the last event that `element` caused at the same instant, such as its reply or a new lease.
     pub fn settled(&self, element: Element, at: Point) -> u32 {
         let mut event = at.event;
         loop {
@@ -81,7 +81,7 @@ impl Scene {
         }
     }
 
-    /// What an element means, in a sentence.
+    /// Returns the element's one-sentence description.
     pub fn words(&self, element: Element) -> &Text {
         match element {
             Element::Bar(index) => &self.bars[index as usize].words,
@@ -92,31 +92,31 @@ impl Scene {
     }
 }
 
-/// A lane, by its place from the top.
+/// An index into [`Scene::lanes`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LaneId(pub u16);
 
-/// One horizontal band of the drawing.
+/// A swimlane.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lane {
-    /// Who lives on it.
+    /// The participant that the lane shows.
     pub whose: Whose,
-    /// What it is called.
+    /// The display name.
     pub name: Text,
-    /// What it is, in a sentence.
+    /// A one-sentence description.
     pub words: Text,
-    /// How many bars lie side by side on it at most, at least 1.
+    /// The number of rows of bars, at least 1.
     pub rows: u8,
 }
 
-/// Who lives on a lane.
+/// The participant that a lane shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Whose {
-    /// The faults of real life.
+    /// Injected faults.
     Faults,
     /// A client.
     Client(ClientId),
-    /// The lock as such, where no single server decides who holds it.
+    /// A lock whose holder is determined by a quorum of servers.
     Lock(LockId),
     /// A server.
     Node(NodeId),
@@ -124,16 +124,16 @@ pub enum Whose {
     Resource,
 }
 
-/// An instant and the event that makes it: simultaneous events keep their order.
+/// A position in the history. The event index orders simultaneous events.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Point {
-    /// True time.
+    /// The time since the start of the run.
     pub at: Time,
-    /// The index of the event; the number of events for the end of the run.
+    /// The event index, or the number of events for the end of the run.
     pub event: u32,
 }
 
-/// One element of a scene, by kind and index. Its display is its id in the drawings: `bar-3`, `mark-0`.
+/// A reference to a scene element. Displays as its SVG id, such as `bar-3`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Element {
     /// One of [`Scene::bars`].
@@ -157,71 +157,71 @@ impl std::fmt::Display for Element {
     }
 }
 
-/// What a colour stands for. Every tone is also told by shape or words.
+/// A semantic color. Renderers also convey it by shape or text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Tone {
-    /// Nothing in particular.
+    /// Neutral.
     Plain,
-    /// Something of this client: its section, its lease, its effect.
+    /// Belongs to this client.
     Client(ClientId),
-    /// A fault of real life.
+    /// A fault.
     Fault,
-    /// A promise that is broken.
+    /// A violation.
     Broken,
-    /// A guard that refused.
+    /// A request that the resource rejected.
     Refused,
 }
 
-/// How much a reader should be bothered with something.
+/// The prominence of a mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Weight {
-    /// Follows from what stands beside it: only at the cursor.
+    /// Implied by its context, and shown only at the cursor.
     Quiet,
-    /// Part of the story.
+    /// Drawn normally.
     Plain,
-    /// A turn of the story.
+    /// A key event, which gets extra space and label priority.
     Loud,
 }
 
-/// Something that lasts.
+/// An interval on a lane.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bar {
-    /// Where.
+    /// The lane.
     pub lane: LaneId,
-    /// Which of the lane's rows, from 0.
+    /// The 0-based row within the lane.
     pub row: u8,
-    /// What it is.
+    /// The state that the bar represents.
     pub kind: BarKind,
-    /// Its colour's meaning.
+    /// The color.
     pub tone: Tone,
-    /// Where it begins.
+    /// The start.
     pub from: Point,
-    /// Where it ends.
+    /// The end.
     pub until: Point,
-    /// Whether it still lasts when the run ends.
+    /// Whether the interval is still in progress when the run ends.
     pub open: bool,
-    /// A few words to write on it; may be empty.
+    /// A short label, which may be empty.
     pub label: Text,
-    /// What it is, in a sentence.
+    /// A one-sentence description.
     pub words: Text,
 }
 
-/// What lasts.
+/// The state that a bar represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum BarKind {
-    /// A client tries to get the lock.
+    /// A client is acquiring the lock.
     Waiting,
-    /// A client acts as holder.
+    /// A client is in the critical section.
     Section,
-    /// A client computes.
+    /// A client is working.
     Work,
-    /// A client is stopped.
+    /// A client is paused.
     Paused,
-    /// A client is dead.
+    /// A client has crashed.
     Dead,
-    /// By the records of the service, somebody holds the lock.
+    /// The lock service records a client as the holder.
     Lease,
-    /// The lock's record lies on this server.
+    /// A replica or quorum node stores the lock's key.
     Record,
     /// A server is down.
     Down,
@@ -229,99 +229,99 @@ pub enum BarKind {
     Slow,
     /// Two machines cannot reach each other.
     Cut,
-    /// A clock shows a wrong time.
+    /// A clock is offset from the true time.
     ClockOff,
 }
 
-/// Something that happens at an instant.
+/// An instantaneous event on a lane.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mark {
-    /// Where.
+    /// The lane.
     pub lane: LaneId,
-    /// Which of the lane's rows, from 0.
+    /// The 0-based row within the lane.
     pub row: u8,
-    /// When.
+    /// The position.
     pub at: Point,
-    /// What it is.
+    /// The kind of event.
     pub kind: MarkKind,
-    /// Its colour's meaning.
+    /// The color.
     pub tone: Tone,
-    /// How much it matters.
+    /// The prominence.
     pub weight: Weight,
-    /// One or two words to write beside it; may be empty.
+    /// A short label, which may be empty.
     pub label: Text,
-    /// What happened, in a sentence.
+    /// A one-sentence description.
     pub words: Text,
 }
 
-/// What happens at an instant; decides the shape of the mark.
+/// The kind of event that a mark represents, which determines its shape.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum MarkKind {
-    /// A step of a client, or another note.
+    /// A client step or other informational event.
     Note,
-    /// A client enters its section.
+    /// A client enters the critical section.
     Entered,
-    /// A client leaves it.
+    /// A client leaves the critical section.
     Left,
-    /// A client does not get what it wants.
+    /// A lock operation fails, or a client gives up.
     Refused,
-    /// A lease is prolonged.
+    /// A lease is renewed.
     Renewed,
-    /// A lease's time is over.
+    /// A key or lease expires.
     Expired,
-    /// A record or a lease is removed.
+    /// A key or lease is deleted.
     Removed,
-    /// A record or a lease is gone without anybody removing it.
+    /// A key or lease is lost, for example in a failover.
     Vanished,
-    /// A fault strikes.
+    /// A fault is injected.
     Strikes,
-    /// A fault is over.
+    /// A fault ends.
     Heals,
     /// A clock jumps.
     ClockStep,
     /// A server becomes the master.
     Promoted,
-    /// The run is over.
+    /// The run ends.
     End,
 }
 
-/// A request and what became of it.
+/// A request and its reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exchange {
-    /// The lane of the client that asks.
+    /// The sender's lane.
     pub client: LaneId,
-    /// The lane of the server or resource that is asked.
+    /// The lane of the receiving server or resource.
     pub server: LaneId,
-    /// When the client sent it (or, for a message that nobody asked for, when it heard it).
+    /// The point at which the request was sent, or first observed.
     pub sent: Point,
-    /// When it took effect.
+    /// The point at which it was executed, if it was.
     pub executed: Option<Point>,
-    /// When the client heard the reply.
+    /// The point at which the client received the reply, if it did.
     pub heard: Option<Point>,
-    /// When and why the client got no reply.
+    /// The point at which the request failed without a reply, and the reason.
     pub missed: Option<(Point, LossReason)>,
-    /// What was asked of whom.
+    /// The kind of request.
     pub target: ExchangeTarget,
-    /// Its colour's meaning.
+    /// The color.
     pub tone: Tone,
-    /// A few words to write beside it.
+    /// A short label.
     pub label: Text,
-    /// The request in full; scripts are named, not printed.
+    /// The full request, with any script replaced by its name.
     pub asked: Text,
-    /// The reply, once there is one.
+    /// The reply, if any.
     pub answer: Option<Text>,
-    /// What is told of it until the answer is there, where the server keeps its client waiting for one.
+    /// For a blocking command, the description to show until the reply arrives.
     pub waits: Option<Text>,
-    /// What followed from it at the service at once, such as a lease that begins; a sentence each.
+    /// Descriptions of immediate effects on the lock service, such as a new lease.
     pub effects: Vec<Text>,
-    /// Whether it changed who holds a lock.
+    /// Whether the request changed a lock's holder.
     pub changed_holder: bool,
-    /// What happened, in a sentence.
+    /// A one-sentence description.
     pub words: Text,
 }
 
 impl Exchange {
-    /// The last point of it that is known.
+    /// Returns the exchange's last known point.
     pub fn last(&self) -> Point {
         [self.executed, self.heard, self.missed.map(|(point, _)| point)]
             .into_iter()
@@ -329,25 +329,25 @@ impl Exchange {
             .fold(self.sent, Point::max)
     }
 
-    /// Whether the request or its reply never arrives.
+    /// Returns whether the request or its reply never arrived.
     pub fn is_lost(&self) -> bool {
         self.executed.is_none() || self.missed.is_some() && self.heard.is_none()
     }
 
-    /// The point at which it takes its place in the story: its effect, or else its sending.
+    /// Returns the point at which the exchange is displayed: its execution, or else its sending.
     pub fn told_at(&self) -> Point {
         self.executed.unwrap_or(self.sent)
     }
 }
 
-/// What an exchange asks of whom.
+/// The kind of request in an exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ExchangeTarget {
     /// A command to a server.
     Service(Phase),
-    /// Looking at the resource.
+    /// A read of the resource.
     Reading,
-    /// Changing the resource; whether it was accepted, `None` while unknown.
+    /// A write to the resource, and whether it was accepted (`None` if unknown).
     Changing(Option<bool>),
 }
 
@@ -367,45 +367,47 @@ impl std::str::FromStr for Element {
     }
 }
 
-/// A text is not the id of an element.
+/// The error for a string that is not an element id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not the id of an element")]
+#[error("invalid element id")]
 pub struct NoElement;
 
-/// A stretch in which one client repeats itself, told as one.
+/// A sequence of repeated client actions, displayed as one element.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fold {
-    /// The client that repeats itself.
+    /// The client's lane.
     pub client: LaneId,
-    /// The server that it mostly asks.
+    /// The lane that receives the first request, or the client's lane if there are no requests.
     pub server: LaneId,
-    /// Where the first folded repetition begins.
+    /// The start of the first folded repetition.
     pub from: Point,
-    /// Where the last one ends.
+    /// The end of the last repetition.
     pub until: Point,
-    /// How many repetitions are folded, at least 2.
+    /// The number of folded repetitions, at least 2.
     pub count: u32,
-    /// A few words to write beside it.
+    /// A short label.
     pub label: Text,
-    /// What is repeated, in a sentence.
+    /// A one-sentence description.
     pub words: Text,
 }
 
-/// A stretch in which a promise is broken.
+/// A violation, as shown on the timeline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Highlight {
-    /// Its first instant.
+    /// The start time.
     pub from: Time,
-    /// Its first instant after the end; equal to `from` for what happens at an instant.
+    /// The exclusive end time, or `from` for an instantaneous violation.
     pub until: Time,
-    /// The event with which it begins; `None`: nothing happens at its first instant.
+    /// The index of the event that starts the violation, if there is one.
     pub event: Option<u32>,
-    /// The clients that take part.
+    /// The clients involved.
     pub clients: Vec<ClientId>,
-    /// Whether the resource takes part.
+    /// Whether the resource is involved.
     pub resource: bool,
-    /// What is broken, in a few words.
+    /// A short label.
     pub label: Text,
-    /// What is broken and why, in a sentence.
+    /// A one-sentence description.
     pub words: Text,
 }
+//@ Whose LaneOwner, settled last_immediate_effect, Broken Violation, Tone.Refused Rejected, MarkKind.Refused Failed, Weight Prominence, Quiet Low, Weight.Plain Normal, Loud High, Dead Crashed, Cut Partition, ClockOff ClockOffset, Strikes Fault, Heals Recovery, heard received, missed failure, asked request, answer reply, waits blocked_description, told_at anchor, Reading Read, Changing Write, NoElement ParseElementError
+//@ words description, whose owner, weight prominence

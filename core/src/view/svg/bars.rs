@@ -1,4 +1,4 @@
-//! What lasts: sections, leases, pauses, and the like.
+//! Draws intervals, such as critical sections, leases and pauses.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +8,13 @@ use super::{Pen, tone_class};
 use crate::view::{Bar, BarKind, Element, LaneId, Point};
 
 impl Pen<'_> {
-    /// Draws bars from the back to the front: what a client believes, then what happens to it.
+    /// Draws bars back to front, so that faults appear on top of lock state.
     pub(super) fn bars(&mut self) {
         self.out.open("g", &[("class", &"bars")]);
         let bars = self.scene.bars.iter().enumerate().filter(|(_, bar)| self.is_near(bar.from, bar.until));
         let bars: Vec<(usize, &Bar)> = bars.collect();
         let sections = Sections::of(&bars);
-        // Nobody reads a name through the hatching: what stopped a machine is told there before all else.
+        // Reserve space for fault labels first, because the hatching hides any label beneath it.
         let pills: BTreeMap<usize, Rect> =
             bars.iter().filter_map(|(index, bar)| Some((*index, self.room_for_pill(bar)?))).collect();
         for depth in 0..4 {
@@ -28,10 +28,10 @@ impl Pen<'_> {
     fn bar(&mut self, element: Element, bar: &Bar, sections: &Sections, pill: Option<&Rect>) {
         let Some(place) = self.layout.place(bar.lane) else { return };
         let (from, until) = (self.x(bar.from), self.x(bar.until));
-        // What is too narrow to see is drawn once for all its neighbours.
+        // Merge adjacent bars that are too narrow to see.
         let gap = if until - from < 2 { 3 } else { i64::MIN / 4 };
         let empty = bar.from.at == bar.until.at && !matches!(bar.kind, BarKind::Section);
-        // Where much happens, the bar of a section says enough of the work inside it.
+        // Dense timelines omit work bars within a critical section.
         let is_inside = bar.kind == BarKind::Work && sections.contain(bar);
         if is_inside && self.dense {
             return;
@@ -96,7 +96,7 @@ impl Pen<'_> {
         self.out.leaf("rect", &[("x", &x), ("y", &y), ("width", &width), ("height", &height), ("rx", &round)]);
     }
 
-    /// A label inside a bar, if it fits.
+    /// Draws a label inside a bar, if it fits.
     fn inside(&mut self, (from, until): (i64, i64), top: i64, label: &str) {
         let width = text_width(label, SMALL);
         let rect = Rect { left: from + 2, top: top + 4, right: from + 10 + width, bottom: top + 18 };
@@ -105,7 +105,7 @@ impl Pen<'_> {
         }
     }
 
-    /// A label in the middle above a thin line, if it fits.
+    /// Draws a label centered above a line, if it fits.
     fn beside_line(&mut self, (from, until): (i64, i64), y: i64, label: &str) {
         let width = text_width(label, SMALL);
         let left = from + (until - from - width) / 2;
@@ -115,7 +115,7 @@ impl Pen<'_> {
         }
     }
 
-    /// How long it works, where it begins.
+    /// Draws the duration at the start of a work bar, if it fits.
     fn work_label(&mut self, (from, until): (i64, i64), y: i64, label: &str) {
         let width = text_width(label, SMALL);
         let rect = Rect { left: from + 3, top: y - 11, right: from + 3 + width, bottom: y + 2 };
@@ -124,7 +124,7 @@ impl Pen<'_> {
         }
     }
 
-    /// Where the label of a hatched bar stands: on paper where the bar begins, if it fits.
+    /// Reserves space for the label at the start of a hatched bar, if it fits.
     fn room_for_pill(&mut self, bar: &Bar) -> Option<Rect> {
         let place = self.layout.place(bar.lane).filter(|_| matches!(bar.kind, BarKind::Paused | BarKind::Down))?;
         let (from, until) = (self.x(bar.from), self.x(bar.until));
@@ -143,7 +143,7 @@ impl Pen<'_> {
     }
 }
 
-/// The sections of each lane by their beginning, each with the latest end of it and those before: what is inside one is found at once.
+/// Each lane's critical sections as `(start, latest end so far)`, sorted for binary search.
 struct Sections(BTreeMap<LaneId, Vec<(Point, Point)>>);
 
 impl Sections {
@@ -157,7 +157,7 @@ impl Sections {
         Sections(sections)
     }
 
-    /// Whether a client works inside its section.
+    /// Returns whether `work` starts within a critical section.
     fn contain(&self, work: &Bar) -> bool {
         let Some(lane) = self.0.get(&work.lane) else { return false };
         let begun = lane.partition_point(|(from, _)| *from <= work.from);
@@ -174,7 +174,7 @@ fn depth_of(kind: BarKind) -> u8 {
     }
 }
 
-/// The class of what lasts.
+/// Returns the CSS class of a bar.
 pub(super) fn class(kind: BarKind) -> &'static str {
     match kind {
         BarKind::Waiting => "waiting",
@@ -190,3 +190,4 @@ pub(super) fn class(kind: BarKind) -> &'static str {
         BarKind::ClockOff => "clock-off",
     }
 }
+//@ place bounds, is_inside in_section, seen visible, inside inner_label, beside_line line_label, room_for_pill reserve_pill, of new, contain contains, round radius, depth_of z_index

@@ -1,4 +1,4 @@
-//! The words of what is broken, in as many lines as a narrow drawing needs.
+//! Wraps violation captions to fit the image.
 
 use super::Options;
 use super::labels::{columns_in, text_width};
@@ -6,22 +6,21 @@ use super::layout::SMALL;
 use crate::view::Highlight;
 use crate::view::wrap::wrap;
 
-/// How far the words are from their left end, where the sign stands.
+/// The width of the warning icon before the text, in pixels.
 pub(super) const SIGN: i64 = 16;
-/// What stays free behind them.
+/// The padding after the text, in pixels.
 const GAP: i64 = 6;
-/// No line is broken to fewer columns.
 const NARROWEST: usize = 12;
 
-/// What stands above the lanes for one violation.
+/// The text shown above the lanes for one violation.
 pub(super) struct Caption {
     pub lines: Vec<String>,
-    /// With its sign, in pixels.
+    /// The width in pixels, including the icon.
     pub width: i64,
 }
 
 impl Caption {
-    /// The caption on a drawing whose plot begins at `plot`: no wider than the plot, so that it has as many lines however near a reader looks.
+    /// Wraps the label to the width of the plot, which starts at `plot_left`. The result does not depend on the zoom.
     pub fn of(highlight: &Highlight, options: &Options, plot: i64) -> Caption {
         let room = i64::from(options.width) - plot - SIGN - GAP;
         let label = highlight.label.in_language(options.language);
@@ -34,3 +33,4 @@ impl Caption {
         Caption { width: width(&lines) + SIGN + GAP, lines }
     }
 }
+//@ SIGN ICON_WIDTH, NARROWEST MIN_COLUMNS, of new, plot plot_left, room available

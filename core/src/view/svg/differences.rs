@@ -1,15 +1,15 @@
-//! The signs of what differs from another drawing: a ring with ≠ in it, in nobody's colour.
+//! Draws a circled ≠ on elements that differ from another run.
 
 use super::Pen;
 use super::labels::Rect;
 use super::layout::{BAR, BAR_STEP};
 use crate::view::{Difference, Element, Exchange, LaneId};
 
-/// How far a ring reaches from its centre, in pixels.
+/// The marker's radius in pixels.
 const RING: i64 = 8;
 
 impl Pen<'_> {
-    /// Finds a place for each sign, before labels take it.
+    /// Reserves space for the markers. Must run before labels are placed.
     pub(super) fn place_differences(&mut self) {
         let options = self.options;
         for difference in &options.differing {
@@ -24,7 +24,7 @@ impl Pen<'_> {
         }
     }
 
-    /// The signs, above everything else.
+    /// Draws the markers on top of everything else.
     pub(super) fn differences(&mut self) {
         self.out.open("g", &[("class", &"differs"), ("aria-hidden", &"true")]);
         for (x, y) in std::mem::take(&mut self.unequal) {
@@ -33,13 +33,13 @@ impl Pen<'_> {
         self.out.close();
     }
 
-    /// One sign around a centre.
+    /// Draws one marker centered on `(x, y)`.
     pub(super) fn unequal(&mut self, x: i64, y: i64) {
         self.out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &(RING - 1))]);
         self.out.leaf("path", &[("d", &format!("M{},{} h8 m0,4 h-8 m1,4 l6,-12", x - 4, y - 2))]);
     }
 
-    /// On what lasts: in its middle, or where the runs part; beside what happens at an instant.
+    /// Positions a marker beside an instantaneous element, or on a bar at its midpoint or point of divergence.
     fn place_of(&self, difference: Difference) -> Option<(LaneId, i64, i64)> {
         let at = self.x_at(difference.at);
         let beside = |x: i64| if x + 3 * RING > i64::from(self.options.width) { x - 2 * RING } else { x + 2 * RING };
@@ -65,3 +65,4 @@ impl Pen<'_> {
         }
     }
 }
+//@ RING RADIUS, unequal difference_marker, place_of marker_position, place bounds

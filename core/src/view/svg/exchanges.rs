@@ -1,4 +1,4 @@
-//! Requests and replies as arrows.
+//! Draws requests and replies as arrows.
 
 use std::ops::Range;
 
@@ -7,7 +7,7 @@ use super::legend::Sign;
 use super::{Pen, cut, tone_class};
 use crate::view::{Element, Exchange, ExchangeTarget, Tone};
 
-/// How far from a server the sign of a lost message stands: never on the lane of another client.
+/// The distance in pixels from a server to a lost-message marker. Keeps the marker off other clients' lanes.
 const LOST: i64 = 14;
 
 impl Pen<'_> {
@@ -24,7 +24,7 @@ impl Pen<'_> {
         wanted.into_iter().for_each(|wanted| self.label(wanted));
     }
 
-    /// Draws an exchange; its label waits until all lines are known. `None`: it is not drawn.
+    /// Draws an exchange if it is visible. Returns its label, to be placed once all lines are known.
     fn exchange<'e>(&mut self, element: Element, exchange: &'e Exchange) -> Option<Wanted<'e>> {
         let (client, server) = (self.layout.place(exchange.client)?, self.layout.place(exchange.server)?);
         let start = self.bars_bottom(exchange.client)?;
@@ -35,7 +35,7 @@ impl Pen<'_> {
         let sent = self.x(exchange.sent);
         let told = exchange.executed.map_or(sent, |point| self.x(point));
         let last = self.x(exchange.last());
-        // A request that takes no time is drawn where it takes effect, upright.
+        // Draw a request without latency as a vertical line.
         let sent = if exchange.told_at().at == exchange.sent.at { told } else { sent };
         let kind = match exchange.target {
             ExchangeTarget::Changing(Some(false)) => "refusal",
@@ -66,7 +66,7 @@ impl Pen<'_> {
         Some(Wanted { exchange, tone, x: told, lines: first..self.lines.len() })
     }
 
-    /// A reply is drawn where it takes time, or where it is lost.
+    /// Draws the reply if it was lost or took a visible amount of time.
     fn reply(&mut self, exchange: &Exchange, told: i64, last: i64, (start, end): (i64, i64)) {
         if exchange.is_lost() {
             let (x, y) = (told + 8, end - LOST);
@@ -82,7 +82,7 @@ impl Pen<'_> {
         self.lost(x, end - LOST);
     }
 
-    /// A line to the resource, and the sign of what it did; among many the sign alone.
+    /// Draws a resource request and its result. Dense timelines omit the line.
     fn effect(&mut self, sign: Sign, from: (i64, i64), to: (i64, i64)) {
         if !self.dense {
             self.line("request", from, to);
@@ -90,10 +90,9 @@ impl Pen<'_> {
         self.effect_sign(sign, to.0, to.1);
     }
 
-    /// Its words: what was asked of a server and what came back; what the resource did.
+    /// Places an exchange's label, preferring a position that does not cross another arrow.
     ///
-    /// Over the line of another arrow it would be taken for that one's: there it stands only where there is room to tell them apart, and on a phone it is left to
-    /// whoever points at the arrow.
+    /// Narrow layouts drop a label that would cross one, because it would be ambiguous.
     fn label(&mut self, Wanted { exchange, tone, x, lines }: Wanted<'_>) {
         let label = self.localize(&exchange.label);
         let (band, label) = match (exchange.target, &exchange.answer) {
@@ -120,7 +119,7 @@ impl Pen<'_> {
         self.out.leaf("line", &[("class", &class), ("x1", &from.0), ("y1", &from.1), ("x2", &to.0), ("y2", &to.1)]);
     }
 
-    /// A line with a head; among many a line alone: heads would lie on each other, and all of them point from a client to a server or back.
+    /// Draws an arrow. Dense timelines omit the heads, which would overlap.
     fn arrow(&mut self, class: &str, from: (i64, i64), to: (i64, i64)) {
         self.line(class, from, to);
         if !self.dense {
@@ -128,14 +127,14 @@ impl Pen<'_> {
         }
     }
 
-    /// The sign of a lost message, which no label covers.
+    /// Draws a lost-message marker and keeps labels off it.
     fn lost(&mut self, x: i64, y: i64) {
         self.labels.take(Rect { left: x - 5, top: y - 5, right: x + 5, bottom: y + 5 });
         self.lost_sign(x, y);
     }
 }
 
-/// What the resource did; `None`: nothing was asked of it.
+/// Returns the symbol for the result of a resource request, or `None` for a lock command.
 fn outcome(exchange: &Exchange) -> Option<Sign> {
     match exchange.target {
         ExchangeTarget::Service(_) => None,
@@ -146,26 +145,26 @@ fn outcome(exchange: &Exchange) -> Option<Sign> {
     }
 }
 
-/// From where to where a line goes.
+/// The endpoints of a line segment.
 pub(super) type Line = ((i64, i64), (i64, i64));
 
-/// The label of an arrow that is drawn.
+/// An arrow label that has not been placed yet.
 struct Wanted<'e> {
     exchange: &'e Exchange,
     tone: String,
     x: i64,
-    /// Its own lines.
+    /// The indices of the exchange's own lines.
     lines: Range<usize>,
 }
 
-/// Whether a line goes through a place, at half its height.
+/// Returns whether a line crosses the horizontal center line of `rect`.
 fn crosses(((from_x, from_y), (to_x, to_y)): Line, place: &Rect) -> bool {
     let y = (place.top + place.bottom) / 2;
     let is_level = (from_y.min(to_y)..from_y.max(to_y)).contains(&y);
     is_level && (place.left..place.right).contains(&(from_x + (to_x - from_x) * (y - from_y) / (to_y - from_y)))
 }
 
-/// An arrow's head at `to`, turned the way the line goes; integers: steep lines get an upright head.
+/// Returns the SVG path of an arrowhead at `to`, computed in sixteenths of a pixel.
 fn head(from: (i64, i64), to: (i64, i64)) -> String {
     let (dx, dy) = (to.0 - from.0, to.1 - from.1);
     let length = ((dx * dx + dy * dy) as u64).isqrt().max(1) as i64;
@@ -179,9 +178,10 @@ fn head(from: (i64, i64), to: (i64, i64)) -> String {
     format!("M{},{} L{} L{} Z", to.0, to.1, corner(1), corner(-1))
 }
 
-/// A number of sixteenths of a pixel, as a decimal.
+/// Formats `value / 16` as a decimal.
 fn sixteenths(value: i64) -> String {
     let hundredths = value * 100 / 16;
     let sign = if hundredths < 0 { "-" } else { "" };
     format!("{sign}{}.{:02}", hundredths.abs() / 100, hundredths.abs() % 100)
 }
+//@ LOST LOST_MARKER_OFFSET, Wanted PendingLabel, wanted pending, told executed, heard received, answer reply, place rect, exchange.sign symbol, effect.sign symbol, is_level spans_y, head arrowhead

@@ -1,4 +1,4 @@
-//! What stands around the story: the root, the lanes' names, the axis, the cursor.
+//! Draws the root element, lanes, time axis and cursor.
 
 use super::labels::text_width;
 use super::layout::{BAR, SMALL};
@@ -18,7 +18,7 @@ impl Pen<'_> {
             Theme::Dark => "locklab dark",
         };
         let prefix = &self.options.prefix;
-        let (title, story) = (format!("{prefix}title"), format!("{prefix}story"));
+        let (title, story) = (format!("{prefix}title"), format!("{prefix}summary"));
         self.out.open(
             "svg",
             &[
@@ -58,9 +58,13 @@ impl Pen<'_> {
         self.plot_shape(height);
         self.out.close();
         self.out.leaf("rect", &[("class", &"paper"), ("width", &width), ("height", &height)]);
+        if let Some(headline) = &self.options.headline {
+            let headline = self.localize(headline);
+            self.out.text("text", &[("class", &"headline"), ("x", &self.layout.left), ("y", &22)], headline);
+        }
     }
 
-    /// What a screen reader hears first: what is broken, or how much happens.
+    /// Returns a summary of the run and its violations for screen readers.
     fn story(&self) -> String {
         let broken: Vec<&str> = self.scene.highlights.iter().map(|highlight| self.localize(&highlight.words)).collect();
         let end = self.scene.end;
@@ -105,7 +109,7 @@ impl Pen<'_> {
         self.out.close();
     }
 
-    /// The lanes' names, above all lines.
+    /// Draws the lane names on top of all lines.
     pub(super) fn names(&mut self) {
         self.out.open("g", &[("class", &"names")]);
         for place in self.layout.places.clone() {
@@ -143,7 +147,7 @@ impl Pen<'_> {
         self.out.close();
     }
 
-    /// The instants within reach that deserve a tick: turns of the story, or round ones on a linear axis.
+    /// Returns candidate ticks in the rendered range: event times, or round numbers on a linear axis.
     fn tick_times(&self) -> Vec<Time> {
         let (first, last) = self.reach();
         let instant = |x: i64| self.axis.time_at((x - self.layout.left + self.shift()).clamp(0, self.axis.width()));
@@ -155,7 +159,6 @@ impl Pen<'_> {
             let power = 10_u64.pow(wanted.ilog10());
             let step =
                 [1, 2, 5, 10].into_iter().map(|factor| factor * power).find(|step| *step >= wanted).unwrap_or(wanted);
-            // No tick beyond the end: there is no place for it on the axis.
             return (first.0 / step..=last.0 / step).map(|index| Time(index * step)).collect();
         }
         let exchanges = self.scene.exchanges.iter().map(|exchange| exchange.told_at().at);
@@ -167,7 +170,7 @@ impl Pen<'_> {
         times
     }
 
-    /// The cursor, apart from all that stands still: a page may lay it on a sheet of its own.
+    /// Draws the cursor in its own group, so that a page can move it to a separate layer.
     pub(super) fn cursor(&mut self) {
         let top = self.layout.places.first().map_or(0, |place| place.top);
         let x = self.layout.left;
@@ -181,8 +184,10 @@ impl Pen<'_> {
         self.out.close();
     }
 
-    /// The bottom edge of the bars of a lane, where arrows leave it.
+    /// Returns the y coordinate at which arrows leave a lane.
     pub(super) fn bars_bottom(&self, lane: crate::view::LaneId) -> Option<i64> {
         self.layout.place(lane).map(|place| place.bars + BAR)
     }
 }
+//@ story summary, begin.story summary_id, broken violations, whole overview, place bounds, is_cut is_clipped, apart spacing, wanted min_step, turns candidates, names lane_names
+//@ words description

@@ -1,4 +1,4 @@
-//! What is broken: a wash over the lanes concerned, a bracket above them, and words.
+//! Draws each violation as a shaded region with a bracket and a caption.
 
 use super::Pen;
 use super::captions::SIGN;
@@ -64,7 +64,7 @@ impl Pen<'_> {
         self.out.close();
     }
 
-    /// The caption in the band above all lanes, with a bracket as long as it lasts.
+    /// Draws the caption above the lanes, with a bracket that spans the violation.
     fn caption(&mut self, index: usize, from: i64, until: i64) {
         let (band, caption) = (self.layout.broken, &self.layout.captions[index]);
         let (lines, width) = (&caption.lines, caption.width);
@@ -87,3 +87,5 @@ impl Pen<'_> {
         self.out.leaf("path", &[("d", &path)]);
     }
 }
+//@ begins start, concerned is_involved, highlight.places lanes, places candidates, place bounds, seen visible_from
+//@ words description, whose owner

@@ -1,4 +1,4 @@
-//! Labels that never overlap: each looks for a free place among a few, or is left to the hover.
+//! Label collision detection. A label that does not fit is omitted, leaving only the tooltip.
 
 use unicode_width::UnicodeWidthStr;
 
@@ -17,17 +17,17 @@ impl Rect {
     }
 }
 
-/// The places that are taken, by horizontal strips so that a search looks at neighbours only.
+/// The occupied rectangles, bucketed by x coordinate.
 #[derive(Default)]
 pub(super) struct Labels {
     taken: std::collections::BTreeMap<i64, Vec<Rect>>,
 }
 
-/// The width of a strip in pixels; no label is wider than a few of them.
+/// The bucket width in pixels.
 const STRIP: i64 = 128;
 
 impl Labels {
-    /// Takes this place if it is free.
+    /// Reserves `rect` and returns true, unless it overlaps an occupied rectangle.
     pub fn take(&mut self, rect: Rect) -> bool {
         let strips = rect.left.div_euclid(STRIP)..=rect.right.div_euclid(STRIP);
         let free = strips
@@ -39,22 +39,22 @@ impl Labels {
         free
     }
 
-    /// Takes the first free place of these.
+    /// Reserves and returns the first candidate that is free.
     pub fn first_free(&mut self, places: impl IntoIterator<Item = Rect>) -> Option<Rect> {
         places.into_iter().find(|place| self.take(*place))
     }
 }
 
-/// How wide a column of text is, in percent of the font's size.
+/// The estimated character width, as a percentage of the font size.
 const COLUMN: i64 = 60;
 
-/// How wide a text is at most at a font size, in pixels: without a font to ask, a safe guess. Capitals are wider.
+/// Returns a conservative estimate of the text width in pixels, since font metrics are not available.
 pub(super) fn text_width(text: &str, size: i64) -> i64 {
     let capitals = text.chars().filter(char::is_ascii_uppercase).count();
     (text.width() as i64 * COLUMN + capitals as i64 * 20) * size / 100 + 2
 }
 
-/// How many columns of text have room in so many pixels at most, by the same guess.
+/// Estimates the number of text columns that fit in `width` pixels.
 pub(super) fn columns_in(width: i64, size: i64) -> usize {
     usize::try_from(width * 100 / (COLUMN * size)).unwrap_or(0)
 }
@@ -81,3 +81,4 @@ mod tests {
         }
     }
 }
+//@ taken occupied, STRIP BUCKET_WIDTH, strips buckets, strip bucket, take reserve, first_free reserve_first, places candidates, place rect, COLUMN CHAR_WIDTH_PERCENT, taken_places_never_overlap reserved_rectangles_never_overlap

@@ -1,4 +1,4 @@
-//! Where the lanes lie on the page.
+//! Computes the positions of lanes and label bands. All sizes are in pixels.
 
 use super::Options;
 use super::captions::Caption;
@@ -7,16 +7,16 @@ use crate::view::{Axis, LaneId, Scene, Whose};
 
 /// The height of a row of labels.
 pub(super) const ROW: i64 = 16;
-/// The size of ordinary labels.
+/// The font size of labels.
 pub(super) const SMALL: i64 = 11;
-/// The size of lane names.
+/// The font size of lane names.
 pub(super) const LARGE: i64 = 13;
 /// The height of a bar.
 pub(super) const BAR: i64 = 22;
 /// The distance between two rows of bars on one lane.
 pub(super) const BAR_STEP: i64 = 26;
 
-/// One lane's place.
+/// The vertical extent of a lane.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place {
     pub lane: LaneId,
@@ -26,43 +26,43 @@ pub(super) struct Place {
     pub bottom: i64,
     /// The top of its first row of bars.
     pub bars: i64,
-    /// Where arrows to it end: the middle of its bars, or of an empty lane.
+    /// The y coordinate of its lifeline.
     pub middle: i64,
 }
 
-/// Horizontal bands in which labels look for a place: their first row's top and their number of rows.
+/// A horizontal area with `rows` rows for labels.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Band {
     pub top: i64,
     pub rows: i64,
 }
 
-/// The page: lanes from top to bottom, bands of labels between them.
+/// The lanes from top to bottom, and the label bands between them.
 pub(super) struct Layout {
     pub places: Vec<Place>,
-    /// Above all lanes: what is broken.
+    /// Violation captions, above all lanes.
     pub broken: Band,
-    /// The words in that band, one for each highlight of the scene.
+    /// One caption for each of the scene's highlights.
     pub captions: Vec<Caption>,
-    /// On the faults' lane.
+    /// Fault labels, on the fault lane.
     pub faults: Band,
-    /// Between clients and servers: requests.
+    /// Request labels, between the clients and the servers.
     pub requests: Band,
-    /// Above the resource: effects.
+    /// Read and write labels, above the resource.
     pub effects: Band,
-    /// Where the plot begins, right of the lanes' names.
+    /// The left edge of the plot.
     pub left: i64,
-    /// How wide the plot is.
+    /// The width of the plot.
     pub width: i64,
     /// The top of the axis.
     pub axis: i64,
     /// The top of the legend.
     pub legend: i64,
-    /// Names stand above their lanes, for want of room beside them.
+    /// Whether lane names are drawn above their lanes to save width.
     pub narrow: bool,
 }
 
-/// The room that the names and the margins leave for the plot, and where it begins.
+/// Returns the plot's left edge and width, and whether the layout is narrow.
 pub(super) fn plot(scene: &Scene, options: &Options) -> (i64, i64, bool) {
     let narrow = options.width < 640;
     let longest =
@@ -72,11 +72,11 @@ pub(super) fn plot(scene: &Scene, options: &Options) -> (i64, i64, bool) {
     (left, width, narrow)
 }
 
-/// The layout of a drawing. `axis` is as long as the plot, also where only a part of it is drawn: a reader who zooms sees nothing jump.
+/// Computes the layout. `axis` must be the unzoomed axis, so that zooming does not move the lanes.
 pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     let (left, width, narrow) = plot(scene, options);
     let name = if narrow { ROW } else { 0 };
-    let mut y = 8;
+    let mut y = if options.headline.is_some() { 32 } else { 8 };
     let band = |y: &mut i64, rows: i64| {
         let band = Band { top: *y, rows };
         *y += rows * ROW;
@@ -141,11 +141,11 @@ pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     Layout { places, broken, captions, faults, requests, effects, left, width, axis: y, legend: y + 34, narrow }
 }
 
-/// How many rows the captions of what is broken need, each with its bracket: as many as there are at the busiest place, at most 5.
+/// Returns the number of rows that the captions need to avoid overlapping, up to 5.
 fn rows_needed(scene: &Scene, captions: &[Caption], edge: i64, axis: &Axis) -> i64 {
     let mut rows: Vec<Vec<(i64, i64)>> = Vec::new();
     for (highlight, caption) in scene.highlights.iter().zip(captions) {
-        // Where it would leave the page, whose edge is so far from the plot's, a caption begins before what it names.
+        // Shift a caption left if it would overflow the image.
         let left = axis.x(highlight.begins(scene)).min(edge - caption.width);
         let right = (left + caption.width).max(axis.start_of_time(highlight.until_in(scene)));
         let is_free = |row: &Vec<(i64, i64)>| row.iter().all(|(from, until)| right <= *from || left >= *until);
@@ -158,8 +158,9 @@ fn rows_needed(scene: &Scene, captions: &[Caption], edge: i64, axis: &Axis) -> i
 }
 
 impl Layout {
-    /// The place of a lane, if it is shown.
+    /// Returns the bounds of `lane`, or `None` if it is hidden.
     pub fn place(&self, lane: LaneId) -> Option<Place> {
         self.places.iter().copied().find(|place| place.lane == lane)
     }
 }
+//@ ROW ROW_HEIGHT, SMALL LABEL_FONT_SIZE, LARGE NAME_FONT_SIZE, BAR BAR_HEIGHT, Place LaneBounds, places lanes, place bounds, broken violations, name name_height

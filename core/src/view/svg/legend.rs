@@ -1,4 +1,4 @@
-//! The legend: every sign that a drawing uses, explained.
+//! Draws the legend.
 
 use super::labels::text_width;
 use super::layout::{ROW, SMALL};
@@ -7,21 +7,21 @@ use crate::i18n::Text;
 use crate::tr;
 use crate::view::{BarKind, Exchange, ExchangeTarget, Scene};
 
-/// The signs that drawings use: what a legend explains.
+/// The set of symbols that a legend lists.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Signs(u16);
 
 impl Signs {
-    /// That something differs from another drawing.
+    /// The marker for a difference from another run.
     pub const DIFFERS: Signs = Signs(1 << (SIGNS.len() - 1));
 
-    /// The signs of a scene.
+    /// Returns the symbols that `scene` uses.
     pub fn of(scene: &Scene) -> Signs {
         let used = (0..SIGNS.len()).filter(|index| is_used(SIGNS[*index], scene));
         Signs(used.fold(0, |signs, index| signs | 1 << index))
     }
 
-    /// These and those.
+    /// Returns the union of two sets.
     #[must_use]
     pub fn and(self, others: Signs) -> Signs {
         Signs(self.0 | others.0)
@@ -32,26 +32,22 @@ impl Signs {
     }
 }
 
-/// A sign of a drawing.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sign {
-    /// Something that lasts.
     Lasting(BarKind),
-    /// The resource was read.
     Look,
-    /// The resource accepted a change.
+    /// An accepted write.
     Effect,
-    /// The resource refused.
+    /// A rejected resource request.
     Refusal,
-    /// A message is lost.
+    /// A lost message.
     Lost,
-    /// A promise is broken.
     Broken,
-    /// Something differs from another drawing.
+    /// A difference from another run.
     Differs,
 }
 
-/// All signs, in the order of the legend.
+/// All symbols, in legend order.
 const SIGNS: [Sign; 14] = [
     Sign::Lasting(BarKind::Section),
     Sign::Lasting(BarKind::Lease),
@@ -69,7 +65,6 @@ const SIGNS: [Sign; 14] = [
     Sign::Differs,
 ];
 
-/// Whether a scene's drawing has this sign.
 fn is_used(sign: Sign, scene: &Scene) -> bool {
     let asks = |wanted: ExchangeTarget| scene.exchanges.iter().any(|exchange| exchange.target == wanted);
     match sign {
@@ -79,35 +74,32 @@ fn is_used(sign: Sign, scene: &Scene) -> bool {
         Sign::Refusal => asks(ExchangeTarget::Changing(Some(false))),
         Sign::Lost => scene.exchanges.iter().any(Exchange::is_lost),
         Sign::Broken => !scene.highlights.is_empty(),
-        // One run by itself differs from nothing.
         Sign::Differs => false,
     }
 }
 
-/// What a sign means.
 fn meaning(sign: Sign) -> Text {
     match sign {
-        Sign::Lasting(BarKind::Section) => tr!("a client acts as holder", "客户端以持有者身份行事"),
-        Sign::Lasting(BarKind::Lease) => tr!("the lease, by the records", "按记录的租约"),
-        Sign::Lasting(BarKind::Record) => tr!("a copy of the record", "记录的副本"),
-        Sign::Lasting(BarKind::Waiting) => tr!("waits for the lock", "等待锁"),
-        Sign::Lasting(BarKind::Paused) => tr!("stopped", "停顿"),
+        Sign::Lasting(BarKind::Section) => tr!("critical section", "临界区"),
+        Sign::Lasting(BarKind::Lease) => tr!("lease (server's view)", "租约（服务端视角）"),
+        Sign::Lasting(BarKind::Record) => tr!("copy of the lock key", "锁记录的副本"),
+        Sign::Lasting(BarKind::Waiting) => tr!("waiting", "等待锁"),
+        Sign::Lasting(BarKind::Paused) => tr!("paused", "暂停"),
         Sign::Lasting(BarKind::Down) => tr!("down", "宕机"),
-        Sign::Lasting(BarKind::Dead) => tr!("dead", "已死"),
-        Sign::Lasting(BarKind::ClockOff) => tr!("clock is off", "时钟不准"),
-        // These say in words of their own what they are.
+        Sign::Lasting(BarKind::Dead) => tr!("crashed", "崩溃"),
+        Sign::Lasting(BarKind::ClockOff) => tr!("clock offset", "时钟偏差"),
+        // These bars have their own labels.
         Sign::Lasting(BarKind::Work | BarKind::Slow | BarKind::Cut) => Text::default(),
         Sign::Look => tr!("read", "读取"),
-        Sign::Effect => tr!("accepted", "接受"),
-        Sign::Refusal => tr!("refused", "拒绝"),
-        Sign::Lost => tr!("a message is lost", "消息丢失"),
-        Sign::Broken => tr!("a promise is broken", "承诺被打破"),
-        Sign::Differs => tr!("differs from the other drawing (times by over 1%)", "与另一幅图不同（时间差超过 1%）"),
+        Sign::Effect => tr!("write", "写入"),
+        Sign::Refusal => tr!("rejected", "拒绝"),
+        Sign::Lost => tr!("lost message", "消息丢失"),
+        Sign::Broken => tr!("violation", "违例"),
+        Sign::Differs => tr!("differs from the other run (1% time tolerance)", "与另一次运行不同（时间容差 1%）"),
     }
 }
 
 impl Pen<'_> {
-    /// The signs that are explained.
     fn signs(&self) -> Signs {
         self.options.legend.unwrap_or_else(|| {
             let differs = if self.options.differing.is_empty() { Signs::default() } else { Signs::DIFFERS };
@@ -115,7 +107,6 @@ impl Pen<'_> {
         })
     }
 
-    /// Explains signs, each as it is drawn.
     pub(super) fn legend(&mut self) {
         let signs = self.signs();
         self.out.open("g", &[("class", &"legend"), ("aria-hidden", &"true")]);
@@ -126,7 +117,7 @@ impl Pen<'_> {
         self.out.close();
     }
 
-    /// The signs with their words, side by side, in as many rows as they need.
+    /// Returns each symbol with its label and position, wrapping onto new rows as needed.
     fn spread(&self, signs: Signs) -> Vec<(Sign, String, (i64, i64))> {
         let (mut x, mut y) = (self.layout.left, self.layout.legend);
         let place = |sign: Sign| {
@@ -142,16 +133,16 @@ impl Pen<'_> {
         signs.each().map(place).collect()
     }
 
-    /// How high the drawing is, with its legend.
+    /// Returns the image height, including the legend.
     pub(super) fn height(&self) -> i64 {
         match self.spread(self.signs()).last() {
             Some((_, _, (_, y))) => y + ROW + 8,
-            // The axis has its numbers below it.
+            // Leave space for the tick labels.
             None => self.layout.axis + 26,
         }
     }
 
-    /// One sign, as the drawing shows it, in nobody's colour.
+    /// Draws a sample of `symbol` in a neutral color.
     fn sign(&mut self, sign: Sign, x: i64, y: i64) {
         let middle = y + 7;
         let (kind, is_highlight) = match sign {
@@ -185,12 +176,12 @@ impl Pen<'_> {
         self.out.close();
     }
 
-    /// The sign of a lost message, around a centre.
+    /// Draws a lost-message marker centered on `(x, y)`.
     pub(super) fn lost_sign(&mut self, x: i64, y: i64) {
         self.out.leaf("path", &[("class", &"lost"), ("d", &cross(x, y, 8))]);
     }
 
-    /// The sign of what the resource did, around a centre.
+    /// Draws the result of a resource request centered on `(x, y)`.
     pub(super) fn effect_sign(&mut self, sign: Sign, x: i64, y: i64) {
         match sign {
             Sign::Look => self.out.leaf("circle", &[("class", &"look"), ("cx", &x), ("cy", &y), ("r", &5)]),
@@ -199,3 +190,4 @@ impl Pen<'_> {
         }
     }
 }
+//@ Signs Symbols, Sign Symbol, SIGNS SYMBOLS, signs symbols, sign symbol, DIFFERS DIFFERENCE, Differs Difference, of used_by, and union, each iter, Lasting Bar, Look Read, Effect Write, Refusal Rejection, Broken Violation, asks has_request, wanted target, meaning legend_label, words label, spread legend_layout, place position, lost_sign lost_marker, effect_sign effect_marker

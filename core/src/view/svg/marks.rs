@@ -1,4 +1,4 @@
-//! What happens at an instant, and what is folded.
+//! Draws instantaneous events and folds.
 
 use super::labels::{Rect, text_width};
 use super::layout::{BAR, BAR_STEP, Band, SMALL};
@@ -22,7 +22,7 @@ impl Pen<'_> {
     }
 
     fn mark(&mut self, element: Element, mark: &Mark) {
-        // Where much happens, the ends of a section's bar say enough.
+        // In a dense timeline, the bar already shows the entry and exit.
         if self.dense && matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
             return;
         }
@@ -56,7 +56,7 @@ impl Pen<'_> {
         self.out.close();
     }
 
-    /// Keeps labels off the signs of faults.
+    /// Keeps labels off the fault markers.
     fn reserve_faults(&mut self) {
         let Some(place) = self.layout.place(LaneId(0)) else { return };
         for mark in self.scene.marks.iter().filter(|mark| mark.lane == LaneId(0) && mark.weight > Weight::Quiet) {
@@ -85,7 +85,7 @@ impl Pen<'_> {
         }
     }
 
-    /// Folded stretches: a dotted line along the client's lane and how often.
+    /// Draws each fold as a dotted line with a repeat count.
     pub(super) fn folds(&mut self) {
         self.out.open("g", &[("class", &"folds")]);
         let scene = self.scene;
@@ -126,10 +126,11 @@ fn kind_name(kind: MarkKind) -> &'static str {
         MarkKind::Expired => "expired",
         MarkKind::Removed => "removed",
         MarkKind::Vanished => "vanished",
-        MarkKind::Strikes => "strikes",
-        MarkKind::Heals => "heals",
+        MarkKind::Strikes => "fault",
+        MarkKind::Heals => "recovery",
         MarkKind::ClockStep => "clock-step",
         MarkKind::Promoted => "promoted",
         MarkKind::End => "end",
     }
 }
+//@ loud prominent, place bounds, sign_at marker

@@ -1,14 +1,22 @@
-//! The drawing as SVG: lanes from top to bottom, time from left to right.
+//! Renders a scene as SVG, with lanes from top to bottom and time from left to right.
 //!
-//! One hue a client, one for what is broken, grey for faults; every meaning also has a shape of its own (solid: belief, outlined: record, hatched:
-//! stopped, cross: refused or lost). Colours are CSS custom properties of the root's class `locklab`: they follow `prefers-color-scheme` and are overridden by the
-//! classes `light` and `dark`, or by a page's own sheet. There is no `style` attribute, so a strict content security policy can keep the
-//! drawing and bring [`STYLE`] as a file.
+//! # Styling
 //!
-//! For scripts: every element has an `id` (`bar-3`, after [`super::Element`]), the class `element` and `data-at` (microseconds); where it explains itself
-//! ([`Hover::Title`]) it is a group, with `data-x` (pixels from the plot's left edge), `data-first` and `data-last` (indices of events) too. The root has
-//! `data-left` and `data-width` of the plot, and a hidden line of class `cursor`, drawn at the plot's left edge, alone in a last group of class `pointing`. In a drawing with a [`Zoom`], what lies on
-//! the axis stands in groups of class `moving`, cut to the plot.
+//! Each client has a color, violations are red and faults are gray. Shapes carry the same information: solid for a
+//! critical section, outlined for a lease, hatched for a pause, and a cross for a rejection or lost message.
+//!
+//! Colors are CSS custom properties on the root class `locklab`. They follow `prefers-color-scheme` unless the `light`
+//! or `dark` class is set. There are no `style` attributes, so a page with a strict content security policy can serve
+//! [`STYLE`] as a file.
+//!
+//! # Scripting
+//!
+//! - The root has the plot's `data-left` and `data-width`, in pixels.
+//! - Each [`Element`] has an `id` such as `bar-3`, the class `element`, and `data-at` in microseconds.
+//! - With [`Hover::Title`], it also has `data-x` (pixels from the plot's left edge) and the event indices `data-first`
+//!   and `data-last`.
+//! - The last group, of class `pointing`, contains a hidden `cursor` line at the plot's left edge.
+//! - With a [`Zoom`], content that scrolls is in groups of class `moving`, clipped to the plot.
 
 mod bars;
 mod captions;
@@ -35,31 +43,33 @@ use crate::time::Time;
 use crate::view::markup::Markup;
 use crate::view::{Axis, AxisMode, Difference, Element, Exchange, LaneId, Point, Scene, Tone};
 
-/// The style sheet of the drawing.
+/// The timeline's style sheet.
 pub const STYLE: &str = include_str!("style.css");
 
-/// How a drawing is made.
+/// Rendering options.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// The language of its labels.
+    /// The language of the labels.
     pub language: Language,
-    /// Its width in pixels, at least 200. Below 640 the names of the lanes stand above them.
+    /// A line shown above the timeline. Exports use [`Report::headline`](crate::check::Report::headline).
+    pub headline: Option<Text>,
+    /// The width in pixels, at least 200. Below 640, lane names are drawn above their lanes.
     pub width: u32,
-    /// How time is laid out.
+    /// The scale of the time axis.
     pub axis: AxisMode,
-    /// Which theme it keeps to.
+    /// The color theme.
     pub theme: Theme,
-    /// Whether [`STYLE`] is part of it.
+    /// Whether to embed [`STYLE`].
     pub style: StyleSheet,
-    /// What is put before every id, so that several drawings share a page.
+    /// A prefix for every id, so that several timelines can share a page.
     pub prefix: String,
-    /// The part of the axis that is drawn; `None`: all of it.
+    /// The part of the axis to draw, or `None` for all of it.
     pub zoom: Option<Zoom>,
-    /// Who explains the element under the pointer.
+    /// The source of tooltips.
     pub hover: Hover,
-    /// The signs that its legend explains; `None`: those that it uses.
+    /// The symbols in the legend, or `None` for those that the scene uses.
     pub legend: Option<Signs>,
-    /// What is marked as different from another drawing.
+    /// The differences from another run to mark.
     pub differing: Vec<Difference>,
 }
 
@@ -67,6 +77,7 @@ impl Default for Options {
     fn default() -> Options {
         Options {
             language: Language::English,
+            headline: None,
             width: 1_200,
             axis: AxisMode::Readable,
             theme: Theme::Auto,
@@ -80,10 +91,10 @@ impl Default for Options {
     }
 }
 
-/// The colours of a drawing.
+/// A color theme.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Theme {
-    /// As the reader's system prefers.
+    /// Follows the system preference.
     #[default]
     Auto,
     /// Dark on light.
@@ -92,23 +103,23 @@ pub enum Theme {
     Dark,
 }
 
-/// Where the style sheet is.
+/// The location of the style sheet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum StyleSheet {
-    /// In the drawing.
+    /// Embedded in the SVG.
     #[default]
     Inside,
-    /// In the page around it.
+    /// Supplied by the host page.
     Outside,
 }
 
-/// Who explains the element under the pointer.
+/// The source of tooltips.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Hover {
-    /// Each element brings its sentence as a title.
+    /// Each element has an SVG `<title>`.
     #[default]
     Title,
-    /// The page around the drawing.
+    /// The host page provides tooltips.
     Page,
 }
 
@@ -117,49 +128,48 @@ pub fn svg(scene: &Scene, options: &Options) -> String {
     svg_on(scene, &Axis::new(scene, options.axis, 1), options)
 }
 
-/// Draws a scene on an axis that a page keeps, of whatever length: it is stretched as the options say.
+/// Like [`svg`], but reuses a precomputed axis, which is resized to match `options`.
 pub fn svg_on(scene: &Scene, axis: &Axis, options: &Options) -> String {
     let mut pen = Pen::new(scene, axis, options);
     pen.draw();
     pen.out.finish()
 }
 
-/// How high a drawing with these options is, in pixels.
+/// Returns the image height in pixels.
 pub fn height_of(scene: &Scene, options: &Options) -> i64 {
     Pen::new(scene, &Axis::new(scene, options.axis, 1), options).height()
 }
 
-/// The axis of a drawing with these options: what a page asks to turn a pixel of the plot into an instant, and back.
+/// Returns the unzoomed axis, for converting between plot pixels and time.
 pub fn axis_of(scene: &Scene, options: &Options) -> Axis {
     let (_, width, _) = layout::plot(scene, options);
     Axis::new(scene, options.axis, width as u32)
 }
 
-/// Where the plot of a drawing with these options begins, in pixels from its left edge, and how long it is.
+/// Returns the plot's left edge and width in pixels.
 pub fn plot_of(scene: &Scene, options: &Options) -> (i64, i64) {
     let (left, width, _) = layout::plot(scene, options);
     (left, width)
 }
 
-/// A drawing under way.
 struct Pen<'s> {
     scene: &'s Scene,
     options: &'s Options,
     axis: Axis,
-    /// The first and the last event of what is drawn.
+    /// The indices of the first and last events in the rendered range.
     near: (u32, u32),
     layout: Layout,
     out: Markup,
     labels: Labels,
-    /// The lines of arrows.
+    /// The arrow lines drawn so far.
     lines: Vec<exchanges::Line>,
-    /// Labels that found a place: class, position, text.
+    /// Placed labels as `(class, x, y, text)`.
     words: Vec<(String, i64, i64, String)>,
-    /// The centres of the signs of what differs from another drawing.
+    /// The centers of the difference markers.
     unequal: Vec<(i64, i64)>,
-    /// Whether arrows and marks go without words.
+    /// Whether to omit details because the timeline is crowded.
     dense: bool,
-    /// The rightmost pixel of each kind of thing on each pair of lanes, to merge what would lie on top of each other.
+    /// The rightmost pixel drawn for each kind of shape and pair of lanes.
     last_drawn: BTreeMap<(&'static str, LaneId, LaneId), i64>,
 }
 
@@ -193,7 +203,7 @@ impl Pen<'_> {
         self.ticks();
         self.highlights();
         self.place_differences();
-        // Among many, lines that cross the lanes of others must not hide what is there.
+        // In a dense timeline, draw arrows first so that they do not hide the bars.
         if self.dense {
             self.exchanges();
         }
@@ -213,12 +223,11 @@ impl Pen<'_> {
         self.cursor();
     }
 
-    /// A pixel of the drawing.
     fn x(&self, point: Point) -> i64 {
         self.layout.left + self.axis.x(point) - self.shift()
     }
 
-    /// The pixel at which an instant begins.
+    /// Returns the x coordinate of time `at`, before any of its events.
     fn x_at(&self, at: Time) -> i64 {
         self.layout.left + self.axis.start_of_time(at) - self.shift()
     }
@@ -227,7 +236,8 @@ impl Pen<'_> {
         text.in_language(self.options.language)
     }
 
-    /// Whether something of this kind was drawn on these lanes less than `gap` pixels before; if not, notes that it is now.
+    /// Returns true if the shape ends within `gap` pixels of the previous one of its kind. Otherwise, records it as
+    /// drawn.
     fn is_merged(&mut self, kind: &'static str, lanes: (LaneId, LaneId), until: i64, gap: i64) -> bool {
         let last = self.last_drawn.entry((kind, lanes.0, lanes.1)).or_insert(i64::MIN / 2);
         let merged = until < *last + gap;
@@ -237,7 +247,7 @@ impl Pen<'_> {
         merged
     }
 
-    /// Whether so much happens on what is visible that words would only be noise.
+    /// Returns whether the viewport has more than one exchange per 10 pixels.
     fn is_dense(&self) -> bool {
         let visible = self.layout.left..=self.layout.left + self.layout.width;
         let told = self.scene.exchanges.iter().map(Exchange::told_at);
@@ -245,7 +255,7 @@ impl Pen<'_> {
         seen.count() as i64 * 10 > self.layout.width
     }
 
-    /// Opens an element's group, with its sentence for hover and screen readers.
+    /// Opens an element's group and adds its tooltip.
     fn group(&mut self, element: Element, class: &str, first: Point, last: Point) {
         let id = format!("{}{element}", self.options.prefix);
         let class = format!("element {class}");
@@ -266,14 +276,14 @@ impl Pen<'_> {
         self.title(&format!("{}  {words}", first.at));
     }
 
-    /// Explains the element that was opened last, unless the page does.
+    /// Adds a tooltip to the open element, unless the host page provides them.
     fn title(&mut self, words: &str) {
         if self.options.hover == Hover::Title {
             self.out.text("title", &[], words);
         }
     }
 
-    /// Writes a label into a band beside `x`, right of it or else left of it, in the first row with room; left out where there is none.
+    /// Places a label next to `x` in `band`, or omits it if there is no space.
     fn label_in(&mut self, band: Band, class: &str, x: i64, label: &str) {
         if !label.is_empty() && (!self.dense || class == "fault") {
             let places = self.places_in(band, x, label);
@@ -287,7 +297,7 @@ impl Pen<'_> {
         }
     }
 
-    /// Where in a band a label can stand beside `x`, the best place first.
+    /// Returns candidate positions for a label next to `x`, best first.
     fn places_in(&self, band: Band, x: i64, label: &str) -> Vec<Rect> {
         let width = text_width(label, SMALL);
         let rows = (0..band.rows).flat_map(|row| {
@@ -300,7 +310,7 @@ impl Pen<'_> {
         rows.filter(|rect| rect.right <= right_edge && rect.left >= left_edge).collect()
     }
 
-    /// The labels of arrows and marks, above all lines, on a rim of paper.
+    /// Draws the placed labels on top of all lines.
     fn words(&mut self) {
         self.out.open("g", &[("class", &"words")]);
         for (class, x, y, label) in std::mem::take(&mut self.words) {
@@ -310,7 +320,6 @@ impl Pen<'_> {
     }
 }
 
-/// The class of a tone.
 fn tone_class(tone: Tone) -> String {
     match tone {
         Tone::Plain => "plain".into(),
@@ -321,15 +330,16 @@ fn tone_class(tone: Tone) -> String {
     }
 }
 
-/// The path of a cross around a centre, so many pixels wide.
+/// Returns the SVG path of a cross that is `size` pixels wide and centered on `(x, y)`.
 fn cross(x: i64, y: i64, size: i64) -> String {
     format!("M{},{} l{size},{size} m0,-{size} l-{size},{size}", x - size / 2, y - size / 2)
 }
 
-/// Cuts a label to a number of characters.
 fn cut(text: &str, longest: usize) -> String {
     match text.char_indices().nth(longest) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
     }
 }
+//@ differing differences, Inside Embedded, Outside External, svg_on svg_with_axis, Pen Renderer, pen renderer, near event_range, Pen.words placed_labels, unequal difference_markers, told anchor, seen shown, places candidates, places_in label_candidates, label_in place_label, cut truncate, longest max_chars
+//@ words description

@@ -1,4 +1,4 @@
-//! What must hold for every drawing, whatever the run.
+//! Invariants of the SVG output.
 
 use proptest::prelude::*;
 
@@ -6,7 +6,7 @@ use super::*;
 use crate::view::test_support::{failover, gc_pause, gc_pause_highlights, long, quorum};
 use crate::view::{Weight, scene};
 
-/// The names of the elements that are opened and closed, checked to nest; panics where the markup is malformed.
+/// Asserts that tags are properly nested, and returns the number of elements.
 fn well_formed(markup: &str) -> usize {
     let mut open = Vec::new();
     let mut count = 0;
@@ -32,15 +32,10 @@ fn number(line: &str, key: &str) -> i64 {
     rest.split('"').next().expect("a value").parse().expect("a number")
 }
 
-/// The labels of arrows and marks: position, width and text.
+/// Returns `(x, y, width)` for each arrow and mark label.
 fn labels(markup: &str) -> Vec<(i64, i64, i64)> {
-    let words = markup
-        .split("<g class=\"words\">")
-        .nth(1)
-        .expect("a drawing has words")
-        .split("</g>")
-        .next()
-        .expect("a group ends");
+    let words =
+        markup.split("<g class=\"words\">").nth(1).expect("a label group").split("</g>").next().expect("a group ends");
     let text =
         |line: &str| line.split('>').nth(1).expect("a text").trim_end_matches("</text").replace("&gt;", ">").to_owned();
     let lines = words.lines().filter(|line| line.starts_with("<text"));
@@ -72,7 +67,7 @@ fn every_turn_of_the_story_has_a_group_with_its_id() {
             mark.words.en
         );
     }
-    assert!(drawing.contains("two inside") && drawing.contains("stale write"));
+    assert!(drawing.contains("concurrent holders") && drawing.contains("stale write"));
 }
 
 #[test]
@@ -109,7 +104,7 @@ fn on_a_phone_no_answer_is_written_over_another_arrow() {
             assert_eq!(requests.iter().find(|line| is_over(line)), None, "{answer} at {width}");
             count += 1;
         }
-        assert!(count > 0, "some answers have room at {width}");
+        assert!(count > 0, "no reply labels at width {width}");
     }
 }
 
@@ -117,8 +112,8 @@ fn on_a_phone_no_answer_is_written_over_another_arrow() {
 fn what_is_broken_is_written_within_the_drawing() {
     let mut highlights = gc_pause_highlights();
     highlights[0].label = Text::new(
-        "nobody uses the lock, and nobody gets it in time, without end",
-        "没有人在用锁，却没人按时拿到，没有尽头",
+        "stalled waiter (worker-1, worker-2, worker-3 and worker-4) forever",
+        "等待停滞（客户端甲、客户端乙、客户端丙和客户端丁），永久持续",
     );
     let scene = scene(&gc_pause(), highlights);
     for (width, language) in
@@ -130,21 +125,18 @@ fn what_is_broken_is_written_within_the_drawing() {
         let mut words = String::new();
         for line in lines {
             let text = line.split(['>', '<']).nth(2).expect("a text");
-            assert!(
-                number(line, "x") + text_width(text, SMALL) <= i64::from(width),
-                "{text} leaves a drawing of {width}"
-            );
+            assert!(number(line, "x") + text_width(text, SMALL) <= i64::from(width), "{text} overflows width {width}");
             words += text;
             words += " ";
         }
-        let whole = if language == Language::English { "in time, without end" } else { "没有尽头" };
+        let whole = if language == Language::English { "worker-4) forever" } else { "永久持续" };
         assert!(words.contains(whole), "{words}");
     }
 }
 
 #[test]
 fn a_lost_message_is_explained_and_stands_on_no_lane_of_another_client() {
-    let explained = |history| svg(&scene(&history, Vec::new()), &Options::default()).contains("a message is lost");
+    let explained = |history| svg(&scene(&history, Vec::new()), &Options::default()).contains("lost message");
     assert!(explained(quorum()) && !explained(gc_pause()));
     let drawing = svg(&scene(&quorum(), Vec::new()), &Options::default());
     let lanes = drawing.split("class=\"lane client-").skip(1);
@@ -175,7 +167,7 @@ proptest! {
         let labels = labels(&drawing);
         prop_assert!(!labels.is_empty());
         for (index, (x, y, wide)) in labels.iter().enumerate() {
-            prop_assert!(x + wide <= i64::from(width), "a label leaves the page");
+            prop_assert!(x + wide <= i64::from(width), "a label overflows the image");
             for (other_x, other_y, other_wide) in &labels[index + 1..] {
                 let apart = x + wide <= *other_x || other_x + other_wide <= *x || (y - other_y).abs() >= 11;
                 prop_assert!(apart, "({x}, {y}) and ({other_x}, {other_y})");
@@ -183,3 +175,4 @@ proptest! {
         }
     }
 }
+//@ well_formed assert_well_formed, number numeric_attribute, words content, answers replies, answer reply, whole ending, explained has_legend_entry, signs markers, sign marker, wide label_width, other_wide other_width, a_hostile_history_stays_text history_cannot_inject_markup, every_turn_of_the_story_has_a_group_with_its_id visible_elements_have_ids, a_long_run_makes_a_drawing_that_can_be_used long_run_has_bounded_element_count, on_a_phone_no_answer_is_written_over_another_arrow narrow_layout_keeps_labels_off_arrows, what_is_broken_is_written_within_the_drawing captions_wrap_to_fit, a_lost_message_is_explained_and_stands_on_no_lane_of_another_client lost_marker_is_in_legend_and_below_client_lanes, a_page_may_bring_the_style_sheet_itself external_style_sheet_leaves_no_inline_styles

@@ -1,59 +1,58 @@
-//! A part of the axis, as large as the plot.
+//! Zooming, clipping and culling.
 
 use super::Pen;
 use crate::view::Point;
 
-/// A part of the axis, drawn as large as the plot.
+/// A viewport onto an enlarged time axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Zoom {
-    /// How long the whole axis is in pixels: at least as long as the plot.
+    /// The width of the whole axis in pixels, at least the plot's width.
     pub axis: u32,
-    /// Which pixel of the axis lies at the plot's left edge.
+    /// The scroll offset in pixels.
     pub from: i64,
-    /// How many pixels beyond either edge of the plot are drawn too, for a page that moves the plot before it draws anew.
+    /// Extra pixels rendered on each side, so that a page can pan before it renders again.
     pub margin: i64,
 }
 
-/// How far beyond its edge a drawing may reach without anybody seeing it, in pixels: round corners, signs.
+/// Extra pixels rendered so that rounded corners and markers are not cut off.
 const RIM: i64 = 16;
 
 impl Pen<'_> {
-    /// Which pixel of the axis lies at the plot's left edge.
     pub(super) fn shift(&self) -> i64 {
         self.options.zoom.map_or(0, |zoom| zoom.from)
     }
 
-    /// The first and the last pixel that are drawn at all.
+    /// Returns the first and last rendered x coordinates.
     pub(super) fn reach(&self) -> (i64, i64) {
         let margin = self.options.zoom.map_or(0, |zoom| zoom.margin) + RIM;
         (self.layout.left - margin, self.layout.left + self.layout.width + margin)
     }
 
-    /// The first and the last event that are drawn at all.
+    /// Returns the indices of the first and last rendered events.
     pub(super) fn events_in_reach(&self) -> (u32, u32) {
         let (first, last) = self.reach();
         let event_at = |x: i64| self.axis.event_at(x - self.layout.left + self.shift());
         (event_at(first).unwrap_or(0), event_at(last).map_or(0, |last| last + 1))
     }
 
-    /// Whether something may be visible, by its events alone: of a long run most is passed over before anybody asks where it lies.
+    /// A cheap visibility test that uses event indices instead of positions.
     pub(super) fn is_near(&self, first: Point, last: Point) -> bool {
         last.event >= self.near.0 && first.event <= self.near.1
     }
 
-    /// Whether a stretch of the drawing is to be drawn at all.
+    /// Returns whether a pixel range intersects the rendered range.
     pub(super) fn is_visible(&self, from: i64, until: i64) -> bool {
         let (first, last) = self.reach();
         from <= last && until >= first
     }
 
-    /// What there is to draw of something that lasts: a bar of an hour is not longer than the drawing.
+    /// Clamps a pixel range to the rendered range.
     pub(super) fn within_reach(&self, from: i64, until: i64) -> (i64, i64) {
         let (first, last) = self.reach();
         (from.max(first), until.min(last).max(from.max(first)))
     }
 
-    /// The part of a stretch that a reader sees, for its label; all of it where nothing is seen yet.
+    /// Clamps a pixel range to the viewport, unless it is entirely outside it.
     pub(super) fn in_sight(&self, from: i64, until: i64) -> (i64, i64) {
         let (left, right) = (self.layout.left, self.layout.left + self.layout.width);
         match from < right && until > left {
@@ -62,7 +61,7 @@ impl Pen<'_> {
         }
     }
 
-    /// The edges that a label beside a place must keep to.
+    /// Returns the left and right limits for a label near `x`.
     pub(super) fn room_at(&self, x: i64) -> (i64, i64) {
         let left = if self.layout.narrow { 2 } else { self.layout.left - 4 };
         let right = i64::from(self.options.width) - 2;
@@ -72,7 +71,7 @@ impl Pen<'_> {
         }
     }
 
-    /// Begins what moves with the axis, cut to the plot.
+    /// Opens a group that scrolls with the axis and is clipped to the plot.
     pub(super) fn open_plot(&mut self) {
         if self.options.zoom.is_some() {
             let plot = format!("url(#{}plot)", self.options.prefix);
@@ -88,7 +87,7 @@ impl Pen<'_> {
         }
     }
 
-    /// The shape to which the plot is cut: bars and signs may reach a little over its left edge, never over the lanes' names.
+    /// Writes the plot's clip path, which allows a small overhang on the left but excludes the lane names.
     pub(super) fn plot_shape(&mut self, height: i64) {
         if self.options.zoom.is_some() {
             let (id, x) = (format!("{}plot", self.options.prefix), (self.layout.left - 8).max(0));
@@ -99,3 +98,4 @@ impl Pen<'_> {
         }
     }
 }
+//@ RIM OVERDRAW, shift scroll_offset, reach rendered_range, events_in_reach rendered_events, is_near may_be_visible, within_reach clamp_to_rendered, in_sight clamp_to_viewport, room_at label_limits, plot_shape clip_path

@@ -1,4 +1,4 @@
-//! Where each lane's column stands.
+//! Computes the column layout of a text timeline. All sizes are in terminal columns.
 
 use unicode_width::UnicodeWidthStr;
 
@@ -6,36 +6,34 @@ use crate::i18n::Language;
 use crate::view::wrap::cut_name;
 use crate::view::{LaneId, Scene, Whose};
 
-/// The narrowest column for words that is still a pleasure to read; with less, the lanes give way.
+/// Lanes are narrowed or hidden to leave at least this much space for descriptions.
 const NARROWEST_WORDS: usize = 30;
 
-/// The columns of a timeline, from left to right: time, gutter, lanes, words.
+/// The layout from left to right: time, gutter, lanes, description.
 pub(super) struct Columns {
-    /// How wide the times are.
+    /// The width of the time column.
     pub time: usize,
-    /// The lanes; empty where the width is too small for them.
+    /// The lanes, or none if they do not fit.
     pub lanes: Vec<Column>,
-    /// How wide all lanes are together.
     pub lanes_width: usize,
-    /// How wide the words may be.
+    /// The width of the description column.
     pub words: usize,
 }
 
-/// One lane's column, in columns from the left edge of the lanes.
+/// One lane's column. Offsets are from the left edge of the first lane.
 pub(super) struct Column {
-    /// Whose it is.
     pub lane: LaneId,
-    /// What stands at its head.
+    /// The heading.
     pub name: String,
-    /// Where its name begins.
+    /// The offset of the heading.
     pub name_at: usize,
-    /// Where its lifeline stands.
+    /// The offset of the lifeline.
     pub center: usize,
-    /// How much room there is beside its lifeline, to the right.
+    /// The space to the right of the lifeline.
     pub beside: usize,
 }
 
-/// Lays out the columns for a scene whose longest time takes `time` columns.
+/// Computes the layout for a total `width`, given the width of the time column.
 pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usize) -> Columns {
     let shown: Vec<LaneId> = (0..scene.lanes.len() as u16)
         .map(LaneId)
@@ -48,7 +46,7 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
     let names: Vec<&str> =
         shown.iter().map(|lane| scene.lanes[usize::from(lane.0)].name.in_language(language)).collect();
     let ends_with_resource = shown.last().is_some_and(|lane| scene.lanes[usize::from(lane.0)].whose == Whose::Resource);
-    // Time, two spaces, the gutter, one space; then the lanes, two spaces, the words.
+    // The gutter and its padding take 4 columns, and the gap before the description takes 2.
     let around = time + 4 + 2;
     let room = width.saturating_sub(around);
     let most = (width * 9 / 20).min(room.saturating_sub(NARROWEST_WORDS));
@@ -56,7 +54,7 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
     let widths = layout
         .map(|(gap, longest)| {
             let mut widths: Vec<usize> = names.iter().map(|name| name.width().clamp(2, longest) + gap).collect();
-            // Beside a server's lifeline stands who holds the lock; beside the resource's, nothing.
+            // Unlike a server, the resource needs no space for a holder's name.
             if ends_with_resource {
                 widths.last_mut().into_iter().for_each(|last| *last -= gap - 1);
             }
@@ -73,7 +71,7 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
         let name = cut_name(name, width - usize::from(width > 2));
         let center = left + (width - 1) / 2;
         let centered = center.saturating_sub((name.width().max(1) - 1) / 2);
-        // A space stays free before the next name.
+        // Leave a space before the next heading.
         let end = left + width - usize::from(lanes.len() + 1 < count);
         let name_at = centered.min(end.saturating_sub(name.width())).max(left);
         lanes.push(Column { lane, name, name_at, center, beside: left + width - center - 1 });
@@ -81,3 +79,5 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
     }
     Columns { time, lanes, lanes_width: left, words: room - left }
 }
+//@ NARROWEST_WORDS MIN_DESCRIPTION_WIDTH, beside right_space, around fixed_width, room available, most max_lanes_width, longest max_name_width
+//@ words description

@@ -1,13 +1,13 @@
-//! The text timeline: one row a turn of the story, one column a lane, the words beside them.
+//! Renders a scene as text, with one row per event and one column per lane.
 //!
 //! ```text
 //!        time    A     B   redis  register
-//!          0s    ├───────────▶█ A   │      A: SET lock A-1 NX PX 10000 → OK; A's lease, until 10.001s
-//!                █     │      █ A   │      A ENTERS, sure of the lock for 10s
+//!          0s    ├───────────▶█ A   │      A: SET lock A-1 NX PX 10000 → OK; A's lease expires at 10.001s
+//!                █     │      █ A   │      A enters the critical section (lease valid for 10s)
 //! ```
 //!
-//! It is plain text first: it reads the same without colour, in a diff and in a golden file. Styles lie on top as a layer that the
-//! caller may turn into ANSI colours. No line is wider than asked for, double-width characters counted as two columns.
+//! The output is complete without color, so it works in diffs and golden files. Callers can map each [`Style`] to an
+//! ANSI color. Lines never exceed the requested width, counting wide characters as two columns.
 
 mod columns;
 mod paint;
@@ -20,21 +20,21 @@ use crate::wire::ClientId;
 
 use super::Scene;
 
-/// A text timeline: its lines from top to bottom.
+/// A rendered text timeline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Timeline {
-    /// The lines, without line ends.
+    /// The lines, without newlines.
     pub lines: Vec<Line>,
 }
 
-/// One line as fragments from left to right; no fragment holds a line end, and the last does not end in a space.
+/// A line of styled text with no newline or trailing space.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Line {
     /// The fragments.
     pub fragments: Vec<Fragment>,
 }
 
-/// A piece of a line in one style.
+/// A run of text in one style.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fragment {
     /// The text.
@@ -43,32 +43,32 @@ pub struct Fragment {
     pub style: Style,
 }
 
-/// What a piece of text stands for; the text alone says the same.
+/// The semantic style of a fragment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Style {
     /// Ordinary text.
     #[default]
     Plain,
-    /// What is there for orientation only: times that repeat, lifelines, folded stretches.
+    /// Secondary content, such as lifelines and folds.
     Faint,
     /// The names of the lanes.
     Heading,
-    /// Something of this client.
+    /// Belongs to this client.
     Client(ClientId),
-    /// A fault of real life.
+    /// A fault.
     Fault,
-    /// A broken promise.
+    /// A violation.
     Broken,
-    /// A guard that refused.
+    /// A request that the resource rejected.
     Refused,
 }
 
-/// Draws a scene as text, at most `width` columns wide (at least 24 are used).
+/// Renders `scene` in at most `width` columns. A width below 24 is treated as 24.
 pub fn timeline(scene: &Scene, language: Language, width: usize) -> Timeline {
     paint::paint(scene, language, width.max(24))
 }
 
-/// The plain text: every line with its line end.
+/// Formats as plain text, with a newline after each line.
 impl fmt::Display for Timeline {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.lines.iter().try_for_each(|line| writeln!(f, "{line}"))
@@ -82,3 +82,4 @@ impl fmt::Display for Line {
 }
 #[cfg(test)]
 mod tests;
+//@ Broken Violation, Refused Rejected

@@ -1,4 +1,4 @@
-//! Painting: the rows of the story onto lines of characters.
+//! Draws timeline rows on a character grid.
 
 use unicode_width::UnicodeWidthStr;
 
@@ -11,13 +11,13 @@ use crate::tr;
 use crate::view::wrap::{cut, cut_name, wrap};
 use crate::view::{Bar, BarKind, Highlight, LaneId, Point, Scene, Tone, Whose};
 
-/// A silence of at least this length is shown by a row of its own.
+/// A gap between events of at least this duration gets its own row.
 const SILENCE: Span = Span::from_millis(500);
 
-/// The most rows of a story that a person reads in a terminal; of a longer one the middle is left out.
+/// The maximum number of rows. Longer timelines omit rows in the middle.
 const MOST_ROWS: usize = 2_000;
 
-/// How many of them are its beginning.
+/// The number of rows kept before the omission.
 const FIRST_ROWS: usize = 1_500;
 
 pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline {
@@ -50,7 +50,7 @@ pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline
     Timeline { lines }
 }
 
-/// Which signs were used, and so belong in the legend.
+/// The symbols drawn so far, for the legend.
 #[derive(Default)]
 struct Seen {
     waiting: bool,
@@ -66,7 +66,6 @@ struct Seen {
 }
 
 impl Seen {
-    /// How a message ends is shown at its end.
     fn message(&mut self, way: Way) {
         self.read |= way == Way::Resource('o');
         self.written |= way == Way::Resource('●');
@@ -82,7 +81,7 @@ struct Painter<'s> {
     highlights: Vec<(&'s Highlight, Point)>,
 }
 
-/// What a lane shows beside and at its lifeline.
+/// A lane's lifeline character and the label to its right.
 struct Sign {
     char: char,
     style: Style,
@@ -101,7 +100,9 @@ impl Painter<'_> {
 
     fn row(&self, row: &Row, repeats: bool, seen: &mut Seen, lines: &mut Vec<Line>) {
         let indent = if self.columns.words < 20 { 0 } else { 2 };
-        let words = wrap(row.words.in_language(self.language), self.columns.words, self.columns.words - indent);
+        let prefix = if row.style == Style::Broken { "!! " } else { "" };
+        let text = format!("{prefix}{}", row.words.in_language(self.language));
+        let words = wrap(&text, self.columns.words, self.columns.words - indent);
         for (index, words) in words.iter().enumerate() {
             let mut canvas = Canvas::default();
             let first = index == 0;
@@ -119,15 +120,14 @@ impl Painter<'_> {
         }
     }
 
-    /// Where the middle of a long story would stand.
     fn left_out(&self, rows: usize, width: usize) -> Line {
-        let words = tr!("… {rows} rows are left out here", "……此处略去 {rows} 行", rows = rows.to_string());
+        let words = tr!("… {rows} rows omitted", "……此处略去 {rows} 行", rows = rows.to_string());
         let mut canvas = Canvas::default();
         canvas.put(0, &cut(words.in_language(self.language), width), Style::Faint);
         canvas.line()
     }
 
-    /// The lanes alone: time passes and nothing happens.
+    /// Draws a row of lifelines to show that time passes.
     fn silence(&self, next: &Row, seen: &mut Seen) -> Line {
         let mut canvas = Canvas::default();
         canvas.put(self.columns.time - 1, "·", Style::Faint);
@@ -140,7 +140,7 @@ impl Painter<'_> {
         canvas.line()
     }
 
-    /// One sign before the lanes: `!` while a promise is broken, `*` where a fault strikes.
+    /// Draws `!` during a violation, or `*` for a fault.
     fn gutter(&self, canvas: &mut Canvas, row: &Row, first: bool, seen: &mut Seen) {
         let at = self.columns.time + 2;
         if self.is_broken(row.at.at, row.at.event) || row.style == Style::Broken {
@@ -159,7 +159,7 @@ impl Painter<'_> {
         self.highlights.iter().any(covers)
     }
 
-    /// What each lane shows after an event.
+    /// Returns each lane's symbol after `event`.
     fn signs(&self, event: u32, seen: &mut Seen) -> Vec<Sign> {
         self.columns
             .lanes
@@ -255,7 +255,7 @@ impl Painter<'_> {
         }
     }
 
-    /// Explains the signs that were used, where lanes are shown at all.
+    /// Returns the legend for the symbols used. It is empty if lanes are hidden.
     fn legend(&self, seen: &Seen, width: usize) -> Vec<Line> {
         if self.columns.lanes.is_empty() {
             return Vec::new();
@@ -263,20 +263,17 @@ impl Painter<'_> {
         let signs = [
             (
                 seen.inside,
-                Text::new(
-                    "█ holds (client: believes; server: by its records)",
-                    "█ 持有（客户端：自认为；服务器：按记录）",
-                ),
+                Text::new("█ critical section (client), lease (server)", "█ 临界区（客户端）、租约（服务器）"),
             ),
-            (seen.waiting, Text::new("┊ waits", "┊ 等待")),
-            (seen.stopped_inside, Text::new("▒ stopped while holding", "▒ 持有时停顿")),
-            (seen.stopped, Text::new("░ stopped", "░ 停顿")),
+            (seen.waiting, Text::new("┊ waiting", "┊ 等待")),
+            (seen.stopped_inside, Text::new("▒ paused in critical section", "▒ 在临界区内暂停")),
+            (seen.stopped, Text::new("░ paused", "░ 暂停")),
             (seen.down, Text::new("╳ down", "╳ 宕机")),
             (seen.read, Text::new("o read", "o 读取")),
-            (seen.written, Text::new("● written", "● 写入")),
-            (seen.in_vain, Text::new("x refused, or lost on its way", "x 被拒绝，或在途中丢失")),
+            (seen.written, Text::new("● write", "● 写入")),
+            (seen.in_vain, Text::new("x rejected or lost", "x 被拒绝或丢失")),
             (seen.fault, Text::new("* fault", "* 故障")),
-            (seen.broken, Text::new("! promise broken", "! 承诺被打破")),
+            (seen.broken, Text::new("! violation", "! 违例")),
         ];
         let words = signs.iter().filter(|(seen, _)| *seen).map(|(_, words)| words.in_language(self.language));
         let mut lines: Vec<String> = Vec::new();
@@ -311,7 +308,7 @@ fn bars_by_lane(scene: &Scene) -> Vec<Vec<&Bar>> {
     lanes
 }
 
-/// One line under construction: a character and its style for each column; the second column of a wide character is empty.
+/// One line of styled cells. The second cell of a wide character is `None`.
 #[derive(Default)]
 struct Canvas {
     cells: Vec<(Option<char>, Style)>,
@@ -335,7 +332,7 @@ impl Canvas {
         }
     }
 
-    /// A message leaves this lifeline.
+    /// Draws the start of an arrow on a lifeline.
     fn join(&mut self, at: usize, style: Style) {
         if let Some((Some(char @ ('│' | '┊')), _)) = self.cells.get(at) {
             debug_assert!(matches!(char, '│' | '┊'));
@@ -343,7 +340,7 @@ impl Canvas {
         }
     }
 
-    /// A message passes here: lifelines are crossed, bars hide it, names give way.
+    /// Draws one cell of an arrow, which crosses lifelines, passes behind bars and overwrites labels.
     fn cross(&mut self, at: usize, style: Style) {
         match self.cells.get(at) {
             Some((Some('│' | '┊'), _)) => self.put(at, "┼", style),
@@ -371,3 +368,5 @@ impl Canvas {
         Line { fragments }
     }
 }
+//@ SILENCE MIN_GAP, silence gap_row, MOST_ROWS MAX_ROWS, FIRST_ROWS HEAD_ROWS, Seen UsedSymbols, seen used, Painter.left_out omission_row, left_out omitted, inside in_section, stopped paused, stopped_inside paused_in_section, broken violation, in_vain failed, message record_arrow, way kind, Sign Symbol, sign symbol, signs symbols, beside label, repeats same_time, is_broken in_violation, begins start, words_at description_at
+//@ words description

@@ -1,4 +1,4 @@
-//! What the timeline tells, row by row.
+//! Flattens a scene into timeline rows.
 
 use super::Style;
 use crate::history::LossReason;
@@ -10,49 +10,42 @@ use crate::view::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, LaneId, MarkKind, Point, Scene, Tone, Weight, Whose,
 };
 
-/// A request that takes longer than this on one way is told in two rows.
+/// A message with more latency than this gets separate rows for sending and arrival.
 const SLOW: Span = Span::from_millis(50);
 
-/// One turn of the story.
+/// One entry of the timeline, which may wrap onto several lines.
 pub(in crate::view) struct Row {
-    /// When.
     pub at: Point,
-    /// The event after which the lanes are shown.
+    /// The lanes show their state after the event with this index.
     pub state: u32,
-    /// The message that is under way, if any.
     pub arrow: Option<Arrow>,
-    /// What is told.
     pub words: Text,
-    /// In what style.
     pub style: Style,
 }
 
 /// A message between two lanes.
 pub(in crate::view) struct Arrow {
-    /// The client's lane.
     pub client: LaneId,
-    /// The server's or resource's.
+    /// The lane of the server or resource.
     pub server: LaneId,
-    /// How far it comes.
     pub way: Way,
 }
 
-/// How a message travels.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::view) enum Way {
-    /// There, and a reply comes back.
+    /// A request that reaches a server.
     There,
-    /// There, and the resource shows what it did: looked, accepted, refused.
+    /// A request that reaches the resource, with the symbol for its result.
     Resource(char),
-    /// Under way.
+    /// A request that is still in flight.
     Leaves,
-    /// It does not arrive.
+    /// A request that never arrives.
     Dies,
-    /// A reply arrives late.
+    /// A delayed reply.
     Back,
 }
 
-/// All rows in order.
+/// Returns all rows in event order.
 pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
     let mut rows = Vec::new();
     for (index, exchange) in scene.exchanges.iter().enumerate() {
@@ -64,7 +57,7 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
     for mark in scene.marks.iter().filter(|mark| mark.weight > Weight::Quiet) {
         rows.push(plain(mark.at, mark.words.clone(), mark_style(mark.tone)));
     }
-    // Work between requests to the resource that are folded is folded with them.
+    // Hide work between folded resource requests.
     let is_folded = |bar: &Bar| {
         let resource = |fold: &Fold| scene.lanes[usize::from(fold.server.0)].whose == Whose::Resource;
         let within = |fold: &Fold| fold.from.event < bar.from.event && bar.from.event <= fold.until.event;
@@ -79,11 +72,10 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
         rows.push(plain(bar.from, bar.words.clone(), mark_style(bar.tone)));
     }
     for highlight in &scene.highlights {
-        let words = tr!("!! {words}", "!! {words}", words = highlight.words);
-        rows.push(plain(highlight.begins(scene), words, Style::Broken));
+        rows.push(plain(highlight.begins(scene), highlight.words.clone(), Style::Broken));
     }
     rows.sort_by_key(|row| (row.at.event, row.style == Style::Broken));
-    // By a real clock something may begin a moment before the event that shows it: it is told at that event.
+    // In a live run, a violation can start just before the event that reveals it. Keep row times monotonic.
     let mut latest = Time::START;
     for row in &mut rows {
         latest = latest.max(row.at.at);
@@ -106,12 +98,12 @@ fn mark_style(tone: Tone) -> Style {
     }
 }
 
-/// Whether the fault that put a clock off is told at the same instant anyway.
+/// Returns whether a clock fault at the same time already has a row.
 fn stepped(scene: &Scene, at: Point) -> bool {
     scene.marks.iter().any(|mark| mark.kind == MarkKind::ClockStep && mark.at.at == at.at)
 }
 
-/// One row where request and reply are quick, else one for each end.
+/// Adds a row for an exchange, plus one for each slow leg.
 fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mut Vec<Row>) {
     let style = mark_style(exchange.tone);
     let (client, server) = (exchange.client, exchange.server);
@@ -138,7 +130,7 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
     };
     let way = arrival(exchange);
     let is_late = |point: Option<Point>| point.is_none_or(|point| point.at.since(executed.at) > SLOW);
-    // The answer to a command that blocks is told where it arrives.
+    // The reply to a blocking command gets its own row when it arrives.
     let words = match &exchange.waits {
         Some(waits) if is_late(exchange.heard.or(exchange.missed.map(|(point, _)| point))) => {
             with_effects(waits, exchange)
@@ -156,7 +148,7 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
     } else if let Some(heard) = exchange.heard.filter(|point| point.at.since(executed.at) > SLOW) {
         let answer = exchange.answer.clone().unwrap_or_default();
         let words = tr!(
-            "{name} hears of its {label}: {answer}",
+            "{name} receives the reply to {label}: {answer}",
             "{name} 收到 {label} 的回复：{answer}",
             name,
             label = exchange.label,
@@ -171,14 +163,9 @@ fn asks(exchange: &Exchange, name: &Text, scene: &Scene) -> Text {
     tr!("{name} sends {asked} to {server}", "{name} 向 {server} 发出 {asked}", name, asked = exchange.asked, server)
 }
 
-/// What is told of an exchange and what followed from it at once.
+/// Appends the exchange's immediate effects to `description`.
 fn with_effects(told: &Text, exchange: &Exchange) -> Text {
-    let mut words = told.clone();
-    for effect in &exchange.effects {
-        words.en = format!("{}; {}", words.en, effect.en);
-        words.zh = format!("{}；{}", words.zh, effect.zh);
-    }
-    words
+    exchange.effects.iter().fold(told.clone(), |text, effect| tr!("{text}; {effect}", "{text}；{effect}", text, effect))
 }
 
 fn arrival(exchange: &Exchange) -> Way {
@@ -190,3 +177,5 @@ fn arrival(exchange: &Exchange) -> Way {
         ExchangeTarget::Changing(_) => Way::Resource('●'),
     }
 }
+//@ SLOW SLOW_LATENCY, Way ArrowKind, way kind, There Delivered, Leaves InFlight, Dies Lost, Back Reply, stepped has_clock_mark, told_at anchor, told description, asks describe_send, asked request, answer reply, heard received, missed failed_at, waits blocked, why reason
+//@ words description

@@ -1,4 +1,4 @@
-//! Golden timelines, read as a stranger would; and what must hold for every scene and width.
+//! Snapshots and invariants of text timelines.
 
 use expect_test::{Expect, expect};
 use proptest::prelude::*;
@@ -12,7 +12,7 @@ fn english(scene: &Scene) -> String {
     timeline(scene, Language::English, 100).to_string()
 }
 
-/// Compares below a line of its own, so that leading spaces count.
+/// Prepends an unindented line so that `expect!` preserves leading spaces.
 fn check(timeline: &str, expected: Expect) {
     expected.assert_eq(&format!("timeline\n{timeline}"));
 }
@@ -81,7 +81,7 @@ fn the_same_story_in_chinese_keeps_its_columns() {
                            █     ┊       █A      │       10 秒：SET lock B-1 NX PX 10000 →
                            █     ┊       █A      │       nil
                     ·      █     ┊       █A      │
-                 2 秒  *   ▒     ┊       █A      │     A 整个进程停顿，持续 15 秒
+                 2 秒  *   ▒     ┊       █A      │     A 整个进程暂停，持续 15 秒
                     ·      ▒     ┊       █A      │
             10.001 秒      ▒     ┊       │       │     A 的租约到期
               10.1 秒      ▒     ├──────▶█B      │     B：SET lock B-1 NX PX 10000 → OK；B
@@ -104,7 +104,7 @@ fn the_same_story_in_chinese_keeps_its_columns() {
                            │     │       │       │     A 离开临界区
                            ├─────┼──────▶│       │     A：EVAL <script> 1 lock A-1 → 0
 
-            █ 持有（客户端：自认为；服务器：按记录）   ┊ 等待   ▒ 持有时停顿   o 读取
+            █ 持有（客户端：自认为；服务器：按记录）   ┊ 等待   ▒ 持有时暂停   o 读取
             ● 写入   * 故障   ! 承诺被打破
         "#]],
     );
@@ -261,7 +261,7 @@ fn polling_is_told_once_and_then_counted() {
     assert_eq!(scene.folds.len(), 1);
     assert_eq!(scene.folds[0].count, 90);
     let tries = scene.exchanges.iter().filter(|exchange| exchange.label.en == "SET NX").count();
-    assert_eq!(tries, 3, "A's, B's first, and the one that B succeeds with");
+    assert_eq!(tries, 3, "A's acquire, B's first attempt and B's successful attempt");
 }
 
 proptest! {
@@ -277,3 +277,5 @@ proptest! {
         }
     }
 }
+//@ a_pause_that_outlives_the_lease_reads_as_a_story gc_pause_timeline, the_same_story_in_chinese_keeps_its_columns chinese_timeline_is_aligned, five_nodes_and_the_lock_that_they_decide_together_fit_side_by_side quorum_timeline_fits_five_nodes, a_small_screen_gets_the_words_without_lanes narrow_timeline_omits_lanes, polling_is_told_once_and_then_counted polling_is_folded, no_line_is_wider_than_asked_for lines_fit_requested_width
+//@ whose owner

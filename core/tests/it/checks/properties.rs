@@ -1,4 +1,4 @@
-//! Each property broken, holding and not applicable.
+//! Cases in which each property holds, is violated, or does not apply.
 
 use locklab_core::check::{Judge, Property, Verdict, check};
 use locklab_core::history::{
@@ -13,7 +13,7 @@ use crate::run::{A, B, C, REDIS, Run, gc_pause};
 fn broken(history: &History, property: Property, times: usize) {
     match check(history).verdict(property) {
         Verdict::Broken { evidence } => assert_eq!(evidence.len(), times, "{evidence:?}"),
-        other => panic!("{property} should be broken, but {other:?}"),
+        other => panic!("expected a violation of {property}, got {other:?}"),
     }
 }
 
@@ -92,7 +92,7 @@ fn a_read_of_a_newer_grant_makes_an_older_write_stale() {
     let mut run = gc_pause();
     let history = run.quiet();
     broken(&history, Property::NoStaleWrite, 1);
-    // Without B's requests there is nothing newer to be older than.
+    // A's write is not stale if B never accessed the resource.
     let mut run = Run::new();
     run.at(0).acquires(A, Some(10_001)).reads(A).at(10_001).expires(1).granted(B, Some(20_002)).enters(B);
     run.at(11_000).writes(A).releases_nothing(A).at(12_000).releases(B, 2);
@@ -114,10 +114,10 @@ fn an_update_that_was_lost_can_come_back() {
     run.at(0).reads(A).reads(B).reads(C);
     run.at(1).writes(A).reads(C).at(2).writes(B);
     broken(&run.clone().quiet(), Property::NoLostUpdate, 1);
-    // C had read A's value: now B's is the one that is lost.
+    // C read A's value, so its write restores A's update and loses B's.
     run.at(3).writes(C);
     let report = check(&run.quiet());
-    let Verdict::Broken { evidence } = report.verdict(Property::NoLostUpdate) else { panic!("still broken") };
+    let Verdict::Broken { evidence } = report.verdict(Property::NoLostUpdate) else { panic!("expected a lost update") };
     assert_eq!(evidence.iter().map(|violation| violation.clients.clone()).collect::<Vec<_>>(), [[C, B]]);
     assert_eq!(report.totals.lost_updates, 1);
 }
@@ -215,7 +215,7 @@ fn a_lock_that_nobody_frees_is_a_deadlock_from_when_somebody_wants_it() {
     assert_eq!(since(&mut run), Time(5_000_000));
     let mut waited = Run::new();
     waited.at(0).acquires(A, None).at(500).waits(B).at(1_000).crashes(A).at(9_000);
-    assert_eq!(since(&mut waited), Time(1_000_000), "who waited already is in trouble at once");
+    assert_eq!(since(&mut waited), Time(1_000_000), "an existing waiter is blocked from the crash on");
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn a_client_that_has_not_heard_of_its_lease_yet_does_not_wait_for_itself() {
     run.at(1_000).leaves(A, LeaveReason::Releasing);
     verdict(&run.quiet(), Property::NoDeadlock, Verdict::Holds);
 
-    // Its answer was lost, and it asks again: now its own record keeps it out.
+    // The reply was lost, so A retries and is blocked by its own key.
     let mut run = Run::new();
     run.at(0).waits(A).at(1).granted(A, None).at(500).waits(A).at(2_000).ends(1, GrantEnd::Vanished, None);
     run.granted(A, None).enters(A).at(3_000).releases(A, 2);
@@ -435,3 +435,4 @@ fn a_judge_forgets_absolute_time_but_not_what_broke() {
     assert_eq!(broken_at(8), []);
     assert!(broken_at(paused.events.len()).contains(&Property::MutualExclusion));
 }
+//@ broken assert_violated, verdict assert_verdict, one_after_the_other sequential_holders, alone single_client, judge checker, broken_at violated_at, endless truncated, held holding, a_pause_beyond_the_lease_breaks_exactly_four_properties gc_pause_violates_exactly_four_properties, one_after_the_other_breaks_nothing sequential_holders_violate_nothing, a_run_that_is_cut_by_its_bound_is_unknown_unless_it_broke truncated_run_is_unknown_unless_violated, a_paused_holder_whose_lease_is_over_overruns_it_until_it_leaves paused_holder_overruns_expired_lease, a_read_of_a_newer_grant_makes_an_older_write_stale write_is_stale_only_after_newer_holders_request, a_refused_latecomer_writes_nothing_stale rejected_write_is_not_a_violation, an_update_that_was_lost_can_come_back later_write_can_restore_lost_update, an_atomic_step_loses_nothing atomic_updates_are_never_lost, releasing_the_lock_of_the_successor_is_foreign detects_foreign_release, renewing_the_lock_of_the_successor_is_foreign detects_foreign_renewal, a_take_over_to_acquire_is_no_foreign_release takeover_is_not_foreign_release, an_answer_that_comes_after_the_lease_is_a_false_success reply_after_expiry_is_false_success, a_lease_that_begins_again_breaks_the_continuity_of_its_hold resumed_lease_violates_continuity, a_lease_that_is_replaced_at_the_same_instant_goes_on immediately_replaced_lease_is_continuous, a_lock_without_end_whose_owner_is_gone_is_a_deadlock abandoned_lock_without_ttl_is_deadlock, a_lock_that_nobody_frees_is_a_deadlock_from_when_somebody_wants_it deadlock_starts_when_a_client_is_blocked, a_crash_before_the_answer_leaves_a_lock_without_an_owner crash_before_reply_abandons_lock, an_operator_who_must_remove_the_lock_does_not_undo_the_deadlock manually_resolved_deadlock_is_still_reported, a_client_that_waits_for_its_own_lease_waits_for_itself waiting_for_own_lock_is_deadlock, a_client_that_has_not_heard_of_its_lease_yet_does_not_wait_for_itself waiting_for_acquire_reply_is_not_deadlock, waiting_for_a_live_holder_is_no_deadlock waiting_for_live_holder_is_not_deadlock, an_idle_lock_that_nobody_gets_in_time_makes_no_progress idle_lock_violates_progress_at_time_limit, a_run_that_goes_quiet_with_a_waiter_makes_no_progress quiescence_with_waiter_violates_progress, progress_is_not_asked_for_while_a_fault_is_on progress_is_not_required_during_faults, a_lock_is_available_if_somebody_gets_it_while_a_server_is_down availability_requires_acquisition_during_outage, tokens_that_do_not_grow_cannot_fence fencing_tokens_must_increase, news_that_arrive_out_of_order_do_not_break_the_order_of_tokens reordered_replies_do_not_violate_token_order, a_sale_that_overwrites_another_still_sells overwritten_sale_counts_toward_overselling, a_job_runs_once_or_breaks_its_promise detects_duplicate_and_missed_jobs, each_scheduled_run_of_a_job_is_one_of_its_own scheduled_runs_are_checked_separately, a_job_that_was_begun_under_a_lock_that_nobody_got_is_missed started_job_without_effect_is_missed, a_waiter_is_overtaken_no_more_often_than_promised overtaking_beyond_bound_violates_fairness, a_judge_forgets_absolute_time_but_not_what_broke checker_ignores_absolute_time_and_keeps_violations

@@ -1,4 +1,4 @@
-//! The judge against a naive one that looks at every millisecond.
+//! Property tests that compare the checker with a naive implementation that samples every millisecond.
 
 use locklab_core::check::{Property, check};
 use locklab_core::history::{ClientEvent, Event, GrantEnd, GrantEvent, History, LeaveReason, Operation, Outcome, What};
@@ -8,7 +8,7 @@ use proptest::prelude::*;
 
 use crate::run::Run;
 
-/// One random act of one client, some milliseconds after the last.
+/// A random client action, `after` milliseconds after the previous one.
 #[derive(Clone, Copy, Debug)]
 struct Act {
     after: u64,
@@ -22,7 +22,7 @@ fn acts() -> impl Strategy<Value = Vec<Act>> {
     proptest::collection::vec(act.prop_map(|(after, client, kind, ttl)| Act { after, client, kind, ttl }), 0..40)
 }
 
-/// A history that no lock would make, but that obeys the format: leases end at their ends, clients enter and leave in turn.
+/// Builds an arbitrary but well-formed history: leases expire on time, and each client alternately enters and leaves.
 fn history(acts: &[Act]) -> History {
     let mut run = Run::new();
     let mut now = 0;
@@ -68,14 +68,14 @@ fn history(acts: &[Act]) -> History {
     run.at(now + 5).quiet()
 }
 
-/// What is so in one millisecond, found by walking the whole history again.
+/// Returns the clients in the critical section and the lease holders at `millis`.
 fn inside_at(history: &History, millis: u64) -> (Vec<ClientId>, Vec<ClientId>) {
     let (mut inside, mut leases): (Vec<ClientId>, Vec<(u32, ClientId)>) = (Vec::new(), Vec::new());
     for Event { what, .. } in history.events.iter().filter(|event| event.at <= Time(millis * 1_000)) {
         match what {
             What::Client { client, event: ClientEvent::Entered { .. } } => inside.push(*client),
             What::Client { client, event: ClientEvent::Left { .. } } => inside.retain(|other| other != client),
-            // A lease that outlives the last act has no event for its end: the end itself is what counts.
+            // A lease that outlasts the last action has no expiry event, so check its expiry time.
             What::Grant { event: GrantEvent::Granted { grant, holder, ends, .. }, .. }
                 if ends.is_none_or(|ends| ends > Time(millis * 1_000)) =>
             {
@@ -88,7 +88,7 @@ fn inside_at(history: &History, millis: u64) -> (Vec<ClientId>, Vec<ClientId>) {
     (inside, leases.into_iter().map(|(_, holder)| holder).collect())
 }
 
-/// The updates that are not part of the final value: each update is one letter, and every write brings its whole value.
+/// Counts lost updates. Each write appends one letter to the value that it read.
 fn lost(history: &History) -> u64 {
     let (mut accepted, mut last) = (0, 0);
     for event in &history.events {
@@ -139,3 +139,4 @@ proptest! {
         }
     }
 }
+//@ Act Action, act action, acts actions, inside in_section, inside_at state_at, own index, lost count_lost_updates, bent corrupted, place line_index, effected result, the_judge_agrees_with_a_naive_one checker_matches_naive_implementation, no_text_makes_the_reader_panic history_parser_never_panics

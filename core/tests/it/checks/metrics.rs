@@ -1,4 +1,4 @@
-//! Figures and happenings by name.
+//! Metrics and named event queries.
 
 use locklab_core::check::{Amount, TOTALS, check, happened, happenings};
 use locklab_core::history::{EndReason, GrantEnd, Guard};
@@ -14,7 +14,7 @@ fn seconds(from: u64, until: u64) -> (Time, Time) {
 #[test]
 fn the_pause_has_its_well_known_figures() {
     let totals = check(&gc_pause().quiet()).totals;
-    // case BB-01 counts an overrun from 10,000; the key is still shown in that millisecond.
+    // Case BB-01 counts the overrun from 10,000 ms, but Redis keeps the key through that millisecond.
     assert_eq!(totals.by_name("overlap"), Ok(Amount::Span(Span::from_millis(2_000))));
     assert_eq!(totals.by_name("overrun"), Ok(Amount::Span(Span::from_millis(6_999))));
     assert_eq!(totals.by_name("claimed_overlap"), Ok(Amount::Span(Span::ZERO)));
@@ -61,7 +61,7 @@ fn idle_is_the_time_without_a_holder_while_somebody_waits() {
 fn every_total_has_a_name_a_meaning_and_a_value() {
     let totals = check(&gc_pause().quiet()).totals;
     for total in TOTALS {
-        let amount = totals.by_name(total.name).expect("it is listed");
+        let amount = totals.by_name(total.name).expect("the name comes from TOTALS");
         assert!(!amount.localize(Language::English).is_empty());
         assert!(total.en.ends_with('.') && total.zh.ends_with('。'), "{}", total.name);
     }
@@ -81,7 +81,7 @@ fn what_happened_is_asked_by_name() {
         assert_eq!(happened(&history, name), Ok(false), "{name}");
     }
     let error = |name: &str| happened(&history, name).expect_err("unknown").to_string();
-    assert_eq!(error("A.aquired"), "unknown happening \"A.aquired\"; did you mean \"A.acquired\"?");
+    assert_eq!(error("A.aquired"), "unknown event \"A.aquired\"; did you mean \"A.acquired\"?");
     assert_eq!(error("D.acquired"), "unknown client \"D\"");
     assert_eq!(error("acquired"), "unknown client \"acquired\"");
     assert!(happenings().all(|(name, meaning)| !name.is_empty() && !meaning.zh.is_empty()));
@@ -101,7 +101,7 @@ fn a_conflict_is_false_where_nothing_had_changed() {
     };
     assert_eq!(versioned(Guard::Version, false).false_conflicts, 1);
     assert_eq!(versioned(Guard::Version, true).false_conflicts, 0);
-    assert_eq!(versioned(Guard::Fencing, false).false_conflicts, 0, "whoever is late is not told of a conflict");
+    assert_eq!(versioned(Guard::Fencing, false).false_conflicts, 0, "a fencing rejection is not a conflict");
 }
 
 #[test]
@@ -112,3 +112,4 @@ fn without_a_lock_the_changes_are_the_attempts() {
     run.header.promises.exclusion = false;
     assert_eq!(check(&run.quiet()).totals.attempts, 3);
 }
+//@ the_pause_has_its_well_known_figures gc_pause_metrics, an_orphan_ends_with_its_lease_or_never orphan_interval_lasts_until_expiry, a_lease_on_its_way_to_its_client_is_no_orphan lease_with_pending_reply_is_not_orphaned, idle_is_the_time_without_a_holder_while_somebody_waits idle_time_counts_waits_on_empty_critical_section, every_total_has_a_name_a_meaning_and_a_value every_metric_has_description_and_value, what_happened_is_asked_by_name events_can_be_queried_by_name, a_conflict_is_false_where_nothing_had_changed rejection_of_unchanged_value_is_false_conflict, without_a_lock_the_changes_are_the_attempts writes_count_as_attempts_without_lock, meaning description

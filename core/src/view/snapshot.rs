@@ -1,7 +1,6 @@
-//! What every machine knew at one instant: for the cursor of a page.
+//! Reconstructs the state of every machine at any point in a history, for playback.
 //!
-//! A moment is a fold over events, like a judgement; [`Moments`] keeps one in every so many, so that any instant is a short walk away,
-//! however long the run.
+//! [`Snapshots`] stores periodic checkpoints, so seeking replays a bounded number of events.
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
@@ -14,96 +13,96 @@ use crate::history::{
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId, Record, Records};
 
-/// How many events lie between two kept moments.
+/// The number of events between checkpoints.
 const STRIDE: usize = 128;
 
 /// The state of all machines after an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Moment {
-    /// The instant.
+    /// The time of the snapshot.
     pub at: Time,
-    /// How many events have happened.
+    /// The number of events applied.
     pub events: usize,
     /// The clients, by id.
     pub clients: Vec<ClientMoment>,
     /// The servers, by id.
     pub nodes: Vec<NodeMoment>,
-    /// The leases that are running, by lock.
+    /// The active leases.
     pub leases: BTreeMap<(LockId, GrantId), Lease>,
-    /// The resource's cells, by id: what was last accepted.
+    /// The resource cells that have accepted a request.
     pub cells: BTreeMap<CellId, CellMoment>,
 }
 
-/// What a client believes and does.
+/// The state of one client.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientMoment {
-    /// Where it stands, by its own account.
+    /// The client's own view of the lock.
     pub belief: Belief,
-    /// How many sections it is inside of: a writer on its way to a reader has two.
+    /// The number of critical sections that it is in. A writer downgrading to a reader is in two.
     pub sections: u32,
-    /// The line of the lock's code that it ran last; `None` before the first and where the lock names none.
+    /// The last line of the lock definition that it executed, if known.
     pub code: Option<Code>,
-    /// The step that it is at, as the scenario writes it.
+    /// The current step, as written in the scenario.
     pub step: Option<Arc<str>>,
-    /// Until when it believes its lease to last, in true time (its own clock may see that otherwise); `None`: it does not know of an end.
+    /// The expiry that the client expects, if any, in run time rather than on its own clock.
     pub sure_until: Option<Time>,
-    /// Since when it is stopped, if it is.
+    /// The start of the current pause, if any.
     pub stopped_since: Option<Time>,
-    /// How far its clock is off, in microseconds.
+    /// The clock offset in microseconds.
     pub clock_error: i64,
 }
 
-/// Where a client stands, by its own account.
+/// A client's own view of the lock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Belief {
-    /// It does not want the lock.
+    /// Neither holding nor acquiring the lock.
     #[default]
     Idle,
-    /// It tries to get it.
+    /// Acquiring the lock.
     Waiting,
-    /// It acts as holder.
+    /// In the critical section.
     Inside,
-    /// It was told that it lost the lock.
+    /// Notified that it lost the lock.
     Lost,
-    /// It is dead.
+    /// Crashed.
     Dead,
 }
 
-/// What a server holds.
+/// The state of one server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeMoment {
     /// Whether it is the master now; false for independent nodes.
     pub is_master: bool,
     /// Whether it is down.
     pub is_down: bool,
-    /// Its records, by key. [`Moment::remaining`] tells how long each has left.
+    /// The stored records, by key. See [`Snapshot::remaining`] for their TTLs.
     pub records: Records,
-    /// How far its clock is off, in microseconds.
+    /// The clock offset in microseconds.
     pub clock_error: i64,
 }
 
-/// A lease that is running.
+/// An active lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lease {
-    /// Who holds it.
+    /// The holder.
     pub holder: ClientId,
-    /// When it is over if nothing else happens; `None`: it does not end by itself.
+    /// The expiry time, or `None` if the lease has no TTL.
     pub ends: Option<Time>,
 }
 
-/// What a cell of the resource holds.
+/// The state of one resource cell.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CellMoment {
-    /// The value, as a person reads it.
+    /// The formatted value.
     pub value: Arc<str>,
-    /// How many writes were accepted.
+    /// The number of accepted writes.
     pub version: u32,
-    /// Whose request was accepted last.
+    /// The client that sent the last accepted request.
     pub by: ClientId,
 }
 
 impl Moment {
-    /// Before the first event.
+    /// Returns the state before the first event.
     pub fn start(header: &Header) -> Moment {
         let node = |role: NodeRole| NodeMoment { is_master: role == NodeRole::Master, ..NodeMoment::default() };
         Moment {
@@ -116,12 +115,12 @@ impl Moment {
         }
     }
 
-    /// How long a record has left at this moment; `None`: it does not expire.
+    /// Returns the record's remaining TTL, or `None` if it does not expire.
     pub fn remaining(&self, record: &Record) -> Option<Span> {
         record.gone_at.map(|gone| gone.since(self.at))
     }
 
-    /// Takes the next event.
+    /// Applies one event.
     pub fn step(&mut self, event: &Event) {
         self.at = event.at;
         self.events += 1;
@@ -258,7 +257,7 @@ impl Moment {
     }
 }
 
-/// All moments of a history, ready for a cursor. The history is borrowed or shared.
+/// Random access to the snapshots of a borrowed or shared history.
 #[derive(Clone, Debug)]
 pub struct Moments<H> {
     history: H,
@@ -266,7 +265,7 @@ pub struct Moments<H> {
 }
 
 impl<H: Borrow<History>> Moments<H> {
-    /// Walks the history once.
+    /// Builds the checkpoints in one pass over `history`.
     pub fn new(history: H) -> Moments<H> {
         let mut moment = Moment::start(&history.borrow().header);
         let mut kept = vec![moment.clone()];
@@ -279,7 +278,7 @@ impl<H: Borrow<History>> Moments<H> {
         Moments { history, kept }
     }
 
-    /// The moment after the first `events` events; past the end, the last one.
+    /// Returns the state after the first `events` events, or the final state if there are fewer.
     pub fn after(&self, events: usize) -> Moment {
         let history = self.history.borrow();
         let events = events.min(history.events.len());
@@ -288,7 +287,7 @@ impl<H: Borrow<History>> Moments<H> {
         moment
     }
 
-    /// The moment at an instant, after all that happens in it.
+    /// Returns the state at time `at`, after all events at that time.
     pub fn at(&self, at: Time) -> Moment {
         let events = self.history.borrow().events.partition_point(|event| event.at <= at);
         Moment { at, ..self.after(events) }
@@ -333,3 +332,4 @@ mod tests {
         }
     }
 }
+//@ STRIDE CHECKPOINT_INTERVAL, Moment Snapshot, Moments Snapshots, ClientMoment ClientSnapshot, NodeMoment NodeSnapshot, CellMoment CellSnapshot, moment snapshot, moments snapshots, sure_until valid_until, stopped_since paused_since, Inside Holding, Dead Crashed, Lease.ends expires_at, start initial, kept checkpoints, gone expiry, what client_event, effected result, walked replayed, a_paused_holder_still_believes_while_the_server_has_forgotten paused_client_believes_it_holds_expired_lease, a_promotion_changes_the_master_and_a_step_the_clock tracks_failover_and_clock_jump, every_moment_equals_the_walk_from_the_start seeking_matches_full_replay

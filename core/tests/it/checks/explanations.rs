@@ -1,4 +1,4 @@
-//! The cause in words, in both languages: read these as a stranger would.
+//! Snapshots of explanations in both languages.
 
 use expect_test::{Expect, expect};
 use locklab_core::check::check;
@@ -351,13 +351,13 @@ fn who_gave_back_another_lock_has_not_made_this_one_free() {
         "#,
     );
     let told = explanation(&stage::run(&scenario, "token-lua").history);
-    let taken = told.iter().filter(|sentence| sentence.en.starts_with("When ")).map(|sentence| &*sentence.en);
+    let taken = told.iter().filter(|sentence| sentence.en.starts_with("After ")).map(|sentence| &*sentence.en);
     let taken: Vec<&str> = taken.collect();
     assert_eq!(
         taken,
         [
-            "When B had given it back, C acquired the lock order at 3s, with a lease of 10 s.",
-            "When A had given it back, C acquired the lock stock at 4s, with a lease of 10 s."
+            "After B released it, C acquired the lock \"order\" at 3s with a 10 s lease.",
+            "After A released it, C acquired the lock \"stock\" at 4s with a 10 s lease."
         ]
     );
 }
@@ -370,7 +370,7 @@ fn every_lost_write_is_told() {
     run.at(1_000).writes(A).at(2_000).writes(B).at(3_000).writes(C);
     let cause = explanation(&run.quiet());
     let told = |text: &str| cause.iter().any(|sentence| sentence.en == text);
-    assert!(told("Lost as well: B's write (C wrote over it at 3s)."), "{cause:#?}");
+    assert!(told("Also lost: B's write (overwritten by C at 3s)."), "{cause:#?}");
 }
 
 #[test]
@@ -378,9 +378,10 @@ fn a_lease_in_another_unit_is_told() {
     let mut run = Run::new();
     run.at(0).acquires(A, Some(10_000_001)).at(1_000).releases(A, 1);
     let cause = explanation(&run.quiet());
-    assert!(cause.iter().any(|sentence| sentence.en.contains("a command that counts in seconds")), "{cause:#?}");
+    assert!(cause.iter().any(|sentence| sentence.en.contains("a command that expects seconds")), "{cause:#?}");
 }
 
 fn explanation(history: &History) -> Vec<locklab_core::i18n::Text> {
     locklab_core::explain::explain(history, &check(history))
 }
+//@ tells assert_explanation, cause sentences, of select, every_lost_write_is_told.told contains, told sentences, taken handovers, a_pause_that_outlives_the_lease pause_longer_than_lease, the_same_pause_with_fencing pause_with_fencing, work_longer_than_the_lease_frees_the_lock_of_the_successor slow_holder_releases_next_holders_lock, a_crash_with_a_lock_that_never_expires crash_without_ttl, a_master_that_dies_before_it_has_replicated failover_before_replication, a_watchdog_that_is_cut_off partitioned_watchdog, a_clock_that_jumps_ahead forward_clock_jump, a_client_that_waits_for_itself self_deadlock, a_stock_that_is_sold_twice_without_a_lock overselling_without_lock, nothing_to_tell no_violations, who_gave_back_another_lock_has_not_made_this_one_free releases_are_attributed_per_lock, every_lost_write_is_told lists_every_lost_update, a_lease_in_another_unit_is_told reports_ttl_unit_mismatch

@@ -1,0 +1,130 @@
+//! Decides which client actions count as repetitions of each other.
+//!
+//! Signatures are computed from events, so rewording a label cannot change what is folded.
+
+use std::collections::BTreeMap;
+use std::mem::{Discriminant, discriminant};
+
+use super::messages::{self, Names};
+use super::{Element, ExchangeTarget, LaneId, MarkKind, Scene, Weight};
+use crate::history::{CellId, ClientEvent, Code, History, LockEvent, LossReason, Outcome, Phase, Refusal, What};
+use crate::wire::Command;
+
+/// Actions with equal signatures can be folded together.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Signature {
+    Exchange { server: LaneId, target: ExchangeTarget, loss: Option<LossReason>, effects: usize, content: Content },
+    Mark(MarkKind, Content),
+}
+
+/// The parts of an element's events that must stay the same between repetitions.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(super) struct Content {
+    /// The command or script name, and its first key.
+    command: Option<(String, String)>,
+    cell: Option<CellId>,
+    /// The reply, resource value or scenario step, without digits.
+    value: Option<String>,
+    outcome: Option<Discriminant<Outcome>>,
+    client_event: Option<Discriminant<ClientEvent>>,
+    lock_event: Option<Discriminant<LockEvent>>,
+    refusal: Option<Refusal>,
+}
+
+pub(super) struct Signatures<'s> {
+    scene: &'s Scene,
+    contents: BTreeMap<Element, Content>,
+}
+
+impl<'s> Signatures<'s> {
+    pub fn new(scene: &'s Scene, history: &History) -> Signatures<'s> {
+        let mut contents: BTreeMap<Element, Content> = BTreeMap::new();
+        for (event, element) in history.events.iter().zip(&scene.owners) {
+            contents.entry(*element).or_default().add(Names(&history.header), &event.what);
+        }
+        Signatures { scene, contents }
+    }
+
+    /// Returns the signature of an exchange, or `None` if it may have changed the resource.
+    pub fn exchange(&self, index: usize) -> Option<Signature> {
+        let exchange = &self.scene.exchanges[index];
+        if let ExchangeTarget::Service(Phase::Resource) | ExchangeTarget::Changing(None | Some(true)) = exchange.target
+        {
+            return None;
+        }
+        Some(Signature::Exchange {
+            server: exchange.server,
+            target: exchange.target,
+            loss: exchange.missed.map(|(_, reason)| reason),
+            effects: exchange.effects.len(),
+            content: self.contents.get(&Element::Exchange(index as u32))?.clone(),
+        })
+    }
+
+    /// Returns the signature of a mark, or `None` if it is too important to fold.
+    pub fn mark(&self, index: usize) -> Option<Signature> {
+        let mark = &self.scene.marks[index];
+        let is_key_event = mark.weight == Weight::Loud && mark.kind != MarkKind::Refused;
+        if is_key_event || matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
+            return None;
+        }
+        Some(Signature::Mark(mark.kind, self.contents.get(&Element::Mark(index as u32))?.clone()))
+    }
+}
+
+impl Content {
+    fn add(&mut self, names: Names<'_>, event: &What) {
+        match event {
+            What::Sent { command, code, .. } => self.command = Some(name_and_key(names, command, *code)),
+            What::Executed { command, reply, .. } if self.cell.is_none() => {
+                self.command.get_or_insert_with(|| name_and_key(names, command, None));
+                self.value = reply.as_ref().map(|reply| reply_pattern(&messages::reply(reply)));
+            }
+            What::Got { reply, .. } | What::Pushed { message: reply, .. } if self.cell.is_none() => {
+                self.value = Some(reply_pattern(&messages::reply(reply)));
+            }
+            What::Effect(effect) => {
+                self.cell = Some(effect.cell);
+                self.outcome = Some(discriminant(&effect.outcome));
+                self.value = match &effect.outcome {
+                    Outcome::Accepted(result) => Some(without_digits(&result.value)),
+                    Outcome::Refused { because } => Some(without_digits(because)),
+                    Outcome::SoldOut => None,
+                };
+            }
+            What::Client { event, .. } => self.add_client_event(event),
+            _ => {}
+        }
+    }
+
+    fn add_client_event(&mut self, event: &ClientEvent) {
+        self.client_event.get_or_insert(discriminant(event));
+        match event {
+            ClientEvent::Asked { cell, .. } => self.cell = Some(*cell),
+            ClientEvent::Step { step } => self.value = Some(without_digits(step)),
+            ClientEvent::Lock { event, .. } => {
+                self.lock_event = Some(discriminant(event));
+                if let LockEvent::Refused { why } | LockEvent::ExtendFailed { why } | LockEvent::ReleaseFailed { why } =
+                    event
+                {
+                    self.refusal = Some(why.clone());
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+fn name_and_key(names: Names<'_>, command: &Command, code: Option<Code>) -> (String, String) {
+    let key_index = if command.name().starts_with("EVAL") { 3 } else { 1 };
+    (names.command_label(command, code), command.word(key_index).unwrap_or_default().to_owned())
+}
+
+/// Ignores TTLs and tokens in a reply, but keeps single-digit status codes such as 0 and 1.
+fn reply_pattern(reply: &str) -> String {
+    if reply.len() <= 1 { reply.to_owned() } else { without_digits(reply) }
+}
+
+fn without_digits(value: &str) -> String {
+    value.chars().filter(|char| !char.is_ascii_digit()).collect()
+}

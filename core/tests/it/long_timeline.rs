@@ -1,0 +1,37 @@
+//! Timelines of very long runs.
+
+use locklab_core::i18n::Language;
+use locklab_core::{scenario, view};
+
+use crate::stage;
+
+#[test]
+fn a_long_story_is_told_without_its_middle() {
+    let built_in = scenario::library::find("basics/uncontended").expect("a built-in scenario");
+    let settings = ["A.runs=2000", "A.every=1s"];
+    let text = settings
+        .iter()
+        .fold(built_in.text.to_owned(), |text, setting| scenario::set(&text, setting).expect("a valid override"));
+    let run = stage::run(&stage::scenario(built_in.name, &text), "token-lua");
+    let scene = view::scene(&run.history, Vec::new());
+    let lines = view::timeline(&scene, Language::English, 100).lines;
+    let left_out = lines.iter().filter(|line| line.to_string().contains("rows omitted")).count();
+    assert_eq!(left_out, 1);
+    assert!(lines.len() < 10_000, "{} lines", lines.len());
+}
+
+#[test]
+fn a_client_that_refuses_itself_again_and_again_is_told_once() {
+    let built_in = scenario::library::find("compare/update").expect("a built-in scenario");
+    let settings =
+        ["A.steps=[\"lock\", \"lock\", \"read\", \"write\", \"unlock\", \"unlock\"]", "ttl=10s", "until=80s"];
+    let text = settings
+        .iter()
+        .fold(built_in.text.to_owned(), |text, setting| scenario::set(&text, setting).expect("a valid override"));
+    // The Consul client rejects re-entry locally, without a request, while it keeps renewing its session.
+    let run = stage::run(&stage::scenario(built_in.name, &text), "consul");
+    let timeline = view::timeline(&view::scene(&run.history, Vec::new()), Language::English, 100).lines;
+    let told = timeline.iter().filter(|line| line.to_string().contains("A fails to acquire")).count();
+    assert_eq!(told, 2, "one row for the first failure and one for the repeats");
+}
+//@ a_long_story_is_told_without_its_middle long_timeline_omits_middle_rows, a_client_that_refuses_itself_again_and_again_is_told_once repeated_local_failures_are_folded, left_out omissions, told failures
