@@ -274,11 +274,7 @@ mod tests {
         map.strips.iter_mut().for_each(|strip| strip.map = Some("no-overrun".into()));
         for drawn in [map.text(Language::English, 60), map.svg(Language::English, 800, StyleSheet::Outside)] {
             assert!(drawn.find("no-overrun") < drawn.find("互斥"), "{drawn}");
-            assert_eq!(
-                drawn.matches("expected the heading and one row label: {drawn}").count(),
-                2,
-                "its name, and a row of that name: {drawn}"
-            );
+            assert_eq!(drawn.matches("no-overrun").count(), 2, "expected the heading and one row label: {drawn}");
         }
     }
 

@@ -14,12 +14,12 @@
     current = Math.max(0, Math.min(steps.length - 1, index));
     const step = steps[current];
     slider.value = current;
-    slider.setAttribute("aria-valuetext", `${step.time} ${step.words}`);
+    slider.setAttribute("aria-valuetext", `${step.time} ${step.description}`);
     byId("time").textContent = step.time;
-    byId("words").textContent = step.words;
-    states.forEach((line, place) => {
-      line.classList.toggle("changed", current > 0 && steps[current - 1].state[place] !== step.state[place]);
-      line.textContent = step.state[place];
+    byId("description").textContent = step.description;
+    states.forEach((line, row) => {
+      line.classList.toggle("changed", current > 0 && steps[current - 1].state[row] !== step.state[row]);
+      line.textContent = step.state[row];
     });
     for (const { name, svg } of drawings) {
       const cursor = svg.querySelector(".cursor");
@@ -69,13 +69,13 @@
     const nearest = (event) => {
       const box = svg.getBoundingClientRect();
       const x = ((event.clientX - box.left) * svg.viewBox.baseVal.width) / box.width - Number(svg.dataset.left);
-      const distance = (one) => Math.abs(one[name] - x);
-      return steps.reduce((best, one, index) => (distance(one) < distance(steps[best]) ? index : best), 0);
+      const distance = (candidate) => Math.abs(candidate[name] - x);
+      return steps.reduce((best, candidate, index) => (distance(candidate) < distance(steps[best]) ? index : best), 0);
     };
     svg.addEventListener("pointerdown", (event) => {
       stop();
       const group = event.target.closest("g.element[data-first]");
-      const found = group ? steps.findIndex((one) => `${name}-${one.element}` === group.id) : -1;
+      const found = group ? steps.findIndex((candidate) => `${name}-${candidate.element}` === group.id) : -1;
       show(found >= 0 ? found : nearest(event));
     });
     svg.addEventListener("pointermove", (event) => {
