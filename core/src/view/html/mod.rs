@@ -211,11 +211,7 @@ mod tests {
         history.header.clients[0].name = "</script><script>alert(1)</script>".into();
         history.header.title = Text::same("</title><script>alert(1)</script>");
         let page = page(&history, Language::English);
-        assert_eq!(
-            page.matches("only the step data and the playback script").count(),
-            2,
-            "the data and the script of the page itself"
-        );
+        assert_eq!(page.matches("<script").count(), 2, "only the step data and the playback script");
         assert_eq!(page.matches("</script>").count(), 2);
     }
 }

@@ -24,9 +24,9 @@ fn a_pause_that_outlives_the_lease_reads_as_a_story() {
         expect![[r#"
             timeline
                 time      A     B     redis   register
-                  0s      ├─────┼──────▶█A       │      A: SET lock A-1 NX PX 10000 → OK; A's lease until
+                  0s      ├─────┼──────▶█A       │      A: SET lock A-1 NX PX 10000 → OK; A's lease expires at
                           ┊     │       █A       │        10.001s
-                          █     │       █A       │      A ENTERS, sure of the lock for 10s
+                          █     │       █A       │      A enters the critical section (lease valid for 10s)
                           █─────┼───────█───────▶o      A: read → (empty) (version 0)
                           █     │       █A       │      A works for 3s
                    ·      █     │       █A       │
@@ -34,30 +34,28 @@ fn a_pause_that_outlives_the_lease_reads_as_a_story() {
                 1.1s      █     ┊       █A       │      B tries 90 more times, every 100ms, until 10s: SET lock
                           █     ┊       █A       │        B-1 NX PX 10000 → nil
                    ·      █     ┊       █A       │
-                  2s  *   ▒     ┊       █A       │      A STOPS for 15s
+                  2s  *   ▒     ┊       █A       │      A is paused for 15s
                    ·      ▒     ┊       █A       │
-             10.001s      ▒     ┊       │        │      A's lease is over: time is up
-               10.1s      ▒     ├──────▶█B       │      B: SET lock B-1 NX PX 10000 → OK; B's lease until
+             10.001s      ▒     ┊       │        │      A's lease expires
+               10.1s      ▒     ├──────▶█B       │      B: SET lock B-1 NX PX 10000 → OK; B's lease expires at
                           ▒     ┊       █B       │        20.101s
-                      !   ▒     █       █B       │      B ENTERS, sure of the lock for 10s
-                      !   ▒     █       █B       │      !! mutual-exclusion: A and B are both inside for 2s
+                      !   ▒     █       █B       │      B enters the critical section (lease valid for 10s)
+                      !   ▒     █       █B       │      !! concurrent holders: A and B overlap for 2s
                       !   ▒     █───────█───────▶o      B: read → (empty) (version 0)
                       !   ▒     █       █B       │      B works for 2s
                    ·  !   ▒     █       █B       │
                12.1s      ▒     █───────█───────▶●      B: write → accepted: B (version 1)
-                          ▒     │       █B       │      B leaves
-                          ▒     ├──────▶│        │      B: EVAL <script> 1 lock B-1 → 1; B's lease ends:
-                          ▒     │       │        │        released
+                          ▒     │       █B       │      B leaves the critical section
+                          ▒     ├──────▶│        │      B: EVAL <script> 1 lock B-1 → 1; B's lease is released
                    ·      ▒     │       │        │
-                 17s  *   █     │       │        │      A goes on, unaware of the pause
+                 17s  *   █     │       │        │      A resumes
                           █─────┼───────┼───────▶●      A: write → accepted: A (version 2)
-                      !   █     │       │        │      !! no-stale-write: A writes after B, whose grant is
-                      !   █     │       │        │        newer
-                          │     │       │        │      A leaves
+                      !   █     │       │        │      !! stale write: accepted from A after B took over
+                          │     │       │        │      A leaves the critical section
                           ├─────┼──────▶│        │      A: EVAL <script> 1 lock A-1 → 0
 
-            █ holds (client: believes; server: by its records)   ┊ waits   ▒ stopped while holding   o read
-            ● written   * fault   ! promise broken
+            █ critical section (client), lease (server)   ┊ waiting   ▒ paused in critical section   o read
+            ● write   * fault   ! violation
         "#]],
     );
 }
@@ -72,7 +70,7 @@ fn the_same_story_in_chinese_keeps_its_columns() {
                  时间      A     B     redis   寄存器
                  0 秒      ├─────┼──────▶█A      │     A：SET lock A-1 NX PX 10000 → OK；A
                            ┊     │       █A      │       的租约持续到 10.001 秒
-                           █     │       █A      │     A 进入临界区，自认为还能持有 10 秒
+                           █     │       █A      │     A 进入临界区（租约有效期 10 秒）
                            █─────┼───────█──────▶o     A：读取 → (empty)（版本 0）
                            █     │       █A      │     A 工作 3 秒
                     ·      █     │       █A      │
@@ -86,26 +84,26 @@ fn the_same_story_in_chinese_keeps_its_columns() {
             10.001 秒      ▒     ┊       │       │     A 的租约到期
               10.1 秒      ▒     ├──────▶█B      │     B：SET lock B-1 NX PX 10000 → OK；B
                            ▒     ┊       █B      │       的租约持续到 20.101 秒
-                       !   ▒     █       █B      │     B 进入临界区，自认为还能持有 10 秒
-                       !   ▒     █       █B      │     !! mutual-exclusion：A 和 B 同时在临
-                       !   ▒     █       █B      │       界区内 2s
+                       !   ▒     █       █B      │     B 进入临界区（租约有效期 10 秒）
+                       !   ▒     █       █B      │     !! 同时持锁：A 和 B 同时处于临界区，
+                       !   ▒     █       █B      │       持续 2 秒
                        !   ▒     █───────█──────▶o     B：读取 → (empty)（版本 0）
                        !   ▒     █       █B      │     B 工作 2 秒
                     ·  !   ▒     █       █B      │
               12.1 秒      ▒     █───────█──────▶●     B：写入 → 接受：B（版本 1）
                            ▒     │       █B      │     B 离开临界区
                            ▒     ├──────▶│       │     B：EVAL <script> 1 lock B-1 → 1；B 的
-                           ▒     │       │       │       租约结束：已释放
+                           ▒     │       │       │       租约已释放
                     ·      ▒     │       │       │
-                17 秒  *   █     │       │       │     A 恢复运行，并不知道自己停过
+                17 秒  *   █     │       │       │     A 恢复运行
                            █─────┼───────┼──────▶●     A：写入 → 接受：A（版本 2）
-                       !   █     │       │       │     !! no-stale-write：A 在更新的持有者 B
-                       !   █     │       │       │       之后写入
+                       !   █     │       │       │     !! 过期写入：B 接手后，A 的写入仍被接
+                       !   █     │       │       │       受
                            │     │       │       │     A 离开临界区
                            ├─────┼──────▶│       │     A：EVAL <script> 1 lock A-1 → 0
 
-            █ 持有（客户端：自认为；服务器：按记录）   ┊ 等待   ▒ 持有时暂停   o 读取
-            ● 写入   * 故障   ! 承诺被打破
+            █ 临界区（客户端）、租约（服务器）   ┊ 等待   ▒ 在临界区内暂停   o 读取   ● 写入
+            * 故障   ! 违例
         "#]],
     );
 }
@@ -118,34 +116,36 @@ fn a_failover_moves_the_lease_to_another_lane() {
             timeline
                 time      A     B     master    replica   register
                   0s      ├─────┼──────▶█A         │         │      A to master: SET lock A-1 NX PX 10000 → OK;
-                          ┊     │       █A         │         │        A's lease until 10.001s
-                          █     │       █A         │         │      A ENTERS, sure of the lock for 10s
+                          ┊     │       █A         │         │        A's lease expires at 10.001s
+                          █     │       █A         │         │      A enters the critical section (lease valid
+                          █     │       █A         │         │        for 10s)
                           █     │       █A         │         │      A works for 5s
                    ·      █     │       █A         │         │
                 0.5s      █     ├──────▶█A         │         │      B to master: SET lock B-1 NX PX 10000 → nil
-               0.55s  *   █     ┊       ╳          │         │      master goes DOWN
-                      *   █     ┊       ╳          │         │      replica becomes the MASTER
-                          █     ┊       ╳          │         │      lock is gone from master
-                          █     ┊       ╳          │         │      A's lease is gone with its record
+               0.55s  *   █     ┊       ╳          │         │      master goes down
+                      *   █     ┊       ╳          │         │      replica is promoted to master
+                          █     ┊       ╳          │         │      lock is lost on master
+                          █     ┊       ╳          │         │      A's lease is lost
                 0.6s      █     ├───────╳─────────▶█B        │      B to replica: SET lock B-1 NX PX 10000 → OK;
-                          █     ┊       ╳          █B        │        B's lease until 10.601s
-                          █     █       ╳          █B        │      B ENTERS, sure of the lock for 10s
+                          █     ┊       ╳          █B        │        B's lease expires at 10.601s
+                          █     █       ╳          █B        │      B enters the critical section (lease valid
+                          █     █       ╳          █B        │        for 10s)
                           █     █───────╳──────────█────────▶●      B: write → accepted: B (version 1)
-                0.7s  *   █     █       ╳          █B        │      A and replica are CUT OFF from each other
-                          █     │       ╳          █B        │      B leaves
+                0.7s  *   █     █       ╳          █B        │      A is partitioned from replica
+                          █     │       ╳          █B        │      B leaves the critical section
                           █     ├───────╳─────────▶│         │      B to replica: EVAL <script> 1 lock B-1 → 1;
-                          █     │       ╳          │         │        B's lease ends: released
+                          █     │       ╳          │         │        B's lease is released
                    ·      █     │       ╳          │         │
                   5s      █─────┼───────╳──────────┼────────▶●      A: write → accepted: A (version 2)
                    ·      █     │       ╳          │         │
-                  6s  *   █     │       ╳          │         │      A and replica reach each other again
+                  6s  *   █     │       ╳          │         │      the partition between A and replica heals
                    ·      █     │       ╳          │         │
-                6.5s  *   █     │       ╳          │         │      the clock of replica JUMPS by -3s
+                6.5s  *   █     │       ╳          │         │      replica's clock jumps by -3s
                    ·      █     │       ╳          │         │
-                  7s      │     │       ╳          │         │      A leaves
+                  7s      │     │       ╳          │         │      A leaves the critical section
                           ├─────┼───────╳─────────▶│         │      A to replica: EVAL <script> 1 lock A-1 → 0
 
-            █ holds (client: believes; server: by its records)   ┊ waits   ╳ down   ● written   * fault
+            █ critical section (client), lease (server)   ┊ waiting   ╳ down   ● write   * fault
         "#]],
     );
 }
@@ -160,30 +160,30 @@ fn five_nodes_and_the_lock_that_they_decide_together_fit_side_by_side() {
                   0s     ├──┼───┼───▶█    │    │    │    │    A to node-1: SET lock A-1 NX PX 10000 → OK
               0.001s     ├──┼───┼────█───▶█    │    │    │    A to node-2: SET lock A-1 NX PX 10000 → OK
               0.002s     ├──┼───█────█────█───▶█    │    │    A to node-3: SET lock A-1 NX PX 10000 → OK; A's
-                         ┊  │   █    █    █    █    │    │      lease until 10.001s
+                         ┊  │   █    █    █    █    │    │      lease expires at 10.001s
               0.003s     ├──┼───█────█─x  █    █    │    │    A sends SET lock A-1 NX PX 10000 to node-4
-              0.004s     ├──┼───█────█────█────█────┼───▶│    A to node-5: SET lock A-1 NX PX 10000 → OK; the
-                         ┊  │   █    █    █    █    │    │      reply is lost
-              0.103s     ┊  │   █    █    █    █    │    │    A to node-4: SET lock A-1 NX PX 10000; the request
-                         ┊  │   █    █    █    █    │    │      is lost
-              0.104s     ┊  │   █    █    █    █    │    │    A: the reply is lost (SET NX)
-               0.11s     █  │   █    █    █    █    │    │    A ENTERS, sure of the lock for 9.79s
+              0.004s     ├──┼───█────█────█────█────┼───▶│    A to node-5: SET lock A-1 NX PX 10000 → OK; reply
+                         ┊  │   █    █    █    █    │    │      lost
+              0.103s     ┊  │   █    █    █    █    │    │    A to node-4: SET lock A-1 NX PX 10000; request
+                         ┊  │   █    █    █    █    │    │      lost
+              0.104s     ┊  │   █    █    █    █    │    │    A: reply lost (SET NX)
+               0.11s     █  │   █    █    █    █    │    │    A enters the critical section (lease valid for
+                         █  │   █    █    █    █    │    │      9.79s)
                 0.5s     █  ├───█───▶█    █    █    │    │    B to node-1: SET lock B-1 NX PX 10000 → nil
               0.501s     █  ├───█────█───▶█    █    │    │    B to node-2: SET lock B-1 NX PX 10000 → nil
               0.502s     █  ├───█────█────█───▶█    │    │    B to node-3: SET lock B-1 NX PX 10000 → nil
               0.503s     █  ├───█────█────█────█───▶│    │    B to node-4: SET lock B-1 NX PX 10000 → nil
               0.504s     █  ├───█────█────█────█────┼───▶│    B to node-5: SET lock B-1 NX PX 10000 → nil
-               0.51s     █  │   █    █    █    █    │    │    B does not get the lock: no quorum
+               0.51s     █  │   █    █    █    █    │    │    B fails to acquire the lock: no quorum
                    ·     █  │   █    █    █    █    │    │
-                  2s  *     │   █    █    █    █    │    │    A CRASHES
+                  2s  *     │   █    █    █    █    │    │    A crashes
                    ·        │   █    █    █    █    │    │
              10.001s        │   █    │    █    █    │    │    lock expires on node-1
                             │   █    │    │    █    │    │    lock expires on node-2
                             │   █    │    │    │    │    │    lock expires on node-3
-                            │   │    │    │    │    │    │    A's lease is over: time is up
+                            │   │    │    │    │    │    │    A's lease expires
 
-            █ holds (client: believes; server: by its records)   ┊ waits   x refused, or lost on its way
-            * fault
+            █ critical section (client), lease (server)   ┊ waiting   x rejected or lost   * fault
         "#]],
     );
 }
@@ -197,38 +197,35 @@ fn a_small_screen_gets_the_words_without_lanes() {
             timeline
                 time
                   0s    A to master: SET lock A-1 NX PX
-                          10000 → OK; A's lease until
-                          10.001s
-                        A ENTERS, sure of the lock for
-                          10s
+                          10000 → OK; A's lease expires
+                          at 10.001s
+                        A enters the critical section
+                          (lease valid for 10s)
                         A works for 5s
                 0.5s    B to master: SET lock B-1 NX PX
                           10000 → nil
-               0.55s  * master goes DOWN
-                      * replica becomes the MASTER
-                        lock is gone from master
-                        A's lease is gone with its
-                          record
+               0.55s  * master goes down
+                      * replica is promoted to master
+                        lock is lost on master
+                        A's lease is lost
                 0.6s    B to replica: SET lock B-1 NX PX
-                          10000 → OK; B's lease until
-                          10.601s
-                        B ENTERS, sure of the lock for
-                          10s
+                          10000 → OK; B's lease expires
+                          at 10.601s
+                        B enters the critical section
+                          (lease valid for 10s)
                         B: write → accepted: B (version
                           1)
-                0.7s  * A and replica are CUT OFF from
-                          each other
-                        B leaves
+                0.7s  * A is partitioned from replica
+                        B leaves the critical section
                         B to replica: EVAL <script> 1
-                          lock B-1 → 1; B's lease ends:
+                          lock B-1 → 1; B's lease is
                           released
                   5s    A: write → accepted: A (version
                           2)
-                  6s  * A and replica reach each other
-                          again
-                6.5s  * the clock of replica JUMPS by
-                          -3s
-                  7s    A leaves
+                  6s  * the partition between A and
+                          replica heals
+                6.5s  * replica's clock jumps by -3s
+                  7s    A leaves the critical section
                         A to replica: EVAL <script> 1
                           lock A-1 → 0
         "#]],

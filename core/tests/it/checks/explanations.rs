@@ -24,28 +24,28 @@ fn a_pause_that_outlives_the_lease() {
     tells(
         &gc_pause().quiet(),
         expect![[r#"
-            At 0s A acquired the lock, with a lease of 10 s.
-            At 1s B wanted the lock too, but it was taken.
-            At 2s A was paused for 15 s, inside its section: its lease ran on, and what came due for A meanwhile, such as the end of its work or a renewal, had to wait until it woke.
-            At 10.001s A's lease ended, while A still stood inside its section.
-            So at 10.1s the service gave the lock to B, with a lease of 10 s, while A was still inside and knew nothing of it.
-            At 12.1s B wrote.
-            However, A woke at 17s, still believing that it held the lock, and wrote what it had computed from the value that it read at 0s, before B wrote. The resource cannot tell an old grant from a new one, and accepted it although it had already served B, whose grant is newer. So B's write is lost: the value is now "A".
-            So two clients were inside at the same time: A and B from 10.1s to 12.1s; 2 s of overlap in all.
-            A was inside without a lease from 10.001s on; in all 6.999 s were spent inside without one.
-            A's release could not help: it learned at 17s that the lock was no longer A's, and freed nobody else's. That protects the lock, not the data, and the write was done by then.
+            At 0s, A acquired the lock with a 10 s lease.
+            At 1s, B tried to acquire the lock, but it was already held.
+            At 2s, A was paused for 15 s in the critical section. It could not finish its work or renew its lease until it resumed.
+            At 10.001s, A's lease expired while A was still paused.
+            At 10.1s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
+            At 12.1s, B wrote to the resource.
+            At 17s, A resumed and wrote to the resource, still believing that it held the lock. The write was based on a value read at 0s, before B's write. The resource has no fencing check, so it accepted this stale write after serving the newer holder, B. B's update was lost: the value is now "A".
+            Critical sections overlapped for 2 s in total: A and B from 10.1s to 12.1s.
+            A was in the critical section without a lease from 10.001s (total overrun: 6.999 s).
+            At 17s, A's release detected that it no longer held the lock. That check protects other holders' locks, but came too late to prevent the write.
         "#]],
         expect![[r#"
             0 秒时，A 获得锁，租约 10 秒。
-            1 秒时，B 也来加锁，但锁已被占用。
-            2 秒时，A 在临界区内停顿了 15 秒：租约照常流逝，而这期间到点的事（比如工作做完、续期），A 要等醒来才能做。
-            10.001 秒时，A 的租约到期，而停顿中的 A 仍处于临界区内。
-            于是 10.1 秒时，锁服务把锁给了 B，租约 10 秒；而 A 仍在临界区内，对此一无所知。
-            12.1 秒时，B 写入。
-            然而 A 在 17 秒时醒来，仍以为自己持有锁，并写入了根据 0 秒时（B 写入之前）读到的值算出的结果。资源分不清谁先谁后：B 拿到锁更晚，它的请求也已经处理过，资源却仍然接受了这次迟到的写入。于是 B 的写入丢失了：现在的值是“A”。
-            结果，两个客户端同时处于临界区：A 和 B（10.1 秒到 12.1 秒）；重叠总计 2 秒。
-            A 从 10.001 秒起在没有租约的情况下处于临界区；这样的时间总计 6.999 秒。
-            A 的解锁帮不上忙：17 秒时它得知锁已不属于 A，没有误删别人的锁。但这样保护的是锁，不是数据，而此时写入早已完成。
+            1 秒时，B 尝试获取锁，但锁已被占用。
+            2 秒时，A 在临界区内暂停了 15 秒。恢复之前，它既无法完成工作，也无法续期。
+            10.001 秒时，A 的租约到期，而暂停中的 A 仍处于临界区内。
+            10.1 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
+            12.1 秒时，B 写入了资源。
+            17 秒时，A 恢复运行，仍以为自己持有锁，并写入了资源。这次写入基于 0 秒时读到的值，当时 B 尚未写入。资源不校验防护令牌，因此在处理过新持有者 B 的请求后，仍接受了这次过期写入。B 的更新因此丢失：现在的值是“A”。
+            临界区重叠总计 2 秒：A 和 B（10.1 秒到 12.1 秒）。
+            A 从 10.001 秒起在没有租约的情况下处于临界区（超期总计 6.999 秒）。
+            17 秒时，A 在释放时发现自己已不再持有锁。这项检查能避免误删他人的锁，但无法阻止已经发生的写入。
         "#]],
     );
 }
@@ -65,26 +65,26 @@ fn the_same_pause_with_fencing() {
     tells(
         &run.quiet(),
         expect![[r#"
-            At 0s A acquired the lock, with a lease of 10 s.
-            At 1s B wanted the lock too, but it was taken.
-            At 2s A was paused for 15 s, inside its section: its lease ran on, and what came due for A meanwhile, such as the end of its work or a renewal, had to wait until it woke.
-            At 10.001s A's lease ended, while A still stood inside its section.
-            So at 10.1s the service gave the lock to B, with a lease of 10 s, while A was still inside and knew nothing of it.
-            At 12.1s B wrote.
-            However, A woke at 17s, still believing that it held the lock, and tried to write, but the resource refused: the token 33 is older than 34, which it had already seen.
-            So two clients were inside at the same time: A and B from 10.1s to 12.1s; 2 s of overlap in all.
-            A was inside without a lease from 10.001s on; in all 6.999 s were spent inside without one.
+            At 0s, A acquired the lock with a 10 s lease.
+            At 1s, B tried to acquire the lock, but it was already held.
+            At 2s, A was paused for 15 s in the critical section. It could not finish its work or renew its lease until it resumed.
+            At 10.001s, A's lease expired while A was still paused.
+            At 10.1s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
+            At 12.1s, B wrote to the resource.
+            At 17s, A resumed and tried to write, still believing that it held the lock. The resource rejected the request: fencing token 33 is older than 34, the highest it had seen.
+            Critical sections overlapped for 2 s in total: A and B from 10.1s to 12.1s.
+            A was in the critical section without a lease from 10.001s (total overrun: 6.999 s).
         "#]],
         expect![[r#"
             0 秒时，A 获得锁，租约 10 秒。
-            1 秒时，B 也来加锁，但锁已被占用。
-            2 秒时，A 在临界区内停顿了 15 秒：租约照常流逝，而这期间到点的事（比如工作做完、续期），A 要等醒来才能做。
-            10.001 秒时，A 的租约到期，而停顿中的 A 仍处于临界区内。
-            于是 10.1 秒时，锁服务把锁给了 B，租约 10 秒；而 A 仍在临界区内，对此一无所知。
-            12.1 秒时，B 写入。
-            然而 A 在 17 秒时醒来，仍以为自己持有锁，并尝试写入，但资源拒绝了：令牌 33 比它已见过的 34 旧。
-            结果，两个客户端同时处于临界区：A 和 B（10.1 秒到 12.1 秒）；重叠总计 2 秒。
-            A 从 10.001 秒起在没有租约的情况下处于临界区；这样的时间总计 6.999 秒。
+            1 秒时，B 尝试获取锁，但锁已被占用。
+            2 秒时，A 在临界区内暂停了 15 秒。恢复之前，它既无法完成工作，也无法续期。
+            10.001 秒时，A 的租约到期，而暂停中的 A 仍处于临界区内。
+            10.1 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
+            12.1 秒时，B 写入了资源。
+            17 秒时，A 恢复运行，仍以为自己持有锁，并尝试写入，但被资源拒绝：防护令牌 33 比已见过的最大令牌 34 旧。
+            临界区重叠总计 2 秒：A 和 B（10.1 秒到 12.1 秒）。
+            A 从 10.001 秒起在没有租约的情况下处于临界区（超期总计 6.999 秒）。
         "#]],
     );
 }
@@ -102,26 +102,26 @@ fn work_longer_than_the_lease_frees_the_lock_of_the_successor() {
     tells(
         &run.quiet(),
         expect![[r#"
-            At 0s A acquired the lock, with a lease of 10 s.
-            At 1s B wanted the lock too, but it was taken.
-            At 1s C wanted the lock too, but it was taken.
-            A's work took longer than its lease, which ended at 10.001s, while A was still inside.
-            So at 10.001s the service gave the lock to B, with a lease of 10 s, while A was still inside and knew nothing of it.
-            However, at 12s A gave back a lock that was not its own: it removed B's.
-            So at 12s the service gave the lock to C, with a lease of 10 s, while B was still inside and knew nothing of it.
-            So two clients were inside at the same time: A and B from 10.001s to 12s; B and C from 12s to 14s; 3.999 s of overlap in all.
-            A was inside without a lease from 10.001s on, for 1.999 s; with others 4.999 s were spent inside without one.
+            At 0s, A acquired the lock with a 10 s lease.
+            At 1s, B tried to acquire the lock, but it was already held.
+            At 1s, C tried to acquire the lock, but it was already held.
+            A's work took longer than its lease, which expired at 10.001s while A was still in the critical section.
+            At 10.001s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
+            At 12s, A's release deleted the lock that B now held.
+            At 12s, the lock service granted the lock to C with a 10 s lease, while B remained in the critical section, unaware of the new holder.
+            Critical sections overlapped for 3.999 s in total: A and B from 10.001s to 12s; B and C from 12s to 14s.
+            A was in the critical section without a lease for 1.999 s, starting at 10.001s (total overrun across clients: 4.999 s).
         "#]],
         expect![[r#"
             0 秒时，A 获得锁，租约 10 秒。
-            1 秒时，B 也来加锁，但锁已被占用。
-            1 秒时，C 也来加锁，但锁已被占用。
-            A 的工作比租约更长：租约在 10.001 秒时到期，而 A 仍在临界区内。
-            于是 10.001 秒时，锁服务把锁给了 B，租约 10 秒；而 A 仍在临界区内，对此一无所知。
-            然而 12 秒时，A 释放了一把不属于自己的锁：它删除的是 B 的锁。
-            于是 12 秒时，锁服务把锁给了 C，租约 10 秒；而 B 仍在临界区内，对此一无所知。
-            结果，两个客户端同时处于临界区：A 和 B（10.001 秒到 12 秒）；B 和 C（12 秒到 14 秒）；重叠总计 3.999 秒。
-            A 从 10.001 秒起在没有租约的情况下处于临界区，共 1.999 秒；连同其他客户端，这样的时间总计 4.999 秒。
+            1 秒时，B 尝试获取锁，但锁已被占用。
+            1 秒时，C 尝试获取锁，但锁已被占用。
+            A 的工作耗时超过了租约：租约在 10.001 秒时到期，而 A 仍在临界区内。
+            10.001 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
+            12 秒时，A 的释放操作误删了 B 持有的锁。
+            12 秒时，锁服务将锁授予 C，租约 10 秒；而 B 仍在临界区内，且并不知情。
+            临界区重叠总计 3.999 秒：A 和 B（10.001 秒到 12 秒）；B 和 C（12 秒到 14 秒）。
+            A 从 10.001 秒起在没有租约的情况下处于临界区，共 1.999 秒（所有客户端超期总计 4.999 秒）。
         "#]],
     );
 }
@@ -136,18 +136,18 @@ fn a_crash_with_a_lock_that_never_expires() {
     tells(
         &run.end(EndReason::Until),
         expect![[r#"
-        At 0s A acquired the lock, with a lease that never ends by itself.
-        At 0.5s B wanted the lock too, but it was taken.
-        At 1s A crashed while it had the lock: nobody is left to release it, and it has no end of its own.
-        So the lock stays taken for ever: its owner A is gone, and its record has no end of its own.
-        B waited from 1s on for a lock that nobody used, and did not get it within 30 s.
-    "#]],
+            At 0s, A acquired the lock with no TTL.
+            At 0.5s, B tried to acquire the lock, but it was already held.
+            At 1s, A crashed without releasing the lock, which has no TTL.
+            The lock is held forever: A will never release it, and it has no TTL.
+            Starting at 1s, B waited for an unused lock and did not acquire it within 30 s.
+        "#]],
         expect![[r#"
-            0 秒时，A 获得锁，它不会自行到期。
-            0.5 秒时，B 也来加锁，但锁已被占用。
-            1 秒时，A 持锁崩溃：没有人会来释放锁，而锁也没有过期时间。
-            结果，锁被永远占住：持有者 A 已经不在，而锁的记录没有过期时间。
-            B 从 1 秒起等待一把无人使用的锁，在 30 秒内没有得到。
+            0 秒时，A 获得锁，没有 TTL。
+            0.5 秒时，B 尝试获取锁，但锁已被占用。
+            1 秒时，A 未释放锁就崩溃了，而锁没有 TTL。
+            锁被永久占用：A 不会再释放它，而它没有 TTL。
+            B 从 1 秒起等待一把无人使用的锁，未能在 30 秒内获取。
         "#]],
     );
 }
@@ -165,22 +165,22 @@ fn a_master_that_dies_before_it_has_replicated() {
     tells(
         &run.quiet(),
         expect![[r#"
-            At 0s A acquired the lock, with a lease of 10 s.
-            At 0.002s redis went down.
-            At 0.5s replica-1 was promoted to master.
-            But the record of the lock had never reached replica-1: A's lock was gone, and nobody told A.
-            So at 0.6s replica-1 gave the lock to B, with a lease of 10 s, while A was still inside and knew nothing of it.
-            So two clients were inside at the same time: A and B from 0.6s to 4s; 3.4 s of overlap in all.
-            A was inside without a lease from 0.5s on; in all 8.5 s were spent inside without one.
+            At 0s, A acquired the lock with a 10 s lease.
+            At 0.002s, redis went down.
+            At 0.5s, replica-1 was promoted to master.
+            A's lock had not been replicated to replica-1, so it was lost in the failover. A was not notified.
+            At 0.6s, replica-1 granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
+            Critical sections overlapped for 3.4 s in total: A and B from 0.6s to 4s.
+            A was in the critical section without a lease from 0.5s (total overrun: 8.5 s).
         "#]],
         expect![[r#"
             0 秒时，A 获得锁，租约 10 秒。
             0.002 秒时，redis 宕机。
             0.5 秒时，replica-1 被提升为主节点。
-            可是这把锁的记录从未到达 replica-1：A 的锁就此消失，而没有人告诉 A。
-            于是 0.6 秒时，replica-1 把锁给了 B，租约 10 秒；而 A 仍在临界区内，对此一无所知。
-            结果，两个客户端同时处于临界区：A 和 B（0.6 秒到 4 秒）；重叠总计 3.4 秒。
-            A 从 0.5 秒起在没有租约的情况下处于临界区；这样的时间总计 8.5 秒。
+            A 的锁尚未复制到 replica-1，因此在故障转移中丢失，而 A 没有收到通知。
+            0.6 秒时，replica-1 将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
+            临界区重叠总计 3.4 秒：A 和 B（0.6 秒到 4 秒）。
+            A 从 0.5 秒起在没有租约的情况下处于临界区（超期总计 8.5 秒）。
         "#]],
     );
 }
@@ -199,28 +199,28 @@ fn a_watchdog_that_is_cut_off() {
     tells(
         &run.quiet(),
         expect![[r#"
-            At 0s A acquired the lock, with a lease of 10 s.
-            At 1s A and redis could no longer reach each other.
-            At 1s B wanted the lock too, but it was taken.
-            Because A could not reach redis to renew it, its lease ended at 10.001s, while A was still inside.
-            So at 10.1s the service gave the lock to B, with a lease of 10 s, while A was still inside and knew nothing of it.
-            However, at 11s A, still believing that it held the lock, wrote. The resource cannot tell an old grant from a new one, and accepted it although it had already served B, whose grant is newer.
-            At 12s B wrote what it had computed from the value that it read at 10.1s, before A wrote. So A's write is lost: the value is now "B".
-            So two clients were inside at the same time: A and B from 10.1s to 12s; 1.9 s of overlap in all.
-            A was inside without a lease from 10.001s on; in all 2.999 s were spent inside without one.
-            A's release could not help: it learned at 13s that the lock was no longer A's, and freed nobody else's. That protects the lock, not the data, and the write was done by then.
+            At 0s, A acquired the lock with a 10 s lease.
+            At 1s, a network partition separated A from redis.
+            At 1s, B tried to acquire the lock, but it was already held.
+            A could not reach redis to renew its lease, which expired at 10.001s while A was still in the critical section.
+            At 10.1s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
+            At 11s, A wrote to the resource, still believing that it held the lock. The resource has no fencing check, so it accepted this stale write after serving the newer holder, B.
+            At 12s, B wrote to the resource. The write was based on a value read at 10.1s, before A's write. A's update was lost: the value is now "B".
+            Critical sections overlapped for 1.9 s in total: A and B from 10.1s to 12s.
+            A was in the critical section without a lease from 10.001s (total overrun: 2.999 s).
+            At 13s, A's release detected that it no longer held the lock. That check protects other holders' locks, but came too late to prevent the write.
         "#]],
         expect![[r#"
             0 秒时，A 获得锁，租约 10 秒。
-            1 秒时，A 与 redis 之间的网络中断。
-            1 秒时，B 也来加锁，但锁已被占用。
-            由于 A 联系不上 redis、无法续期，它的租约在 10.001 秒时到期，而 A 仍在临界区内。
-            于是 10.1 秒时，锁服务把锁给了 B，租约 10 秒；而 A 仍在临界区内，对此一无所知。
-            然而 11 秒时，仍以为自己持有锁的 A 写入。资源分不清谁先谁后：B 拿到锁更晚，它的请求也已经处理过，资源却仍然接受了这次迟到的写入。
-            12 秒时，B 写入了根据 10.1 秒时（A 写入之前）读到的值算出的结果。于是 A 的写入丢失了：现在的值是“B”。
-            结果，两个客户端同时处于临界区：A 和 B（10.1 秒到 12 秒）；重叠总计 1.9 秒。
-            A 从 10.001 秒起在没有租约的情况下处于临界区；这样的时间总计 2.999 秒。
-            A 的解锁帮不上忙：13 秒时它得知锁已不属于 A，没有误删别人的锁。但这样保护的是锁，不是数据，而此时写入早已完成。
+            1 秒时，A 与 redis 之间发生网络分区。
+            1 秒时，B 尝试获取锁，但锁已被占用。
+            由于 A 无法连接 redis 进行续期，它的租约在 10.001 秒时到期，而 A 仍在临界区内。
+            10.1 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
+            11 秒时，A 仍以为自己持有锁，并写入了资源。资源不校验防护令牌，因此在处理过新持有者 B 的请求后，仍接受了这次过期写入。
+            12 秒时，B 写入了资源。这次写入基于 10.1 秒时读到的值，当时 A 尚未写入。A 的更新因此丢失：现在的值是“B”。
+            临界区重叠总计 1.9 秒：A 和 B（10.1 秒到 12 秒）。
+            A 从 10.001 秒起在没有租约的情况下处于临界区（超期总计 2.999 秒）。
+            13 秒时，A 在释放时发现自己已不再持有锁。这项检查能避免误删他人的锁，但无法阻止已经发生的写入。
         "#]],
     );
 }
@@ -236,20 +236,20 @@ fn a_clock_that_jumps_ahead() {
     tells(
         &run.quiet(),
         expect![[r#"
-            At 0s A acquired the lock, with a lease of 10 s.
-            At 2s redis's clock jumped ahead by 1 min.
-            Because the clock of redis had jumped ahead, it took A's lease for over at 2s, while A was still inside.
-            So at 2.1s the service gave the lock to B, with a lease of 10 s, while A was still inside and knew nothing of it.
-            So two clients were inside at the same time: A and B from 2.1s to 6s; 3.9 s of overlap in all.
-            A was inside without a lease from 2s on; in all 7 s were spent inside without one.
+            At 0s, A acquired the lock with a 10 s lease.
+            At 2s, redis's clock jumped forward by 1 min.
+            Because redis's clock had jumped forward, A's lease expired at 2s, while A was still in the critical section.
+            At 2.1s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
+            Critical sections overlapped for 3.9 s in total: A and B from 2.1s to 6s.
+            A was in the critical section without a lease from 2s (total overrun: 7 s).
         "#]],
         expect![[r#"
             0 秒时，A 获得锁，租约 10 秒。
             2 秒时，redis 的时钟向前跳了 1 分钟。
             由于 redis 的时钟向前跳变，它在 2 秒时就认为 A 的租约已到期，而 A 仍在临界区内。
-            于是 2.1 秒时，锁服务把锁给了 B，租约 10 秒；而 A 仍在临界区内，对此一无所知。
-            结果，两个客户端同时处于临界区：A 和 B（2.1 秒到 6 秒）；重叠总计 3.9 秒。
-            A 从 2 秒起在没有租约的情况下处于临界区；这样的时间总计 7 秒。
+            2.1 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
+            临界区重叠总计 3.9 秒：A 和 B（2.1 秒到 6 秒）。
+            A 从 2 秒起在没有租约的情况下处于临界区（超期总计 7 秒）。
         "#]],
     );
 }
@@ -263,14 +263,14 @@ fn a_client_that_waits_for_itself() {
     tells(
         &run.end(EndReason::Until),
         expect![[r#"
-        At 0s A acquired the lock, with a lease that never ends by itself.
-        At 1s A tried to get the lock once more, although it was inside already.
-        So A waits for itself, since 1s: it holds the very lock that it wants, and can never go on.
-    "#]],
+            At 0s, A acquired the lock with no TTL.
+            At 1s, A tried to acquire the lock again while already in the critical section.
+            A deadlocked at 1s: it is waiting for a lock that it already holds.
+        "#]],
         expect![[r#"
-            0 秒时，A 获得锁，它不会自行到期。
-            1 秒时，A 已经持有锁，却再次去加锁。
-            结果，A 从 1 秒起在等待自己：它想要的锁正被它自己持有，永远无法继续。
+            0 秒时，A 获得锁，没有 TTL。
+            1 秒时，A 已在临界区内，却再次尝试获取锁。
+            A 从 1 秒起陷入死锁：它在等待自己已持有的锁。
         "#]],
     );
 }
@@ -288,13 +288,13 @@ fn a_stock_that_is_sold_twice_without_a_lock() {
     tells(
         &run.quiet(),
         expect![[r#"
-            At 2s A wrote.
-            At 3s B wrote what it had computed from the value that it read at 1s, before A wrote. So A's write is lost: the value is now "B". That is more than there was: oversold.
-            In all 1 too many were sold.
+            At 2s, A wrote to the resource.
+            At 3s, B wrote to the resource. The write was based on a value read at 1s, before A's write. A's update was lost: the value is now "B". This sale exceeded the stock.
+            In total, sales exceeded the stock by 1.
         "#]],
         expect![[r#"
-            2 秒时，A 写入。
-            3 秒时，B 写入了根据 1 秒时（A 写入之前）读到的值算出的结果。于是 A 的写入丢失了：现在的值是“B”。卖出的已经超过库存：超卖。
+            2 秒时，A 写入了资源。
+            3 秒时，B 写入了资源。这次写入基于 1 秒时读到的值，当时 A 尚未写入。A 的更新因此丢失：现在的值是“B”。这次售出超过了库存。
             总计超卖 1 件。
         "#]],
     );
@@ -310,18 +310,18 @@ fn nothing_to_tell() {
     tells(
         &run.quiet(),
         expect![[r#"
-            At 0s A acquired the lock, with a lease of 10 s.
-            At 1s A wrote.
-            When A had given it back, B acquired the lock at 1.1s, with a lease of 10 s.
-            At 2s B wrote.
-            Nothing broke: the lock was acquired 2 times, and nobody was inside who had to wait.
+            At 0s, A acquired the lock with a 10 s lease.
+            At 1s, A wrote to the resource.
+            After A released it, B acquired the lock at 1.1s with a 10 s lease.
+            At 2s, B wrote to the resource.
+            No property was violated: the lock was acquired 2 times, with no conflicting critical sections.
         "#]],
         expect![[r#"
             0 秒时，A 获得锁，租约 10 秒。
-            1 秒时，A 写入。
+            1 秒时，A 写入了资源。
             A 释放之后，B 在 1.1 秒时获得锁，租约 10 秒。
-            2 秒时，B 写入。
-            没有任何性质被破坏：加锁成功 2 次，没有人在该等待时进入临界区。
+            2 秒时，B 写入了资源。
+            未发现违例：成功获取锁 2 次，临界区没有冲突。
         "#]],
     );
 }
