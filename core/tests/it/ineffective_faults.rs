@@ -92,10 +92,10 @@ fn a_run_without_its_fault_is_as_expected_only_where_the_scenario_says_so() {
     let explanation = locklab_core::explain::explain(&stage::run(&scenario(pause, ""), "token-lua").history, &report);
     assert!(explanation.iter().any(|said| said.en.contains("fault 1 was not injected")), "{explanation:?}");
     assert_eq!(differences.len(), 1, "{differences:?}");
-    assert!(differences[0].starts_with("fault 1 was expected to strike"), "{differences:?}");
+    assert!(differences[0].starts_with("fault 1 had no effect; if this is intended"), "{differences:?}");
     assert_eq!(played(pause, "unstruck = [1]").1, [""; 0]);
 
     let strikes = r#"{ pause = "A", at = "A.acquired", for = "1s" }"#;
-    assert_eq!(played(strikes, "unstruck = [1]").1, ["fault 1 was expected to do nothing, and struck"]);
+    assert_eq!(played(strikes, "unstruck = [1]").1, ["expected fault 1 to have no effect, but it was injected"]);
 }
 //@ played run_with_faults, unstruck fault, said sentence, again text, twice pause_after_crash, strikes effective, a_fault_whose_moment_never_comes_is_named untriggered_fault_is_reported, who_begins_another_run_can_be_stopped_again client_can_be_paused_in_its_second_run, a_fault_that_finds_nothing_to_strike_is_named fault_without_a_target_is_reported, a_run_without_its_fault_is_as_expected_only_where_the_scenario_says_so ineffective_fault_fails_the_run_unless_expected

@@ -95,7 +95,7 @@ fn scripted(script: &str) -> String {
 #[test]
 fn what_the_simulator_cannot_answer_is_not_judged() {
     let html = scripted("redis.call('SET', KEYS[1], cjson.encode({ARGV[1]}), 'NX', 'PX', ARGV[2])");
-    assert!(html.contains("the simulator cannot answer EVAL") && !html.contains("class=\"outcome\""));
+    assert!(html.contains("the simulator cannot execute EVAL") && !html.contains("class=\"outcome\""));
 }
 
 #[test]

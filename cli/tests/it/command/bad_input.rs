@@ -132,8 +132,8 @@ fn a_script_that_never_ends_is_refused() {
     refused(
         &scripted("while true do end"),
         expect![[r#"
-        error: a script of the lock "mine" does not come to an end: the one that line 2 calls, EVAL @take 1 {key} {token}
-        hint: look at its loops: while a script runs, a real Redis answers nobody, until somebody sends SCRIPT KILL
+        error: lock "mine": the script called on line 2 does not terminate: EVAL @take 1 {key} {token}
+        hint: check its loops; a running script blocks all other Redis clients until SCRIPT KILL
     "#]],
     );
 }

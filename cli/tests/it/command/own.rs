@@ -182,6 +182,6 @@ fn no_command_takes_a_lock_whose_script_never_ends() {
     ] {
         let said = locklab(arguments);
         assert_eq!((said.code, said.out.as_str()), (Some(2), ""), "{arguments:?}");
-        assert!(said.err.contains("does not come to an end: the one that line 4 calls"), "{}", said.err);
+        assert!(said.err.contains("the script called on line 4 does not terminate"), "{}", said.err);
     }
 }

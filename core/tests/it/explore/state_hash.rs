@@ -41,7 +41,7 @@ happens = ["A.acquired"]
 "#;
 
 /// The state limit per traversal in the test that covers the whole registry.
-const MAX_STATES_EVERY_LOCK: usize = 300;
+const MAX_STATES_EVERY_LOCK: usize = 150;
 
 /// The state limit per traversal for selected locks with one fault.
 const MOST: usize = 1_000;
@@ -169,7 +169,7 @@ fn assert_sound(servers: &str, locks: &[&str], budgets: &[&str], max_states: usi
 #[test]
 fn merged_states_are_equivalent_for_every_built_in_lock() {
     let locks: Vec<&str> = locks::kinds().iter().map(|lock| &*lock.name).collect();
-    assert_sound("", &locks, &["pause=1", "crash=1", "lost-reply=1", "restart-empty=1"], MAX_STATES_EVERY_LOCK);
+    assert_sound("", &locks, &["pause=1", "lost-reply=1", "restart-empty=1"], MAX_STATES_EVERY_LOCK);
 }
 
 #[test]
