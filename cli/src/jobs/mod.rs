@@ -1,6 +1,10 @@
-//! Support for long-running jobs: threads, interruption and sharding.
+//! Supplies the jobs of [`locklab_core::api`] with requests, threads, time, cancellation and shard files.
+
+mod executor;
+pub use executor::Executor;
 
 pub mod interrupt;
-pub mod query;
+mod messages;
+pub mod request;
 pub mod shard;
 pub mod shard_file;

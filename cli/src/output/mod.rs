@@ -1,5 +1,6 @@
 //! Where a report goes: the standard output, or a file that is there as a whole or not at all.
 
+pub mod analysis;
 pub mod document;
 pub mod format;
 pub mod help;

@@ -177,7 +177,7 @@ pub fn unplayed(matrix: &Matrix) -> Option<Text> {
     Some(tr!(
         "{why}: {open} of {all} cells were not played; they are marked {sign}",
         "{why}：{all} 格中有 {open} 格没有运行，标记为 {sign}",
-        why = stop.said(),
+        why = stop.description(),
         open = open as u64,
         all = cells().count() as u64,
         sign = OPEN

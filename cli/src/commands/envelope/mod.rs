@@ -1,91 +1,59 @@
-//! `locklab envelope`: the edge between held and broken along a figure.
+//! `locklab envelope`: finds the parameter values at which a verdict changes.
 
 mod args;
 pub use args::EnvelopeArguments;
 
-mod inquiry;
-mod json;
-mod survey;
-mod text;
-
-use std::time::{Duration, Instant};
-
+use locklab_core::api::envelope::{EnvelopeFaults, EnvelopeJob, EnvelopeRequest, SecondAxis};
+use locklab_core::api::{self, Job, RunSpec};
+use locklab_core::explore::envelope::Axis;
 use locklab_core::i18n::Language;
-use locklab_core::view::chart::{Piece, Strip, Strips, Tone, Unit};
-use locklab_core::view::svg::StyleSheet;
-use locklab_core::{explore::envelope::Outcome, tr};
+use locklab_core::tr;
 
 use crate::error::{Ending, Failure};
-use crate::input;
-use crate::input::lock_file;
-use crate::input::options::ChartFormat;
+use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
-use crate::output::Output;
-use crate::output::format;
-use inquiry::Inquiry;
-use survey::{Limits, Survey};
+use crate::jobs::request::{fault_budget, run_spec};
+use crate::output::{Output, analysis, format};
 
-/// The width of a drawing in pixels.
-const WIDTH: u64 = 1_000;
-
-/// Decides every point and reports.
-pub fn envelope(arguments: &EnvelopeArguments, language: Language) -> Result<Ending, Failure> {
-    let format = format::wanted(arguments.format, arguments.output.as_deref())?;
-    let interrupt = Interrupt::listen();
-    let mut output = Output::to(arguments.output.as_deref())?;
-    let (source, lock) = lock_file::settled_one(input::one(&arguments.file)?, arguments.lock.as_ref())?;
-    let inquiry = Inquiry::new(arguments, &source, lock)?;
-    let limits = Limits {
-        until: Instant::now() + Duration::from_micros(arguments.budget.micros()),
-        interrupt,
-        memory: arguments.memory,
-        language,
-    };
-    let survey = Survey::make(&inquiry, &limits)?;
-    let report = match format {
-        ChartFormat::Text => text::page(&survey, language),
-        ChartFormat::Json => json::document(&survey),
-        ChartFormat::Svg => chart(&survey, language).svg(language, WIDTH, StyleSheet::Inside),
-    };
-    output.write(&report)?;
-    output.finish()?;
-    Ok(if survey.is_decided() { Ending::AsExpected } else { Ending::NotAsExpected })
+/// Runs the sweep and writes its report.
+pub fn envelope(args: &EnvelopeArguments, language: Language) -> Result<Ending, Failure> {
+    let format = format::wanted(args.format, args.output.as_deref())?;
+    let executor = Executor::new(None, Interrupt::listen(), language).with_limits(args.budget, args.memory);
+    let output = Output::to(args.output.as_deref())?;
+    let spec = run_spec(&args.file, args.lock.as_ref(), &args.settings)?;
+    let mut job = EnvelopeJob::new(&request(args, spec)?)?;
+    executor.run(&mut job, &tr!("points", "个点"));
+    analysis::envelope::write(&job.report()?, format, output, language)
 }
 
-/// The strips of a survey: one a property, and in a map one for each value of the second figure.
-fn chart(survey: &Survey<'_>, language: Language) -> Strips {
-    let inquiry = survey.inquiry;
-    let mut strips = Vec::new();
-    for (place, property) in inquiry.properties.iter().enumerate() {
-        let property = property.called();
-        let property = property.in_language(language);
-        for line in &survey.lines {
-            let pieces = line.envelope.stretches(place).into_iter().map(|stretch| Piece {
-                from: stretch.from,
-                to: stretch.to,
-                tone: match stretch.outcome {
-                    Outcome::Held => Tone::Held,
-                    Outcome::Broken => Tone::Broken,
-                    Outcome::Unknown => Tone::Unknown,
-                },
-            });
-            let row = line.second.map(|(axis, value)| axis.at(value).in_language(language).to_owned());
-            strips.push(Strip::new(property.to_owned(), row, pieces.collect()));
-        }
-    }
-    let title = tr!(
-        "{title} ({lock}): {axis}",
-        "{title}（{lock}）：{axis}",
-        title = survey.title,
-        lock = &*inquiry.lock.name,
-        axis = inquiry.axis.title()
-    );
-    Strips {
-        title: title.in_language(language).to_owned(),
-        axis: inquiry.axis.title(),
-        unit: if inquiry.axis.is_time() { Unit::Micros } else { Unit::Ppm },
-        from: survey.range.0,
-        to: survey.range.1,
-        strips,
-    }
+fn request(args: &EnvelopeArguments, spec: RunSpec) -> Result<EnvelopeRequest, api::Error> {
+    let axis = Axis::from_name(&args.vary)?;
+    let parse = |value: &Option<String>| value.as_deref().map(|text| axis.read(text)).transpose();
+    Ok(EnvelopeRequest {
+        spec,
+        axis,
+        from: parse(&args.from)?,
+        to: parse(&args.to)?,
+        step: parse(&args.step)?,
+        against: args.against.as_deref().map(|text| parse_second_axis(text, args.lines)).transpose()?,
+        faults: match fault_budget(args.faults.as_deref())? {
+            Some(budget) => EnvelopeFaults::Budget(budget),
+            None if args.own_moments => EnvelopeFaults::Scripted,
+            None => EnvelopeFaults::Default,
+        },
+        properties: api::parse_properties(&args.properties)?,
+    })
+}
+
+/// Parses `NAME` or `NAME=FROM..TO`.
+fn parse_second_axis(text: &str, rows: u64) -> Result<SecondAxis, api::Error> {
+    let Some((name, range)) = text.split_once('=') else {
+        return Ok(SecondAxis { axis: Axis::from_name(text)?, range: None, rows });
+    };
+    let axis = Axis::from_name(name)?;
+    let (from, to) = range.split_once("..").ok_or_else(|| {
+        api::Error::new(tr!("invalid range \"{range}\"", "无效的范围 \"{range}\"", range))
+            .hint(tr!("use FROM..TO, such as 1s..20s", "请使用 起点..终点 的格式，例如 1s..20s"))
+    })?;
+    Ok(SecondAxis { axis, range: Some((axis.read(from)?, axis.read(to)?)), rows })
 }

@@ -1,208 +1,97 @@
-//! `locklab explore --swarm N`: random runs, and the smallest of each kind that breaks.
+//! `locklab explore --swarm N`: checks random runs and shrinks the counterexamples.
 
-use std::ops::Range;
-use std::time::{Duration, Instant};
+use locklab_core::api::Job;
+use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
+use locklab_core::api::shrink::ShrinkReport;
+use locklab_core::api::swarm::{SwarmJob, SwarmReport};
+use locklab_core::i18n::{Language, Text};
+use locklab_core::tr;
+use serde_json::{Value, json};
 
-use locklab_core::check::Property;
-use locklab_core::explore::shrink::{Case, CaseChoices};
-use locklab_core::explore::{Attack, Swarm};
-use locklab_core::i18n::Language;
-use locklab_core::locks::Kind;
-use locklab_core::time::Span;
-use locklab_core::{scenario, tr};
-use serde_json::json;
-
-use super::inquiry::Inquiry;
-use crate::commands::explore::ExploreArguments;
-use crate::commands::shrink::{self, Shrunk};
 use crate::error::{Ending, Failure};
 use crate::input::options::ListFormat;
-use crate::jobs::interrupt::{Interrupt, Stop};
+use crate::jobs::Executor;
 use crate::output::Output;
-use crate::output::progress::ProgressLine;
+use crate::output::analysis::{shrink, styled, to_json};
+use crate::output::document::Document;
 use crate::output::subject::subject;
-use crate::output::terminal::{ALARM, FAINT, STRONG};
-use locklab_core::api::LoadedScenario as Stage;
+use crate::output::terminal::{ALARM, FAINT, WARNING};
 
-/// How many runs a thread plays between two looks at the clock.
-const AT_ONCE: u64 = 200;
-
-/// What a swarm came to.
-struct Hunt {
-    lock: Kind,
-    /// How many runs were played.
+/// Runs a swarm for each request. Never exits with success, because sampling cannot show that a property holds.
+pub fn run(
+    requests: &[ExploreRequest],
     runs: u64,
-    /// For each property the first run that breaks it, shrunk.
-    found: Vec<(u64, Shrunk)>,
-    /// Why it ended before its end, if it did.
-    stopped: Option<Stop>,
-}
-
-/// Plays random runs with each lock, and reports.
-pub fn swarm(
-    arguments: &ExploreArguments,
-    runs: u64,
+    seed: u64,
+    executor: &Executor,
     format: ListFormat,
-    inquiry: &Inquiry,
-    interrupt: &Interrupt,
+    mut output: Output,
     language: Language,
 ) -> Result<Ending, Failure> {
-    let Inquiry { stage, allowance, .. } = inquiry;
-    let mut output = Output::to(arguments.output.as_deref())?;
-    let mut hunts = Vec::new();
-    for lock in &inquiry.locks {
-        let swarm = match Swarm::new(&stage.scenario, lock, *allowance, arguments.seed) {
-            Ok(swarm) => swarm,
-            Err(error) if arguments.locks.is_empty() => {
-                crate::output::note::note(&error.why, language);
-                continue;
-            }
-            Err(error) => return Err(Failure::input(error.why)),
-        };
-        let hunt = hunt(arguments, runs, inquiry, (lock, &swarm), interrupt, language)?;
-        if format == ListFormat::Text {
-            output.write(&page(&hunt, stage, arguments.seed, language))?;
+    let mut swarms = Vec::new();
+    for request in requests {
+        let mut job = SwarmJob::new(request, runs, seed)?;
+        executor.run(&mut job, &tr!("runs", "次运行"));
+        let report = job.report()?;
+        let mut shrunk = Vec::new();
+        for (run, counterexample) in &report.counterexamples {
+            shrunk.push((*run, executor.shrink(counterexample, report.counterexamples.len() as u32)?));
         }
-        hunts.push(hunt);
-        if interrupt.is_asked() {
+        match format {
+            ListFormat::Text => output.write(&render(&report, &shrunk, seed, language))?,
+            ListFormat::Json => swarms.push(json_entry(&report, &shrunk)),
+        }
+        if executor.is_interrupted() {
             break;
         }
     }
     if format == ListFormat::Json {
-        output.write(&document(&hunts, stage, arguments.seed))?;
+        let scenario = requests.first().map(|request| &request.spec.scenario.name);
+        output.write(&to_json(&json!({ "scenario": scenario, "seed": seed, "swarms": swarms })))?;
     }
     output.finish()?;
-    // Random runs never show that a lock holds.
     Ok(Ending::NotAsExpected)
 }
 
-/// Plays random runs with one lock.
-fn hunt(
-    arguments: &ExploreArguments,
-    runs: u64,
-    inquiry: &Inquiry,
-    (lock, swarm): (&Kind, &Swarm),
-    interrupt: &Interrupt,
-    language: Language,
-) -> Result<Hunt, Failure> {
-    let Inquiry { stage, properties, .. } = inquiry;
-    let threads = arguments.threads.map_or_else(super::processors, usize::from) as u64;
-    let budget = Duration::from_micros(arguments.budget.micros());
-    let mut line = ProgressLine::counting(runs, &tr!("runs", "次运行"), language);
-    let mut stopped = None;
-    let mut attacks: Vec<(u64, Attack)> = Vec::new();
-    let mut open = properties.clone();
-    let mut next = 0;
-    while next < runs && !open.is_empty() {
-        stopped = interrupt.stop(line.elapsed() >= budget, false);
-        if stopped.is_some() {
-            break;
-        }
-        let piece = |thread: u64| {
-            let from = (next + thread * AT_ONCE).min(runs);
-            from..(from + AT_ONCE).min(runs)
-        };
-        let mut new = std::thread::scope(|scope| {
-            let workers: Vec<_> = (1..threads)
-                .map(|thread| (piece(thread), &open))
-                .map(|(piece, open)| scope.spawn(move || played(swarm, piece, open)))
-                .collect();
-            let mut new = played(swarm, piece(0), &open);
-            workers.into_iter().for_each(|worker| new.extend(worker.join().expect("a run does not panic")));
-            new
-        });
-        // The first run of each property counts, whichever thread found it.
-        new.sort_by_key(|(run, _)| *run);
-        for (run, attack) in new {
-            if open.contains(&attack.property) {
-                open.retain(|property| *property != attack.property);
-                attacks.push((run, attack));
-            }
-        }
-        let end = piece(threads - 1).end;
-        line.advance(end - next);
-        next = end;
-        let left = Span::from_secs(budget.saturating_sub(line.elapsed()).as_secs());
-        line.show(|| {
-            tr!(
-                "; at most {left}, {broken} properties broken",
-                "；最多 {left}，已破坏 {broken} 条性质",
-                left,
-                broken = attacks.len() as u64
-            )
-        });
-    }
-    let mut line = ProgressLine::new(language);
-    let mut found = Vec::new();
-    // Shrinking takes at most as long as the runs could: the same time for each.
-    let share = budget / attacks.len().max(1) as u32;
-    for (run, attack) in attacks {
-        let case = case(stage, swarm, &attack)?;
-        let until = Instant::now() + share;
-        let goes_on = || !interrupt.is_asked() && Instant::now() < until;
-        found.push((run, shrink::shrunk(&stage.scenario.name, lock, attack.property, &case, &goes_on, &mut line)?));
-    }
-    Ok(Hunt { lock: lock.clone(), runs: next, found, stopped })
-}
-
-fn played(swarm: &Swarm, runs: Range<u64>, properties: &[Property]) -> Vec<(u64, Attack)> {
-    runs.flat_map(|run| swarm.run(run, properties).into_iter().map(move |attack| (run, attack))).collect()
-}
-
-/// An attack as a scenario's text and choices.
-fn case(stage: &Stage, swarm: &Swarm, attack: &Attack) -> Result<Case, Failure> {
-    let mut text = stage.text().to_owned();
-    for (key, value) in attack.settings(swarm.plan(), &stage.scenario) {
-        text = scenario::set(&text, &format!("{key}={value}")).map_err(|error| Failure::input(error.message))?;
-    }
-    Ok(Case { text, choices: CaseChoices::Taken(attack.taken.clone()) })
-}
-
-fn page(hunt: &Hunt, stage: &Stage, seed: u64, language: Language) -> String {
-    let (style, mut answer) = match hunt.found.is_empty() {
-        true => (
-            STRONG,
-            tr!(
-                "UNKNOWN: {runs} random runs broke nothing",
-                "无法判定：{runs} 次随机运行都没有破坏什么",
-                runs = hunt.runs
-            ),
-        ),
-        false => (ALARM, tr!("BROKEN within {runs} random runs", "随机运行 {runs} 次之内就被破坏", runs = hunt.runs)),
+fn render(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64, language: Language) -> String {
+    let runs = report.runs;
+    let (style, mut headline) = if shrunk.is_empty() {
+        (WARNING, tr!("Unknown: no violations in {runs} random runs", "无法判定：{runs} 次随机运行中未发现违例", runs))
+    } else {
+        let names = Text::joined(shrunk.iter().map(|(_, example)| example.property.violation()));
+        (ALARM, tr!("Violations in {runs} random runs: {names}", "{runs} 次随机运行中发现违例：{names}", runs, names))
     };
-    if let Some(stop) = hunt.stopped {
-        answer = tr!("{answer}; {why}", "{answer}；{why}", answer, why = stop.said());
+    if let Some(reason) = report.stopped {
+        headline = tr!("{headline} ({reason})", "{headline}（{reason}）", headline, reason = reason.description());
     }
-    let subject = subject(&stage.scenario.title, &stage.scenario.name, &hunt.lock.name, language);
-    let mut page = format!("{style}{}{style:#}\n{subject}\n", answer.in_language(language));
-    for (run, shrunk) in &hunt.found {
-        let from = tr!("found by run {run} of seed {seed}", "由种子 {seed} 的第 {run} 次运行找到", run = *run, seed);
-        page.push_str(&format!("\n{}{FAINT}{}{FAINT:#}\n", shrink::page(shrunk, language), from.in_language(language)));
+    let mut doc = Document::new(language);
+    styled(&mut doc, style, &headline);
+    doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
+    let seed = seed.to_string();
+    for (run, example) in shrunk {
+        doc.line("");
+        doc.line(shrink::render(example, language).trim_end());
+        styled(
+            &mut doc,
+            FAINT,
+            &tr!("Found in run {run} with seed {seed}.", "发现于种子 {seed} 的第 {run} 次运行。", run, seed),
+        );
     }
-    page
+    doc.finish()
 }
 
-fn document(hunts: &[Hunt], stage: &Stage, seed: u64) -> String {
-    let hunts: Vec<serde_json::Value> = hunts
-        .iter()
-        .map(|hunt| {
-            let found = hunt.found.iter().map(|(run, shrunk)| {
-                json!({
-                    "property": shrunk.property.name(),
-                    "run": run,
-                    "scenario": shrunk.text,
-                    "address": shrunk.played.replay_code().map(|address| address.to_string()),
-                })
-            });
-            let verdict = if hunt.found.is_empty() { "unknown" } else { "broken" };
-            let mut told =
-                json!({ "lock": &*hunt.lock.name, "verdict": verdict, "runs": hunt.runs, "found": found.collect::<Vec<_>>() });
-            if let Some(stop) = hunt.stopped {
-                told["stopped"] = json!(stop);
-            }
-            told
-        })
-        .collect();
-    let document = json!({ "format": 1, "scenario": &*stage.scenario.name, "seed": seed, "swarms": hunts });
-    serde_json::to_string_pretty(&document).expect("it has string keys only") + "\n"
+fn json_entry(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)]) -> Value {
+    let counterexamples = shrunk.iter().map(|(run, example)| {
+        let code = example.result.replay_code();
+        json!({ "property": example.property, "run": run, "scenario": example.scenario, "replay_code": code })
+    });
+    let mut entry = json!({
+        "lock": report.lock,
+        "verdict": if shrunk.is_empty() { SearchVerdict::Unknown } else { SearchVerdict::Violated },
+        "runs": report.runs,
+        "counterexamples": counterexamples.collect::<Value>(),
+    });
+    if let Some(reason) = report.stopped {
+        entry["stopped"] = json!(reason);
+    }
+    entry
 }

@@ -1,174 +1,59 @@
-//! `locklab risk`: how likely does it break, on somebody's own figures?
+//! `locklab risk`: estimates violation rates from the fault rates of a deployment.
 
 mod args;
 pub use args::RiskArguments;
 
-mod inquiry;
-mod json;
-mod sampling;
-mod text;
+use std::path::Path;
 
-use locklab_core::check::Property;
-use locklab_core::explore::risk::{Drawn, Estimate, Tally, decades};
-use locklab_core::i18n::Language;
-use locklab_core::replay::{Change, ChoicesAddress};
-use locklab_core::scenario;
-use locklab_core::time::Span;
+use locklab_core::api::risk::{RiskJob, RiskRequest};
+use locklab_core::api::{self, Job, Shard};
+use locklab_core::explore::risk::Model;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
-use locklab_core::view::chart::{Curve, CurvePoint, Unit};
-use locklab_core::view::svg::StyleSheet;
 
 use crate::error::{Ending, Failure};
 use crate::input;
-use crate::input::lock_file;
-use crate::input::options::ChartFormat;
-use crate::jobs::interrupt::{Interrupt, Stop};
-use crate::jobs::shard::Shard;
+use crate::jobs::Executor;
+use crate::jobs::interrupt::Interrupt;
+use crate::jobs::request::{run_spec, strip_path};
 use crate::jobs::shard_file::{Partial, Work};
-use crate::output::Output;
-use crate::output::format;
-use inquiry::{Inquiry, Question};
-use locklab_core::api::{LoadedScenario as Stage, RunResult as Played};
-use sampling::{Sample, Sampler};
+use crate::output::{Output, analysis, format};
 
-/// The width of a drawing in pixels.
-const WIDTH: u64 = 900;
+const MAX_MODEL_BYTES: u64 = 1 << 20;
+const MAX_LOG_BYTES: u64 = 64 << 20;
 
-/// What was found, ready to be told.
-#[derive(Debug)]
-struct Assessment {
-    inquiry: Inquiry,
-    /// What was seen in all.
-    tally: Tally,
-    /// After so many runs, the chance for each acquisition, property by property.
-    steps: Vec<(u64, Vec<Estimate>)>,
-    /// The chance for each acquisition at other leases, property by property.
-    curve: Vec<(Span, Vec<Estimate>)>,
-    /// A run that broke each property.
-    examples: Vec<(Property, Played)>,
-    /// Why the sample ended before its end, if it did.
-    stopped: Option<Stop>,
+/// Samples runs and writes the report or a shard file.
+pub fn risk(args: &RiskArguments, language: Language) -> Result<Ending, Failure> {
+    let format = format::of_whole(args.format, args.output.as_deref(), args.shard)?;
+    let executor = Executor::new(args.threads, Interrupt::listen(), language);
+    let output = Output::to(args.output.as_deref())?;
+    let spec = run_spec(&args.file, args.lock.as_ref(), &args.settings)?;
+    let (model, log) = read_model(&args.model)?;
+    let properties = api::parse_properties(&args.properties)?;
+    let mut request = RiskRequest { spec, model, log, properties, runs: args.runs, seed: args.seed };
+    let mut job = RiskJob::new(&request)?.with_shard(args.shard.unwrap_or(Shard::WHOLE));
+    executor.run(&mut job, &tr!("runs", "次运行"));
+    if let Some(shard) = args.shard {
+        strip_path(&mut request.spec);
+        return Partial::new(Work::Risk, shard, request, job.shard_result()).write(output);
+    }
+    analysis::risk::write(&job.report()?, format, output, language)
 }
 
-/// Samples and reports.
-pub fn risk(arguments: &RiskArguments, language: Language) -> Result<Ending, Failure> {
-    let format = format::of_whole(arguments.format, arguments.output.as_deref(), arguments.shard)?;
-    let interrupt = Interrupt::listen();
-    let output = Output::to(arguments.output.as_deref())?;
-    let (source, lock) = lock_file::settled_one(input::one(&arguments.file)?, arguments.lock.as_ref())?;
-    let inquiry = Inquiry::new(Question::new(arguments, &source, lock)?)?;
-    let sampler = Sampler {
-        shard: arguments.shard.unwrap_or(Shard::WHOLE),
-        threads: arguments.threads.map_or_else(processors, u64::from),
-        interrupt,
-    };
-    let sample = sampler.sample(&inquiry, language);
-    if let Some(shard) = arguments.shard {
-        return Partial::new(Work::Risk, shard, inquiry.question, sample).write(output);
-    }
-    Assessment::new(inquiry, &sample)?.report(format, output, language)
+/// Validates a model file and returns its text, with the text of its pause log if it has one.
+fn read_model(path: &Path) -> Result<(String, Option<String>), Failure> {
+    let text = read_text(path, MAX_MODEL_BYTES)?;
+    let directory = path.parent().unwrap_or(Path::new(""));
+    let mut log = None;
+    let parsed = Model::parse(&path.display().to_string(), &text, |name| {
+        log.insert(read_text(&directory.join(name), MAX_LOG_BYTES)).as_ref().cloned().map_err(|_| Text::same(name))
+    });
+    // An I/O error is more useful than the model error that it causes.
+    let log = log.transpose()?;
+    parsed.map_err(api::Error::File)?;
+    Ok((text, log))
 }
 
-/// Puts the shards of a sample together, and reports what one run would have reported.
-pub fn merged(
-    shards: &[Partial<Question, Sample>],
-    format: ChartFormat,
-    output: Output,
-    language: Language,
-) -> Result<Ending, Failure> {
-    let inquiry = Inquiry::new(shards[0].question.clone())?;
-    let sample = Sample::joined(shards.iter().map(|shard| &shard.found), &inquiry)?;
-    Assessment::new(inquiry, &sample)?.report(format, output, language)
-}
-
-impl Assessment {
-    fn new(inquiry: Inquiry, sample: &Sample) -> Result<Assessment, Failure> {
-        let risk = &inquiry.risk;
-        let places = 0..risk.properties().len();
-        let mut tally = risk.tally();
-        let mut steps = Vec::new();
-        for look in &sample.looks {
-            tally.add(look);
-            let estimates: Vec<Estimate> = places.clone().map(|place| risk.of_an_acquisition(&tally, place)).collect();
-            steps.push((tally.runs.iter().sum(), estimates));
-        }
-        let curve = inquiry.curve.iter().zip(&sample.curve).map(|((ttl, risk), tally)| {
-            (*ttl, places.clone().map(|place| risk.of_an_acquisition(tally, place)).collect())
-        });
-        let mut curve: Vec<(Span, Vec<Estimate>)> = curve.collect();
-        // The scenario's own lease is estimated already, from more runs.
-        if let (Some((_, estimates)), false) = (steps.last(), curve.is_empty()) {
-            curve.push((inquiry.stage.scenario.lock.ttl, estimates.clone()));
-            curve.sort_by_key(|(ttl, _)| *ttl);
-        }
-        let mut examples = Vec::new();
-        for (place, property) in risk.properties().iter().enumerate() {
-            if let Some(first) = tally.first[place] {
-                examples.push((*property, example(&inquiry, &risk.drawn(first))?));
-            }
-        }
-        Ok(Assessment { inquiry, tally, steps, curve, examples, stopped: sample.stopped })
-    }
-
-    /// Tells it. All well means: the sample was played to its end.
-    fn report(&self, format: ChartFormat, mut output: Output, language: Language) -> Result<Ending, Failure> {
-        let report = match format {
-            ChartFormat::Text => text::page(self, language),
-            ChartFormat::Json => json::document(self),
-            ChartFormat::Svg => self.chart(0, language).svg(language, WIDTH, StyleSheet::Inside),
-        };
-        output.write(&report)?;
-        output.finish()?;
-        Ok(if self.stopped.is_none() { Ending::AsExpected } else { Ending::NotAsExpected })
-    }
-
-    /// How many runs were played.
-    fn runs(&self) -> u64 {
-        self.tally.runs.iter().sum()
-    }
-
-    /// The curve of one property's chance against the lease.
-    fn chart(&self, place: usize, language: Language) -> Curve {
-        let property = self.inquiry.risk.properties()[place];
-        let point = |(ttl, estimates): &(Span, Vec<Estimate>)| {
-            let estimate = estimates[place];
-            CurvePoint {
-                at: ttl.0,
-                height: estimate.probability.filter(|_| !estimate.is_vague()).map(decades),
-                low: (estimate.low > 0.0).then(|| decades(estimate.low)),
-                high: decades(estimate.most()),
-                words: estimate.in_one_number(),
-            }
-        };
-        let title = tr!(
-            "{title} ({lock}): the chance for each acquisition that {property} breaks",
-            "{title}（{lock}）：每次加锁破坏“{property}”的概率",
-            title = self.inquiry.stage.scenario.title,
-            lock = &*self.inquiry.lock.name,
-            property = property.called()
-        );
-        Curve {
-            title: title.in_language(language).to_owned(),
-            axis: tr!("the time to live", "租约时长 ttl"),
-            unit: Unit::Micros,
-            points: self.curve.iter().map(point).collect(),
-        }
-    }
-}
-
-/// A run of the sample as an ordinary run of the changed scenario.
-fn example(inquiry: &Inquiry, drawn: &Drawn) -> Result<Played, Failure> {
-    let Inquiry { source, stage, lock, risk, .. } = inquiry;
-    let mut changes = stage.overrides.clone();
-    if let Some((least, most)) = drawn.latency {
-        changes.push(Change { key: "network.latency".into(), value: format!("{least}..{most}") });
-    }
-    let faults = scenario::written_faults(&drawn.faults, &risk.plan().header);
-    changes.push(Change { key: "fault".into(), value: faults });
-    let choices = ChoicesAddress::Taken(drawn.taken.clone());
-    Stage::new(source, changes, &[&lock.name])?.run(lock, choices).map_err(Failure::from)
-}
-
-fn processors() -> u64 {
-    std::thread::available_parallelism().map_or(1, |count| count.get() as u64)
+fn read_text(path: &Path, max_bytes: u64) -> Result<String, Failure> {
+    Ok(String::from_utf8_lossy(&input::read_bytes(path, max_bytes)?).into_owned())
 }

@@ -1,0 +1,89 @@
+//! Reads shard files and checks that they form one complete job.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::messages;
+use crate::error::Failure;
+use crate::input;
+use crate::jobs::shard_file::{FORMAT, Partial, Share, Work};
+
+/// Large enough for a risk shard, which embeds its model and pause log.
+const MAX_FILE_BYTES: u64 = 256 << 20;
+
+/// A shard file with only its header parsed.
+pub struct RawShard {
+    pub path: String,
+    pub header: ShardHeader,
+    bytes: Vec<u8>,
+}
+
+/// The fields that all kinds of shard file have.
+#[derive(Deserialize)]
+pub struct ShardHeader {
+    pub kind: Work,
+    pub locklab: String,
+    pub shard: u32,
+    pub of: u32,
+}
+
+/// The only field that every version of the format has.
+#[derive(Deserialize)]
+struct Version {
+    format: u32,
+}
+
+impl RawShard {
+    pub fn read(path: &Path) -> Result<RawShard, Failure> {
+        let bytes = input::read_bytes(path, MAX_FILE_BYTES)?;
+        let path = path.display().to_string();
+        let Version { format } = parse(&bytes, &path)?;
+        if format != FORMAT {
+            return Err(messages::unsupported_version(&path, format, FORMAT));
+        }
+        let header: ShardHeader = parse(&bytes, &path)?;
+        if !(1..=header.of).contains(&header.shard) {
+            return Err(messages::index_out_of_range(&path));
+        }
+        Ok(RawShard { path, header, bytes })
+    }
+}
+
+/// Parses the files and returns each shard once, in order. Fails if a shard is missing, corrupt or from another job.
+pub fn parse_shards<R, T>(files: &[RawShard]) -> Result<Vec<Partial<R, T>>, Failure>
+where
+    R: Serialize + DeserializeOwned + PartialEq,
+    T: Serialize + DeserializeOwned + PartialEq + Share,
+{
+    let mut shards: BTreeMap<u32, Partial<R, T>> = BTreeMap::new();
+    for file in files {
+        let shard: Partial<R, T> = parse(&file.bytes, &file.path)?;
+        if let Some(other) = shards.values().next()
+            && (&other.question, other.of, &other.locklab) != (&shard.question, shard.of, &shard.locklab)
+        {
+            return Err(messages::different_jobs(file, &files[0]));
+        }
+        if !shard.is_intact() {
+            return Err(messages::checksum_mismatch(&file.path));
+        }
+        // A shard may have been run more than once. A complete result takes precedence over a stopped one.
+        if let Some(complete) = shards.get(&shard.shard).filter(|other| other.found.is_complete()) {
+            if shard.found.is_complete() && *complete != shard {
+                return Err(messages::conflicting_results(shard.shard));
+            }
+        } else {
+            shards.insert(shard.shard, shard);
+        }
+    }
+    let count = files[0].header.of;
+    let missing: Vec<u32> = (1..=count).filter(|index| !shards.contains_key(index)).collect();
+    if missing.is_empty() { Ok(shards.into_values().collect()) } else { Err(messages::missing_shards(&missing, count)) }
+}
+
+fn parse<T: DeserializeOwned>(bytes: &[u8], path: &str) -> Result<T, Failure> {
+    serde_json::from_slice(bytes).map_err(|error| messages::malformed(path, &error))
+}
+//@ of shard_count

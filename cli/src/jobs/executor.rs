@@ -1,0 +1,115 @@
+//! Runs jobs on a thread pool, enforcing limits and showing progress.
+
+use std::sync::Mutex;
+use std::time::Duration;
+
+use locklab_core::api::shrink::{ShrinkReport, ShrinkRequest, shrink};
+use locklab_core::api::{self, Job, Step, StopReason};
+use locklab_core::i18n::{Language, Text};
+use locklab_core::time::Span;
+use rayon::prelude::{IndexedParallelIterator, IntoParallelIterator, ParallelIterator};
+use rayon::{ThreadPool, ThreadPoolBuilder};
+
+use super::interrupt::Interrupt;
+use super::messages;
+use crate::output::progress::ProgressLine;
+
+/// The usual size of the main thread's stack, so that any run that works there also works in a task.
+const STACK_BYTES: usize = 8 << 20;
+
+/// A thread pool with limits that apply to each job separately.
+pub struct Executor {
+    pool: ThreadPool,
+    interrupt: Interrupt,
+    language: Language,
+    time_limit: Duration,
+    memory_limit: usize,
+}
+
+/// The resource use of a job, shared by its tasks.
+struct Usage {
+    progress: ProgressLine,
+    work: u64,
+    task_bytes: usize,
+}
+
+impl Executor {
+    /// Creates an executor without limits. `threads` defaults to the number of CPUs.
+    pub fn new(threads: Option<u16>, interrupt: Interrupt, language: Language) -> Executor {
+        let builder = ThreadPoolBuilder::new().num_threads(threads.map_or(0, usize::from)).stack_size(STACK_BYTES);
+        let pool = builder.build().expect("failed to start the worker threads");
+        Executor { pool, interrupt, language, time_limit: Duration::MAX, memory_limit: usize::MAX }
+    }
+
+    /// Limits the wall-clock time of a job and the bytes that all of its tasks use together.
+    pub fn with_limits(self, time: Span, memory_limit: usize) -> Executor {
+        Executor { time_limit: Duration::from_micros(time.micros()), memory_limit, ..self }
+    }
+
+    /// Returns whether the user has cancelled the command.
+    pub fn is_interrupted(&self) -> bool {
+        self.interrupt.is_asked()
+    }
+
+    /// Runs a job until it finishes or is stopped. `unit` names its unit of work in the progress line.
+    pub fn run(&self, job: &mut impl Job, unit: &Text) {
+        let (progress, spinner_unit) = match job.total_work() {
+            Some(total) => (ProgressLine::counting(total, unit, self.language), None),
+            None => (ProgressLine::new(self.language), Some(unit)),
+        };
+        let usage = Mutex::new(Usage { progress, work: 0, task_bytes: 0 });
+        loop {
+            let batch = job.next_batch();
+            if batch.is_empty() {
+                return;
+            }
+            let execute = |task| self.execute(job, task, &usage, spinner_unit);
+            // Tasks vary widely in cost, so each is scheduled separately. `collect` preserves their order.
+            let outputs: Vec<_> = self.pool.install(|| batch.into_par_iter().with_max_len(1).map(execute).collect());
+            outputs.into_iter().for_each(|output| job.record(output));
+        }
+    }
+
+    /// Shrinks a run on the current thread, using at most `1/time_divisor` of the time limit.
+    pub fn shrink(&self, request: &ShrinkRequest, time_divisor: u32) -> Result<ShrinkReport, api::Error> {
+        let mut progress = ProgressLine::new(self.language);
+        let mut attempts = 0;
+        shrink(request, &mut |step| {
+            attempts += step.work;
+            progress.show(|| messages::shrink_progress(attempts));
+            self.stop_reason(progress.elapsed(), self.time_limit / time_divisor)
+        })
+    }
+
+    fn execute<J: Job>(&self, job: &J, task: J::Task, usage: &Mutex<Usage>, unit: Option<&Text>) -> J::Output {
+        let lock = || usage.lock().expect("another task panicked");
+        let start = lock().progress.elapsed();
+        let deadline = start + self.time_limit.saturating_sub(start) / job.time_divisor(&task);
+        let available = self.memory_limit.saturating_sub(job.bytes());
+        let mut own_bytes = 0;
+        let output = job.execute(task, &mut |step: Step| {
+            let Usage { progress, work, task_bytes } = &mut *lock();
+            *work += step.work;
+            *task_bytes = *task_bytes - own_bytes + step.bytes;
+            own_bytes = step.bytes;
+            let elapsed = progress.elapsed();
+            match unit {
+                Some(unit) => progress.show(|| messages::progress(*work, unit, elapsed, self.time_limit)),
+                None => progress.advance(step.work),
+            }
+            // When memory runs out, only tasks that use more than their share are stopped.
+            let is_too_large = *task_bytes >= available && own_bytes >= available / self.pool.current_num_threads();
+            self.stop_reason(elapsed, deadline).or(is_too_large.then_some(StopReason::Memory))
+        });
+        lock().task_bytes -= own_bytes;
+        output
+    }
+
+    fn stop_reason(&self, elapsed: Duration, deadline: Duration) -> Option<StopReason> {
+        if self.is_interrupted() {
+            Some(StopReason::Interrupted)
+        } else {
+            (elapsed >= deadline).then_some(StopReason::Time)
+        }
+    }
+}

@@ -1,0 +1,21 @@
+//! Progress messages.
+
+use std::time::Duration;
+
+use locklab_core::i18n::Text;
+use locklab_core::tr;
+
+pub fn progress(work: u64, unit: &Text, elapsed: Duration, limit: Duration) -> Text {
+    tr!(
+        "{work} {unit} ({rate}/s), at most {seconds} s left",
+        "{work} {unit}（每秒 {rate}），最多还需 {seconds} 秒",
+        work,
+        unit,
+        rate = work * 1_000 / (elapsed.as_millis() as u64).max(1),
+        seconds = limit.saturating_sub(elapsed).as_secs()
+    )
+}
+
+pub fn shrink_progress(attempts: u64) -> Text {
+    tr!("Shrinking: {attempts} candidates tried", "正在最小化：已尝试 {attempts} 个候选", attempts)
+}
