@@ -23,7 +23,7 @@ const FIRST_STEPS: &str = "First steps:
   locklab run expiry/gc-pause                   a lock that looks right, and breaks
   locklab list scenarios                        what else can go wrong
   locklab explain token-lua                     how a lock works, and what breaks it
-  locklab explore expiry/gc-pause --lock FILE   is our lock right? (docs/listing.md)";
+  locklab explore expiry/gc-pause --lock FILE   is our lock right? (docs/lock-definitions.md)";
 
 /// See what a distributed lock really promises.
 #[derive(Debug, Parser)]

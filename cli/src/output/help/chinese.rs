@@ -232,7 +232,7 @@ const FIRST_STEPS: &str = "先试试：
   locklab run expiry/gc-pause                   锁看上去没问题，两个客户端却都写入了
   locklab list scenarios                        还有什么会出错
   locklab explain token-lua                     一把锁怎么工作，什么会破坏它
-  locklab explore expiry/gc-pause --lock 文件   我们的锁对吗？文件是一份 listing，见 docs/zh/listing.md";
+  locklab explore expiry/gc-pause --lock 文件   我们的锁对吗？文件是一份 listing，见 docs/zh/lock-definitions.md";
 
 /// The command with its help in Chinese.
 pub fn translated(command: Command) -> Command {

@@ -88,8 +88,8 @@ fn the_readmes_show_what_the_program_says() {
 
 #[test]
 fn the_page_about_listings_shows_a_whole_example_and_what_comes_of_it() {
-    shows_what_the_program_says("docs/listing.md");
-    shows_what_the_program_says("docs/zh/listing.md");
+    shows_what_the_program_says("docs/lock-definitions.md");
+    shows_what_the_program_says("docs/zh/lock-definitions.md");
 }
 
 #[test]

@@ -143,7 +143,7 @@ fn a_shard_that_was_killed_is_missed_and_made_again() {
             let program = Path::new(env!("CARGO_BIN_EXE_locklab")).parent().expect("it is in a folder");
             let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
             let mut slurm = std::process::Command::new("sh");
-            slurm.arg("deploy/slurm.sh").arg(&folder).args(&work.arguments);
+            slurm.arg("docs/deploy/slurm.sh").arg(&folder).args(&work.arguments);
             slurm.current_dir(workspace()).env("PATH", path).env("SHARDS", "3");
             slurm.env("SLURM_ARRAY_TASK_ID", index.to_string());
             slurm

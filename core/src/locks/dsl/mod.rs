@@ -13,7 +13,7 @@
 //!     return 0
 //! ```
 //!
-//! See `docs/listing.md` for the full grammar. A definition talks to one server and has no arithmetic or subscriptions.
+//! See `docs/lock-definitions.md` for the full grammar. A definition talks to one server and has no arithmetic or subscriptions.
 //! Locks that need more implement [`LockClient`](super::LockClient) in Rust.
 
 mod error;

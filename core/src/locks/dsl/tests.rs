@@ -405,7 +405,9 @@ fn every_shipped_listing_says_what_it_is() {
 
 #[test]
 fn every_whole_listing_of_the_documentation_parses() {
-    for page in [include_str!("../../../../docs/listing.md"), include_str!("../../../../docs/zh/listing.md")] {
+    for page in
+        [include_str!("../../../../docs/lock-definitions.md"), include_str!("../../../../docs/zh/lock-definitions.md")]
+    {
         let blocks = page.split("```text\n").skip(1).filter_map(|block| block.split("```").next());
         // Definitions embedded in a scenario are covered by the scenario tests.
         let is_whole = |block: &&str| {
