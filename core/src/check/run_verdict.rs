@@ -9,7 +9,8 @@ use crate::history::{Guard, History, Operation, What};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RunVerdict {
-    /// The resource is in a wrong state: a harmful stale write, a lost update, overselling, or a duplicate or missed job.
+    /// The resource is in a wrong state: a harmful stale write, a lost update, overselling, or a duplicate or missed
+    /// job.
     DataCorrupted,
     /// A property was violated, but the data properties were exercised and show no corruption.
     DataSafe,

@@ -28,7 +28,7 @@ impl Story {
         let header = Header {
             version: VERSION,
             scenario: "expiry/example".into(),
-            title: Text::new("A pause outlives the lease", "暂停比租约更长"),
+            title: Text::new("GC pause", "GC 暂停"),
             question: Text::new("Who may write?", "谁还能写？"),
             lock: "token-lua".into(),
             listing: "acquire:\n    SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\nrelease:\n    EVAL @release 1 {key} {token}".into(),

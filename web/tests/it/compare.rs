@@ -38,7 +38,7 @@ fn what_a_fence_changes_is_marked_in_both_drawings_and_told() {
 #[test]
 fn one_legend_explains_the_signs_of_all_drawings() {
     let html = page(beside(&["fenced", "watchdog"]));
-    assert_eq!(html.matches("a client acts as holder").count(), 1);
+    assert_eq!(html.matches(">critical section<").count(), 1);
     // Only the fence refuses, and its drawing is not the one that carries the legend.
     assert_eq!(html.matches(">refused</text>").count(), 1);
     assert_eq!(html.matches(">differs from the other drawing (times by over 1%)</text>").count(), 1);

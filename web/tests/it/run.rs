@@ -56,7 +56,7 @@ fn a_broken_run_says_so_and_why() {
     for property in ["mutual-exclusion", "no-overrun", "no-stale-write", "no-lost-update"] {
         assert!(html.contains(&format!("data-property=\"{property}\"")), "{property}");
     }
-    assert!(html.contains("Broken") && html.contains("The resource cannot tell an old grant from a new one"));
+    assert!(html.contains("Broken") && html.contains("The resource has no fencing check"));
     assert!(html.contains("data-total=\"overlap\""));
     assert!(html.contains("locklab replay L1-"));
 }

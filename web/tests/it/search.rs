@@ -49,7 +49,7 @@ fn a_search_that_breaks_a_lock_tells_how_and_opens_the_run() {
         html.contains("Can be broken")
             && html.contains(&format!("href=\"#{}\"", attack.address.as_ref().expect("it is played")))
     );
-    assert!(html.contains("The resource cannot tell an old grant from a new one"), "the cause is told");
+    assert!(html.contains("The resource has no fencing check"), "the cause is told");
     // Whoever opens the attack and comes back finds the answer again.
     let search = state.place().expect("it has an address");
     let there = state.after(Action::Open(attack.address.as_ref().expect("it is played").to_string()));

@@ -102,7 +102,9 @@ impl Reporter {
             Format::Svg => {
                 let run = require_checked(result)?;
                 let scene = view::scene(&run.history, Highlight::of(&run.report, &run.history.header));
-                self.output.write(&svg::svg(&scene, &svg::Options { language, ..svg::Options::default() }))?;
+                let options =
+                    svg::Options { language, headline: Some(run.report.headline()), ..svg::Options::default() };
+                self.output.write(&svg::svg(&scene, &options))?;
             }
             Format::Html => {
                 let run = require_checked(result)?;

@@ -40,7 +40,7 @@ fn it_stands_beside_shipped_locks() {
 fn it_is_searched_and_what_breaks_it_is_found() {
     let said = locklab(&["explore", GC_PAUSE, "--lock", OURS, "--property", "no-foreign-release"]);
     assert_eq!((said.code, said.err.as_str()), (Some(1), ""), "{}", said.out);
-    assert!(said.out.contains("A REMOVES B's lease"), "{}", said.out);
+    assert!(said.out.contains("A deletes B's lease"), "{}", said.out);
 }
 
 #[test]
@@ -115,7 +115,7 @@ fn a_renewal_that_writes_over_the_record_takes_the_lock() {
     fs::write(&path, listing).unwrap();
     let said = locklab(&["run", GC_PAUSE, "--lock", path.to_str().unwrap(), "--set", "fault.1.for=9s"]);
     assert_eq!((said.code, said.err.as_str()), (Some(0), ""), "{}", said.out);
-    for part in ["A TAKES OVER B's lease", "A's lease until 21.001s", "it wrote over B's"] {
+    for part in ["A takes over B's lease", "A's lease expires at 21.001s", "renewal overwrote B's"] {
         assert!(said.out.contains(part), "{part}: {}", said.out);
     }
     assert!(!said.out.contains("B's lease now runs"), "{}", said.out);
@@ -125,7 +125,7 @@ fn a_renewal_that_writes_over_the_record_takes_the_lock() {
 fn a_lease_in_another_unit_is_shown_by_explain() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("unit.lock");
-    for (life, unit) in [("EX {ttl_ms}", ": milliseconds are given"), ("PX {ttl_s}", ": seconds are given")] {
+    for (life, unit) in [("EX {ttl_ms}", ": milliseconds were passed"), ("PX {ttl_s}", ": seconds were passed")] {
         let listing = format!(
             "acquire:\n    SET {{key}} {{token}} NX {life} -> OK: next, nil: retry\nrelease:\n    DEL {{key}}\n"
         );

@@ -95,7 +95,7 @@ fn a_run_without_its_fault_says_so_in_every_form() {
     let text = played(&[]);
     assert!(text.starts_with("HELD without fault 1\n"), "{text}");
     assert!(text.contains("\nunstruck fault 1 never struck: \"A.renewed\" never came\n"), "{text}");
-    assert!(played(&["--lang", "zh"]).contains("故障 1 从未发生"));
+    assert!(played(&["--lang", "zh"]).contains("故障 1 未注入"));
     assert!(played(&["--format", "junit"]).contains("<system-out>HELD without fault 1\n"));
     let json: Value = serde_json::from_str(&played(&["--format", "json"])).unwrap();
     assert_eq!(json["runs"][0]["unstruck"][0]["fault"], 1);

@@ -72,8 +72,8 @@ fn the_verdict_and_the_cause_can_be_read() -> anyhow::Result<()> {
         }
         assert_eq!(broken, ["mutual-exclusion", "no-overrun", "no-stale-write", "no-lost-update"]);
         let overlap = page.text_of(".breaks [data-property=mutual-exclusion]").await?;
-        assert!(overlap.contains("A and B are both inside for 2s"), "a broken promise says what broke it: {overlap}");
-        assert!(page.text_of(".cause").await?.contains("The resource cannot tell an old grant from a new one"));
+        assert!(overlap.contains("A and B overlap for 2s"), "a broken promise says what broke it: {overlap}");
+        assert!(page.text_of(".cause").await?.contains("The resource has no fencing check"));
         Ok(())
     })
 }
@@ -90,7 +90,7 @@ fn buttons_and_keys_step_through_the_run() -> anyhow::Result<()> {
         page.click(".control.next").await?;
         let second = page.text_of(".told").await?;
         assert_ne!(second, first);
-        assert!(page.text_of(".clients").await?.contains("INSIDE"));
+        assert!(page.text_of(".clients").await?.contains("in the critical section"));
         press(page, RIGHT).await?;
         assert_ne!(page.text_of(".told").await?, second);
         press(page, LEFT).await?;
@@ -192,7 +192,7 @@ fn a_switch_of_language_translates_everything_and_keeps_the_place() -> anyhow::R
         page.query(By::Css("html[lang=zh]")).first().await?;
         assert_eq!(page.text_of(".opening h2").await?, "停顿比租约更长");
         assert!(page.text_of(".outcome").await?.contains("被破坏"));
-        assert!(page.text_of(".stage svg").await?.contains("客户端以持有者身份行事"));
+        assert!(page.text_of(".stage svg").await?.contains("租约（服务端视角）"));
         assert!(page.text_of(".clients").await?.contains("在临界区内"));
         assert_eq!(page.text_of(".count").await?, count);
         shows(page, digest("expiry/gc-pause", "token-lua")).await

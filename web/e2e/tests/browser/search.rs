@@ -18,7 +18,7 @@ fn a_search_breaks_a_lock_and_its_attack_opens_as_a_timeline() -> anyhow::Result
         page.click("select.in-question option[value=no-stale-write]").await?;
         page.click("button.start").await?;
         page.query(By::Css(".verdict.is-broken .tags.is-broken [data-property=no-stale-write]")).first().await?;
-        assert!(page.text_of(".cause").await?.contains("The resource cannot tell an old grant from a new one"));
+        assert!(page.text_of(".cause").await?.contains("The resource has no fencing check"));
         page.picture("search-broken").await?;
         page.click("a.open-attack").await?;
         page.query(By::Css(".stage svg")).first().await?;
