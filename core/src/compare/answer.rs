@@ -1,124 +1,114 @@
-//! What a cell came to.
+//! The result of evaluating a cell.
+
+use serde::{Deserialize, Serialize};
 
 use super::Edge;
 use crate::check::Property;
 use crate::i18n::Text;
 use crate::time::Span;
-use crate::tr;
 
-/// What happened to the resource, over all runs of a cell. The worst run decides.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The verdict of a cell, which is that of its worst run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "answer", rename_all = "kebab-case")]
 pub enum Answer {
-    /// In every run that was tried the resource kept its rules, and the others could work.
+    /// In every run, the data was safe and the healthy client made progress.
     Held,
-    /// In some run the resource accepted what it should not have: a stale write, a lost update, an oversale, a second effect.
+    /// A run corrupted the data: a stale write, a lost update, overselling or a duplicate effect.
     Broken,
-    /// The resource kept its rules in every run, but in some run the others could not work: the lock was never free, or nobody got it in time.
+    /// The data was always safe, but in some run the healthy client could not finish its work in time.
     Unavailable,
-    /// The fault does not concern the mechanism.
+    /// The failure mode does not apply to the mechanism.
     NotApplicable {
-        /// Why.
-        why: Text,
+        /// The reason.
+        why: Inapplicable,
     },
+    /// The comparison was stopped before this cell was evaluated.
+    #[default]
+    Unknown,
 }
 
 impl Answer {
-    /// The canonical word: `held`, `broken`, `unavailable`, `not-applicable`.
+    /// Returns the identifier used in JSON and CSV.
     pub fn name(&self) -> &'static str {
         match self {
             Answer::Held => "held",
             Answer::Broken => "broken",
             Answer::Unavailable => "unavailable",
             Answer::NotApplicable { .. } => "not-applicable",
-        }
-    }
-
-    /// The word for a reader.
-    pub fn title(&self) -> Text {
-        match self {
-            Answer::Held => tr!("held", "守住了"),
-            Answer::Broken => tr!("broken", "被破坏"),
-            Answer::Unavailable => tr!("unavailable", "不可用"),
-            Answer::NotApplicable { .. } => tr!("not applicable", "不适用"),
+            Answer::Unknown => "unknown",
         }
     }
 }
 
-/// What the runs of a cell came to.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The reason that a failure mode does not apply to a mechanism.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Inapplicable {
+    /// The mechanism contacts no lock server.
+    NoServer,
+    /// The mechanism is lock-free.
+    NoLock,
+    /// The nodes are independent, so there is no failover.
+    NoReplicas,
+    /// The service is modeled as never losing acknowledged writes.
+    Durable,
+    /// The mechanism stores no keys in Redis.
+    NoRedisKeys,
+    /// The service is a fault-tolerant cluster that is modeled as one server.
+    Cluster,
+    /// There is only one server, so there is no majority to lose.
+    SingleServer,
+    /// The lock has no ownership check.
+    NoOwnershipCheck,
+    /// The baseline run has no event at which to inject the fault.
+    NoInjectionPoint,
+    /// The lock cannot run the workload at all.
+    Incompatible(Text),
+}
+
+/// The verdict and statistics of a cell.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Found {
-    /// The answer.
+    /// The verdict.
+    #[serde(flatten)]
     pub answer: Answer,
-    /// How many runs were tried.
+    /// The total number of runs.
     pub runs: u32,
-    /// In how many the resource accepted what it should not have.
+    /// The number of runs that corrupted data.
     pub broken: u32,
-    /// In how many it did not, but the others could not work.
+    /// The number of runs in which the data was safe but the healthy client was blocked.
     pub unavailable: u32,
-    /// In how many sections overlapped that exclude each other.
+    /// The number of runs that violated mutual exclusion.
     pub overlapped: u32,
-    /// In how many the client that was not struck did its work.
+    /// The number of runs in which the healthy client's work was completed.
     pub served: u32,
-    /// The longest that this client waited for the lock; until the end of the run where it never got it.
+    /// The healthy client's longest wait for the lock. An unsuccessful wait lasts until the end of the run.
+    #[serde(rename = "longest_wait_micros")]
     pub longest_wait: Span,
-    /// What was tried, in a few words: at how many moments, of which lengths.
+    /// A description of the injection points and fault durations that were tried.
     pub tried: Text,
-    /// How long the fault may last before anything breaks; `None`: nothing broke, it has no length, or none is short enough.
+    /// The fault duration at which corruption begins, if the fault has a duration and short ones are safe.
     pub edge: Option<Edge>,
-    /// The first of the worst runs; where nothing broke, the first in which sections overlapped.
+    /// The first of the worst runs. If all runs were safe, the first that violated mutual exclusion, if any.
     pub witness: Option<Witness>,
 }
 
-/// A run of a cell, for whoever wants to see it: a built-in scenario, a lock and changes to the scenario.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The inputs that reproduce one run of a cell.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Witness {
-    /// The scenario's name.
-    pub scenario: &'static str,
+    /// The name of a built-in scenario.
+    pub scenario: String,
     /// The lock's name.
     pub lock: String,
-    /// What is changed in the scenario: key and value, as `--set` takes them. The faults are among them.
+    /// The overrides as `--set` keys and values, including the injected faults.
     pub changes: Vec<(String, String)>,
-    /// What the run breaks.
+    /// The properties that the run violates.
     pub breaks: Vec<Property>,
 }
 
 impl Found {
-    /// The answer of a cell that nothing was played for.
-    pub(super) fn not_applicable(why: Text) -> Found {
-        Found {
-            answer: Answer::NotApplicable { why },
-            runs: 0,
-            broken: 0,
-            unavailable: 0,
-            overlapped: 0,
-            served: 0,
-            longest_wait: Span::ZERO,
-            tried: Text::default(),
-            edge: None,
-            witness: None,
-        }
-    }
-
-    /// The answer with its number of runs: `held in 60 runs`, `broken in 3 of 60 runs`.
-    pub fn sentence(&self) -> Text {
-        match &self.answer {
-            Answer::Held if self.runs == 1 => tr!("held in its one run", "唯一的一次运行守住了"),
-            Answer::Held => tr!("held in {runs} runs", "{runs} 次运行都守住了", runs = self.runs),
-            Answer::Broken => tr!(
-                "broken in {broken} of {runs} runs",
-                "{runs} 次运行中有 {broken} 次被破坏",
-                broken = self.broken,
-                runs = self.runs
-            ),
-            Answer::Unavailable => tr!(
-                "unavailable in {unavailable} of {runs} runs, the resource unharmed",
-                "{runs} 次运行中有 {unavailable} 次不可用，资源未受损",
-                unavailable = self.unavailable,
-                runs = self.runs
-            ),
-            Answer::NotApplicable { why } => {
-                tr!("not applicable: {why}", "不适用：{why}", why)
-            }
-        }
+    pub(super) fn not_applicable(why: Inapplicable) -> Found {
+        Found { answer: Answer::NotApplicable { why }, ..Found::default() }
     }
 }
+//@ Answer CellVerdict, answer verdict, Found CellResult, why reason, served completed, tried coverage, edge threshold, changes overrides, breaks violated

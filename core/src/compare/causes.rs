@@ -1,4 +1,4 @@
-//! The cause that a witness tells is the fault that struck: looked at in the whole comparison.
+//! Checks across the whole matrix that each counterexample's explanation names the injected fault.
 
 use super::cell::Stage;
 use super::judgement::Severity;
@@ -10,7 +10,7 @@ use crate::locks;
 use crate::scenario::{Scenario, library, set};
 use crate::sim;
 
-/// How a story names what struck: one of these.
+/// Returns the phrases, one of which must occur in the explanation.
 fn names(threat: Threat) -> &'static [&'static str] {
     match threat {
         Threat::CrashHolding | Threat::CrashBetween => &["A crashed"],
@@ -30,10 +30,10 @@ fn names(threat: Threat) -> &'static [&'static str] {
     }
 }
 
-/// Of each cell so many runs are tried: nearly all that break show it by then.
+/// The number of runs to try per cell. Nearly every unsafe cell fails within this many.
 const TRIED: usize = 8;
 
-/// The run that a broken cell shows: the first that harms the resource.
+/// Returns the first run of a cell that corrupts data.
 fn witness(mechanism: &Mechanism, threat: Threat) -> Option<Witness> {
     let (scene, variants) = scene::variants(mechanism, threat);
     variants.into_iter().take(TRIED).find_map(|settings| {
@@ -47,14 +47,14 @@ fn witness(mechanism: &Mechanism, threat: Threat) -> Option<Witness> {
     })
 }
 
-/// The run of a witness, with only those of its changes that are wanted.
+/// Replays a witness with only the overrides whose keys satisfy `keep`.
 fn played(witness: &Witness, wanted: impl Fn(&str) -> bool) -> crate::history::History {
-    let text = library::find(witness.scenario).expect("a built-in scenario").text.to_owned();
+    let text = library::find(&witness.scenario).expect("a built-in scenario").text.to_owned();
     let changes = witness.changes.iter().filter(|(key, _)| wanted(key));
-    let text = changes.fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("a change"));
-    let scenario = Scenario::parse(witness.scenario, &text).expect("a scenario");
+    let text = changes.fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("valid override"));
+    let scenario = Scenario::parse(&witness.scenario, &text).expect("a scenario");
     let lock = locks::find(&witness.lock).expect("a lock");
-    sim::run(&scenario, lock, Choices::scripted()).expect("it applies").history
+    sim::run(&scenario, lock, Choices::scripted()).expect("the lock is applicable").history
 }
 
 #[test]
@@ -67,7 +67,7 @@ fn every_witness_tells_what_struck_and_no_other_cause() {
             let history = played(&witness, |_| true);
             let report = check(&history);
             let explanation = crate::explain::explain(&history, &report);
-            // What breaks without the fault has another cause.
+            // Skip violations that also occur without the fault.
             let calm: Vec<Property> =
                 check(&played(&witness, |key| key != "fault" && key != "A.steps")).broken().collect();
             if witness.breaks.iter().any(|property| calm.contains(property)) {
@@ -86,3 +86,5 @@ fn every_witness_tells_what_struck_and_no_other_cause() {
     assert!(wrong.is_empty(), "{wrong}");
     assert!(told > 150, "{told}");
 }
+//@ names expected_phrases, TRIED MAX_RUNS, played replay, wanted keep, changes overrides, every_witness_tells_what_struck_and_no_other_cause explanations_name_the_injected_fault, wrong failures, told checked, calm baseline_violations, story sentences, said sentence, says mentions, words phrase
+//@ threat failure_mode, stage baseline, scene workload, settings overrides

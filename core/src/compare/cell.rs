@@ -1,4 +1,4 @@
-//! One cell: a mechanism against a threat, played at every moment.
+//! Evaluates one mechanism under one failure mode.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use super::judgement::{Judgement, STRUCK, Severity};
 use super::moments::{Place, moments};
 use super::placement::{Placements, placements};
 use super::scene::{self, Settings};
-use super::{Answer, Found, Mechanism, Scene, Threat, Witness};
+use super::{Answer, Found, Inapplicable, Mechanism, Scene, Threat, Witness, messages};
 use crate::choices::Choices;
 use crate::history::{ClientEvent, History, What};
 use crate::i18n::Text;
@@ -14,21 +14,20 @@ use crate::locks::{Kind, Needs};
 use crate::scenario::{Fault, written_faults};
 use crate::sim::{self, Model, NotApplicable, Plan, Recorder, World};
 use crate::time::Span;
-use crate::tr;
 
-/// A run that has not ended by then would not end.
+/// The step limit, which stops runs that do not terminate.
 const BOUND: u64 = 50_000;
 
-/// One cell of the comparison, not yet played.
+/// A cell of the comparison matrix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
-    /// Its row.
+    /// The mechanism under test.
     pub mechanism: Mechanism,
-    /// Its column.
+    /// The failure mode to inject.
     pub threat: Threat,
 }
 
-/// A scene made ready for a lock, with what happens when nothing goes wrong.
+/// A workload prepared for one lock, with its fault-free history.
 #[derive(Clone, Debug)]
 pub(super) struct Stage {
     pub scene: Scene,
@@ -38,7 +37,7 @@ pub(super) struct Stage {
 }
 
 impl Cell {
-    /// Plays everything that there is to try, and says what came of it; where something broke, with its edge.
+    /// Runs the workload once for each injection. If any run corrupts data, also finds the threshold.
     pub fn play(&self) -> Found {
         let mut found = self.trial();
         if found.answer == Answer::Broken {
@@ -47,14 +46,14 @@ impl Cell {
         found
     }
 
-    /// The same without the edge.
+    /// Like [`Cell::play`], but skips the threshold search.
     pub(super) fn trial(&self) -> Found {
         let (scene, variants) = scene::variants(&self.mechanism, self.threat);
         let mut tally = Tally::default();
         for settings in variants {
             let stage = match Stage::new(scene, settings, self.mechanism.lock) {
                 Ok(stage) => stage,
-                Err(NotApplicable { why }) => return Found::not_applicable(why),
+                Err(NotApplicable { why }) => return Found::not_applicable(Inapplicable::Incompatible(why)),
             };
             let Placements { all, tried } = match placements(self.threat, &stage) {
                 Ok(placements) => placements,
@@ -63,7 +62,7 @@ impl Cell {
             tally.tried = tried;
             for faults in all {
                 let judgement = stage.play(&faults, self.threat);
-                // Where no fault found anything to strike, the mechanism has withstood none.
+                // A run in which no fault took effect is no evidence of fault tolerance.
                 if !faults.is_empty() && judgement.unstruck == faults.len() {
                     continue;
                 }
@@ -75,11 +74,11 @@ impl Cell {
 }
 
 impl Stage {
-    /// A scene with these changes, made ready for a lock. Where nobody gets a lock although nothing goes wrong, it needs something else: one that waits for
-    /// replicas is given some, and a service that refuses so short a lease is asked for a longer one.
+    /// Prepares a workload for `lock`. If no client acquires the lock in the fault-free run, retries with replicas (for
+    /// locks that use WAIT) and then with a longer lease (for services with a minimum TTL).
     ///
     /// # Errors
-    /// The scene cannot be told with this lock, or nobody gets it even so.
+    /// Fails if the lock is incompatible with the workload or is never acquired.
     pub fn new(scene: Scene, settings: Settings, lock: &Kind) -> Result<Stage, NotApplicable> {
         let replicated = if lock.needs == Needs::Redis { scene::replicated() } else { Settings::new() };
         for needed in [Settings::new(), replicated, scene::longer()] {
@@ -88,9 +87,7 @@ impl Stage {
                 return Ok(stage);
             }
         }
-        Err(NotApplicable {
-            why: tr!("nobody gets this lock in the scene", "在这个场景里没有人能拿到这把锁")
-        })
+        Err(NotApplicable { why: messages::never_acquired() })
     }
 
     fn plain(scene: Scene, settings: Settings, lock: &Kind) -> Result<Stage, NotApplicable> {
@@ -102,7 +99,6 @@ impl Stage {
         Ok(Stage { scene, settings, plan, calm: run.history })
     }
 
-    /// The moments of the struck client's run when nothing goes wrong.
     pub fn moments(&self) -> Vec<Place> {
         moments(&self.calm, STRUCK)
     }
@@ -112,22 +108,20 @@ impl Stage {
         self.calm.events.iter().any(|event| entered(&event.what))
     }
 
-    /// How long a lease lasts.
     pub fn ttl(&self) -> Span {
         self.plan.params.first().map_or(Span::from_secs(3), |params| params.ttl)
     }
 
-    /// How long a holder that has fallen silent keeps others out: until its lease ends, and with Consul a while longer.
+    /// Returns how long an unresponsive holder blocks other clients: the TTL plus any lock delay (Consul).
     pub fn shield(&self) -> Span {
         self.ttl() + self.plan.kind.lock_delay()
     }
 
-    /// As long as anything is tried: the longest fault outlives a lease and the next holder's work.
+    /// Returns the longest fault duration to try, which outlasts both the lease and the next holder's work.
     pub fn longest(&self) -> Span {
         self.shield() + Span(self.shield().0 / 3 * 2)
     }
 
-    /// Plays the scene with these faults.
     pub fn play(&self, faults: &[Fault], threat: Threat) -> Judgement {
         let plan = Arc::new(Plan { faults: faults.to_vec(), ..self.plan.clone() });
         let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::scripted());
@@ -140,11 +134,16 @@ impl Stage {
         if !faults.is_empty() {
             changes.push(("fault".into(), written_faults(faults, &self.plan.header)));
         }
-        Witness { scenario: self.scene.name(), lock: mechanism.lock.name.to_string(), changes, breaks: Vec::new() }
+        Witness {
+            scenario: self.scene.name().to_owned(),
+            lock: mechanism.lock.name.to_string(),
+            changes,
+            breaks: Vec::new(),
+        }
     }
 }
 
-/// The runs so far.
+/// Accumulates the runs of a cell.
 #[derive(Debug, Default)]
 struct Tally {
     runs: u32,
@@ -157,7 +156,7 @@ struct Tally {
     worst: Option<(Badness, Witness)>,
 }
 
-/// How much a run has to tell: its severity, then whether sections overlapped.
+/// Ranks candidate witnesses by severity, then by whether critical sections overlapped.
 type Badness = (Severity, bool);
 
 impl Tally {
@@ -170,7 +169,7 @@ impl Tally {
         self.longest_wait = self.longest_wait.max(run.longest_wait);
         let badness = (run.severity, run.overlapped);
         let worst = self.worst.as_ref().map_or((Severity::Held, false), |(worst, _)| *worst);
-        // How far a run overlaps does not matter once the resource is harmed.
+        // Keep the first run that corrupts data, with or without overlap.
         let is_worse = if worst.0 == Severity::Broken { false } else { badness > worst };
         if is_worse {
             self.worst = Some((badness, Witness { breaks: run.breaks, ..witness() }));
@@ -197,3 +196,5 @@ impl Tally {
         }
     }
 }
+//@ BOUND MAX_STEPS, Stage Baseline, calm history, Cell.play evaluate, Stage.play run, trial run_injections, judgement outcome, needed extra, plain prepare, Stage.moments injection_points, shield blocking_time, longest max_fault_duration, changes overrides, Badness Rank, badness rank, Tally.found finish, served completed, tried coverage, answer verdict
+//@ threat failure_mode, stage baseline, scene workload, found result, settings overrides, why reason, what kind

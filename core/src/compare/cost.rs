@@ -1,4 +1,6 @@
-//! What a mechanism costs when nothing goes wrong.
+//! Measures the overhead of a mechanism in fault-free runs.
+
+use serde::{Deserialize, Serialize};
 
 use super::Mechanism;
 use super::cell::Stage;
@@ -10,26 +12,27 @@ use crate::sim::NotApplicable;
 use crate::time::{Span, Time};
 use crate::wire::ClientId;
 
-/// The time of a request and its reply in the scenes of the comparison: latency 1 ms each way.
+/// The round-trip time in the comparison's workloads.
 pub const ROUND_TRIP: Span = Span::from_millis(2);
 
-/// What a mechanism costs when nothing goes wrong, with a latency of 1 ms.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The overhead of a mechanism, with a one-way latency of 1 ms and no faults.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cost {
-    /// Messages for the lock, requests and replies, for each time it was acquired, renewed and released without a rival.
+    /// The requests and replies per uncontended acquisition, including its renewals and release.
     pub messages: Amount,
-    /// How long it takes to get a free lock; a multiple of [`ROUND_TRIP`] where nobody waits for anything else.
+    /// The time to acquire a free lock.
+    #[serde(rename = "acquire_micros")]
     pub acquire: Span,
-    /// The longest that a waiting client waits once the holder has begun to release, over several instants at which it began to wait; `None`: nobody
-    /// has to wait.
+    /// The longest observed time from the start of a release to the next acquisition, or `None` if no client waits.
+    #[serde(rename = "handover_micros")]
     pub hand_over: Option<Span>,
 }
 
 impl Cost {
-    /// Plays a mechanism without a fault and measures.
+    /// Measures a mechanism with and without contention.
     ///
     /// # Errors
-    /// The scene cannot be told with this lock.
+    /// Fails if the lock cannot run the workload.
     pub fn of(mechanism: &Mechanism) -> Result<Cost, NotApplicable> {
         let (scene, alone, contended) = scene::for_cost(mechanism);
         let alone = Stage::new(scene, alone, mechanism.lock)?;
@@ -47,7 +50,7 @@ impl Cost {
         })
     }
 
-    /// How many round trips it takes to get a free lock, in hundredths.
+    /// Returns the number of round trips to acquire a free lock, in hundredths.
     pub fn round_trips(&self) -> u64 {
         self.acquire.0 * 100 / ROUND_TRIP.0
     }
@@ -67,3 +70,5 @@ fn first(history: &History, of: ClientId, wanted: fn(&ClientEvent) -> bool) -> O
     let is = |what: &What| matches!(what, What::Client { client, event } if *client == of && wanted(event));
     history.events.iter().find(|event| is(&event.what)).map(|event| event.at)
 }
+//@ Cost Overhead, Cost.of measure, first.of target, hand_over handover, alone uncontended, asked started, followed entered, first first_event, wanted predicate, is is_match
+//@ stage baseline, scene workload, settings overrides, what kind

@@ -1,56 +1,35 @@
-//! Where the edge of a broken cell lies: how long its fault may last before anything breaks.
+//! Finds the shortest fault duration that corrupts data.
 //!
-//! The cell is played again with other lengths, at the same moments: every half second from the shortest on, until one breaks; then half-way between that and
-//! the one before, down to [`UNIT`]. A length counts as broken if it breaks the resource at any moment.
+//! The search scans upward in steps of 500 ms until a duration corrupts data at any injection point, then bisects the
+//! last step down to [`UNIT`].
+
+use serde::{Deserialize, Serialize};
 
 use super::cell::Stage;
 use super::judgement::Severity;
 use super::placement::lasting;
 use super::{Cell, Threat, scene};
-use crate::i18n::Text;
 use crate::scenario::Fault;
 use crate::time::Span;
-use crate::tr;
 
-/// How fine an edge is told.
+/// The resolution of a threshold.
 pub const UNIT: Span = Span::from_millis(50);
-/// How many units the first lengths lie apart.
+/// The step of the initial scan, as a multiple of the resolution.
 const STRIDE: u64 = 10;
 
-/// The edge between lengths that held and lengths that broke, [`UNIT`] apart.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// The boundary between safe and unsafe fault durations, to within 50 ms.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Edge {
-    /// Up to this length nothing broke.
+    /// The longest safe duration below the boundary.
+    #[serde(rename = "held_micros")]
     pub held: Span,
-    /// The shortest length that broke.
+    /// The shortest duration that corrupted data.
+    #[serde(rename = "broken_micros")]
     pub broken: Span,
 }
 
-impl Edge {
-    /// The bound in a sentence; the threat says what has the length.
-    pub fn sentence(&self, threat: Threat) -> Text {
-        let held = self.held;
-        let bound = match threat {
-            Threat::LongWork => tr!("if the work takes {held} at most", "工作不超过 {held}", held),
-            Threat::LateRequest | Threat::LateRelease => {
-                tr!("if it comes {held} late at most", "迟到不超过 {held}", held)
-            }
-            Threat::ClockOne | Threat::ClockMajority | Threat::ClockClient => {
-                tr!("if the step is {held} at most", "跳变不超过 {held}", held)
-            }
-            _ => tr!("if it lasts {held} at most", "持续不超过 {held}", held),
-        };
-        tr!(
-            "safe only {bound}: tried at the same moments, nothing broke up to there, and {broken} broke it",
-            "只有{bound}才守得住：在同样的时刻逐一尝试，到此为止都没有破坏，{broken}就破坏了",
-            bound,
-            broken = self.broken
-        )
-    }
-}
-
 impl Cell {
-    /// The first edge of a threat that has a length (a pause, a delay, a clock's step, the work). `None`: it has none, or nothing holds however short it is.
+    /// Returns the lowest threshold, or `None` if the failure mode has no duration or no duration is safe.
     pub(super) fn edge(&self) -> Option<Edge> {
         let (scene, variants) = scene::variants(&self.mechanism, self.threat);
         let stage = match self.threat {
@@ -68,7 +47,8 @@ impl Cell {
         first_edge(stage.longest().0 / UNIT.0, |units| self.breaks(&stage, Span(units * UNIT.0), &mut suspect))
     }
 
-    /// Whether this length breaks the resource at any of the moments. The moment that broke it last time is tried first.
+    /// Returns whether a fault of this duration corrupts data at any injection point. The point `last_hit` is tried
+    /// first, because it is the most likely to do so again.
     fn breaks(&self, stage: &Stage, length: Span, suspect: &mut usize) -> bool {
         let is_broken = |stage: &Stage, faults: &[Fault]| stage.play(faults, self.threat).severity == Severity::Broken;
         if self.threat == Threat::LongWork {
@@ -85,7 +65,7 @@ impl Cell {
     }
 }
 
-/// The first edge from one unit up to so many.
+/// Finds the first transition from safe to unsafe in `1..=longest`, in multiples of the resolution.
 fn first_edge(longest: u64, mut breaks: impl FnMut(u64) -> bool) -> Option<Edge> {
     let lengths = (1..longest).step_by(STRIDE as usize).chain([longest]);
     let mut held = None;
@@ -111,18 +91,18 @@ mod tests {
     use crate::compare::mechanisms_named;
 
     fn edge(mechanism: &str, threat: Threat) -> Option<Edge> {
-        let mechanism = mechanisms_named(mechanism).expect("it is one").remove(0);
+        let mechanism = mechanisms_named(mechanism).expect("known mechanism").remove(0);
         Cell { mechanism, threat }.edge()
     }
 
     #[test]
     fn the_first_edge_is_found_to_the_unit_wherever_it_lies() {
         for shortest in 2..=100 {
-            let found = first_edge(100, |length| length >= shortest).expect("both sides are there");
+            let found = first_edge(100, |length| length >= shortest).expect("the range contains a threshold");
             assert_eq!((found.held.0 / UNIT.0, found.broken.0 / UNIT.0), (shortest - 1, shortest));
         }
-        assert_eq!(first_edge(100, |_| true), None, "nothing holds");
-        assert_eq!(first_edge(100, |_| false), None, "nothing breaks");
+        assert_eq!(first_edge(100, |_| true), None, "always unsafe");
+        assert_eq!(first_edge(100, |_| false), None, "always safe");
     }
 
     #[test]
@@ -143,3 +123,5 @@ mod tests {
         assert_eq!(edge("token-lua+nothing", Threat::Failover), None);
     }
 }
+//@ UNIT RESOLUTION, Edge Threshold, edge threshold, first_edge first_threshold, breaks corrupts, is_broken is_corrupted, suspect last_hit, the_first_edge_is_found_to_the_unit_wherever_it_lies bisection_finds_the_exact_threshold, work_breaks_a_lease_as_soon_as_it_is_longer work_threshold_is_near_the_ttl, what_has_no_length_has_no_edge failover_has_no_threshold
+//@ threat failure_mode, stage baseline, scene workload, found result, settings overrides, length duration, lengths durations

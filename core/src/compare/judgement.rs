@@ -1,4 +1,4 @@
-//! What one run did to the resource.
+//! Classifies a single run by its effect on the data and on the healthy client.
 
 use super::{Scene, Threat};
 use crate::check::{Judge, Property, Violation};
@@ -6,57 +6,52 @@ use crate::history::{ClientEvent, Effect, Event, Guard, Header, LockEvent, Opera
 use crate::time::{Span, Time};
 use crate::wire::ClientId;
 
-/// The client that is struck.
+/// Client A, the target of client faults.
 pub(super) const STRUCK: ClientId = ClientId(0);
-/// The client that only wants to work.
+/// Client B, which should be able to finish regardless.
 pub(super) const BYSTANDER: ClientId = ClientId(1);
 
-/// What a run must keep for others to be able to work.
 const OF_SERVICE: [Property; 3] = [Property::NoDeadlock, Property::Progress, Property::Available];
 
-/// Looks at what happened, event by event.
+/// Derives a [`Judgement`] from a run's events.
 #[derive(Clone, Debug)]
 struct Onlooker {
     scene: Scene,
     rules: &'static [Property],
     judge: Judge,
-    /// Whether the resource accepted a change of the struck client; of the bystander.
+    /// Whether the resource accepted an update from client A and from client B.
     changed: [bool; 2],
     waiting_since: Option<Time>,
     longest_wait: Span,
     unstruck: usize,
 }
 
-/// What one run came to.
+/// The classification of one run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Judgement {
-    /// How bad it was.
     pub severity: Severity,
-    /// Whether sections overlapped.
+    /// Whether mutual exclusion was violated.
     pub overlapped: bool,
-    /// Whether the work of the client that was not struck was done.
+    /// Whether the healthy client's work was completed.
     pub served: bool,
-    /// The longest that this client waited.
+    /// The healthy client's longest wait for the lock.
     pub longest_wait: Span,
-    /// What it broke.
     pub breaks: Vec<Property>,
-    /// How many of its faults did nothing.
     pub unstruck: usize,
 }
 
-/// How bad a run was for the resource.
+/// The severity of a run, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Severity {
-    /// All is well.
+    /// The data is safe and the healthy client finished.
     Held,
-    /// Somebody could not work.
+    /// The data is safe, but the healthy client was blocked.
     Unavailable,
-    /// The resource accepted what it should not have.
+    /// The data was corrupted.
     Broken,
 }
 
 impl Judgement {
-    /// What a run came to of which these are the events.
     pub fn of(events: &[Event], header: &Header, scene: Scene, threat: Threat) -> Judgement {
         let mut onlooker = Onlooker::new(header, scene);
         events.iter().for_each(|event| onlooker.take(event));
@@ -65,7 +60,6 @@ impl Judgement {
 }
 
 impl Onlooker {
-    /// Before the first event.
     fn new(header: &Header, scene: Scene) -> Onlooker {
         let rules = of_resource(scene, header.resource.guard);
         let properties = rules.iter().chain(&OF_SERVICE).copied().chain([Property::MutualExclusion]);
@@ -80,13 +74,12 @@ impl Onlooker {
         }
     }
 
-    /// After the last event.
     fn judgement(&self, threat: Threat) -> Judgement {
         let broken: Vec<Property> = self.judge.broken().filter(|property| self.counts(*property)).collect();
         let any = |of: &[Property]| broken.iter().any(|property| of.contains(property));
         let served = match self.scene {
             Scene::Update | Scene::Queue => self.changed[1],
-            // Whoever did it, it is done.
+            // These tasks need to be done only once, by either client.
             Scene::Once | Scene::Stock => self.changed[0] || self.changed[1],
         };
         let served = served || (threat == Threat::Duplicate && self.changed[0]);
@@ -105,13 +98,13 @@ impl Onlooker {
         }
     }
 
-    /// Whether a broken property tells something of the mechanism.
+    /// Returns whether a violation of `property` counts against the mechanism.
     fn counts(&self, property: Property) -> bool {
         let by = |is: fn(&Violation) -> bool| self.judge.violations(property).iter().any(is);
         match property {
-            // A job that never took effect is one that nobody was free to do; only a second effect harms the resource.
+            // A job that never ran is an availability problem. Only a duplicate effect corrupts data.
             Property::ExactlyOnce => by(|violation| !violation.clients.is_empty()),
-            // That the struck client cannot work is no surprise.
+            // The faulty client is not expected to make progress.
             Property::Progress | Property::Available => by(|violation| violation.clients.contains(&BYSTANDER)),
             _ => true,
         }
@@ -148,13 +141,15 @@ impl Onlooker {
     }
 }
 
-/// The rules of the resource of a scene.
+/// Returns the properties that define data safety for a workload.
 fn of_resource(scene: Scene, guard: Guard) -> &'static [Property] {
     match (scene, guard) {
-        // Whoever is late but has read the newest version harms nobody: who comes after him is refused and reads again.
+        // A stale write based on the latest version is harmless: the next writer is rejected and retries.
         (Scene::Update | Scene::Queue, Guard::Version) => &[Property::NoLostUpdate],
         (Scene::Update | Scene::Queue, _) => &[Property::NoStaleWrite, Property::NoLostUpdate],
         (Scene::Once, _) => &[Property::ExactlyOnce],
         (Scene::Stock, _) => &[Property::NoOversell],
     }
 }
+//@ STRUCK FAULTY_CLIENT, BYSTANDER HEALTHY_CLIENT, OF_SERVICE LIVENESS_PROPERTIES, Onlooker Classifier, onlooker classifier, rules data_properties, judge checker, unstruck ineffective_faults, Judgement RunOutcome, served completed, breaks violated, broken violated, Severity.Held Safe, Severity.Broken Corrupted, Judgement.of from_events, of properties, judgement finish, counts is_relevant, by any_violation, is predicate, take observe, told client_event, Onlooker.effect on_effect, waited end_wait, of_resource safety_properties, changes is_update
+//@ threat failure_mode, scene workload

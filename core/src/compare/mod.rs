@@ -1,20 +1,19 @@
-//! The comparison: what does each mechanism keep, and against what?
+//! Compares locking mechanisms under a fixed set of failure modes.
 //!
-//! A [`Cell`] is one mechanism against one fault. [`Cell::play`] plays a small scenario with the fault at *every* moment of the struck client's
-//! fault-free run, and judges what happened to the *resource*: [`Answer`]. What it says is never more than what was tried; a broken cell brings a
-//! [`Witness`], the run that broke it, which anybody can play again.
-//!
-//! # How it goes
+//! A [`Cell`] pairs one mechanism with one failure mode. [`Cell::play`] runs a small workload without faults, then
+//! reruns it with the fault injected at each event of client A. The [`Answer`] says whether any run corrupted data or
+//! blocked the other client, and a [`Witness`] reproduces the worst run.
 //!
 //! ```text
-//! scene (a built-in scenario, `compare/update`) + settings  ->  the fault-free run  ->  its moments  ->  a run for each fault at each moment
+//! workload -> fault-free baseline -> injection points -> one run per point and duration -> verdict
 //! ```
 //!
-//! Cells know nothing of each other and a cell is a pure function, so threads and a progress bar belong to the caller.
+//! Cells are independent and deterministic. [`crate::api::CompareJob`] evaluates a matrix of them.
 //!
 //! # Limits
 //!
-//! One fault strikes in a run (some on several servers at once), and it strikes at moments that a scenario can name. `locklab explore` searches further.
+//! A verdict covers one workload with fixed timing and one fault per run (which may affect several servers). A cell
+//! that holds here can fail with longer work or simultaneous acquisitions. `locklab explore` searches further.
 
 pub mod advice;
 mod answer;
@@ -25,15 +24,17 @@ mod cost;
 mod edge;
 mod judgement;
 mod mechanism;
+mod messages;
 mod moments;
 mod placement;
 mod scene;
 mod threat;
 
-pub use answer::{Answer, Found, Witness};
+pub use answer::{Answer, Found, Inapplicable, Witness};
 pub use cell::Cell;
 pub use cost::{Cost, ROUND_TRIP};
-pub use edge::{Edge, UNIT as EDGE_UNIT};
+pub use edge::Edge;
 pub use mechanism::{Means, Mechanism, UnknownMechanism, mechanisms, mechanisms_named, rows};
+pub use messages::workload_note;
 pub use scene::{LONGER_LEASE, Scene, WORK};
 pub use threat::Threat;

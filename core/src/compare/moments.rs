@@ -1,4 +1,4 @@
-//! The moments of a run at which a fault can strike a client: every event of it that a scenario can name.
+//! Finds the injection points of a run: the events of a client that a fault trigger can refer to.
 
 use crate::history::{ClientEvent, Event, History, LockEvent, Operation, What};
 use crate::scenario::{Moment, Trigger};
@@ -6,47 +6,44 @@ use crate::sim;
 use crate::time::Span;
 use crate::wire::ClientId;
 
-/// A moment of a client's run.
+/// An event at which a fault can be injected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Place {
-    /// As a fault names it.
     pub at: Moment,
-    /// Where the client stands.
-    pub stage: Stage,
-    /// What has just happened.
+    pub stage: ClientPhase,
     pub just: Just,
 }
 
-/// Where a client stands.
+/// The client's progress at an injection point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stage {
-    /// It is not inside yet.
+pub(super) enum ClientPhase {
+    /// Before the critical section.
     Acquiring,
-    /// It is inside.
+    /// In the critical section.
     Inside,
-    /// It is inside, and has asked whether it still holds the lock.
+    /// In the critical section, between an ownership check and the write.
     Checked,
-    /// It has begun to release.
+    /// After the start of the release.
     Releasing,
 }
 
-/// What has just happened, as far as a fault of a message asks.
+/// The message activity at an injection point, which determines the message faults that apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Just {
-    /// The client has put a request on the wire.
+    /// The client sent a request to a server.
     Sent,
-    /// It has sent a change to the resource.
+    /// The client sent an update to the resource.
     SentToResource,
-    /// A server has run its command; the reply is not yet on the wire.
+    /// A server executed the client's command and has not yet replied.
     Executed,
-    /// Something else.
+    /// Any other event.
     Other,
 }
 
-/// The moments of one client's run, in order. The same moment is never there twice.
+/// Returns the distinct injection points of a client, in order.
 pub(super) fn moments(history: &History, of: ClientId) -> Vec<Place> {
     let mut places: Vec<Place> = Vec::new();
-    let mut stage = Stage::Acquiring;
+    let mut stage = ClientPhase::Acquiring;
     for (position, event) in history.events.iter().enumerate() {
         let Some(just) = concerns(event, of) else { continue };
         stage = next(stage, &event.what);
@@ -59,7 +56,7 @@ pub(super) fn moments(history: &History, of: ClientId) -> Vec<Place> {
     places
 }
 
-/// What an event means for the messages of a client; `None`: it is not the client's.
+/// Classifies an event, or returns `None` if it does not involve the client.
 fn concerns(event: &Event, of: ClientId) -> Option<Just> {
     match &event.what {
         What::Sent { client, .. } if *client == of => Some(Just::Sent),
@@ -73,14 +70,14 @@ fn concerns(event: &Event, of: ClientId) -> Option<Just> {
     }
 }
 
-fn next(stage: Stage, what: &What) -> Stage {
+fn next(stage: ClientPhase, what: &What) -> ClientPhase {
     let What::Client { event, .. } = what else { return stage };
     match event {
-        ClientEvent::Entered { .. } => Stage::Inside,
-        ClientEvent::Lock { event: LockEvent::Looked { .. }, .. } => Stage::Checked,
-        // The write is on its way: a pause comes too late to keep it back.
-        ClientEvent::Asked { operation, .. } if *operation != Operation::Read => Stage::Inside,
-        ClientEvent::Left { .. } => Stage::Releasing,
+        ClientEvent::Entered { .. } => ClientPhase::Inside,
+        ClientEvent::Lock { event: LockEvent::Looked { .. }, .. } => ClientPhase::Checked,
+        // Once the write is sent, a pause no longer separates it from the check.
+        ClientEvent::Asked { operation, .. } if *operation != Operation::Read => ClientPhase::Inside,
+        ClientEvent::Left { .. } => ClientPhase::Releasing,
         _ => stage,
     }
 }
@@ -92,3 +89,5 @@ fn is_of(trigger: &Trigger, of: ClientId) -> bool {
         Trigger::Start => false,
     }
 }
+//@ Place InjectionPoint, place point, places points, stage phase, Inside Holding, Just Activity, just activity, moments injection_points, of target, concerns classify, next next_phase, is_of involves
+//@ what kind

@@ -1,53 +1,51 @@
-//! Where the faults of a threat strike, and how long they last.
+//! Expands a failure mode into the concrete faults of each run.
 
 use std::collections::BTreeSet;
 use std::slice;
 use std::sync::Arc;
 
-use super::Threat;
 use super::cell::Stage;
 use super::judgement::STRUCK;
-use super::moments::{Just, Place, Stage as Standing};
+use super::moments::{ClientPhase, Just, Place};
+use super::{Inapplicable, Threat, messages};
 use crate::history::{Machine, Trouble, What};
 use crate::i18n::Text;
 use crate::locks::Needs;
 use crate::scenario::{Fault, FaultKind, Leg};
 use crate::time::Span;
-use crate::tr;
 use crate::wire::{Command, NodeId};
 
-/// The runs of a threat: in each all of some faults strike.
+/// The runs that test one failure mode.
 #[derive(Clone, Debug)]
 pub(super) struct Placements {
     /// The faults of each run.
     pub all: Vec<Vec<Fault>>,
-    /// What is tried, in a few words.
+    /// A description of these runs for the report.
     pub tried: Text,
 }
 
-/// How long a server is away that comes back: longer than the scenes' bound on waiting.
-const OUTAGE: Span = Span::from_secs(7);
-/// How long a server takes to restart.
+/// The duration of a temporary outage. It exceeds the workloads' liveness bound.
+pub(super) const OUTAGE: Span = Span::from_secs(7);
+/// The downtime of a restart.
 const RESTART: Span = Span::from_millis(100);
-/// How long a replica takes to follow a dead master.
+/// The time from a master's crash to the promotion of a replica.
 const PROMOTION: Span = Span::from_millis(100);
 
-/// What is tried at each of some moments: several runs, each with its faults.
+/// The fault sets to try at each injection point, one per run.
 type Kinds = Vec<Vec<FaultKind>>;
 
-/// The faults of a threat for a scene; or why the threat does not concern the mechanism.
-pub(super) fn placements(threat: Threat, stage: &Stage) -> Result<Placements, Text> {
+/// Returns the runs for a failure mode, with the default fault durations.
+pub(super) fn placements(threat: Threat, stage: &Stage) -> Result<Placements, Inapplicable> {
     placed(threat, stage, &lengths(stage.shield()), leap(stage.ttl()))
 }
 
-/// The runs of a threat whose faults all last so long, or step a clock so far; none where it does not concern the mechanism.
+/// Returns the runs for a single fault duration or clock jump. Empty if the failure mode does not apply.
 pub(super) fn lasting(threat: Threat, stage: &Stage, length: Span) -> Vec<Vec<Fault>> {
     placed(threat, stage, &[length], length).map_or(Vec::new(), |placements| placements.all)
 }
 
-fn placed(threat: Threat, stage: &Stage, lengths: &[Span], leap: Span) -> Result<Placements, Text> {
+fn placed(threat: Threat, stage: &Stage, lengths: &[Span], leap: Span) -> Result<Placements, Inapplicable> {
     concerns(threat, stage)?;
-    let ttl = stage.ttl();
     let nodes = stage.plan.params.first().map_or(Vec::new(), |params| params.nodes.clone());
     let moments = stage.moments();
     let at = |wanted: fn(&Place) -> bool| moments.iter().filter(|place| wanted(place)).cloned().collect::<Vec<_>>();
@@ -55,18 +53,18 @@ fn placed(threat: Threat, stage: &Stage, lengths: &[Span], leap: Span) -> Result
     let steps = [signed(leap), -signed(leap)];
     let (places, kinds): (Vec<Place>, Kinds) = match threat {
         Threat::LongWork | Threat::ReEntry => {
-            return Ok(Placements { all: vec![Vec::new()], tried: without_faults(threat, ttl) });
+            return Ok(Placements { all: vec![Vec::new()], tried: messages::coverage(threat, 0, stage) });
         }
-        Threat::CrashHolding => (at(|place| place.stage == Standing::Inside), crashes()),
-        Threat::CrashBetween => (at(|place| place.stage != Standing::Inside), crashes()),
+        Threat::CrashHolding => (at(|place| place.stage == ClientPhase::Inside), crashes()),
+        Threat::CrashBetween => (at(|place| place.stage != ClientPhase::Inside), crashes()),
         Threat::Pause => (everywhere, pauses(lengths)),
-        Threat::PauseAfterCheck => (at(|place| place.stage == Standing::Checked), pauses(lengths)),
+        Threat::PauseAfterCheck => (at(|place| place.stage == ClientPhase::Checked), pauses(lengths)),
         Threat::LateRequest => (
             at(|place| matches!(place.just, Just::Sent | Just::SentToResource)),
             lengths.iter().map(|by| vec![message(Leg::Request, Trouble::Delayed(*by))]).collect(),
         ),
         Threat::LateRelease => (
-            at(|place| place.stage == Standing::Releasing && place.just == Just::Sent),
+            at(|place| place.stage == ClientPhase::Releasing && place.just == Just::Sent),
             lengths.iter().map(|by| vec![message(Leg::Request, Trouble::Delayed(*by))]).collect(),
         ),
         Threat::LostReply => (
@@ -114,17 +112,20 @@ fn placed(threat: Threat, stage: &Stage, lengths: &[Span], leap: Span) -> Result
         }
     };
     if places.is_empty() || kinds.is_empty() {
-        return Err(never(threat));
+        return Err(match threat {
+            Threat::PauseAfterCheck => Inapplicable::NoOwnershipCheck,
+            Threat::Eviction | Threat::ForeignDelete => Inapplicable::NoRedisKeys,
+            _ => Inapplicable::NoInjectionPoint,
+        });
     }
     let run = |place: &Place, kinds: &Vec<FaultKind>| -> Vec<Fault> {
         kinds.iter().map(|kind| Fault { kind: kind.clone(), at: place.at.clone() }).collect()
     };
     let all = places.iter().flat_map(|place| kinds.iter().map(|kinds| run(place, kinds))).collect();
-    Ok(Placements { all, tried: tried(threat, places.len() as u64, stage) })
+    Ok(Placements { all, tried: messages::coverage(threat, places.len() as u64, stage) })
 }
 
-/// Whether a threat concerns a mechanism at all.
-fn concerns(threat: Threat, stage: &Stage) -> Result<(), Text> {
+fn concerns(threat: Threat, stage: &Stage) -> Result<(), Inapplicable> {
     let plan = &stage.plan;
     let asks_servers = stage.calm.events.iter().any(|event| matches!(event.what, What::Sent { .. }));
     let is_redis = matches!(plan.kind.needs, Needs::Redis | Needs::IndependentRedis { .. });
@@ -144,52 +145,27 @@ fn concerns(threat: Threat, stage: &Stage) -> Result<(), Text> {
             | Threat::ForeignDelete
     );
     if of_servers && !asks_servers {
-        return Err(tr!("it asks no server", "它不访问任何服务器"));
+        return Err(Inapplicable::NoServer);
     }
     match threat {
-        Threat::ReEntry | Threat::PauseAfterCheck | Threat::LateRelease if !has_lock => {
-            Err(tr!("there is no lock", "没有锁"))
-        }
-        Threat::Failover if matches!(plan.kind.needs, Needs::IndependentRedis { .. }) => {
-            Err(tr!("its nodes know nothing of each other: there is no replica", "各节点互不相识，没有副本"))
-        }
-        Threat::Failover | Threat::RestartEmpty if !is_redis => Err(tr!(
-            "the service writes to disk before it answers, and is modelled as one that loses nothing",
-            "该服务先落盘再应答，模型中不会丢数据"
-        )),
-        Threat::Eviction | Threat::ForeignDelete if !is_redis => {
-            Err(tr!("it keeps no keys in Redis", "它不在 Redis 中保存键"))
-        }
-        Threat::OneDown if is_cluster => Err(tr!(
-            "a cluster goes on without one of its servers, and is modelled as one service",
-            "集群少一台服务器照常工作，模型中把它当作一个整体"
-        )),
-        Threat::MajorityDown if is_alone => {
-            Err(tr!("it has one server only: see one-down", "它只有一台服务器：见 one-down"))
-        }
+        Threat::ReEntry | Threat::PauseAfterCheck | Threat::LateRelease if !has_lock => Err(Inapplicable::NoLock),
+        Threat::Failover if matches!(plan.kind.needs, Needs::IndependentRedis { .. }) => Err(Inapplicable::NoReplicas),
+        Threat::Failover | Threat::RestartEmpty if !is_redis => Err(Inapplicable::Durable),
+        Threat::Eviction | Threat::ForeignDelete if !is_redis => Err(Inapplicable::NoRedisKeys),
+        Threat::OneDown if is_cluster => Err(Inapplicable::Cluster),
+        Threat::MajorityDown if is_alone => Err(Inapplicable::SingleServer),
         _ => Ok(()),
     }
 }
 
-/// Why a fault never strikes although the threat concerns the mechanism.
-fn never(threat: Threat) -> Text {
-    match threat {
-        Threat::PauseAfterCheck => {
-            tr!("it cannot be asked whether the lock is still held", "无法询问锁是否仍被持有")
-        }
-        Threat::Eviction | Threat::ForeignDelete => tr!("it leaves no key to delete", "它没有留下可删的键"),
-        _ => tr!("there is no such moment in its run", "运行中没有这样的时刻"),
-    }
-}
-
-/// Shorter than others are kept out; just longer, so that the next holder is at work; longer than that too.
-fn lengths(shield: Span) -> [Span; 3] {
+/// Returns fault durations that end before the lease expires, during the next holder's work, and after it.
+pub(super) fn lengths(shield: Span) -> [Span; 3] {
     let two_thirds = Span(shield.0 / 3 * 2);
     [two_thirds, shield + Span::from_millis(500), shield + two_thirds]
 }
 
-/// How far a clock jumps: past the end of a lease that has just begun.
-fn leap(ttl: Span) -> Span {
+/// Returns a clock jump that is large enough to expire a fresh lease.
+pub(super) fn leap(ttl: Span) -> Span {
     ttl + Span(ttl.0 / 3)
 }
 
@@ -215,7 +191,7 @@ fn step(machine: Machine, by: i64) -> FaultKind {
     FaultKind::Step { machine, by }
 }
 
-/// Each node by itself, and all at once, as when the power fails.
+/// Restarts each node separately, and then all nodes together as in a power failure.
 fn restarts(nodes: &[NodeId]) -> Kinds {
     let down = |node: &NodeId| FaultKind::Down { node: *node, restart: Some(RESTART), data_kept: Some(false) };
     let each = nodes.iter().map(|node| vec![down(node)]);
@@ -223,7 +199,7 @@ fn restarts(nodes: &[NodeId]) -> Kinds {
     each.chain((nodes.len() > 1).then_some(all)).collect()
 }
 
-/// All of these nodes at once: for a while, and for ever.
+/// Takes all of `nodes` down together, once temporarily and once permanently.
 fn outages(nodes: &[NodeId]) -> Kinds {
     let down = |node: &NodeId, restart| FaultKind::Down { node: *node, restart, data_kept: Some(true) };
     [Some(OUTAGE), None].map(|restart| nodes.iter().map(|node| down(node, restart)).collect()).to_vec()
@@ -233,7 +209,7 @@ fn majority(nodes: &[NodeId]) -> &[NodeId] {
     &nodes[..(nodes.len() / 2 + 1).min(nodes.len())]
 }
 
-/// The keys that the run leaves on its servers.
+/// Returns the keys that the baseline run writes.
 fn keys(stage: &Stage) -> BTreeSet<Arc<str>> {
     let key = |what: &What| match what {
         What::Key { key, .. } => Some(key.clone()),
@@ -245,53 +221,5 @@ fn keys(stage: &Stage) -> BTreeSet<Arc<str>> {
 fn signed(span: Span) -> i64 {
     span.0 as i64
 }
-
-fn without_faults(threat: Threat, ttl: Span) -> Text {
-    match threat {
-        Threat::LongWork => {
-            tr!("work of 2 s to 12 s with a lease of {ttl}", "租约 {ttl}，工作 2 秒到 12 秒", ttl)
-        }
-        _ => tr!("the holder asks for its lock once more", "持有者再次请求同一把锁"),
-    }
-}
-
-fn tried(threat: Threat, moments: u64, stage: &Stage) -> Text {
-    let [short, longer, longest] = lengths(stage.shield());
-    let step = leap(stage.ttl());
-    let what = match threat {
-        Threat::CrashHolding | Threat::CrashBetween => {
-            tr!("for good, and with a restart after 1 s", "不再回来，或 1 秒后重启")
-        }
-        Threat::Pause | Threat::PauseAfterCheck | Threat::LateRequest | Threat::LateRelease => {
-            tr!("for {short}, {longer} and {longest}", "时长 {short}、{longer}和 {longest}", short, longer, longest)
-        }
-        Threat::CutOff => tr!(
-            "for {short}, {longer}, {longest} and for ever",
-            "时长 {short}、{longer}、{longest} 和永久",
-            short,
-            longer,
-            longest
-        ),
-        Threat::LostReply => tr!("one reply", "一条回复"),
-        Threat::Duplicate => tr!("one request", "一条请求"),
-        Threat::Failover => tr!("to each replica, quick or slow", "分别切换到快的和慢的副本"),
-        Threat::RestartEmpty => tr!("each server, and all of them at once", "每台服务器，以及全部同时"),
-        Threat::ClockOne | Threat::ClockMajority | Threat::ClockClient => {
-            tr!("by {step} forward and back", "前后各跳 {step}", step)
-        }
-        Threat::OneDown => {
-            tr!("each server, for {outage} and for ever", "每台服务器，时长 {outage} 和永久", outage = OUTAGE)
-        }
-        Threat::MajorityDown => {
-            tr!("for {outage} and for ever", "时长 {outage} 和永久", outage = OUTAGE)
-        }
-        Threat::Eviction | Threat::ForeignDelete => tr!("each key", "每一个键"),
-        Threat::LongWork | Threat::ReEntry => Text::default(),
-    };
-    tr!(
-        "at each of {moments} moments of A's run: {what}",
-        "在 A 运行的 {moments} 个时刻逐一尝试：{what}",
-        moments,
-        what
-    )
-}
+//@ Placements Injections, placements injections, tried coverage, Kinds FaultSets, lasting with_duration, placed expand, lengths durations, leap clock_jump, concerns check_applicable, placed.moments all_points, place point, places points, wanted predicate, asks_servers uses_servers, is_alone is_single_server, of_servers is_server_fault, shield blocking_time, cut partition, everywhere_deleted delete_on_all_nodes, leg direction, trouble fault, step jump, steps jumps
+//@ threat failure_mode, stage baseline, length duration, what kind

@@ -1,33 +1,33 @@
-//! What is played for a cell: a built-in scenario, and what is changed in it.
+//! The workloads of the comparison: built-in scenarios plus overrides.
 
 use super::{Means, Mechanism, Threat};
 use crate::locks::Needs;
 use crate::scenario::{Scenario, library, set};
 use crate::time::Span;
 
-/// A scenario of the comparison.
+/// A base scenario of the comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Scene {
-    /// Two clients read, change and write one value.
+    /// Two clients perform a read-modify-write on one value.
     Update,
-    /// Three clients do the same, one after the other.
+    /// Three clients do so in turn.
     Queue,
-    /// Two clients mean to run the same job.
+    /// Two clients try to run the same job.
     Once,
-    /// Two clients take from a stock of one, in one step.
+    /// Two clients atomically decrement a stock of one.
     Stock,
 }
 
-/// Changes to a scenario: key and value, as `--set` takes them.
+/// Overrides, as `--set` keys and values.
 pub(super) type Settings = Vec<(String, String)>;
 
-/// How long A works, unless work is what is in question: longer than a renewal takes to come, shorter than the lease.
+/// Client A's default work time: longer than a renewal interval, but shorter than the lease.
 pub const WORK: Span = Span::from_millis(1_500);
 
-/// The lease where a service grants none as short as the scenes have it.
+/// The lease for services whose minimum TTL exceeds the default lease.
 pub const LONGER_LEASE: Span = Span::from_secs(10);
 
-/// The work that is longer than the lease, and some that is not.
+/// The work times for the `long-work` failure mode.
 const LONG_WORK: [Span; 6] = [
     Span::from_secs(2),
     Span::from_millis(3_200),
@@ -38,7 +38,7 @@ const LONG_WORK: [Span; 6] = [
 ];
 
 impl Scene {
-    /// The name of the built-in scenario.
+    /// Returns the name of the built-in scenario.
     pub const fn name(self) -> &'static str {
         match self {
             Scene::Update => "compare/update",
@@ -48,21 +48,21 @@ impl Scene {
         }
     }
 
-    /// The scenario with these changes.
+    /// Parses the scenario with overrides.
     pub(super) fn scenario(self, settings: &Settings) -> Scenario {
-        let text = library::find(self.name()).expect("the scenes are built in").text.to_owned();
+        let text = library::find(self.name()).expect("workloads are built-in scenarios").text.to_owned();
         let text = settings.iter().fold(text, |text, (key, value)| {
-            set(&text, &format!("{key}={value}")).expect("the comparison changes what the scenes have")
+            set(&text, &format!("{key}={value}")).expect("the override keys are valid")
         });
-        Scenario::parse(self.name(), &text).expect("the comparison changes scenes to what a scenario can say")
+        Scenario::parse(self.name(), &text).expect("the override values are valid")
     }
 
-    /// How long the lease lasts.
+    /// Returns the default lease duration.
     pub fn lease(self) -> Span {
         self.scenario(&Settings::new()).lock.ttl
     }
 
-    /// A's steps, as a scenario writes them.
+    /// Formats client A's steps as a TOML array.
     fn steps(self, lock: &str, work: Span, before_write: &str, unlock: &str) -> String {
         match self {
             Scene::Update | Scene::Queue | Scene::Once => {
@@ -73,7 +73,7 @@ impl Scene {
     }
 }
 
-/// What is played for a mechanism against a threat: a scene, and its changes once for each variant of it.
+/// Returns the workload for a cell, and the overrides for each of its variants.
 pub(super) fn variants(mechanism: &Mechanism, threat: Threat) -> (Scene, Vec<Settings>) {
     let usual = mechanism.means.scene();
     let scene = match threat {
@@ -92,7 +92,7 @@ pub(super) fn variants(mechanism: &Mechanism, threat: Threat) -> (Scene, Vec<Set
         Threat::PauseAfterCheck => vec![with(usual.steps("\"lock\"", WORK, "\"check\", ", "\"unlock\""))],
         Threat::ReEntry => vec![with(usual.steps("\"lock\", \"lock\"", WORK, "", "\"unlock\", \"unlock\""))],
         Threat::Duplicate => {
-            // Nobody else comes: whatever takes effect twice was delivered twice.
+            // Keep B out of the run, so that only the duplicated message can cause a second effect.
             let mut settings = with(usual.steps("\"lock\"", WORK, "", "\"unlock\""));
             settings.push(("B.starts".into(), "30s".into()));
             vec![settings]
@@ -105,7 +105,7 @@ pub(super) fn variants(mechanism: &Mechanism, threat: Threat) -> (Scene, Vec<Set
     (scene, variants)
 }
 
-/// What is played for work of this length.
+/// Returns the workload with the given work time for client A.
 pub(super) fn working(mechanism: &Mechanism, work: Span) -> (Scene, Settings) {
     let scene = mechanism.means.scene();
     let mut settings = resource(mechanism.means);
@@ -113,7 +113,8 @@ pub(super) fn working(mechanism: &Mechanism, work: Span) -> (Scene, Settings) {
     (scene, settings)
 }
 
-/// What is played to measure a mechanism's cost: A and B one after the other, and A with B waiting, from several instants on: who polls may be lucky.
+/// Returns the workload for measuring overhead, with uncontended and contended overrides. B's start time varies in the
+/// latter, because a polling client's wait depends on its phase.
 pub(super) fn for_cost(mechanism: &Mechanism) -> (Scene, Settings, Vec<Settings>) {
     let starting = |starts: Span| {
         let mut settings = resource(mechanism.means);
@@ -124,7 +125,7 @@ pub(super) fn for_cost(mechanism: &Mechanism) -> (Scene, Settings, Vec<Settings>
     (mechanism.means.scene(), starting(Span::from_secs(12)), contended.collect())
 }
 
-/// A master with replicas, one quick and one slow.
+/// Configures a master with one fast and one slow replica.
 pub(super) fn replicated() -> Settings {
     let setting = |key: &str, value: &str| (key.to_owned(), value.to_owned());
     vec![
@@ -134,7 +135,7 @@ pub(super) fn replicated() -> Settings {
     ]
 }
 
-/// A lease that every service grants, and the time to see what comes of it.
+/// Configures a lease that every service accepts, and extends the time limits to match.
 pub(super) fn longer() -> Settings {
     let lease = LONGER_LEASE.to_string();
     [("ttl", &*lease), ("until", "80s"), ("within", "40s")]
@@ -142,13 +143,13 @@ pub(super) fn longer() -> Settings {
         .to_vec()
 }
 
-/// What the resource contributes.
+/// Configures the resource's protection.
 fn resource(means: Means) -> Settings {
     let setting = |key: &str, value: &str| (key.to_owned(), value.to_owned());
     match means {
         Means::Nothing | Means::Atomic => vec![setting("resource.guard", "none")],
-        Means::Token => vec![setting("resource.guard", "fencing")],
-        // Whoever is refused reads again.
+        Means::Fencing => vec![setting("resource.guard", "fencing")],
+        // A rejected writer rereads and retries.
         Means::Version => vec![
             setting("resource.guard", "version"),
             setting("A.when_rejected", "retry"),
@@ -159,3 +160,5 @@ fn resource(means: Means) -> Settings {
         Means::Script => vec![setting("resource.home", "redis")],
     }
 }
+//@ Scene Workload, Settings Overrides, working with_work_time, for_cost for_overhead, longer long_lease, usual default, with with_steps
+//@ threat failure_mode, scene workload, means protection, settings overrides

@@ -1,7 +1,9 @@
-//! The comparison: what cells come to, and that their witnesses are runs like any other.
+//! Verdicts, witnesses and overhead in the comparison matrix.
 
 use locklab_core::check;
-use locklab_core::compare::{Answer, Cell, Cost, Found, Mechanism, Threat, Witness, mechanisms, mechanisms_named};
+use locklab_core::compare::{
+    Answer, Cell, Cost, Found, Inapplicable, Mechanism, Threat, Witness, mechanisms, mechanisms_named,
+};
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
 use locklab_core::locks::{self, Standing};
@@ -18,13 +20,14 @@ fn cell(name: &str, threat: Threat) -> Found {
     Cell { mechanism: mechanism(name), threat }.play()
 }
 
-/// A witness played as `locklab run --set` plays it: from the scenario's text.
+/// Replays a witness from the scenario source, as `locklab run --set` does.
 fn replayed(witness: &Witness) -> History {
-    let text = library::find(witness.scenario).expect("a built-in scenario").text.to_owned();
-    let text = witness.changes.iter().fold(text, |text, (key, value)| {
-        set(&text, &format!("{key}={value}")).expect("a change that a scenario takes")
-    });
-    stage::run(&stage::scenario(witness.scenario, &text), &witness.lock).history
+    let text = library::find(&witness.scenario).expect("a built-in scenario").text.to_owned();
+    let text = witness
+        .changes
+        .iter()
+        .fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("valid override"));
+    stage::run(&stage::scenario(&witness.scenario, &text), &witness.lock).history
 }
 
 #[test]
@@ -95,14 +98,11 @@ fn what_does_not_concern_a_mechanism_says_why() {
         Answer::NotApplicable { why } => why,
         other => panic!("{name} against {threat}: {other:?}"),
     };
-    assert_eq!(why("none", Threat::MajorityDown).en, "it asks no server");
-    assert_eq!(why("none", Threat::ReEntry).en, "there is no lock");
-    assert_eq!(why("redlock", Threat::Failover).en, "its nodes know nothing of each other: there is no replica");
-    assert_eq!(why("token-lua", Threat::MajorityDown).in_language(Language::Chinese), "它只有一台服务器：见 one-down");
-    assert_eq!(
-        why("etcd", Threat::OneDown).en,
-        "a cluster goes on without one of its servers, and is modelled as one service"
-    );
+    assert_eq!(why("none", Threat::MajorityDown), Inapplicable::NoServer);
+    assert_eq!(why("none", Threat::ReEntry), Inapplicable::NoLock);
+    assert_eq!(why("redlock", Threat::Failover), Inapplicable::NoReplicas);
+    assert_eq!(why("token-lua", Threat::MajorityDown), Inapplicable::SingleServer);
+    assert_eq!(why("etcd", Threat::OneDown), Inapplicable::Cluster);
 }
 
 #[test]
@@ -123,24 +123,26 @@ fn the_rows_are_the_locks_that_are_mechanisms_and_a_token_is_checked_where_there
             (_, false, _) => assert!(own.contains(&"version"), "{}", kind.name),
         }
     }
-    let error = mechanisms_named("token-lua+fencing").expect_err("it hands out no number");
-    assert_eq!(error.message.en, "token-lua hands out no growing token, so there is none to check");
-    let error = mechanisms_named("advisory-lock+transaction").expect_err("it belongs to a session");
-    assert_eq!(error.message.en, "advisory-lock is no transaction, so nothing can be written in it");
+    let error = mechanisms_named("token-lua+fencing").expect_err("no fencing tokens");
+    assert_eq!(error.message.en, "token-lua does not issue fencing tokens");
+    let error = mechanisms_named("advisory-lock+transaction").expect_err("a session-level lock");
+    assert_eq!(error.message.en, "advisory-lock is not a transaction-scoped lock");
     assert_eq!(mechanisms_named("v4").expect("an alias")[0].name(), "token-lua");
-    let near = "pauze".parse::<Threat>().expect_err("a slip").nearest;
+    let near = "pauze".parse::<Threat>().expect_err("a typo").nearest;
     assert_eq!(near.as_deref(), Some("pause"));
 }
 
 #[test]
 fn the_cost_of_a_lock_is_measured_where_nothing_goes_wrong() {
-    let cost = |name| Cost::of(&mechanism(name)).expect("it can be played");
+    let cost = |name| Cost::of(&mechanism(name)).expect("the lock is applicable");
     let (one, many, checked) = (cost("token-lua"), cost("redlock"), cost("none+version"));
-    // SET and its reply, EVAL and its reply; on five nodes five times as many, but sent together.
+    // SET, EVAL and their replies. Redlock sends five times as many, in parallel.
     assert_eq!((one.round_trips(), many.round_trips(), checked.round_trips()), (100, 100, 0));
     let messages = |cost: &Cost| locklab_core::i18n::Localize::localize(&cost.messages, Language::English);
     assert_eq!((messages(&one), messages(&many), messages(&checked)), ("4".into(), "20".into(), "0".into()));
-    // Whoever polls every 200 ms waits nearly that long for a lock that is free.
+    // A client that polls every 200 ms can wait almost that long for a free lock.
     assert!(one.hand_over.is_some_and(|span| span.0 > 150_000 && span.0 <= 204_000));
     assert_eq!(checked.hand_over, None);
 }
+//@ replayed replay, played checked, broken violated, own protections, what_a_mechanism_keeps_is_found_by_playing_it cells_have_the_expected_verdicts, a_late_write_that_the_resource_refuses_is_no_harm_but_sections_overlapped fencing_keeps_data_safe_despite_overlap, every_witness_breaks_what_it_says_when_it_is_played_from_its_text witnesses_reproduce_their_violations, what_does_not_concern_a_mechanism_says_why inapplicable_cells_give_a_reason, a_cell_is_the_same_every_time cells_are_deterministic, the_rows_are_the_locks_that_are_mechanisms_and_a_token_is_checked_where_there_is_one locks_are_paired_with_their_protections, the_cost_of_a_lock_is_measured_where_nothing_goes_wrong overhead_is_measured_without_faults
+//@ threat failure_mode, stage baseline, found result, why reason

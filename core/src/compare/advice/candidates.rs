@@ -1,28 +1,26 @@
-//! What there is to choose from, the plainest first, and what the choice must withstand.
+//! Derives the candidate mechanisms and their requirements from a [`Situation`].
 
 use super::{Check, Server, Situation, Stakes, Task};
 use crate::compare::{Means, Mechanism, Threat};
 use crate::locks::{self, Kind, Needs, Standing};
 use crate::time::Span;
 
-/// The locks on one Redis that are recommended, the plainest first. What they are good for is not written here: it is played.
+/// The candidate locks for a single Redis, simplest first.
 const ON_REDIS: [&str; 3] = ["token-lua", "watchdog", "fenced"];
 
-/// The longest work that surely fits into an ordinary lease.
+/// Work up to this duration is assumed to fit in any reasonable lease.
 const SHORT: Span = Span::from_secs(1);
 
-/// Something that the choice must withstand.
+/// A failure mode that the recommended mechanism must tolerate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Demand {
-    /// What.
     pub threat: Threat,
-    /// Whether the service must not even let two clients in.
+    /// Whether mutual exclusion must hold too, and not only data safety.
     pub is_strict: bool,
 }
 
-/// What the choice must withstand.
 pub(super) fn demands(situation: &Situation) -> Vec<Demand> {
-    // Whoever is in the way of others for ever is no use even where mistakes are cheap.
+    // A deadlock is unacceptable even if duplicate work is cheap.
     let mut threats = vec![Threat::CrashHolding, Threat::CrashBetween];
     if may_outlast_a_lease(situation) {
         threats.push(Threat::LongWork);
@@ -34,22 +32,21 @@ pub(super) fn demands(situation: &Situation) -> Vec<Demand> {
         threats.push(Threat::Duplicate);
     }
     let demands = threats.into_iter().map(|threat| Demand { threat, is_strict: false });
-    // A pause brings two inside with any lock; where money is at stake, the failure of a server must not.
+    // A pause defeats mutual exclusion with any lease, so only server failures are held to the strict standard.
     let of_servers = [Threat::Failover, Threat::RestartEmpty, Threat::ClockOne, Threat::ClockMajority];
     let of_servers = of_servers.into_iter().filter(|_| situation.stakes == Stakes::Money);
     demands.chain(of_servers.map(|threat| Demand { threat, is_strict: true })).collect()
 }
 
-/// Whether the work is longer than what surely fits into a lease, or nobody knows.
 pub(super) fn may_outlast_a_lease(situation: &Situation) -> bool {
     situation.work.is_none_or(|work| work > SHORT)
 }
 
-/// What there is to choose from, the plainest first: no lock where the resource can do without, else locks on the servers that there are.
+/// Returns the candidates in order of preference: lock-free mechanisms, then locks on the available servers.
 pub(super) fn candidates(situation: &Situation) -> Vec<Mechanism> {
     let mut candidates = without_lock(situation);
     let locks = hosted(situation);
-    // What the resource can check is checked, where a mistake costs more than work.
+    // If correctness is at stake, prefer a lock that is backed by a guard.
     if situation.stakes > Stakes::Waste {
         candidates.extend(locks.iter().filter_map(|lock| checked(lock, situation.check)));
     }
@@ -67,17 +64,17 @@ fn without_lock(situation: &Situation) -> Vec<Mechanism> {
     let condition = checks.then_some(Means::Atomic);
     let version = checks.then_some(Means::Version);
     let means: Vec<Means> = match situation.task {
-        // A number that can be checked where it is needs no second home, which a failover sets back.
+        // Prefer updating the counter in place: a copy in Redis can be rolled back by a failover.
         Task::Counter => condition.into_iter().chain(version).chain(script).collect(),
         Task::Once => checks.then_some(Means::UniqueKey).into_iter().collect(),
-        // A number that must grow is checked where the lock hands it out; the version is the resource's own.
+        // Fencing needs a lock to issue tokens, but a version check does not.
         Task::Update if situation.stakes > Stakes::Waste => version.into_iter().collect(),
         Task::Update | Task::Several | Task::Job => Vec::new(),
     };
     means.into_iter().filter_map(|means| named("none", means)).collect()
 }
 
-/// The locks for which there are servers, in the order in which they are tried.
+/// Returns the locks that run on the available servers, in order of preference.
 fn hosted(situation: &Situation) -> Vec<&'static Kind> {
     let there = |kind: &&Kind| situation.servers.iter().any(|server| server.hosts(kind.needs));
     let on_redis = ON_REDIS.iter().filter_map(|name| locks::find(name).ok());
@@ -85,7 +82,7 @@ fn hosted(situation: &Situation) -> Vec<&'static Kind> {
         .iter()
         .filter(|kind| kind.standing == Standing::Mechanism && kind.promises.exclusion && kind.needs != Needs::Redis);
     let all: Vec<&Kind> = match situation.task {
-        // A cluster that can lease the job to one of its machines needs nothing else.
+        // For a scheduled job, a Kubernetes Lease needs no additional infrastructure.
         Task::Job => elsewhere
             .clone()
             .filter(|kind| kind.needs == Needs::Kubernetes)
@@ -97,11 +94,11 @@ fn hosted(situation: &Situation) -> Vec<&'static Kind> {
     all.into_iter().filter(there).collect()
 }
 
-/// A lock whose latecomers the resource refuses: by the lock's own number, or by its own version.
+/// Combines a lock with the strongest guard that both the lock and the resource support.
 fn checked(lock: &'static Kind, check: Check) -> Option<Mechanism> {
     let means = match check {
         Check::Nothing => return None,
-        Check::Token if lock.promises.fencing => Means::Token,
+        Check::Token if lock.promises.fencing => Means::Fencing,
         Check::Token | Check::Condition => Means::Version,
     };
     Some(Mechanism { lock, means })
@@ -110,3 +107,5 @@ fn checked(lock: &'static Kind, check: Check) -> Option<Mechanism> {
 fn named(lock: &str, means: Means) -> Option<Mechanism> {
     locks::find(lock).ok().map(|lock| Mechanism { lock, means })
 }
+//@ ON_REDIS REDIS_LOCKS, SHORT SHORT_WORK, Demand Requirement, demands requirements, of_servers server_failures, without_lock lock_free, hosted available_locks, there is_available, elsewhere other_locks, checked with_guard, named mechanism, checks supports_conditions
+//@ threat failure_mode, threats failure_modes, means protection

@@ -1,54 +1,55 @@
-//! Advice: which protection is right here, for reasons that are runs.
+//! Recommends a locking mechanism based on simulation results.
 //!
-//! The answers to a few questions say which mechanisms are there to choose from, the plainest first, and against which threats the choice must hold.
-//! [`advise`] plays those cells and takes the first mechanism that holds in all of them. So a recommendation is never better than what was played,
-//! and what it does not keep is said with it, for the resource to keep.
+//! A [`Situation`] determines the candidates and the failure modes that they must tolerate. [`advise`] evaluates those
+//! cells of the comparison and picks the simplest candidate that passes all of them. It also reports the remaining
+//! risks. The advice has the same limits as the [comparison](super).
 
 mod candidates;
+mod messages;
 mod question;
 mod remedy;
 
 use candidates::Demand;
 pub use question::{Check, Server, Situation, Stakes, Task};
+pub use remedy::Remedy;
 
 use super::{Answer, Cell, Found, Mechanism, Threat};
 
 /// A recommendation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Advice {
-    /// What is recommended.
+    /// The recommended mechanism.
     pub choice: Mechanism,
-    /// Others that are as good against the same threats, in the order in which they would be taken.
+    /// Other mechanisms that did equally well, in order of preference.
     pub alternatives: Vec<Mechanism>,
-    /// Against what it had to hold, and what came of it.
+    /// The results of the recommended mechanism for each requirement.
     pub reasons: Vec<Reason>,
-    /// Plainer mechanisms that were not taken, each with the first cell that speaks against it.
+    /// The rejected candidates, each with the result that ruled it out.
     pub rejected: Vec<Reason>,
-    /// What it does not keep, for the resource or its users to keep.
+    /// The failure modes that the recommended mechanism does not tolerate.
     pub left: Vec<Reason>,
 }
 
-/// A cell that was played for a reason.
+/// An evaluated cell that supports or rules out a mechanism.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
-    /// Which.
+    /// The mechanism and the failure mode.
     pub cell: Cell,
-    /// What came of it.
+    /// The result.
     pub found: Found,
-    /// Whether the lock's service itself must not let two in: then an overlap speaks against it even where the resource was unharmed.
+    /// Whether overlapping critical sections count as a failure even if the data is safe.
     pub is_strict: bool,
 }
 
-/// How many alternatives are looked for.
 const ALTERNATIVES: usize = 2;
 
 impl Advice {
-    /// Whether no lock is needed at all.
+    /// Returns whether the recommended mechanism is lock-free.
     pub fn needs_no_lock(&self) -> bool {
         !self.choice.lock.promises.exclusion
     }
 
-    /// Whether everything that was demanded holds.
+    /// Returns whether the recommended mechanism meets every requirement.
     pub fn is_enough(&self) -> bool {
         self.reasons.iter().all(Reason::is_good)
     }
@@ -60,19 +61,19 @@ impl Reason {
         Reason { cell, found: cell.trial(), is_strict }
     }
 
-    /// In how many of a thousand runs the resource accepted what it should not have.
+    /// Returns the share of runs that corrupted data, in thousandths.
     fn part_broken(&self) -> u64 {
         u64::from(self.found.broken) * 1_000 / u64::from(self.found.runs.max(1))
     }
 
-    /// Whether the cell speaks for its mechanism.
+    /// Returns whether the mechanism meets this requirement.
     pub fn is_good(&self) -> bool {
         let is_unharmed = matches!(self.found.answer, Answer::Held | Answer::NotApplicable { .. });
         is_unharmed && !(self.is_strict && self.found.overlapped > 0)
     }
 }
 
-/// Plays what has to be known for a situation, and recommends.
+/// Recommends the simplest mechanism that meets the requirements, or the least bad one if none does.
 pub fn advise(situation: &Situation) -> Advice {
     let demands = candidates::demands(situation);
     let mut rejected: Vec<Reason> = Vec::new();
@@ -96,7 +97,7 @@ pub fn advise(situation: &Situation) -> Advice {
         enough = as_good;
     }
     let mut enough = enough.into_iter();
-    let (choice, reasons) = enough.next().expect("there is always something to choose from");
+    let (choice, reasons) = enough.next().expect("there is at least one candidate");
     Advice {
         choice,
         alternatives: enough.take(ALTERNATIVES).map(|(mechanism, _)| mechanism).collect(),
@@ -106,7 +107,7 @@ pub fn advise(situation: &Situation) -> Advice {
     }
 }
 
-/// The cells that speak for a mechanism, or the first that speaks against it.
+/// Evaluates the requirements in order and stops at the first failure.
 fn withstands(mechanism: Mechanism, demands: &[Demand]) -> Result<Vec<Reason>, Box<Reason>> {
     let reason = |demand: &Demand| {
         let reason = Reason::new(mechanism, demand.threat, demand.is_strict);
@@ -115,7 +116,7 @@ fn withstands(mechanism: Mechanism, demands: &[Demand]) -> Result<Vec<Reason>, B
     demands.iter().map(reason).collect()
 }
 
-/// All cells of mechanisms of which one has been played.
+/// Evaluates every requirement for each rejected mechanism.
 fn whole(rejected: &[Reason], demands: &[Demand]) -> Vec<(Mechanism, Vec<Reason>)> {
     let whole = |reason: &Reason| {
         let mechanism = reason.cell.mechanism;
@@ -125,23 +126,23 @@ fn whole(rejected: &[Reason], demands: &[Demand]) -> Vec<(Mechanism, Vec<Reason>
     rejected.iter().map(whole).collect()
 }
 
-/// Where nothing holds against everything, the least bad is taken: against how many threats a mechanism fails, and in which part of the runs.
+/// Ranks a mechanism by its number of failed requirements, then by its share of corrupted runs. Lower is better.
 fn badness(reasons: &[Reason]) -> (usize, u64) {
     let bad = reasons.iter().filter(|reason| !reason.is_good());
     (bad.clone().count(), bad.map(Reason::part_broken).sum())
 }
 
-/// The cell that speaks most for the choice and against another mechanism.
+/// Returns the requirement on which a rejected mechanism compares worst with the recommended one.
 fn worst_against(others: &[Reason], choice: &[Reason]) -> Reason {
     let pairs = others.iter().zip(choice).filter(|(other, _)| !other.is_good());
-    // Of equals the first, as the demands come.
+    // `max_by_key` returns the last maximum, so reverse to prefer the first.
     let worst = pairs
         .rev()
         .max_by_key(|(other, chosen)| (chosen.is_good(), other.part_broken().saturating_sub(chosen.part_broken())));
-    worst.expect("what was rejected fails somewhere").0.clone()
+    worst.expect("a rejected mechanism fails a requirement").0.clone()
 }
 
-/// What the choice does not keep: of what was demanded, and of everything else that concerns it.
+/// Returns all relevant failure modes that `choice` does not tolerate, required or not.
 fn left(choice: Mechanism, situation: &Situation, demands: &[Demand], reasons: &[Reason]) -> Vec<Reason> {
     let demanded = reasons.iter().filter(|reason| !reason.is_good()).cloned();
     let others = Threat::ALL.into_iter().filter(|threat| !demands.iter().any(|demand| demand.threat == *threat));
@@ -149,3 +150,5 @@ fn left(choice: Mechanism, situation: &Situation, demands: &[Demand], reasons: &
     let others = others.map(|threat| Reason::new(choice, threat, false)).filter(|reason| !reason.is_good());
     demanded.chain(others).collect()
 }
+//@ Reason Evidence, left remaining_risks, ALTERNATIVES MAX_ALTERNATIVES, is_enough is_sufficient, part_broken corruption_rate, is_good passes, is_unharmed is_safe, demands requirements, demand requirement, demanded required, enough accepted, withstands evaluate, whole evaluate_all, badness failure_score, as_good best, worst_against decisive_failure
+//@ threat failure_mode, found result

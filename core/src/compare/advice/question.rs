@@ -1,4 +1,4 @@
-//! The questions whose answers decide which protection is right.
+//! The questionnaire for `locklab advise`.
 
 use std::str::FromStr;
 
@@ -8,23 +8,23 @@ use crate::locks::Needs;
 use crate::time::Span;
 use crate::tr;
 
-/// What is to be protected, and what there is to protect it with.
+/// A user's use case and infrastructure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Situation {
-    /// What is done.
+    /// The kind of operation to protect.
     pub task: Task,
-    /// What a double execution costs.
+    /// The cost of a duplicate execution.
     pub stakes: Stakes,
-    /// What the resource can check.
+    /// The checks that the resource supports.
     pub check: Check,
-    /// How long the work takes at most; `None`: nobody knows.
+    /// The maximum duration of the work, if known.
     pub work: Option<Span>,
-    /// The servers that there are.
+    /// The available servers.
     pub servers: Vec<Server>,
 }
 
 macro_rules! question {
-    ($(#[$doc:meta])* $name:ident, $what:literal, $asks:expr; $($(#[$option:meta])* $variant:ident = $word:literal, $title:expr;)+) => {
+    ($(#[$doc:meta])* $name:ident, $what:literal, $prompt:expr; $($(#[$option:meta])* $variant:ident = $word:literal, $title:expr;)+) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum $name {
@@ -32,22 +32,22 @@ macro_rules! question {
         }
 
         impl $name {
-            /// Every answer.
+            /// All options.
             pub const ALL: &[$name] = &[$($name::$variant),+];
 
-            /// The question.
-            pub fn asks() -> Text {
-                $asks
+            /// Returns the question to ask the user.
+            pub fn prompt() -> Text {
+                $prompt
             }
 
-            /// Its name, as an option's value.
+            /// Returns the name used on the command line.
             pub const fn name(self) -> &'static str {
                 match self {
                     $($name::$variant => $word,)+
                 }
             }
 
-            /// What a reader is told.
+            /// Returns the option's description.
             pub fn title(self) -> Text {
                 match self {
                     $($name::$variant => $title,)+
@@ -67,47 +67,47 @@ macro_rules! question {
 }
 
 question! {
-    /// What is done.
-    Task, "task", tr!("What is done?", "要做的是什么？");
-    /// A value is read, changed and written back.
-    Update = "update", tr!("a value is read, worked on and written back", "读取一个值，处理后写回");
-    /// Something must not be done twice.
-    Once = "once", tr!("something must only be done once, such as an order or a payment", "某件事只能做一次，如下单、付款");
-    /// A number is decremented or incremented.
-    Counter = "counter", tr!("a stock is decremented, a balance changed", "扣减库存、修改余额");
-    /// Several resources are changed as one.
-    Several = "several", tr!("several resources are changed in one operation", "一次操作要改动多个资源");
-    /// A scheduled job runs on one machine only.
-    Job = "job", tr!("a scheduled job must run on one machine only", "定时任务只能在一台机器上运行");
+    /// The kind of operation to protect.
+    Task, "task", tr!("What kind of operation do you need to protect?", "需要保护哪类操作？");
+    /// A read-modify-write.
+    Update = "update", tr!("a read-modify-write of one value", "读取一个值，处理后写回");
+    /// An operation that must not be repeated.
+    Once = "once", tr!("an operation that must happen only once, such as an order or a payment", "某件事只能做一次，如下单、付款");
+    /// An increment or decrement.
+    Counter = "counter", tr!("a change to a counter, such as stock or a balance", "扣减库存、修改余额");
+    /// An update of several resources.
+    Several = "several", tr!("an update of several resources together", "一次操作要改动多个资源");
+    /// A singleton scheduled job.
+    Job = "job", tr!("a scheduled job that must run on only one machine", "定时任务只能在一台机器上运行");
 }
 
 question! {
-    /// What a double execution costs: is the lock there for efficiency or for correctness?
-    Stakes, "cost of a double execution", tr!("What does a double execution cost?", "万一执行了两次，代价是什么？");
-    /// It only wastes work.
+    /// The cost of a duplicate execution: efficiency or correctness, in Kleppmann's terms.
+    Stakes, "cost of a double execution", tr!("What happens if the operation runs twice?", "万一执行了两次，代价是什么？");
+    /// Wasted work.
     Waste = "waste", tr!("some wasted work: the lock is for efficiency", "浪费一点资源：加锁是为了效率");
-    /// It damages data.
-    Harm = "harm", tr!("wrong data: the lock is for correctness", "数据出错：加锁是为了正确性");
-    /// It costs money, and strong consistency is demanded.
-    Money = "money", tr!("money: not once, whatever fails", "资金损失：无论什么故障，一次都不行");
+    /// Corrupted data.
+    Harm = "harm", tr!("corrupted data: the lock is for correctness", "数据出错：加锁是为了正确性");
+    /// Financial loss, which calls for strong consistency.
+    Money = "money", tr!("financial loss: it must never happen, even if servers fail", "资金损失：即使服务器故障也绝不允许发生");
 }
 
 question! {
-    /// What the resource can check by itself.
-    Check, "check at the resource", tr!("What can the resource check?", "资源自己能检查什么？");
-    /// Nothing.
-    Nothing = "nothing", tr!("nothing: a third party's API, a plain file", "什么都不能：第三方接口、普通文件");
-    /// A condition or a unique key, as a database can.
-    Condition = "condition", tr!("a version, a condition, a unique key: it is in a database", "版本号、条件、唯一键：它在数据库里");
-    /// A growing token too.
-    Token = "token", tr!("all that, and a growing token that the lock hands out", "以上都能，还能检查锁发放的 fencing token");
+    /// The checks that the resource can enforce.
+    Check, "check at the resource", tr!("Which checks can the resource enforce?", "资源支持哪些校验？");
+    /// No checks.
+    Nothing = "nothing", tr!("none, as with a third-party API or a plain file", "不支持校验，如第三方接口、普通文件");
+    /// Conditional writes and unique keys.
+    Condition = "condition", tr!("conditional writes, versions and unique keys, as in a database", "条件写入、版本号和唯一键，如数据库");
+    /// Fencing tokens as well.
+    Token = "token", tr!("all of those, and fencing tokens issued by the lock", "以上全部，以及锁发放的防护令牌");
 }
 
 question! {
-    /// A kind of server that is there.
-    Server, "server", tr!("Which servers are there?", "现有哪些服务？");
+    /// An available kind of server.
+    Server, "server", tr!("Which servers are available?", "现有哪些服务？");
     /// One Redis, with or without replicas.
-    Redis = "redis", tr!("Redis, alone or with replicas", "Redis，单机或主从");
+    Redis = "redis", tr!("Redis, standalone or with replicas", "Redis，单机或主从");
     /// Independent Redis nodes.
     Redlock = "redlock", tr!("independent Redis nodes, for Redlock", "多个互相独立的 Redis 节点，用于 Redlock");
     /// ZooKeeper.
@@ -123,7 +123,7 @@ question! {
 }
 
 impl Server {
-    /// Whether it hosts a lock.
+    /// Returns whether this server meets a lock's needs.
     pub(super) fn hosts(self, needs: Needs) -> bool {
         let host = match needs {
             Needs::Redis => Server::Redis,
