@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Checkpoint, Error, Job, RunSpec, ScenarioSource, Step, StopReason};
+use super::{Checkpoint, Error, Job, RunSpec, ScenarioSource, Shard, Step, StopReason, messages};
 use crate::compare::{self, Answer, Cell, Cost, Found, Means, Mechanism, Threat};
 use crate::i18n::Text;
 use crate::replay::{Change, ChoicesAddress};
@@ -155,5 +155,137 @@ impl CompareCell {
 
     fn skipped(against: Threat) -> CompareCell {
         CompareCell { against, result: Found::default(), replay_code: None, explanation: Vec::new() }
+    }
+}
+
+/// The result of one shard of a comparison.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CompareShard {
+    /// The evaluated cells, with their row-major indexes in the matrix.
+    cells: Vec<(usize, CompareCell)>,
+    /// The reason that the shard stopped early, if it did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<StopReason>,
+}
+
+/// A comparison in progress. Its unit of work is one cell.
+#[derive(Debug)]
+pub struct CompareJob {
+    mechanisms: Vec<Mechanism>,
+    against: Vec<Threat>,
+    shard: Shard,
+    issued: usize,
+    result: Result<CompareShard, Error>,
+}
+
+impl CompareJob {
+    /// Large enough to keep many threads busy, and small enough for a batch to take a few seconds.
+    const BATCH_CELLS: usize = 256;
+
+    /// Resolves the locks of a request, dropping duplicate built-in mechanisms.
+    ///
+    /// # Errors
+    /// Fails if a name is unknown or a lock definition is invalid.
+    pub fn new(request: &CompareRequest) -> Result<CompareJob, Error> {
+        let mut mechanisms = if request.locks.is_empty() { compare::mechanisms() } else { Vec::new() };
+        for selector in &request.locks {
+            for mechanism in selector.resolve()? {
+                // Different custom locks can have the same name.
+                if matches!(selector, LockSelector::Custom { .. }) || !mechanisms.contains(&mechanism) {
+                    mechanisms.push(mechanism);
+                }
+            }
+        }
+        let against = if request.against.is_empty() { Threat::ALL.to_vec() } else { request.against.clone() };
+        Ok(CompareJob { mechanisms, against, shard: Shard::WHOLE, issued: 0, result: Ok(CompareShard::default()) })
+    }
+
+    /// Restricts a new job to one shard.
+    pub fn with_shard(self, shard: Shard) -> CompareJob {
+        CompareJob { shard, ..self }
+    }
+
+    /// Returns the result of a finished shard.
+    ///
+    /// # Errors
+    /// Returns the first error from [`CompareCell::evaluate`].
+    pub fn shard_result(&self) -> Result<CompareShard, Error> {
+        self.result.clone()
+    }
+
+    /// Combines the results of all shards into the report that an undivided job would produce.
+    ///
+    /// # Errors
+    /// Fails if a cell is out of range, or is missing although no shard was stopped.
+    pub fn merge(&self, shards: &[&CompareShard]) -> Result<CompareReport, Error> {
+        let mut rows: Vec<CompareRow> = self.mechanisms.iter().map(|mechanism| self.empty_row(mechanism)).collect();
+        let width = self.against.len();
+        for (index, cell) in shards.iter().flat_map(|shard| &shard.cells) {
+            rows.get_mut(index / width).ok_or_else(messages::inconsistent_shards)?.cells[index % width] = cell.clone();
+        }
+        let stopped = shards.iter().find_map(|shard| shard.stopped);
+        let report = CompareReport { against: self.against.clone(), rows, stopped };
+        if stopped.is_none() && report.cells().any(|(_, cell)| cell.is_skipped()) {
+            return Err(messages::inconsistent_shards());
+        }
+        Ok(report)
+    }
+
+    fn empty_row(&self, mechanism: &Mechanism) -> CompareRow {
+        CompareRow {
+            mechanism: mechanism.name(),
+            lock: mechanism.lock.name.to_string(),
+            resource: mechanism.means,
+            title: mechanism.title(),
+            cost: Cost::of(mechanism).ok(),
+            cells: self.against.iter().copied().map(CompareCell::skipped).collect(),
+        }
+    }
+
+    fn cell_indexes(&self) -> impl Iterator<Item = usize> {
+        self.shard.pieces(self.mechanisms.len() * self.against.len())
+    }
+}
+
+impl Job for CompareJob {
+    type Task = usize;
+    type Output = Result<CompareShard, Error>;
+    type Report = CompareReport;
+
+    fn next_batch(&mut self) -> Vec<usize> {
+        if !self.result.as_ref().is_ok_and(|result| result.stopped.is_none()) {
+            return Vec::new();
+        }
+        let batch: Vec<usize> = self.cell_indexes().skip(self.issued).take(Self::BATCH_CELLS).collect();
+        self.issued += batch.len();
+        batch
+    }
+
+    fn execute(&self, index: usize, checkpoint: Checkpoint<'_>) -> Self::Output {
+        if let Some(reason) = checkpoint(Step::new(1)) {
+            return Ok(CompareShard { cells: Vec::new(), stopped: Some(reason) });
+        }
+        let width = self.against.len();
+        let cell = Cell { mechanism: self.mechanisms[index / width], threat: self.against[index % width] };
+        Ok(CompareShard { cells: vec![(index, CompareCell::evaluate(cell)?)], stopped: None })
+    }
+
+    fn record(&mut self, output: Self::Output) {
+        let Ok(result) = &mut self.result else { return };
+        match output {
+            Ok(output) => {
+                result.cells.extend(output.cells);
+                result.stopped = result.stopped.or(output.stopped);
+            }
+            Err(error) => self.result = Err(error),
+        }
+    }
+
+    fn report(&self) -> Result<CompareReport, Error> {
+        self.merge(&[&self.shard_result()?])
+    }
+
+    fn total_work(&self) -> Option<u64> {
+        Some(self.cell_indexes().count() as u64)
     }
 }

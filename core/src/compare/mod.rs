@@ -8,7 +8,7 @@
 //! workload -> fault-free baseline -> injection points -> one run per point and duration -> verdict
 //! ```
 //!
-//! Cells are independent and deterministic. [`crate::api::CompareJob`] evaluates a matrix of them.
+//! Cells are independent and deterministic. [`crate::api::compare::CompareJob`] evaluates a matrix of them.
 //!
 //! # Limits
 //!

@@ -1,5 +1,7 @@
 //! Verdicts, witnesses and overhead in the comparison matrix.
 
+use locklab_core::api::compare::{CompareJob, CompareReport, CompareRequest, LockSelector};
+use locklab_core::api::{Job, StopReason, run_job};
 use locklab_core::check;
 use locklab_core::compare::{
     Answer, Cell, Cost, Found, Inapplicable, Mechanism, Threat, Witness, mechanisms, mechanisms_named,
@@ -146,3 +148,29 @@ fn the_cost_of_a_lock_is_measured_where_nothing_goes_wrong() {
 }
 //@ replayed replay, played checked, broken violated, own protections, what_a_mechanism_keeps_is_found_by_playing_it cells_have_the_expected_verdicts, a_late_write_that_the_resource_refuses_is_no_harm_but_sections_overlapped fencing_keeps_data_safe_despite_overlap, every_witness_breaks_what_it_says_when_it_is_played_from_its_text witnesses_reproduce_their_violations, what_does_not_concern_a_mechanism_says_why inapplicable_cells_give_a_reason, a_cell_is_the_same_every_time cells_are_deterministic, the_rows_are_the_locks_that_are_mechanisms_and_a_token_is_checked_where_there_is_one locks_are_paired_with_their_protections, the_cost_of_a_lock_is_measured_where_nothing_goes_wrong overhead_is_measured_without_faults
 //@ threat failure_mode, stage baseline, found result, why reason
+
+#[test]
+fn a_stopped_job_keeps_its_results_and_round_trips_through_json() {
+    let request = CompareRequest {
+        locks: vec![LockSelector::BuiltIn("v4".into())],
+        against: vec![Threat::LongWork, Threat::MajorityDown, Threat::Pause],
+    };
+    let mut job = CompareJob::new(&request).expect("valid request");
+    let mut started = 0;
+    run_job(&mut job, &mut |step| {
+        started += step.work;
+        (started > 2).then_some(StopReason::Interrupted)
+    });
+    let report = job.report().expect("a partial report");
+    let verdicts: Vec<_> = report.cells().map(|(_, cell)| cell.result.answer.name()).collect();
+    assert_eq!(verdicts, ["broken", "not-applicable", "unknown"]);
+    let json = serde_json::to_string(&report).expect("serializable");
+    assert_eq!(serde_json::from_str::<CompareReport>(&json).expect("valid JSON"), report);
+}
+
+#[test]
+fn serialized_names_match_command_line_names() {
+    for mode in Threat::ALL {
+        assert_eq!(serde_json::json!(mode), mode.name());
+    }
+}
