@@ -1,12 +1,11 @@
-//! Advice for programs: one document, described in docs/compare.md.
+//! Renders advice as JSON. The format is described in `docs/compare.md`.
 
 use locklab_core::compare::Mechanism;
 use locklab_core::compare::advice::{Advice, Check, Reason, Server, Situation};
-use locklab_core::i18n::Text;
 use serde_json::{Value, json};
 
-/// The document.
-pub fn document(situation: &Situation, advice: &Advice) -> String {
+/// Returns the JSON document.
+pub fn render(situation: &Situation, advice: &Advice) -> String {
     let servers: Vec<&str> = situation.servers.iter().copied().map(Server::name).collect();
     let document = json!({
         "format": 1,
@@ -19,17 +18,17 @@ pub fn document(situation: &Situation, advice: &Advice) -> String {
         },
         "choice": mechanism(&advice.choice),
         "needs_no_lock": advice.needs_no_lock(),
-        "is_enough": advice.is_enough(),
+        "is_sufficient": advice.is_enough(),
         "alternatives": advice.alternatives.iter().map(mechanism).collect::<Vec<_>>(),
         "reasons": advice.reasons.iter().map(reason).collect::<Vec<_>>(),
         "rejected": advice.rejected.iter().map(reason).collect::<Vec<_>>(),
-        "left": advice.left.iter().map(|reason| left(reason, situation.check)).collect::<Vec<_>>(),
+        "remaining_risks": advice.left.iter().map(|reason| left(reason, situation.check)).collect::<Vec<_>>(),
     });
-    serde_json::to_string_pretty(&document).expect("it has string keys only") + "\n"
+    format!("{document:#}\n")
 }
 
 fn mechanism(mechanism: &Mechanism) -> Value {
-    json!({ "mechanism": mechanism.name(), "title": words(&mechanism.title()) })
+    json!({ "mechanism": mechanism.name(), "title": mechanism.title() })
 }
 
 fn reason(reason: &Reason) -> Value {
@@ -41,16 +40,13 @@ fn reason(reason: &Reason) -> Value {
         "broken": reason.found.broken,
         "unavailable": reason.found.unavailable,
         "overlapped": reason.found.overlapped,
-        "speaks_for_it": reason.is_good(),
+        "passes": reason.is_good(),
     })
 }
 
 fn left(of: &Reason, check: Check) -> Value {
     let mut value = reason(of);
-    value["remedy"] = words(&of.remedy(check));
+    value["remedy"] = json!(of.remedy(check).message());
     value
 }
-
-fn words(text: &Text) -> Value {
-    json!({ "en": text.en, "zh": text.zh })
-}
+//@ left risk, of evidence

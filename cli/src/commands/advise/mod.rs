@@ -1,11 +1,11 @@
-//! `locklab advise`: which protection is right here, for reasons that are runs.
+//! `locklab advise`: recommends a locking mechanism based on simulation results.
 
 mod args;
-mod ask;
 mod json;
+mod prompt;
 mod text;
 
-use locklab_core::compare::advice::advise as find;
+use locklab_core::compare::advice;
 use locklab_core::i18n::Language;
 
 use crate::error::{Ending, Failure};
@@ -14,16 +14,17 @@ use crate::output::Output;
 
 pub use args::AdviseArguments;
 
-/// Asks what was not said, plays what has to be known, and recommends.
+/// Prompts for missing options and prints a recommendation.
 pub fn advise(arguments: &AdviseArguments, language: Language) -> Result<Ending, Failure> {
-    let situation = ask::situation(arguments, language)?;
-    let advice = find(&situation);
+    let situation = prompt::situation(arguments, language)?;
+    let advice = advice::advise(&situation);
     let text = match arguments.format {
-        ListFormat::Text => text::page(&situation, &advice, language),
-        ListFormat::Json => json::document(&situation, &advice),
+        ListFormat::Text => text::render(&situation, &advice, language),
+        ListFormat::Json => json::render(&situation, &advice),
     };
     let mut output = Output::standard();
     output.write(&text)?;
     output.finish()?;
     Ok(Ending::AsExpected)
 }
+//@ arguments args

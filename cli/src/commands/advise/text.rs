@@ -1,187 +1,143 @@
-//! Advice as text: what to take, why, why not something plainer, and what is left to fix.
-
-use std::fmt::Write as _;
+//! Renders a recommendation with its evidence, alternatives and remaining risks.
 
 use locklab_core::compare::advice::{Advice, Check, Reason, Situation, Stakes};
-use locklab_core::compare::{Answer, Mechanism};
+use locklab_core::compare::{Answer, Means, workload_note};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
-use crate::output::terminal::{self, ALARM, FINE, HINT, STRONG};
+use crate::output::document::Document;
+use crate::output::terminal::{ALARM, FINE, HINT};
 
-/// The page.
-pub fn page(situation: &Situation, advice: &Advice, language: Language) -> String {
-    let mut page = Page { language, text: String::new() };
-    page.headline(advice);
-    page.paragraph("", "", &first_question(situation));
-    page.heading(&tr!("Because", "理由"));
-    for reason in advice.reasons.iter().filter(|reason| reason.is_good() && reason.found.runs > 0) {
-        page.point(&cell(reason));
+const BULLET: &str = "  - ";
+
+/// Renders the advice for the terminal.
+pub fn render(situation: &Situation, advice: &Advice, language: Language) -> String {
+    let mut document = Document::new(language);
+    let style = if advice.is_enough() { FINE } else { ALARM };
+    document.line(&format!("{style}{}{style:#}", headline(advice).in_language(language)));
+    if !advice.needs_no_lock() {
+        document.paragraph(&advice.choice.lock.summary);
     }
-    for (why, threats) in without_concern(&advice.reasons) {
-        page.point(&tr!("{why}, so no concern: {threats}", "{why}，所以无需担心：{threats}", why, threats));
+    document.paragraph(&rationale(situation));
+    write_evidence(&mut document, advice);
+    write_other_candidates(&mut document, advice);
+    if !advice.left.is_empty() {
+        document.heading(&tr!("Remaining risks and mitigations", "剩余风险与对策"));
     }
+    for (remedy, risks) in group(advice.left.iter().map(|risk| (risk.remedy(situation.check), risk))) {
+        document.item(BULLET, &remedy.message());
+        risks.into_iter().for_each(|risk| document.item("      ", &describe(risk)));
+    }
+    document.line("");
+    document.paragraph(&workload_note());
+    if let Some(example) = advice.left.first().or(advice.reasons.first()) {
+        let command = format!("locklab compare --locks {} --against {}", advice.choice, example.cell.threat);
+        let hint = tr!("To see the runs: {command}", "查看相关运行：{command}", command);
+        document.line(&format!("{HINT}{}{HINT:#}", hint.in_language(language)));
+    }
+    document.finish()
+}
+
+fn headline(advice: &Advice) -> Text {
+    let (name, title) = (advice.choice.name(), advice.choice.title());
+    let choice = match advice.choice.means {
+        Means::Nothing => title,
+        _ => tr!("{title} ({name})", "{title}，即 {name}", title, name),
+    };
+    if advice.is_enough() {
+        tr!("Recommendation: {choice}", "建议：{choice}", choice)
+    } else {
+        tr!(
+            "No option meets all requirements. Closest: {choice}",
+            "没有方案能满足全部要求。最接近的是：{choice}",
+            choice
+        )
+    }
+}
+
+fn rationale(situation: &Situation) -> Text {
+    match situation.stakes {
+        Stakes::Waste => tr!(
+            "The goal is efficiency: an occasional duplicate only wastes work, so some faults are acceptable.",
+            "目标是效率：偶尔重复执行只会浪费资源，因此不必容忍所有故障。"
+        ),
+        Stakes::Harm | Stakes::Money if situation.check == Check::Nothing => tr!(
+            "The goal is correctness, but the resource cannot validate requests, and a lock alone is not enough.",
+            "目标是正确性，但资源无法校验请求，仅靠锁不足以保证数据安全。"
+        ),
+        Stakes::Harm => tr!(
+            "The goal is correctness: the resource must enforce its own invariants, with or without a lock.",
+            "目标是正确性：无论是否加锁，资源都必须自行保证其不变量。"
+        ),
+        Stakes::Money => tr!(
+            "The goal is strong consistency: the resource must enforce its own invariants, and a lock service \
+             must not lose locks when a server fails.",
+            "目标是强一致：资源必须自行保证其不变量，锁服务在服务器故障时也不能丢失锁。"
+        ),
+    }
+}
+
+fn write_evidence(document: &mut Document, advice: &Advice) {
+    document.heading(&tr!("Evidence", "依据"));
+    let mut inapplicable = Vec::new();
+    for evidence in advice.reasons.iter().filter(|evidence| evidence.is_good()) {
+        if let Answer::NotApplicable { why } = &evidence.found.answer {
+            inapplicable.push((why, evidence.cell.threat.title()));
+        } else if evidence.found.runs > 0 {
+            document.item(BULLET, &describe(evidence));
+        }
+    }
+    for (cause, faults) in group(inapplicable) {
+        let (cause, faults) = (cause.message(), Text::joined(faults));
+        document.item(BULLET, &tr!("{faults}: not applicable ({cause})", "{faults}：不适用（{cause}）", faults, cause));
+    }
+}
+
+fn write_other_candidates(document: &mut Document, advice: &Advice) {
     if !advice.rejected.is_empty() {
-        page.heading(&tr!("Why not", "为什么不用"));
-        for reason in &advice.rejected {
-            let said = tr!(
-                "{mechanism}: {cell}",
-                "{mechanism}：{cell}",
-                mechanism = reason.cell.mechanism.title(),
-                cell = cell(reason)
+        document.heading(&tr!("Rejected", "已排除的方案"));
+    }
+    for evidence in &advice.rejected {
+        let (mechanism, failure) = (evidence.cell.mechanism.title(), describe(evidence));
+        document.item(BULLET, &tr!("{mechanism}: {failure}", "{mechanism}：{failure}", mechanism, failure));
+        let chosen = advice.reasons.iter().find(|chosen| chosen.cell.threat == evidence.cell.threat);
+        if let Some(chosen) = chosen.filter(|chosen| !chosen.is_good()) {
+            document.item(
+                "    ",
+                &tr!("(closest option: {summary})", "（最接近的方案：{summary}）", summary = chosen.found.sentence()),
             );
-            let chosen = advice.reasons.iter().find(|chosen| chosen.cell.threat == reason.cell.threat);
-            page.point(&match chosen.filter(|chosen| !chosen.is_good()) {
-                None => said,
-                Some(chosen) => tr!(
-                    "{said}; the choice is {sentence}",
-                    "{said}；所选做法：{sentence}",
-                    said,
-                    sentence = chosen.found.sentence()
-                ),
-            });
         }
     }
     if !advice.alternatives.is_empty() {
-        page.heading(&tr!("As good", "同样可用"));
-        advice.alternatives.iter().for_each(|mechanism| page.point(&mechanism.title()));
+        document.heading(&tr!("Equally good alternatives", "同样可行的方案"));
     }
-    if !advice.left.is_empty() {
-        page.heading(&tr!("What is left to fix at the resource and around it", "还要在资源处和周边补上的"));
-        for (remedy, reasons) in by_remedy(&advice.left, situation.check) {
-            page.point(&remedy);
-            for reason in reasons {
-                page.paragraph("      ", "      ", &cell(reason));
-            }
-        }
-    }
-    page.again(&advice.choice, advice);
-    page.text
+    advice.alternatives.iter().for_each(|mechanism| document.item(BULLET, &mechanism.title()));
 }
 
-/// What is left, by what can be done about it, in the order in which it comes.
-pub fn by_remedy(left: &[Reason], check: Check) -> Vec<(Text, Vec<&Reason>)> {
-    let mut all: Vec<(Text, Vec<&Reason>)> = Vec::new();
-    for reason in left {
-        let remedy = reason.remedy(check);
-        match all.iter_mut().find(|(known, _)| *known == remedy) {
-            Some((_, reasons)) => reasons.push(reason),
-            None => all.push((remedy, vec![reason])),
-        }
-    }
-    all
-}
-
-/// What does not concern the choice, by why: `it asks no server`, `restart without data; key evicted`.
-fn without_concern(reasons: &[Reason]) -> Vec<(Text, Text)> {
-    let mut all: Vec<(Text, Text)> = Vec::new();
-    for reason in reasons {
-        let Answer::NotApplicable { why } = &reason.found.answer else { continue };
-        let title = reason.cell.threat.title();
-        match all.iter_mut().find(|(known, _)| known == why) {
-            Some((_, threats)) => *threats = tr!("{one}; {other}", "{one}；{other}", one = &*threats, other = title),
-            None => all.push((why.clone(), title)),
-        }
-    }
-    all
-}
-
-/// A cell as a reason: what was tried, and what came of it.
-fn cell(reason: &Reason) -> Text {
-    let said = tr!(
-        "{threat}: {sentence}",
-        "{threat}：{sentence}",
-        threat = reason.cell.threat.title(),
-        sentence = reason.found.sentence()
-    );
-    match reason.is_strict && reason.found.overlapped > 0 {
-        true => tr!(
-            "{said}, and the service let two in at once in {overlapped}",
-            "{said}，其中 {overlapped} 次锁服务同时放进了两个客户端",
-            said,
-            overlapped = reason.found.overlapped
-        ),
-        false => said,
-    }
-}
-
-/// The first question: efficiency or correctness?
-fn first_question(situation: &Situation) -> Text {
-    match situation.stakes {
-        Stakes::Waste => tr!(
-            "The lock is for efficiency: a rare double execution only wastes work, so it need not survive everything.",
-            "加锁是为了效率：偶尔执行两次只是浪费，不必扛住一切故障。"
-        ),
-        Stakes::Harm | Stakes::Money if situation.check == Check::Nothing => tr!(
-            "One wrong run does damage, and where it is done nothing can be checked: no lock closes that gap by itself.",
-            "错一次就有损害，而执行的地方什么都检查不了：单靠锁堵不上这个缺口。"
-        ),
-        Stakes::Harm => tr!(
-            "One wrong run does damage: a lock is a turnstile at the entrance, and the resource keeps its own rules.",
-            "错一次就有损害：锁只是入口的闸机，资源还要守住自己的规则。"
-        ),
-        Stakes::Money => tr!(
-            "Not once, whatever fails: the resource keeps its own rules, and a service that forgets its locks is out of the question.",
-            "无论什么故障，一次都不行：资源守住自己的规则，会丢锁的服务不予考虑。"
-        ),
-    }
-}
-
-struct Page {
-    language: Language,
-    text: String,
-}
-
-impl Page {
-    fn headline(&mut self, advice: &Advice) {
-        let title = match advice.needs_no_lock() {
-            true => advice.choice.means.title(),
-            false => advice.choice.title(),
-        };
-        let (words, style) = match (advice.is_enough(), advice.needs_no_lock()) {
-            (true, true) => (tr!("You need no lock", "你不需要锁"), FINE),
-            (true, false) => (tr!("Take this lock", "建议用这把锁"), FINE),
-            (false, _) => (
-                tr!(
-                    "Nothing here is enough by itself; this keeps the most",
-                    "现有条件下没有哪种做法足够；守住最多的是这一种"
-                ),
-                ALARM,
-            ),
-        };
-        let words = words.in_language(self.language);
-        let colon = if self.language == Language::English { ": " } else { "：" };
-        let name = advice.choice.name();
-        let title = title.in_language(self.language);
-        let shown = if name == title { name } else { format!("{title} ({name})") };
-        let _ = writeln!(self.text, "{style}{words}{style:#}{colon}{STRONG}{shown}{STRONG:#}");
-        if advice.choice.lock.promises.exclusion {
-            self.paragraph("", "", &advice.choice.lock.summary);
-        }
-    }
-
-    fn again(&mut self, choice: &Mechanism, advice: &Advice) {
-        let against = advice.left.first().or(advice.reasons.first()).map(|reason| reason.cell.threat.name());
-        let Some(against) = against else { return };
-        let words = tr!(
-            "see any of these with its runs: locklab compare --locks {lock} --against {against}",
-            "查看任一条背后的运行：locklab compare --locks {lock} --against {against}",
-            lock = choice.name(),
-            against
+fn describe(evidence: &Reason) -> Text {
+    let (fault, summary) = (evidence.cell.threat.title(), evidence.found.sentence());
+    let line = tr!("{fault}: {summary}", "{fault}：{summary}", fault, summary);
+    let count = evidence.found.overlapped;
+    if evidence.is_strict && count > 0 {
+        return tr!(
+            "{line}; mutual exclusion was violated in {count}",
+            "{line}；其中 {count} 次违反了互斥",
+            line,
+            count
         );
-        let words = words.in_language(self.language).to_owned();
-        let _ = writeln!(self.text, "\n{HINT}{words}{HINT:#}");
     }
-
-    fn heading(&mut self, text: &Text) {
-        let _ = writeln!(self.text, "\n{STRONG}{}{STRONG:#}", text.in_language(self.language));
-    }
-
-    fn point(&mut self, text: &Text) {
-        self.paragraph("  - ", "    ", text);
-    }
-
-    fn paragraph(&mut self, first: &str, rest: &str, text: &Text) {
-        let _ = writeln!(self.text, "{}", terminal::wrapped(first, rest, text.in_language(self.language)));
-    }
+    line
 }
+
+/// Groups values by key, in order of first appearance.
+fn group<K: PartialEq, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Vec<V>)> {
+    let mut groups: Vec<(K, Vec<V>)> = Vec::new();
+    for (key, value) in pairs {
+        match groups.iter_mut().find(|(existing, _)| *existing == key) {
+            Some((_, values)) => values.push(value),
+            None => groups.push((key, vec![value])),
+        }
+    }
+    groups
+}
+//@ why reason

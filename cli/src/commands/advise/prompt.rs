@@ -1,4 +1,4 @@
-//! Asking what was not said: on a terminal, or of whatever the standard input brings.
+//! Prompts for the options that are missing from the command line.
 
 use std::io::{self, BufRead, IsTerminal, Read, Write};
 
@@ -10,22 +10,22 @@ use super::args::{AdviseArguments, Work, work};
 use crate::error::Failure;
 use crate::output::terminal::STRONG;
 
-/// The situation: what was said, and what is answered to the questions that are left, a line each.
+/// Builds the situation from the arguments, reading one line of stdin for each missing option.
 pub fn situation(arguments: &AdviseArguments, language: Language) -> Result<Situation, Failure> {
     let asker = Asker { language };
-    // Whoever has said everything else in a script means that nobody knows the work.
+    // In a script that supplies all other options, `--work` defaults to unknown.
     let asks_work = arguments.leaves_questions() || io::stdin().is_terminal();
     let task = match arguments.task {
         Some(task) => task,
-        None => asker.choose(Task::asks(), "--task", Task::ALL, Task::name, Task::title)?,
+        None => asker.choose(Task::prompt(), "--task", Task::ALL, Task::name, Task::title)?,
     };
     let stakes = match arguments.stakes {
         Some(stakes) => stakes,
-        None => asker.choose(Stakes::asks(), "--stakes", Stakes::ALL, Stakes::name, Stakes::title)?,
+        None => asker.choose(Stakes::prompt(), "--stakes", Stakes::ALL, Stakes::name, Stakes::title)?,
     };
     let check = match arguments.check {
         Some(check) => check,
-        None => asker.choose(Check::asks(), "--check", Check::ALL, Check::name, Check::title)?,
+        None => asker.choose(Check::prompt(), "--check", Check::ALL, Check::name, Check::title)?,
     };
     let work = match arguments.work {
         Some(work) => work,
@@ -39,12 +39,11 @@ pub fn situation(arguments: &AdviseArguments, language: Language) -> Result<Situ
     Ok(Situation { task, stakes, check, work: work.bound(), servers })
 }
 
-/// How many answers to one question are read: whoever is asked by mistake, such as a program that writes on, must not be asked for ever.
+/// The limit on attempts per question, in case stdin is an endless stream of invalid input.
 const TRIES: u32 = 10;
-/// The longest answer that is read, in bytes.
 const LONGEST: u64 = 4096;
 
-/// Asks on the standard error, and reads the answers from the standard input.
+/// Writes prompts to stderr and reads answers from stdin.
 struct Asker {
     language: Language,
 }
@@ -63,8 +62,8 @@ impl Asker {
     }
 
     fn servers(&self) -> Result<Vec<Server>, Failure> {
-        self.list(&Server::asks(), Server::ALL, Server::name, Server::title);
-        self.tell(&tr!("several, with commas between", "可多选，用逗号分隔"));
+        self.list(&Server::prompt(), Server::ALL, Server::name, Server::title);
+        self.tell(&tr!("separate multiple answers with commas", "可多选，用逗号分隔"));
         self.ask("--servers", &names(Server::ALL, Server::name), &from_the_list(), |line| {
             let parts = line.split([',', ' ', '，', '、']).filter(|part| !part.is_empty());
             let picked: Option<Vec<Server>> = parts.map(|part| pick(part, Server::ALL, Server::name)).collect();
@@ -73,14 +72,14 @@ impl Asker {
     }
 
     fn work(&self) -> Result<Work, Failure> {
-        self.heading(&tr!("How long does the work take at most?", "工作最长需要多久？"));
-        let allowed = tr!("a time such as 200ms or 3s, or unknown", "一个时间，如 200ms 或 3s；不知道就写 unknown");
+        self.heading(&tr!("What is the maximum duration of the work?", "工作最长需要多久？"));
+        let allowed = tr!("a duration such as 200ms or 3s, or \"unknown\"", "时长（如 200ms 或 3s），或 unknown");
         self.tell(&allowed);
-        let again = tr!("please answer with {allowed}", "请回答{allowed}", allowed);
+        let again = tr!("enter {allowed}", "请输入{allowed}", allowed);
         self.ask("--work", &["200ms", "3s", "unknown"], &again, |line| work(line).ok())
     }
 
-    /// Reads answers until one can be understood.
+    /// Reads lines until `parse` accepts one.
     fn ask<A>(
         &self,
         option: &str,
@@ -101,10 +100,8 @@ impl Asker {
     fn list<A: Copy>(&self, question: &Text, answers: &[A], name: fn(A) -> &'static str, title: fn(A) -> Text) {
         self.heading(question);
         for (number, answer) in (1..).zip(answers) {
-            self.tell(&Text::new(
-                format!("{number} {:<11} {}", name(*answer), title(*answer).en),
-                format!("{number} {:<11} {}", name(*answer), title(*answer).zh),
-            ));
+            let label = format!("{number} {:<11}", name(*answer));
+            self.tell(&tr!("{label} {title}", "{label} {title}", label, title = title(*answer)));
         }
     }
 
@@ -116,7 +113,7 @@ impl Asker {
         let _ = writeln!(anstream::stderr(), "  {}", text.in_language(self.language));
     }
 
-    /// The next answer; `None`: there are no more.
+    /// Prompts for a line. Returns `None` at the end of input.
     fn line(&self) -> Option<String> {
         let mut stderr = anstream::stderr();
         let _ = write!(stderr, "> ").and_then(|()| stderr.flush());
@@ -124,7 +121,7 @@ impl Asker {
         match io::stdin().lock().take(LONGEST).read_line(&mut line) {
             Ok(length) if length > 0 => Some(line.trim().to_owned()),
             _ => {
-                // The prompt stays without an answer; what follows begins a line.
+                // Terminate the prompt's line.
                 let _ = writeln!(stderr);
                 None
             }
@@ -132,7 +129,7 @@ impl Asker {
     }
 }
 
-/// An answer by its number from 1, or by its name.
+/// Selects an answer by name or by its number, starting at 1.
 fn pick<A: Copy>(text: &str, answers: &[A], name: fn(A) -> &'static str) -> Option<A> {
     let text = text.trim();
     let by_number = || text.parse::<usize>().ok()?.checked_sub(1).and_then(|index| answers.get(index)).copied();
@@ -144,22 +141,18 @@ fn names<A: Copy>(answers: &[A], name: fn(A) -> &'static str) -> Vec<&'static st
 }
 
 fn from_the_list() -> Text {
-    tr!("please answer with a number or a name from the list", "请用列表中的编号或名字回答")
+    tr!("enter a number or a name from the list", "请输入列表中的编号或名称")
 }
 
 fn unsaid(option: &str, answers: &[&str]) -> Failure {
-    let message = tr!(
-        "the answers ended before the questions, and {option} was not given",
-        "问题还没问完，回答就结束了，而命令行没有写 {option}",
-        option
-    );
+    let message = tr!("unexpected end of input: no value for {option}", "输入意外结束：缺少 {option} 的值", option);
     Failure::input(message).hint(takes(option, answers))
 }
 
 fn not_understood(option: &str, answers: &[&str]) -> Failure {
     let message = tr!(
-        "none of {count} answers was one, and {option} was not given",
-        "连续 {count} 个回答都不合要求，而命令行没有写 {option}",
+        "no valid value for {option} after {count} attempts",
+        "尝试 {count} 次后仍未得到有效的 {option} 值",
         count = TRIES,
         option
     );
@@ -167,7 +160,7 @@ fn not_understood(option: &str, answers: &[&str]) -> Failure {
 }
 
 fn takes(option: &str, answers: &[&str]) -> Text {
-    tr!("{option} takes {names}", "{option} 可以是 {names}", option, names = Text::list(answers))
+    tr!("possible values for {option}: {names}", "{option} 可以是 {names}", option, names = Text::list(answers))
 }
 
 #[cfg(test)]
@@ -181,3 +174,4 @@ mod tests {
         assert_eq!((pick("0", Task::ALL, Task::name), pick("6", Task::ALL, Task::name)), (None, None));
     }
 }
+//@ arguments args, Asker Prompter, asker prompter, TRIES MAX_ATTEMPTS, LONGEST MAX_LINE_BYTES, again retry_hint, understood parse, tell print, Asker.line read_line, from_the_list choice_hint, unsaid end_of_input, not_understood too_many_attempts, takes values_hint

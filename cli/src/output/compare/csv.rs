@@ -1,0 +1,49 @@
+//! Renders a comparison as CSV, with one record per cell.
+
+use locklab_core::api::compare::CompareReport;
+use locklab_core::compare::Answer;
+use locklab_core::i18n::{Language, Localize};
+use serde::Serialize;
+
+use crate::output::table::to_csv;
+
+#[derive(Serialize)]
+struct Record<'a> {
+    mechanism: &'a str,
+    lock: &'a str,
+    resource: &'a str,
+    against: &'a str,
+    answer: &'a str,
+    runs: u32,
+    broken: u32,
+    unavailable: u32,
+    overlapped: u32,
+    completed: u32,
+    longest_wait_ms: u64,
+    safe_up_to_ms: Option<u64>,
+    reason: Option<String>,
+    replay_code: Option<&'a str>,
+}
+
+pub(super) fn render(report: &CompareReport, language: Language) -> String {
+    to_csv(report.cells().map(|(row, cell)| Record {
+        mechanism: &row.mechanism,
+        lock: &row.lock,
+        resource: row.resource.name(),
+        against: cell.against.name(),
+        answer: cell.result.answer.name(),
+        runs: cell.result.runs,
+        broken: cell.result.broken,
+        unavailable: cell.result.unavailable,
+        overlapped: cell.result.overlapped,
+        completed: cell.result.served,
+        longest_wait_ms: cell.result.longest_wait.as_millis(),
+        safe_up_to_ms: cell.result.edge.map(|threshold| threshold.held.as_millis()),
+        reason: match &cell.result.answer {
+            Answer::NotApplicable { why } => Some(why.message().localize(language)),
+            Answer::Held | Answer::Broken | Answer::Unavailable | Answer::Unknown => None,
+        },
+        replay_code: cell.replay_code.as_deref(),
+    }))
+}
+//@ why reason

@@ -1,0 +1,86 @@
+//! Renders a comparison for the terminal.
+
+use anstyle::Style;
+use locklab_core::api;
+use locklab_core::api::compare::{CompareCell, CompareRow};
+use locklab_core::compare::Answer;
+use locklab_core::tr;
+
+use super::{View, messages};
+use crate::error::Failure;
+use crate::input::replay;
+use crate::output::document::Document;
+use crate::output::report;
+use crate::output::table::Table;
+use crate::output::terminal::{self, ALARM, FAINT, FINE, STRONG, WARNING};
+
+/// The maximum number of cells for which details are printed.
+const MAX_DETAILED_CELLS: usize = 24;
+
+/// Renders the table and, if it is small, the details of each cell. A single cell is shown with its example run.
+pub(super) fn render(view: &View) -> Result<String, Failure> {
+    let mut document = Document::new(view.language);
+    if let Some(warning) = messages::stopped(view.report) {
+        document.line(&format!("{ALARM}{}{ALARM:#}\n", document.localize(&warning)));
+    }
+    let cells: Vec<_> = view.report.cells().collect();
+    if let [(row, cell)] = cells[..] {
+        write_cell(&mut document, row, cell);
+        document.item("  ", &locklab_core::compare::workload_note());
+        if let Some(code) = &cell.replay_code {
+            let (spec, _) = replay::load(code, view.language)?;
+            document.line("");
+            document.line(report::story(&api::run(&spec)?, view.language).trim_end());
+        }
+        return Ok(document.finish());
+    }
+    write_table(&mut document, view);
+    if cells.len() <= MAX_DETAILED_CELLS {
+        cells.into_iter().for_each(|(row, cell)| write_cell(&mut document, row, cell));
+    } else {
+        document.line("");
+        document.paragraph(&tr!(
+            "Details of one cell:  locklab compare --locks v4 --against pause",
+            "查看单元格详情：locklab compare --locks v4 --against pause"
+        ));
+    }
+    if view.is_summary {
+        document
+            .paragraph(&tr!("All locks and faults: locklab compare --all", "全部的锁和故障：locklab compare --all"));
+    }
+    Ok(document.finish())
+}
+
+fn write_table(document: &mut Document, view: &View) {
+    let mut table = Table::default();
+    let headings = view.headings();
+    let bold = |text: &str| format!("{STRONG}{text}{STRONG:#}");
+    table.push(bold(document.localize(&messages::fault_heading())), headings.iter().map(|(name, _)| bold(name)));
+    table.push("", headings.iter().map(|(_, detail)| *detail));
+    view.push_rows(&mut table, |verdict, word| styled(verdict, &word));
+    for block in table.split(terminal::width()) {
+        document.line(&block.text());
+    }
+    view.notes().iter().for_each(|note| document.paragraph(note));
+}
+
+fn write_cell(document: &mut Document, row: &CompareRow, cell: &CompareCell) {
+    document.heading(&messages::cell_heading(row, cell));
+    document.line(&format!("  {}", styled(&cell.result.answer, document.localize(&cell.result.sentence()))));
+    for line in cell.result.details(cell.against) {
+        document.item("  ", &line);
+    }
+    if let Some(code) = &cell.replay_code {
+        document.line(&format!("  {FAINT}locklab replay {code}{FAINT:#}"));
+    }
+}
+
+fn styled(verdict: &Answer, text: &str) -> String {
+    let style: Style = match verdict {
+        Answer::Held => FINE,
+        Answer::Broken => ALARM,
+        Answer::Unavailable => WARNING,
+        Answer::NotApplicable { .. } | Answer::Unknown => FAINT,
+    };
+    format!("{style}{text}{style:#}")
+}
