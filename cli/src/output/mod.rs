@@ -1,6 +1,7 @@
 //! Where a report goes: the standard output, or a file that is there as a whole or not at all.
 
 pub mod analysis;
+pub mod compare;
 pub mod document;
 pub mod format;
 pub mod help;
@@ -9,6 +10,7 @@ pub mod page;
 pub mod progress;
 pub mod report;
 pub mod subject;
+pub mod table;
 pub mod terminal;
 
 use std::env;

@@ -2,10 +2,11 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 
 use crate::input::options::shard;
 use crate::jobs::shard::Shard;
+use crate::output::compare::CompareFormat;
 
 /// `locklab compare`.
 #[derive(Debug, Args)]
@@ -13,6 +14,9 @@ pub struct CompareArguments {
     /// A scenario: its locks side by side, with its own faults. Otherwise: every mechanism against every fault.
     #[arg(value_name = "FILE")]
     pub file: Option<PathBuf>,
+    /// Compare all locks under all failure modes, instead of the summary.
+    #[arg(long, conflicts_with = "file")]
+    pub all: bool,
     /// Only these locks, such as token-lua,fenced+fencing; after + what the resource contributes: nothing, fencing, version, unique-key,
     /// atomic or script. Also the file of a listing of your own, mine.lock.
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
@@ -32,20 +36,4 @@ pub struct CompareArguments {
     /// Write to this file instead of the standard output.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
-}
-
-/// The form of a comparison.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum CompareFormat {
-    /// For people. A single cell is told with its run.
-    #[default]
-    Text,
-    /// A page of its own, where every cell opens.
-    Html,
-    /// For programs; see docs/compare.md.
-    Json,
-    /// A line a cell.
-    Csv,
-    /// A table in Markdown.
-    Md,
 }

@@ -1,88 +1,84 @@
-//! `locklab compare`: every mechanism against every fault, or some locks on one scenario.
+//! `locklab compare`: compares locks under standard failure modes, or on one scenario.
 
 mod args;
-mod csv;
-mod figures;
-mod html;
-mod inquiry;
-mod json;
-mod markdown;
-mod matrix;
-mod partial;
-mod played;
-mod scenario;
-mod sheet;
-mod text;
+pub use args::CompareArguments;
 
-use locklab_core::compare::Found;
+mod scenario;
+
+use locklab_core::api::compare::{CompareJob, CompareRequest, CompareShard, LockSelector};
+use locklab_core::api::{self, Job, Shard};
+use locklab_core::compare::Threat;
 use locklab_core::i18n::Language;
+use locklab_core::tr;
 
 use crate::error::{Ending, Failure};
-use crate::jobs::interrupt::{Interrupt, Stop};
-use crate::jobs::shard::Shard;
+use crate::input::lock_file;
 use crate::jobs::shard_file::{Partial, Work};
-use crate::output::Output;
-use crate::output::format;
+use crate::output::{self, Output, format};
 
-pub use args::{CompareArguments, CompareFormat};
-use inquiry::{Inquiry, Question};
-use partial::Cells;
-
-/// Plays what is to be compared and shows it. Nothing is expected of it: only where it is interrupted does it end with "not as expected".
-pub fn compare(arguments: &CompareArguments, language: Language) -> Result<Ending, Failure> {
-    let format = format::of_whole(arguments.format, arguments.output.as_deref(), arguments.shard)?;
-    let mut output = Output::to(arguments.output.as_deref())?;
-    if let Some(file) = &arguments.file {
-        output.write(&scenario::compare(file, arguments, format, language)?)?;
+/// Runs the comparison and writes its report or shard file.
+pub fn compare(args: &CompareArguments, language: Language) -> Result<Ending, Failure> {
+    let format = format::of_whole(args.format, args.output.as_deref(), args.shard)?;
+    let mut output = Output::to(args.output.as_deref())?;
+    if let Some(file) = &args.file {
+        output.write(&scenario::compare(file, args, format, language)?)?;
         output.finish()?;
         return Ok(Ending::AsExpected);
     }
-    let interrupt = Interrupt::listen();
-    let inquiry = Inquiry::new(Question::new(arguments))?;
-    let shard = arguments.shard.unwrap_or(Shard::WHOLE);
-    let found = played::play(&inquiry.cells(), shard, &interrupt, language);
-    let stopped = found.iter().any(|(_, found)| found.is_none()).then_some(Stop::Interrupted);
-    if let Some(shard) = arguments.shard {
-        return Partial::new(Work::Compare, shard, inquiry.question, Cells::new(&found, stopped)).write(output);
+    let request = request(args)?;
+    let mut job = CompareJob::new(&request).map_err(with_list_hint)?.with_shard(args.shard.unwrap_or(Shard::WHOLE));
+    api::run_job(&mut job, &mut |_| None);
+    match args.shard {
+        Some(shard) => Partial::new(Work::Compare, shard, request, job.shard_result()?).write(output),
+        None => output::compare::write(&request, &job.report()?, format, output, language),
     }
-    let found = found.into_iter().map(|(_, found)| found).collect();
-    report(&inquiry, found, stopped, format, output, language)
 }
 
-/// Puts the shards of a comparison together, and shows what one run would have shown.
+fn request(args: &CompareArguments) -> Result<CompareRequest, Failure> {
+    if !args.all && args.locks.is_empty() && args.against.is_empty() {
+        return Ok(CompareRequest::summary());
+    }
+    Ok(CompareRequest {
+        locks: args.locks.iter().map(|name| select_lock(name)).collect::<Result<_, _>>()?,
+        against: args.against.iter().map(|name| parse_failure_mode(name)).collect::<Result<_, _>>()?,
+    })
+}
+
+fn select_lock(name: &str) -> Result<LockSelector, Failure> {
+    if !lock_file::is_file(name) {
+        return Ok(LockSelector::BuiltIn(name.to_owned()));
+    }
+    let lock = lock_file::read(name)?;
+    Ok(LockSelector::Custom { name: lock.name.to_string(), definition: lock.code.to_string() })
+}
+
+fn parse_failure_mode(name: &str) -> Result<Threat, Failure> {
+    name.trim().parse::<Threat>().map_err(|error| {
+        Failure::input(tr!("unknown failure mode \"{name}\"", "未知的故障模式 \"{name}\"", name)).hint(error.hint())
+    })
+}
+
+fn with_list_hint(error: api::Error) -> api::Error {
+    match error {
+        api::Error::Invalid { hint: None, .. } => error.hint(tr!("see locklab list locks", "参见 locklab list locks")),
+        _ => error,
+    }
+}
+
+/// Merges shards.
 pub fn merged(
-    shards: &[Partial<Question, Cells>],
-    format: CompareFormat,
+    shards: &[Partial<CompareRequest, CompareShard>],
+    format: output::compare::CompareFormat,
     output: Output,
     language: Language,
 ) -> Result<Ending, Failure> {
-    let inquiry = Inquiry::new(shards[0].question.clone())?;
-    let found = Cells::joined(shards.iter().map(|shard| &shard.found), inquiry.cells().len())?;
-    let stopped = shards.iter().find_map(|shard| shard.found.stopped);
-    report(&inquiry, found, stopped, format, output, language)
+    let results: Vec<_> = shards.iter().map(|shard| &shard.found).collect();
+    let request = &shards[0].question;
+    output::compare::write(request, &CompareJob::new(request)?.merge(&results)?, format, output, language)
 }
 
-fn report(
-    inquiry: &Inquiry,
-    found: Vec<Option<Found>>,
-    stopped: Option<Stop>,
-    format: CompareFormat,
-    mut output: Output,
-    language: Language,
-) -> Result<Ending, Failure> {
-    let witnesses = match format {
-        CompareFormat::Text => inquiry.mechanisms.len() * inquiry.threats.len() <= text::TOLD,
-        CompareFormat::Md => false,
-        CompareFormat::Json | CompareFormat::Csv | CompareFormat::Html => true,
-    };
-    let matrix = played::matrix(inquiry, found, stopped, witnesses, language)?;
-    output.write(&match format {
-        CompareFormat::Text => text::page(&matrix, language),
-        CompareFormat::Json => json::document(&matrix),
-        CompareFormat::Csv => csv::document(&matrix, language),
-        CompareFormat::Md => markdown::document(&matrix, language),
-        CompareFormat::Html => html::document(&matrix, language),
-    })?;
-    output.finish()?;
-    Ok(if stopped.is_none() { Ending::AsExpected } else { Ending::NotAsExpected })
+impl crate::jobs::shard_file::Share for CompareShard {
+    fn is_complete(&self) -> bool {
+        self.stopped.is_none()
+    }
 }
