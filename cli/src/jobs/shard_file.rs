@@ -1,6 +1,7 @@
 //! The JSON file that `--shard` writes and `locklab merge` reads. See `docs/search.md` for the format.
 
 use locklab_core::api::Shard;
+use locklab_core::api::compare::CompareShard;
 use locklab_core::api::explore::ExploreShard;
 use locklab_core::api::risk::RiskShard;
 use serde::{Deserialize, Serialize};
@@ -108,7 +109,9 @@ impl Share for RiskShard {
     }
 }
 
-pub fn damaged(why: locklab_core::i18n::Text) -> Failure {
-    Failure::input(why)
+impl Share for CompareShard {
+    fn is_complete(&self) -> bool {
+        self.stopped.is_none()
+    }
 }
 //@ FORMAT FORMAT_VERSION, Partial ShardFile, Work JobKind, Share ShardResult, of shard_count, question request, found result

@@ -5,7 +5,7 @@ pub use args::CompareArguments;
 
 mod scenario;
 
-use locklab_core::api::compare::{CompareJob, CompareRequest, CompareShard, LockSelector};
+use locklab_core::api::compare::{CompareJob, CompareRequest, LockSelector};
 use locklab_core::api::{self, Job, Shard};
 use locklab_core::compare::Threat;
 use locklab_core::i18n::Language;
@@ -13,6 +13,8 @@ use locklab_core::tr;
 
 use crate::error::{Ending, Failure};
 use crate::input::lock_file;
+use crate::jobs::Executor;
+use crate::jobs::interrupt::Interrupt;
 use crate::jobs::shard_file::{Partial, Work};
 use crate::output::{self, Output, format};
 
@@ -25,9 +27,10 @@ pub fn compare(args: &CompareArguments, language: Language) -> Result<Ending, Fa
         output.finish()?;
         return Ok(Ending::AsExpected);
     }
+    let executor = Executor::new(None, Interrupt::listen(), language);
     let request = request(args)?;
     let mut job = CompareJob::new(&request).map_err(with_list_hint)?.with_shard(args.shard.unwrap_or(Shard::WHOLE));
-    api::run_job(&mut job, &mut |_| None);
+    executor.run(&mut job, &tr!("cells", "个单元格"));
     match args.shard {
         Some(shard) => Partial::new(Work::Compare, shard, request, job.shard_result()?).write(output),
         None => output::compare::write(&request, &job.report()?, format, output, language),
@@ -62,23 +65,5 @@ fn with_list_hint(error: api::Error) -> api::Error {
     match error {
         api::Error::Invalid { hint: None, .. } => error.hint(tr!("see locklab list locks", "参见 locklab list locks")),
         _ => error,
-    }
-}
-
-/// Merges shards.
-pub fn merged(
-    shards: &[Partial<CompareRequest, CompareShard>],
-    format: output::compare::CompareFormat,
-    output: Output,
-    language: Language,
-) -> Result<Ending, Failure> {
-    let results: Vec<_> = shards.iter().map(|shard| &shard.found).collect();
-    let request = &shards[0].question;
-    output::compare::write(request, &CompareJob::new(request)?.merge(&results)?, format, output, language)
-}
-
-impl crate::jobs::shard_file::Share for CompareShard {
-    fn is_complete(&self) -> bool {
-        self.stopped.is_none()
     }
 }

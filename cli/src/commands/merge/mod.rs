@@ -7,15 +7,15 @@ mod files;
 mod messages;
 
 use clap::ValueEnum;
+use locklab_core::api::compare::{CompareJob, CompareRequest, CompareShard};
 use locklab_core::api::explore::{ExploreJob, ExploreRequest, ExploreShard};
 use locklab_core::api::risk::{RiskJob, RiskReport, RiskRequest, RiskShard};
 use locklab_core::i18n::Language;
 
-use crate::commands::compare;
 use crate::error::{Ending, Failure};
 use crate::jobs::shard_file::{Partial, Work};
 use crate::output::analysis::explore::SearchReporter;
-use crate::output::{Output, analysis, format};
+use crate::output::{Output, analysis, compare, format};
 use files::{RawShard, parse_shards};
 
 /// Writes the report that the unsharded command would have written.
@@ -33,7 +33,13 @@ pub fn merge(args: &MergeArguments, language: Language) -> Result<Ending, Failur
         Work::Risk => {
             analysis::risk::write(&merge_risk(&parse_shards(&files)?)?, report_format(args)?, output()?, language)
         }
-        Work::Compare => compare::merged(&parse_shards(&files)?, report_format(args)?, output()?, language),
+        Work::Compare => {
+            let shards: Vec<Partial<CompareRequest, CompareShard>> = parse_shards(&files)?;
+            let request = &shards[0].question;
+            let results: Vec<_> = shards.iter().map(|file| &file.found).collect();
+            let report = CompareJob::new(request)?.merge(&results)?;
+            compare::write(request, &report, report_format(args)?, output()?, language)
+        }
     }
 }
 
