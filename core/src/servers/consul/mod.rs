@@ -1,26 +1,23 @@
-//! The model of a Consul cluster, seen as one service: sessions, keys that a session can lock, blocking queries, and the lock-delay.
+//! Models a Consul cluster as a single server: sessions, key locking, blocking queries and lock-delay.
 //!
-//! # Idea
-//!
-//! A *session* has a time to live, which its owner renews. A key can be *acquired* by a session: it then names the session until that
-//! session releases it or ends. When a session ends against its owner's will, nobody may acquire the key for the *lock-delay*: time for an
-//! owner who lives on to notice. Every write has an index; a blocking query waits until a key's index has grown.
+//! A *session* has a TTL that its owner renews. A session that *acquires* a key holds it until it releases the key or
+//! is invalidated. After an invalidation, the key cannot be acquired for the session's *lock-delay*, which gives the
+//! old holder time to notice. Every write has an index, and a blocking query waits for a key's index to increase.
 //!
 //! # Commands
 //!
-//! As one would type them into the consul client, options first:
+//! The syntax follows the `consul` CLI, with options first:
 //!
 //! - `session create -ttl=15s -lock-delay=15s`, `session renew ID`, `session destroy ID`
-//! - `kv put -acquire=ID KEY VALUE` and `kv put -release=ID KEY`: 1 or 0
-//! - `kv get KEY`: value, session (empty: free), LockIndex and ModifyIndex; with `-index=N -wait=15s` the answer comes when the ModifyIndex
-//!   is above N, or after the wait
+//! - `kv put -acquire=ID KEY VALUE` and `kv put -release=ID KEY` return 1 on success and 0 otherwise.
+//! - `kv get KEY` returns the value, the session (empty if unlocked), `LockIndex` and `ModifyIndex`. With `-index=N
+//!   -wait=15s`, it blocks until `ModifyIndex` exceeds N or the wait times out.
 //! - `kv delete KEY`
 //!
-//! # Limits
+//! # Limitations
 //!
-//! A session's end releases its keys (behaviour `release`), and a session has no health checks. It ends on its instant, where a real
-//! cluster promises only not to end it earlier and takes up to twice the time. Sources: the pages on sessions and on the KV API of the
-//! Consul documentation.
+//! Sessions always use the `release` behavior and have no health checks. They expire exactly at their TTL, while a real
+//! cluster can take up to twice as long. Source: the Consul documentation on sessions and the KV API.
 
 #[cfg(test)]
 mod tests;
@@ -34,10 +31,9 @@ use super::service::{Delivery, Execution, Outcome, Service};
 use crate::time::{LocalClock, LocalTime, Span, Time, later};
 use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
-/// The shortest and the longest time to live that Consul accepts.
+/// The session TTLs that Consul accepts.
 const BOUNDS: std::ops::RangeInclusive<Span> = Span::from_secs(10)..=Span::from_secs(86_400);
 
-/// The number of a session.
 type SessionId = LeaseId;
 
 /// A Consul cluster.
@@ -46,17 +42,15 @@ pub struct Consul {
     keys: LiteMap<String, Entry>,
     /// The index of the latest write.
     index: u64,
-    /// Who is taken to be alive.
     sessions: Leases<Session>,
-    /// Until when, by the leader's monotonic clock, nobody may acquire which key.
+    /// The end of each key's lock-delay, in microseconds on the leader's monotonic clock.
     delays: LiteMap<String, i64>,
-    /// Who waits until which key's index is above which.
+    /// Pending blocking queries.
     queries: Vec<Query>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Session {
-    /// How long its keys rest after it.
     lock_delay: Span,
     created_by: Option<ClientId>,
 }
@@ -65,7 +59,7 @@ struct Session {
 struct Entry {
     value: String,
     session: Option<SessionId>,
-    /// How often the key has been acquired.
+    /// The number of times the key has been acquired.
     lock_index: u64,
     modify_index: u64,
     created: u64,
@@ -154,7 +148,7 @@ impl Consul {
             created_by: client,
         };
         let entry = self.keys.entry(key.to_owned()).or_insert_with(fresh);
-        // Who holds it already only writes the value.
+        // Acquiring a key again from the same session only updates the value.
         if entry.session.is_none() {
             entry.lock_index += 1;
         }
@@ -171,7 +165,7 @@ impl Consul {
         Reply::Integer(1)
     }
 
-    /// A session is over: its keys are free, but not at once.
+    /// Releases the keys of an invalidated session and starts their lock-delay.
     fn release_all(&mut self, now: LocalTime, session: SessionId, delay: Span) {
         for (key, entry) in self.keys.iter_mut().filter(|(_, entry)| entry.session == Some(session)) {
             self.index += 1;
@@ -196,7 +190,7 @@ impl Consul {
         })
     }
 
-    /// Answers the queries whose key has changed.
+    /// Completes the blocking queries whose key has changed.
     fn answer_queries(&mut self) -> Vec<Delivery> {
         let has_grown = |query: &Query| self.keys.get(&query.key).is_none_or(|entry| entry.modify_index > query.index);
         let (due, rest): (Vec<Query>, Vec<Query>) = self.queries.iter().cloned().partition(has_grown);
@@ -206,7 +200,7 @@ impl Consul {
     }
 }
 
-/// A span of time after an option's name.
+/// Parses a duration option such as `-ttl=15s`.
 fn span(word: &str, option: &str) -> Option<Span> {
     word.strip_prefix(option)?.parse().ok()
 }
@@ -239,13 +233,13 @@ impl Service for Consul {
         self.answer_queries()
     }
 
-    /// Without a leader nobody counts sessions.
+    /// Sessions do not expire while there is no leader.
     fn down(&mut self, _now: LocalTime) {
         self.queries.clear();
         self.sessions.stop_counting();
     }
 
-    /// A new leader gives every session its full time, and knows of no delay.
+    /// A new leader resets every session's TTL. Lock-delays are not replicated, so they are lost.
     fn up(&mut self, now: LocalTime, data_kept: bool) {
         if !data_kept {
             *self = Consul::default();
@@ -254,7 +248,7 @@ impl Service for Consul {
         self.sessions.start_anew(now.monotonic);
     }
 
-    /// The keys, and the sessions as `session/ID`.
+    /// Returns the keys, plus a `session/ID` record for each session.
     fn records(&self, clock: &LocalClock, now: Time) -> Records {
         let keys = self.keys.iter().map(|(key, entry)| {
             let session = entry.session.map(|session| session.to_string()).unwrap_or_default();
@@ -277,17 +271,21 @@ impl Service for Consul {
     }
 
     fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        for (key, entry) in self.keys.iter() {
-            (key, &entry.value, entry.session, entry.created_by, entry.lock_index).hash(hasher);
-            entry.modify_index.hash(hasher);
-        }
-        self.index.hash(hasher);
-        self.sessions.remember(now.monotonic, hasher);
-        for (key, until) in self.delays.iter() {
-            (key, until - now.monotonic).hash(hasher);
-        }
-        for query in &self.queries {
-            (query.client, &query.key, query.index).hash(hasher);
-        }
+let Consul { keys, index, sessions, delays, queries } = self;
+for (key, entry) in keys.iter() {
+// `created` only identifies the record to observers. No reply contains it.
+let Entry { value, session, lock_index, modify_index, created: _, created_by } = entry;
+(key, value, session, created_by, lock_index).hash(hasher);
+modify_index.hash(hasher);
+}
+index.hash(hasher);
+sessions.remember(now.monotonic, hasher);
+for (key, until) in delays.iter() {
+(key, until - now.monotonic).hash(hasher);
+}
+for Query { client, key, index } in queries {
+(client, key, index).hash(hasher);
+}
     }
 }
+//@ BOUNDS TTL_RANGE, words args, word arg, shown get, has_grown has_changed, fresh new_entry, end_overdue expire_sessions, answer_queries complete_queries, answer to_delivery, span parse_duration, place position, delays lock_delays

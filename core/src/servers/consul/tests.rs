@@ -1,7 +1,7 @@
 use super::*;
 use crate::servers::test_support::{A, B, at, execute, run};
 
-/// A cluster in which session 1 holds the key.
+/// Returns a cluster in which session 1 holds the key.
 fn held() -> Consul {
     let mut consul = Consul::default();
     for id in ["\"1\"", "\"2\""] {
@@ -12,25 +12,25 @@ fn held() -> Consul {
 }
 
 #[test]
-fn a_key_is_one_sessions_until_it_releases_it() {
+fn session_holds_key_until_release() {
     let mut consul = held();
     assert_eq!(run(&mut consul, 0, "kv put -acquire=2 lock B"), "(integer) 0");
     assert_eq!(run(&mut consul, 0, "kv get lock"), r#"["A", "1", (integer) 1, (integer) 1]"#);
     assert_eq!(run(&mut consul, 1, "kv put -release=2 lock"), "(integer) 0");
     assert_eq!(run(&mut consul, 1, "kv put -release=1 lock"), "(integer) 1");
-    assert_eq!(run(&mut consul, 1, "kv put -acquire=2 lock B"), "(integer) 1", "a release knows no delay");
+    assert_eq!(run(&mut consul, 1, "kv put -acquire=2 lock B"), "(integer) 1", "an explicit release has no lock-delay");
     assert_eq!(run(&mut consul, 1, "kv get lock"), r#"["B", "2", (integer) 2, (integer) 3]"#);
 }
 
 #[test]
-fn who_holds_a_key_may_acquire_it_again_and_it_stays_one_acquisition() {
+fn reacquiring_keeps_the_lock_index() {
     let mut consul = held();
     assert_eq!(run(&mut consul, 0, "kv put -acquire=1 lock again"), "(integer) 1");
     assert_eq!(run(&mut consul, 0, "kv get lock"), r#"["again", "1", (integer) 1, (integer) 2]"#);
 }
 
 #[test]
-fn after_a_session_ended_nobody_acquires_its_key_for_the_lock_delay() {
+fn lock_delay_follows_session_expiry() {
     let mut consul = held();
     run(&mut consul, 14, "session renew 2");
     assert_eq!(run(&mut consul, 15, "kv get lock"), r#"["A", "", (integer) 1, (integer) 2]"#);
@@ -42,7 +42,7 @@ fn after_a_session_ended_nobody_acquires_its_key_for_the_lock_delay() {
 }
 
 #[test]
-fn a_destroyed_session_leaves_the_same_delay() {
+fn lock_delay_follows_session_destroy() {
     let mut consul = held();
     assert_eq!(run(&mut consul, 3, "session destroy 1"), "OK");
     assert_eq!(run(&mut consul, 3, "session destroy 1"), "OK");
@@ -50,7 +50,7 @@ fn a_destroyed_session_leaves_the_same_delay() {
 }
 
 #[test]
-fn a_blocking_query_answers_at_the_next_change_or_when_its_wait_is_over() {
+fn blocking_query_returns_on_change_or_timeout() {
     let mut consul = held();
     let wait = Outcome::Blocked { timeout: Some(Span::from_secs(15)) };
     assert_eq!(execute(&mut consul, 0, B, "kv get -index=1 -wait=15s lock").outcome, wait);
@@ -64,7 +64,7 @@ fn a_blocking_query_answers_at_the_next_change_or_when_its_wait_is_over() {
 }
 
 #[test]
-fn the_end_of_a_session_answers_queries_at_its_instant() {
+fn session_expiry_completes_blocking_queries() {
     let mut consul = held();
     execute(&mut consul, 1, B, "kv get -index=1 -wait=60s lock");
     let records = consul.records(&LocalClock::default(), Time(1_000_000));
@@ -74,7 +74,7 @@ fn the_end_of_a_session_answers_queries_at_its_instant() {
 }
 
 #[test]
-fn a_time_to_live_out_of_bounds_is_refused() {
+fn out_of_range_ttl_is_rejected() {
     for ttl in ["9s", "86401s"] {
         let line = format!("session create -ttl={ttl} -lock-delay=0s");
         assert!(run(&mut Consul::default(), 0, &line).starts_with("(error) 500 "), "{ttl}");
@@ -82,7 +82,7 @@ fn a_time_to_live_out_of_bounds_is_refused() {
 }
 
 #[test]
-fn a_new_leader_gives_every_session_its_full_time_and_forgets_delays() {
+fn new_leader_resets_ttls_and_lock_delays() {
     let mut consul = held();
     consul.down(at(10));
     assert!(consul.expire(at(20)).is_empty());
@@ -96,7 +96,7 @@ fn a_new_leader_gives_every_session_its_full_time_and_forgets_delays() {
 }
 
 #[test]
-fn a_command_that_makes_no_sense_is_refused_in_words() {
+fn malformed_commands_are_rejected() {
     let mut consul = held();
     for line in
         ["", "kv get", "kv put lock x", "kv put -cas=1 lock x", "session create -ttl=soon -lock-delay=1s", "lock x"]
@@ -104,3 +104,4 @@ fn a_command_that_makes_no_sense_is_refused_in_words() {
         assert!(run(&mut consul, 0, line).starts_with("(error) 400 "), "{line}");
     }
 }
+//@ held cluster_with_holder, told deliveries

@@ -1,10 +1,8 @@
-//! Instants as PostgreSQL prints them.
+//! Formats timestamps as PostgreSQL does.
 
 use std::fmt;
 
-/// A day and a time of day in UTC.
-///
-/// The run's epoch is taken for the start of the year 2026, so that the instants of a run look like instants.
+/// A UTC date and time. Time zero of a run is 2026-01-01, so that timestamps look realistic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Calendar {
     year: i64,
@@ -17,11 +15,11 @@ pub(super) struct Calendar {
 const EPOCH_DAYS: i64 = 20_454;
 const DAY: i64 = 86_400_000_000;
 
-/// The instant at which a run's clocks show 0: what `extract(epoch from ...)` gives there, in microseconds.
+/// The Unix time, in microseconds, at which a run's clocks read zero.
 pub const EPOCH: i64 = EPOCH_DAYS * DAY;
 
 impl Calendar {
-    /// The calendar's view of a run's wall clock. Days to a date: the proleptic Gregorian calendar in eras of 400 years.
+    /// Converts a wall-clock reading to a proleptic Gregorian date, using 400-year eras.
     pub(super) fn of(micros: i64) -> Calendar {
         let days = micros.div_euclid(DAY) + EPOCH_DAYS + 719_468;
         let era = days.div_euclid(146_097);
@@ -59,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn instants_print_as_postgresql_prints_them_in_utc() {
+    fn timestamps_use_the_postgresql_format() {
         let at = |micros| Calendar::of(micros).to_string();
         assert_eq!(at(0), "2026-01-01 00:00:00+00");
         assert_eq!(at(10_500_000), "2026-01-01 00:00:10.5+00");
@@ -69,3 +67,4 @@ mod tests {
         assert_eq!(at((365 * 2 + 59) * DAY), "2028-02-29 00:00:00+00");
     }
 }
+//@ Calendar DateTime, of from_micros, part fraction

@@ -1,4 +1,4 @@
-//! Values and their types.
+//! SQL values and column types.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -13,13 +13,13 @@ use crate::wire::Reply;
 pub enum Datum {
     /// `NULL`.
     Null,
-    /// A whole number (`bigint`).
+    /// A `bigint`.
     Integer(i64),
-    /// A text.
+    /// A `text` value.
     Text(Arc<str>),
-    /// An instant, in microseconds by the server's wall clock (`timestamptz`).
+    /// A `timestamptz`, in microseconds on the server's wall clock.
     Instant(i64),
-    /// A length of time in microseconds (`interval`).
+    /// An `interval`, in microseconds.
     Interval(i64),
 }
 
@@ -35,12 +35,12 @@ pub enum Type {
 }
 
 impl Datum {
-    /// A text.
+    /// Creates a `text` value.
     pub fn text(text: &str) -> Datum {
         Datum::Text(Arc::from(text))
     }
 
-    /// The name of its type, as PostgreSQL writes it in errors.
+    /// Returns the type name that PostgreSQL uses in error messages.
     pub(super) fn type_name(&self) -> &'static str {
         match self {
             Datum::Null => "unknown",
@@ -51,10 +51,7 @@ impl Datum {
         }
     }
 
-    /// How it compares with another value of its type; `None` where one of them is `NULL`.
-    ///
-    /// # Errors
-    /// 42883 where PostgreSQL has no such operator.
+    /// Compares two values. Returns `None` if either is `NULL`, and error 42883 if their types differ.
     pub(super) fn compare(&self, other: &Datum, operator: &str) -> Result<Option<Ordering>, SqlError> {
         match (self, other) {
             (Datum::Null, _) | (_, Datum::Null) => Ok(None),
@@ -66,7 +63,6 @@ impl Datum {
         }
     }
 
-    /// What a client gets to see.
     pub(super) fn reply(&self) -> Reply {
         match self {
             Datum::Null => Reply::Nil,
@@ -77,7 +73,6 @@ impl Datum {
     }
 }
 
-/// As an observer reads it.
 impl fmt::Display for Datum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -91,7 +86,7 @@ impl fmt::Display for Datum {
 }
 
 impl Type {
-    /// As `CREATE TABLE` writes it.
+    /// Returns the name that PostgreSQL uses in error messages.
     pub(super) fn name(self) -> &'static str {
         match self {
             Type::Integer => "bigint",
@@ -100,10 +95,8 @@ impl Type {
         }
     }
 
-    /// A quoted literal becomes a value of the type that its place asks for.
-    ///
-    /// # Errors
-    /// 22P02 where the text is no such value; 0A000 for an instant, which this model does not read.
+    /// Parses a string literal as this type. Fails with 22P02 if it is invalid, and with 0A000 for timestamps, which
+    /// the model does not parse.
     pub(super) fn read(self, text: &Arc<str>) -> Result<Datum, SqlError> {
         match self {
             Type::Text => Ok(Datum::Text(text.clone())),
@@ -116,10 +109,7 @@ impl Type {
         }
     }
 
-    /// A computed value is stored in a column of this type.
-    ///
-    /// # Errors
-    /// 42804 where PostgreSQL has no such cast in an assignment.
+    /// Applies the assignment cast to this type. Fails with 42804 if PostgreSQL has no such cast.
     pub(super) fn store(self, value: Datum, column: &str) -> Result<Datum, SqlError> {
         match (self, value) {
             (_, Datum::Null) => Ok(Datum::Null),
@@ -138,3 +128,4 @@ impl Type {
         }
     }
 }
+//@ Instant Timestamp, reply to_reply, read parse_literal, store cast, one this

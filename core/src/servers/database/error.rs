@@ -1,15 +1,15 @@
-//! Errors with the codes of the SQL standard and of PostgreSQL (Appendix A of its manual).
+//! SQL errors. The codes are from Appendix A of the PostgreSQL manual.
 
 use super::Datum;
 use crate::wire::Reply;
 
-/// A statement that failed.
+/// The error of a failed statement.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[error("{code} {message}")]
 pub struct SqlError {
     /// The SQLSTATE.
     pub code: &'static str,
-    /// What PostgreSQL says.
+    /// The primary error message.
     pub message: String,
 }
 
@@ -18,7 +18,7 @@ impl SqlError {
         SqlError { code, message: message.into() }
     }
 
-    /// 42601: this is no SQL, or none of the shapes that the model speaks.
+    /// The statement is invalid, or outside the model's grammar.
     pub(super) fn syntax(found: &str) -> SqlError {
         match found {
             "" => SqlError::new("42601", "syntax error at end of input"),
@@ -26,7 +26,7 @@ impl SqlError {
         }
     }
 
-    /// 0A000: PostgreSQL would know it, the model does not.
+    /// PostgreSQL supports the feature, but the model does not.
     pub(super) fn unsupported(what: &str) -> SqlError {
         SqlError::new("0A000", format!("{what} is not modelled"))
     }
@@ -76,3 +76,4 @@ impl SqlError {
         Reply::Error(self.to_string())
     }
 }
+//@ what feature, one left, other right, no_table undefined_table, no_column undefined_column, no_operator undefined_operator, duplicate unique_violation, reply to_reply

@@ -1,4 +1,4 @@
-//! Row locks and advisory locks: who holds them, who waits for them, and in which order.
+//! The lock table: holders and FIFO wait queues of row locks and advisory locks.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{Hash, Hasher};
@@ -9,36 +9,34 @@ use super::session::SessionId;
 use super::sql::AdvisoryKey;
 use crate::wire::ClientId;
 
-/// Something that one session at a time may hold.
+/// The object that an exclusive lock protects.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Lockable {
-    /// A row, by table and primary key; also a key that somebody is about to insert.
+    /// A table name and primary key. Also covers a row that is being inserted.
     Row(Arc<str>, Datum),
-    /// An advisory lock.
     Advisory(AdvisoryKey),
 }
 
-/// How long a lock is held.
+/// The lifetime of a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Scope {
-    /// To the end of the transaction.
+    /// Held until the transaction ends.
     Transaction,
-    /// Until it is given back, as often as it was taken, or to the end of the session.
+    /// Reentrant. Held until it is unlocked once per acquisition, or until the session ends.
     Session,
 }
 
-/// A lock that somebody holds.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Hold {
     pub holder: SessionId,
-    /// How often it was taken for the session.
+    /// The reentrancy count at session scope.
     pub depth: u32,
-    /// It is held for the transaction, too.
+    /// Whether the lock is held at transaction scope.
     pub transaction: bool,
-    /// Whose statement took it first, and as the how-manieth lock of the server.
+    /// The client whose statement first acquired the lock.
     pub by: Option<ClientId>,
+/// A server-wide sequence number that identifies this grant.
     pub number: u64,
-    /// Who waits, and for how long they want it, first come first.
     queue: VecDeque<Waiter>,
 }
 
@@ -49,7 +47,6 @@ struct Waiter {
     by: Option<ClientId>,
 }
 
-/// All locks of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Locks {
     held: BTreeMap<Lockable, Hold>,
@@ -57,7 +54,7 @@ pub(super) struct Locks {
 }
 
 impl Locks {
-    /// Takes a lock if nobody else has it; false: somebody has.
+    /// Acquires a lock. Returns `false` if another session holds it.
     pub fn take(&mut self, what: &Lockable, session: SessionId, scope: Scope, by: Option<ClientId>) -> bool {
         if let Some(hold) = self.held.get_mut(what) {
             let mine = hold.holder == session;
@@ -74,28 +71,28 @@ impl Locks {
         true
     }
 
-    /// Waits behind everybody who waits already.
+    /// Appends a session to the lock's wait queue.
     pub fn wait(&mut self, what: &Lockable, session: SessionId, scope: Scope, by: Option<ClientId>) {
         if let Some(hold) = self.held.get_mut(what) {
             hold.queue.push_back(Waiter { session, scope, by });
         }
     }
 
-    /// Waits no longer.
+    /// Removes a session from all wait queues.
     pub fn stop_waiting(&mut self, session: SessionId) {
         for hold in self.held.values_mut() {
             hold.queue.retain(|waiter| waiter.session != session);
         }
     }
 
-    /// Gives an advisory lock back once. `None`: the session does not hold it. Else who has it now.
+    /// Releases one session-level acquisition. Returns the sessions to wake, or `None` if `session` is not the holder.
     pub fn give_back(&mut self, what: &Lockable, session: SessionId) -> Option<Vec<SessionId>> {
         let hold = self.held.get_mut(what).filter(|hold| hold.holder == session && hold.depth > 0)?;
         hold.depth -= 1;
         Some(self.hand_on(|lock, _| lock == what))
     }
 
-    /// A transaction is over. Gives the sessions whose wait is over, too.
+    /// Releases all transaction-level locks of a session. Returns the sessions to wake.
     pub fn end_transaction(&mut self, session: SessionId) -> Vec<SessionId> {
         for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
             hold.transaction = false;
@@ -103,7 +100,7 @@ impl Locks {
         self.hand_on(|_, hold| hold.holder == session)
     }
 
-    /// A session gives back all that it holds for itself.
+    /// Releases all session-level locks of a session. Returns the sessions to wake.
     pub fn end_session(&mut self, session: SessionId) -> Vec<SessionId> {
         for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
             hold.depth = 0;
@@ -111,7 +108,7 @@ impl Locks {
         self.hand_on(|_, hold| hold.holder == session)
     }
 
-    /// Gives back a row lock on a row that turned out not to be there.
+    /// Releases a row lock that the statement turned out not to need. Returns the sessions to wake.
     pub fn let_go(&mut self, what: &Lockable, session: SessionId) -> Vec<SessionId> {
         if let Some(hold) = self.held.get_mut(what).filter(|hold| hold.holder == session) {
             hold.transaction = false;
@@ -119,7 +116,7 @@ impl Locks {
         self.hand_on(|lock, _| lock == what)
     }
 
-    /// What is no longer wanted goes to whoever has waited longest.
+    /// Grants each fully released lock that matches `filter` to its first waiter.
     fn hand_on(&mut self, concerns: impl Fn(&Lockable, &Hold) -> bool) -> Vec<SessionId> {
         let mut woken = Vec::new();
         let taken = &mut self.taken;
@@ -137,7 +134,8 @@ impl Locks {
         woken
     }
 
-    /// Whether a session waits for itself: for a holder, or for somebody before it in a queue, who waits for ..., who waits for it.
+    /// Returns whether `session` is on a cycle in the wait-for graph. A waiter waits for the holder and for all earlier
+    /// waiters.
     pub fn is_deadlocked(&self, session: SessionId) -> bool {
         let mut reached = vec![session];
         let mut next = 0;
@@ -159,25 +157,24 @@ impl Locks {
         false
     }
 
-    /// How many advisory locks a session holds.
     pub fn advisory(&self, session: SessionId) -> i64 {
         let mine = |(what, hold): &(&Lockable, &Hold)| hold.holder == session && matches!(what, Lockable::Advisory(_));
         self.held.iter().filter(mine).count() as i64
     }
 
-    /// Nobody holds anything: the server has died.
     pub fn clear(&mut self) {
         self.held.clear();
     }
 
-    /// Feeds who holds and who waits into a hasher, without the numbers that only count.
+    /// Hashes the holders and wait queues.
     pub fn hash_order(&self, out: &mut impl Hasher) {
-        for (what, hold) in self.held.iter() {
-            (what, hold.holder, hold.depth, hold.transaction, hold.by, &hold.queue).hash(out);
+// Grant sequence numbers only identify records to observers. No reply depends on them.
+let Locks { held, taken: _ } = self;
+for (what, Hold { holder, depth, transaction, by, number: _, queue }) in held {
+(what, holder, depth, transaction, by, queue).hash(out);
         }
     }
 
-    /// Everything that is held.
     pub fn all(&self) -> impl Iterator<Item = (&Lockable, &Hold)> {
         self.held.iter()
     }
@@ -191,3 +188,4 @@ impl Hold {
         }
     }
 }
+//@ Lockable LockTarget, Hold HeldLock, Locks LockTable, by client, number sequence, taken grant_count, take try_acquire, what target, mine is_holder, wait enqueue, stop_waiting dequeue, give_back unlock, let_go release_row, hand_on grant_to_waiters, concerns filter, place position, before blockers, advisory advisory_count, hash_order hash_state, out hasher, all iter

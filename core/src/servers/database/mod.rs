@@ -1,19 +1,16 @@
-//! The model of one PostgreSQL server, as far as locks go.
+//! Models the locking behavior of one PostgreSQL server.
 //!
-//! # Idea
+//! [`Database`] is a pure state machine. A statement either returns a reply or blocks on another session's lock.
 //!
-//! [`Database`] is a pure state machine: a statement of a session goes in, and a reply comes out, or the statement waits for a lock that
-//! another transaction holds. It keeps what decides who waits for whom, and what everybody then sees:
-//!
-//! - Every connection is a session. A transaction ends with COMMIT or ROLLBACK, with an error, or with its session; then its row locks are
-//!   free, whoever waited longest goes on, and what it did is seen or undone.
-//! - READ COMMITTED: a statement sees what was committed when it began, and its own transaction's changes. After it has waited for a row,
-//!   it looks at the row again: where its WHERE no longer holds, the row is left out.
-//! - A wait looks for a deadlock once, after `deadlock_timeout`; whoever finds itself in a circle fails with 40P01.
-//! - A session-level advisory lock belongs to the session, not to the transaction and not to the client: a connection pooler in transaction
-//!   mode gives one client's session to the next.
-//! - A session ends when the *server* notices that its connection is gone: at once when the client's machine closes it, after the
-//!   keep-alive time when the network swallows everything.
+//! - Each connection has a session. A transaction ends on `COMMIT`, `ROLLBACK`, an error or the end of its session. Its
+//!   row locks then pass to the waiters in FIFO order.
+//! - The isolation level is `READ COMMITTED`: a statement sees the rows committed before it began, plus its own
+//!   transaction's changes. After waiting for a row, it re-evaluates `WHERE` and skips the row if it no longer matches.
+//! - A waiter checks for a deadlock once, after `deadlock_timeout`, and fails with 40P01 if it is part of a cycle.
+//! - A session-level advisory lock belongs to the session. A connection pooler in transaction mode can hand that
+//!   session, with the lock, to another client.
+//! - A session ends when the *server* detects the disconnect: immediately if the connection is closed, or after the TCP
+//!   keepalive timeout during a partition.
 //!
 //! # Example
 //!
@@ -29,23 +26,24 @@
 //! };
 //! assert_eq!(sql(0, "SELECT pg_try_advisory_lock(hashtext('lock'))"), Some(Reply::bulk("t")));
 //! assert_eq!(sql(1, "SELECT pg_try_advisory_lock(hashtext('lock'))"), Some(Reply::bulk("f")));
-//! // It waits: there is no reply yet.
+//! // The statement blocks, so there is no reply yet.
 //! assert_eq!(sql(1, "SELECT pg_advisory_lock(hashtext('lock'))"), None);
 //! ```
 //!
-//! # Limits
+//! # Limitations
 //!
-//! The statements are those of [`sql`]. One isolation level; only the primary key is unique; no foreign keys, triggers, savepoints, prepared
-//! transactions, replication. Rows are visited in the order of their keys. Sources: the chapters "Concurrency Control", "Explicit
-//! Locking", "Client Connection Defaults" and "Lock Management" of the PostgreSQL 15 manual; the same statements are run against a real
-//! server in the tests.
+//! Only the grammar in [`sql`] is supported. Only primary keys are unique, and rows are scanned in key order. There are
+//! no foreign keys, triggers, savepoints, prepared transactions or replication.
+//!
+//! Sources: "Concurrency Control", "Explicit Locking", "Client Connection Defaults" and "Lock Management" in the
+//! PostgreSQL 15 manual. The conformance tests in `locklab-live` compare the model with a real server.
 
 mod calendar;
 mod datum;
 mod error;
 mod locks;
 mod records;
-mod remember;
+mod state_hash;
 mod run;
 mod service;
 mod session;
@@ -53,7 +51,7 @@ mod settings;
 pub mod sql;
 mod table;
 mod timers;
-mod turn;
+mod executor;
 
 #[cfg(test)]
 mod tests;
@@ -76,22 +74,23 @@ pub struct Database {
     settings: Settings,
     tables: LiteMap<Arc<str>, Table>,
     sessions: LiteMap<SessionId, Session>,
-    /// How many sessions there have been.
+    /// The number of sessions opened so far.
     opened: u32,
-    /// In which session a peer's next statement runs.
+    /// The session that runs each peer's next statement.
     bound: LiteMap<Peer, SessionId>,
-    /// A pooler's sessions that nobody uses, the one used last at the end.
+    /// The pooler's idle sessions, most recently used last.
     idle: Vec<SessionId>,
-    /// Connections that the server has ended, and what their clients will be told.
+    /// The error that each peer receives next, because the server terminated its session.
     ended: LiteMap<Peer, SqlError>,
     locks: Locks,
-    /// How many rows have been created.
+    /// The number of rows created so far.
     created: u64,
 }
 
 impl Database {
-    /// An empty database.
+    /// Creates an empty database.
     pub fn new(settings: Settings) -> Database {
         Database { settings, ..Database::default() }
     }
 }
+//@ opened sessions_opened, bound peer_sessions, ended terminated, created rows_created

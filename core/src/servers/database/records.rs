@@ -1,4 +1,4 @@
-//! What an observer beside the server sees: rows, and who holds which lock.
+//! Exposes rows and locks as [`Records`] for the history.
 
 use std::collections::BTreeMap;
 
@@ -10,9 +10,10 @@ use crate::time::{LocalClock, Time};
 use crate::wire::{Record, RecordValue, Records};
 
 impl Database {
-    /// The committed rows as `table/key`, the row locks as `table/key FOR UPDATE`, the advisory locks as `advisory/key`.
+    /// Returns committed rows as `table/key`, row locks as `table/key FOR UPDATE` and advisory locks as `advisory/key`.
     ///
-    /// A row that is a lease (it has the columns `locked_by` and `lock_until`) is there while the lease lasts by the server's wall clock.
+    /// A lease row, which has `locked_by` and `lock_until` columns, is omitted once it has expired on the server's wall
+    /// clock.
     pub(super) fn all_records(&self, clock: &LocalClock, now: Time) -> Records {
         let wall = clock.read(now).wall;
         let mut records = Records::new();
@@ -49,3 +50,4 @@ fn record_of(table: &Table, row: &Row, values: &Values, gone_at: Option<Time>) -
         shown.map(|(column, value)| (column.name.to_string(), value.to_string())).collect();
     Record { value: RecordValue::Fields(fields), gone_at, created_by: row.created_by, created: row.created }
 }
+//@ what target, record_of row_record, shown non_null

@@ -1,4 +1,4 @@
-//! How statements find, lock and change rows.
+//! Statement execution: scanning, locking and modifying rows.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use super::locks::{Lockable, Scope as LockScope};
 use super::session::{Found, Progress, SessionId};
 use super::sql::{Advisory, AdvisoryCall, AdvisoryKey, Column, Condition, Expression, Locking, Output, Statement};
 use super::table::{Pending, Scope, Table, Values};
-use super::turn::{Step, Turn};
+use super::executor::{Step, Turn};
 use crate::wire::Reply;
 
-/// What a statement wants of every row that it means.
+/// The per-row work of an `UPDATE`, a `DELETE` or a `SELECT ... FOR UPDATE`.
 struct Visit<'a> {
     table: &'a Arc<str>,
     filter: &'a [Condition],
@@ -22,20 +22,18 @@ struct Visit<'a> {
     output: &'a Output,
 }
 
-/// What a statement does to a row, once it has locked it.
+/// The modification to apply to each locked row.
 enum Change<'a> {
     Nothing,
     Delete,
     Set(&'a [(Arc<str>, Expression)]),
 }
 
-/// A row whose lock was asked for.
+/// The result of trying to lock a row.
 enum Reached {
-    /// It is locked, and still one of those that are meant: its present values.
+    /// The row is locked and still matches the filter. Contains its current values.
     Row(Values),
-    /// It is left out.
     Passed,
-    /// It must be waited for.
     Wait(Lockable),
 }
 
@@ -52,7 +50,7 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// The rows that a statement means, as it sees them at its beginning; the one that an INSERT brings.
+    /// Returns the rows that match a statement when it starts, or the new row of an `INSERT`.
     pub(super) fn snapshot(&mut self, session: SessionId, statement: &Statement) -> Result<Vec<Found>, SqlError> {
         let (table, filter) = match statement {
             Statement::Update { table, sets, filter, returning } => {
@@ -92,7 +90,7 @@ impl Turn<'_> {
         Ok(found)
     }
 
-    /// Takes a statement as far as it comes.
+    /// Executes a statement until it completes or blocks.
     pub(super) fn advance(&mut self, session: SessionId, progress: &mut Progress) -> Result<Step, SqlError> {
         let statement = progress.statement.clone();
         match &*statement {
@@ -125,7 +123,7 @@ impl Turn<'_> {
                 let rows = seen.collect::<Result<Vec<_>, _>>()?;
                 Ok(Step::Done(reply(output, progress.found.len() as i64, &rows)))
             }
-            // It was handed the lock that it waited for.
+            // The statement was blocked and has now been granted the lock.
             Statement::Advisory(_) if progress.done > 0 => Ok(Step::Done(Reply::bulk(""))),
             Statement::Advisory(advisory) => Ok(self.advisory(session, advisory)),
             Statement::Begin
@@ -136,10 +134,10 @@ impl Turn<'_> {
         }
     }
 
-    /// Visits the rows one after another.
+    /// Locks and modifies the remaining rows of the snapshot, in order.
     fn visit(&mut self, session: SessionId, progress: &mut Progress, visit: &Visit<'_>) -> Result<Step, SqlError> {
         while let Some(found) = progress.found.get(progress.done).cloned() {
-            // PostgreSQL works out the new row, and checks it, before it waits for the lock of the old one.
+            // PostgreSQL computes and validates the new row before it waits for the lock.
             self.becomes(session, visit, &found.values)?;
             match self.reach(session, visit, &found)? {
                 Reached::Wait(what) => return Ok(Step::Wait(what)),
@@ -160,7 +158,7 @@ impl Turn<'_> {
         Ok(Step::Done(reply(visit.output, progress.count, &progress.rows)))
     }
 
-    /// What a visit makes of a row that has these values; `None`: it is deleted.
+    /// Returns the row's values after the change, or `None` if it is deleted.
     fn becomes(&self, session: SessionId, visit: &Visit<'_>, values: &Values) -> Result<Option<Values>, SqlError> {
         match visit.change {
             Change::Nothing => Ok(Some(values.clone())),
@@ -169,7 +167,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Locks a row and looks at it again: it may have changed since the statement began.
+    /// Locks a row and re-evaluates the filter, because the row may have changed since the snapshot.
     fn reach(&mut self, session: SessionId, visit: &Visit<'_>, found: &Found) -> Result<Reached, SqlError> {
         let what = Lockable::Row(visit.table.clone(), found.key.clone());
         if !self.take(&what, session, LockScope::Transaction) {
@@ -180,14 +178,14 @@ impl Turn<'_> {
             };
         }
         let known = self.table(visit.table)?;
-        // A row that came under the same key in the meantime is another one.
+        // A row that was deleted and reinserted with the same key is a different row.
         let is_there = known.inserted(&found.key) == found.inserted;
         let Some(values) = known.seen(&found.key, session).filter(|_| is_there).cloned() else {
             let woken = self.database.locks.let_go(&what, session);
             self.woken.extend(woken);
             return Ok(Reached::Passed);
         };
-        // A row that no longer fits stays locked to the end of the transaction, as in PostgreSQL.
+        // As in PostgreSQL, a row that no longer matches stays locked until the transaction ends.
         let fits = self.scope(session, known, Some(&values)).holds(visit.filter)?;
         Ok(if fits { Reached::Row(values) } else { Reached::Passed })
     }
@@ -200,11 +198,11 @@ impl Turn<'_> {
         or_nothing: bool,
         output: &Output,
     ) -> Result<Step, SqlError> {
-        let Found { key, values, .. } = progress.found.first().cloned().expect("an INSERT brings a row");
+        let Found { key, values, .. } = progress.found.first().cloned().expect("the snapshot of an INSERT holds its new row");
         let known = self.table(table)?;
         let what = Lockable::Row(table.clone(), key.clone());
         let foreign = known.rows.get(&key).and_then(|row| row.pending.as_ref()).is_some_and(|by| by.session != session);
-        // A row that is only locked is there; one that somebody else is just bringing or removing must be waited for.
+        // A row that is merely locked conflicts immediately. With an uncommitted write, the insert must wait.
         let is_there = known.seen(&key, session).is_some() && !foreign;
         if !is_there && !self.take(&what, session, LockScope::Transaction) {
             self.wait(what.clone(), session, LockScope::Transaction);
@@ -352,7 +350,7 @@ fn check_output(table: &Table, output: &Output) -> Result<(), SqlError> {
     }
 }
 
-/// What a row gives back.
+/// Returns the output columns of a row.
 fn chosen(table: &Table, output: &Output, values: &Values) -> Result<Vec<Datum>, SqlError> {
     match output {
         Output::Count | Output::CountRow => Ok(Vec::new()),
@@ -362,7 +360,7 @@ fn chosen(table: &Table, output: &Output, values: &Values) -> Result<Vec<Datum>,
     }
 }
 
-/// The number of rows; or no value, the one value, the one row, or a list of rows.
+/// Builds the reply: a row count, nil, a single value, a single row or an array of rows.
 fn reply(output: &Output, count: i64, rows: &[Vec<Datum>]) -> Reply {
     let Output::Columns(_) = output else { return Reply::Integer(count) };
     let row = |values: &Vec<Datum>| match &values[..] {
@@ -376,7 +374,6 @@ fn reply(output: &Output, count: i64, rows: &[Vec<Datum>]) -> Reply {
     }
 }
 
-/// The name under which an advisory key is shown.
 impl std::fmt::Display for AdvisoryKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
@@ -385,3 +382,4 @@ impl std::fmt::Display for AdvisoryKey {
         }
     }
 }
+//@ Visit Scan, visit scan, Reached RowLock, Row Locked, Passed Skipped, known relation, becomes new_values, shown returned, chosen project, reach lock_row, what target, is_there exists, fits matches, foreign has_other_writer, insert.by pending, by client, or_nothing ignore_conflict, updated apply_assignments, sets assignments, put write_row, truth boolean, yes value, nothing void, take try_lock, create create_table, seen projected, one left, other right

@@ -1,9 +1,9 @@
-//! The database as the world sees it.
+//! Implements [`Service`] for the database model.
 
 use std::hash::Hasher;
 
 use super::Database;
-use super::turn::Turn;
+use super::executor::Turn;
 use crate::servers::{Delivery, Execution, Service};
 use crate::time::{LocalClock, LocalTime, Time};
 use crate::wire::{ClientId, Command, Records, Reply};
@@ -13,7 +13,7 @@ impl Service for Database {
         Turn::new(self, now).execute(client, command)
     }
 
-    /// A statement's time-outs are the server's own: see [`due`](Service::due).
+    /// Statements block without a timeout, because the server's own timers cancel them.
     fn time_out(&mut self, _now: LocalTime, _client: ClientId) -> Reply {
         super::SqlError::statement_timeout().reply()
     }
@@ -28,7 +28,7 @@ impl Service for Database {
         turn.settle()
     }
 
-    /// With a keep-alive time the session stays, with its transaction and its locks, until that time is over.
+    /// The session keeps its transaction and locks until the keepalive timeout.
     fn cut_off(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery> {
         if self.settings.keep_alive.micros() == 0 {
             return self.disconnect(now, client);
@@ -62,7 +62,7 @@ impl Service for Database {
         self.locks.clear();
     }
 
-    /// What was committed is on its disk. Without its data it has its tables, and nothing in them.
+    /// Committed rows are durable. If data is lost, the tables remain but are empty.
     fn up(&mut self, _now: LocalTime, data_kept: bool) {
         if !data_kept {
             self.tables.iter_mut().for_each(|(_, table)| table.rows.clear());
@@ -77,3 +77,4 @@ impl Service for Database {
         self.hash_relative(now, hasher);
     }
 }
+//@ turn executor

@@ -1,4 +1,4 @@
-//! Sessions: one server process for one connection.
+//! Session and transaction state. Times are in microseconds on the server's monotonic clock unless noted.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,31 +10,28 @@ use super::table::Values;
 use crate::time::Span;
 use crate::wire::ClientId;
 
-/// A session of a server, counted from 1.
+/// A session id, starting at 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct SessionId(pub u32);
 
-/// Who is at the other end: a client, or an operator.
+/// The connected client, or `None` for an operator.
 pub(super) type Peer = Option<ClientId>;
 
-/// A session.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Session {
-    /// When it began, by the server's monotonic clock.
     pub opened: i64,
-    /// Who uses it, or used it last.
+    /// The current or most recent user of the session.
     pub peer: Peer,
     pub timeouts: Timeouts,
     pub transaction: Option<Transaction>,
-    /// The statement that waits for a lock.
     pub waiting: Option<Waiting>,
-    /// The connection is gone; the server notices when the statement is over.
+    /// The connection was closed while a statement was blocked. The session ends when that statement completes.
     pub orphaned: bool,
-    /// When its connection was cut without a word; the server notices after its keep-alive time.
+    /// The start of a partition, which the server detects after its keepalive timeout.
     pub cut: Option<i64>,
 }
 
-/// The time-outs of a session; zero: none.
+/// A zero duration disables the timeout.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Timeouts {
     pub lock: Span,
@@ -42,62 +39,57 @@ pub(super) struct Timeouts {
     pub idle: Span,
 }
 
-/// A transaction: a block from BEGIN on, or a single statement.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Transaction {
     pub kind: Kind,
-    /// `now()`
+    /// The wall-clock start time, as returned by `now()`.
     pub began: i64,
-    /// The rows that it has changed.
+    /// The table and key of each modified row.
     pub touched: BTreeSet<(Arc<str>, Datum)>,
-    /// Since when it waits for its next statement, by the monotonic clock.
     pub idle_since: Option<i64>,
 }
 
-/// What kind of transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Kind {
-    /// A statement on its own.
+    /// Wraps a single statement.
     Single,
-    /// From BEGIN on.
+    /// Started with `BEGIN`.
     Block,
-    /// A block in which a statement has failed: all is undone, the end is still to be said.
+    /// Rolled back after an error. The client must still send `COMMIT` or `ROLLBACK`.
     Aborted,
 }
 
-/// A statement on its way through its rows.
+/// The execution state of a statement.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Progress {
     pub statement: Arc<Statement>,
-    /// The rows that its snapshot shows, in the order of their keys; the one that an INSERT brings.
+    /// The matching rows in key order, or the new row of an `INSERT`.
     pub found: Vec<Found>,
-    /// How many rows, or advisory locks, are done.
+    /// The number of rows or advisory locks processed so far.
     pub done: usize,
-    /// How many rows it has changed or found.
+    /// The number of rows affected.
     pub count: i64,
-    /// What it gives back.
+    /// The result rows.
     pub rows: Vec<Vec<Datum>>,
-    /// When it began, by the monotonic clock.
     pub started: i64,
 }
 
-/// A row as a statement's snapshot shows it.
+/// A row as it was when the statement started.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Found {
     pub key: Datum,
     pub values: Values,
-    /// As the how-manieth row of the server it was inserted.
+    /// Distinguishes this row from a later row with the same key.
     pub inserted: u64,
 }
 
-/// A statement that waits for a lock.
+/// A statement that is blocked on a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Waiting {
     pub progress: Progress,
     pub what: Lockable,
-    /// Since when, by the monotonic clock.
     pub since: i64,
-    /// It has looked for a deadlock, which a wait does once.
+    /// The deadlock check runs only once per wait.
     pub looked: bool,
 }
 
@@ -115,7 +107,7 @@ impl Session {
         }
     }
 
-    /// Whether it is inside a block.
+    /// Returns whether a transaction block is open, including an aborted one.
     pub fn is_in_block(&self) -> bool {
         self.transaction.as_ref().is_some_and(|transaction| transaction.kind != Kind::Single)
     }
@@ -126,3 +118,4 @@ impl Transaction {
         Transaction { kind, began, touched: BTreeSet::new(), idle_since: None }
     }
 }
+//@ cut partitioned_at, Kind TransactionKind, Single Implicit, Block Explicit, found snapshot, Found SnapshotRow, inserted row_id, Waiting LockWait, what target, looked deadlock_checked

@@ -1,34 +1,35 @@
-//! How a server is set up.
+//! Database configuration.
 
 use crate::time::Span;
 
-/// The settings of a server.
+/// The configuration of the server and its optional connection pooler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Settings {
-    /// How a client's statements reach a session.
+    /// Whether clients connect directly or through a pooler.
     pub access: Access,
-    /// How long a wait lasts before it looks for a deadlock (`deadlock_timeout`).
+    /// The time that a statement waits for a lock before it checks for a deadlock.
     pub deadlock_timeout: Span,
-    /// How long the server keeps the session of a connection from which nothing comes any more (`tcp_keepalives_idle` and what follows).
+    /// The time until the server detects a dead connection (`tcp_keepalives_idle` plus the probes).
     pub keep_alive: Span,
 }
 
-/// How a client's statements reach a session.
+/// The mapping from client connections to server sessions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Access {
-    /// Every connection has a session of its own.
+    /// Each connection has a dedicated session.
     Direct,
-    /// A connection pooler in transaction mode: outside a transaction every statement gets the session that was used last and is free, or a
-    /// new one (`pool_mode = transaction`, `server_round_robin = 0` of PgBouncer).
+    /// Each transaction gets the most recently used idle session, or a new one. This matches PgBouncer with `pool_mode
+    /// = transaction` and `server_round_robin = 0`.
     Pooled {
-        /// How old a session becomes (`server_lifetime`).
+        /// The age at which the pooler closes a session (`server_lifetime`).
         lifetime: Span,
     },
 }
 
-/// As PostgreSQL and PgBouncer come, but for the keep-alive time: connections are not cut silently.
+/// PostgreSQL's defaults, except that dead connections are detected immediately.
 impl Default for Settings {
     fn default() -> Settings {
         Settings { access: Access::Direct, deadlock_timeout: Span::from_secs(1), keep_alive: Span::ZERO }
     }
 }
+//@ Access ConnectionMode, access connection_mode

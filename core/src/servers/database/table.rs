@@ -1,4 +1,4 @@
-//! Tables and the versions of their rows.
+//! Tables, row versions and expression evaluation.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -14,48 +14,47 @@ use crate::wire::ClientId;
 /// The values of a row, in the order of its table's columns.
 pub(super) type Values = Arc<[Datum]>;
 
-/// A table.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Table {
     pub name: Arc<str>,
     pub columns: Vec<Column>,
-    /// Which column is the primary key.
+    /// The index of the primary key in `columns`.
     pub primary: usize,
     pub rows: LiteMap<Datum, Row>,
 }
 
-/// A row in its versions: what is committed, and what one open transaction makes of it.
+/// A row's committed version and at most one uncommitted version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Row {
     pub committed: Option<Values>,
     pub pending: Option<Pending>,
-    /// Whose transaction brought the row, or took the lease that it stands for.
+    /// The client that inserted the row or, for a lease row, last acquired the lease.
     pub created_by: Option<ClientId>,
-    /// Counts creations in the database.
+    /// The sequence number of that insert or acquisition.
     pub created: u64,
-    /// `created` when it was inserted: a lease that is taken over is the same row.
+    /// The sequence number of the insert. Unlike `created`, it does not change with the lease holder.
     pub inserted: u64,
 }
 
-/// What an open transaction has made of a row.
+/// An uncommitted row version.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Pending {
     pub session: SessionId,
-    /// `None`: deleted.
+    /// `None` if the row is deleted.
     pub values: Option<Values>,
-    /// The transaction has inserted it, perhaps where it had deleted another.
+    /// Whether the transaction inserted the row, possibly after deleting a row with the same key.
     pub is_new: bool,
 }
 
-/// What an expression may look at.
+/// The context in which an expression is evaluated.
 #[derive(Clone, Copy)]
 pub(super) struct Scope<'a> {
     pub table: &'a Table,
-    /// The row; `None` where there is none yet, as in VALUES.
+    /// `None` in a `VALUES` list.
     pub row: Option<&'a [Datum]>,
-    /// `now()`: the beginning of the transaction.
+    /// The value of `now()`.
     pub began: i64,
-    /// `clock_timestamp()`.
+    /// The value of `clock_timestamp()`.
     pub clock: i64,
 }
 
@@ -64,7 +63,7 @@ impl Table {
         self.columns.iter().position(|column| *column.name == *name).ok_or_else(|| SqlError::no_column(name))
     }
 
-    /// The row as a session sees it: its own change, else what is committed.
+    /// Returns the session's uncommitted version of a row if it has one, and the committed version otherwise.
     pub fn seen(&self, key: &Datum, session: SessionId) -> Option<&Values> {
         let row = self.rows.get(key)?;
         match &row.pending {
@@ -73,12 +72,11 @@ impl Table {
         }
     }
 
-    /// As the how-manieth row of the server the committed row of a key was inserted; 0: there is none.
+    /// Returns the id of the committed row with this key, or 0 if there is none.
     pub fn inserted(&self, key: &Datum) -> u64 {
         self.rows.get(key).map_or(0, |row| row.inserted)
     }
 
-    /// Checks what is going to be stored.
     pub fn admit(&self, values: &[Datum]) -> Result<(), SqlError> {
         for (column, value) in self.columns.iter().zip(values) {
             if column.not_null && *value == Datum::Null {
@@ -89,7 +87,7 @@ impl Table {
             }
             let Some(check) = &column.check else { continue };
             let scope = Scope { table: self, row: Some(values), began: 0, clock: 0 };
-            // A check of a NULL is neither true nor false, and passes.
+            // A `CHECK` that evaluates to `NULL` passes.
             if scope.truth(check)? == Some(false) {
                 let (column, table) = (&column.name, &self.name);
                 let said =
@@ -102,7 +100,7 @@ impl Table {
 }
 
 impl Scope<'_> {
-    /// Whether all conditions hold.
+    /// Returns whether the row satisfies all conditions.
     pub fn holds(&self, filter: &[Condition]) -> Result<bool, SqlError> {
         for condition in filter {
             if self.truth(condition)? != Some(true) {
@@ -128,7 +126,7 @@ impl Scope<'_> {
         }))
     }
 
-    /// An expression's value. `wanted`: the type that a bare quoted literal takes.
+    /// Evaluates an expression. A bare string literal is parsed as `expected_type`.
     pub fn value(&self, expression: &Expression, wanted: Option<Type>) -> Result<Datum, SqlError> {
         match expression {
             Expression::Literal(value) => Ok(value.clone()),
@@ -176,7 +174,7 @@ fn combine(one: &Datum, operator: Operator, other: &Datum) -> Result<Datum, SqlE
     }
 }
 
-/// The columns by which a row is a lease, as in ShedLock's table: who has it, and until when.
+/// The column indices of a ShedLock-style lease table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Lease {
     locked_by: usize,
@@ -184,7 +182,7 @@ pub(super) struct Lease {
 }
 
 impl Table {
-    /// Whether its rows are leases: it has the columns `locked_by` and `lock_until`.
+    /// Returns the lease columns if the table has both `locked_by` and `lock_until`.
     pub fn lease(&self) -> Option<Lease> {
         let lock_until = self.column("lock_until").ok().filter(|column| self.columns[*column].kind == Type::Instant);
         Some(Lease { locked_by: self.column("locked_by").ok()?, lock_until: lock_until? })
@@ -192,12 +190,12 @@ impl Table {
 }
 
 impl Lease {
-    /// Whether a change hands the lease to somebody, rather than prolong it.
+    /// Returns whether an update is a new acquisition rather than a renewal.
     pub fn is_taken_over(self, old: &Values, new: &Values, now: i64) -> bool {
         old[self.locked_by] != new[self.locked_by] || self.until(old) <= Some(now)
     }
 
-    /// The first instant, by the server's wall clock, at which others may have it.
+    /// Returns the expiry time on the server's wall clock.
     pub fn until(self, values: &Values) -> Option<i64> {
         match values[self.lock_until] {
             Datum::Instant(until) => Some(until),
@@ -205,3 +203,4 @@ impl Lease {
         }
     }
 }
+//@ inserted row_id, Scope EvalContext, seen visible_row, admit check_constraints, said message, holds matches, truth eval_condition, Scope.value eval, wanted expected_type, one left, other right, combine eval_binary, what type_name, Lease LeaseColumns

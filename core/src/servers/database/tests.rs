@@ -1,4 +1,4 @@
-//! What a session sees, waits for and is told.
+//! Transcript tests of visibility, blocking and errors.
 
 use expect_test::{Expect, expect};
 
@@ -7,7 +7,8 @@ use crate::servers::{Delivery, Outcome, Service};
 use crate::time::{LocalClock, LocalTime, Span, Time};
 use crate::wire::{ClientId, Command};
 
-/// Plays lines of `client: statement`, `client!` (its connection ends), `client?` (it is cut), `+1s` (time passes), and writes down every answer.
+/// Runs a script and returns its transcript. Each line is `A: statement`, `A!` (disconnect), `A?` (partition) or `+1s`
+/// (advance the clock).
 fn play(settings: Settings, text: &str) -> String {
     let mut database = Database::new(settings);
     let mut log = String::new();
@@ -65,7 +66,7 @@ fn check(text: &str, expected: Expect) {
 }
 
 #[test]
-fn a_conditional_update_takes_what_is_there_and_nothing_more() {
+fn conditional_update_prevents_overselling() {
     check(
         "A: UPDATE stock SET qty = qty - 5 WHERE id = 'a' AND qty >= 5
          B: UPDATE stock SET qty = qty - 5 WHERE id = 'a' AND qty >= 5
@@ -81,7 +82,7 @@ fn a_conditional_update_takes_what_is_there_and_nothing_more() {
 }
 
 #[test]
-fn a_row_that_changed_while_it_was_waited_for_is_looked_at_again() {
+fn filter_is_rechecked_after_a_lock_wait() {
     check(
         "A: BEGIN
          A: UPDATE stock SET version = version + 1, qty = 4 WHERE id = 'a' AND version = 0
@@ -105,7 +106,7 @@ fn a_row_that_changed_while_it_was_waited_for_is_looked_at_again() {
 }
 
 #[test]
-fn two_rows_in_opposite_order_end_in_a_deadlock_that_one_of_them_pays_for() {
+fn deadlock_aborts_one_transaction() {
     check(
         "A: BEGIN
          B: BEGIN
@@ -136,7 +137,7 @@ fn two_rows_in_opposite_order_end_in_a_deadlock_that_one_of_them_pays_for() {
 }
 
 #[test]
-fn a_wide_range_locks_the_innocent_too() {
+fn range_scan_locks_every_matching_row() {
     check(
         "A: BEGIN
          A: SELECT id, qty FROM stock WHERE id >= 'a' FOR UPDATE
@@ -164,7 +165,7 @@ fn a_wide_range_locks_the_innocent_too() {
 }
 
 #[test]
-fn a_key_that_somebody_is_just_inserting_is_waited_for() {
+fn insert_waits_for_an_uncommitted_duplicate() {
     check(
         "A: BEGIN
          A: INSERT INTO stock (id, qty) VALUES ('x', 1)
@@ -197,7 +198,7 @@ fn a_key_that_somebody_is_just_inserting_is_waited_for() {
 }
 
 #[test]
-fn a_failed_transaction_is_undone_at_once_and_ended_by_its_client() {
+fn error_rolls_back_immediately_and_aborts_the_block() {
     check(
         "A: BEGIN
          A: UPDATE stock SET qty = 1 WHERE id = 'a'
@@ -220,7 +221,7 @@ fn a_failed_transaction_is_undone_at_once_and_ended_by_its_client() {
 }
 
 #[test]
-fn an_advisory_lock_belongs_to_its_session_and_is_taken_as_often_as_it_is_given_back() {
+fn session_advisory_lock_is_reentrant() {
     check(
         "A: SELECT pg_advisory_lock(hashtext('lock'))
          A: SELECT pg_advisory_lock(hashtext('lock'))
@@ -252,7 +253,7 @@ fn an_advisory_lock_belongs_to_its_session_and_is_taken_as_often_as_it_is_given_
 }
 
 #[test]
-fn a_transactions_advisory_lock_ends_with_it() {
+fn transaction_advisory_lock_is_released_on_commit() {
     check(
         "A: BEGIN
          A: SELECT pg_advisory_xact_lock(7)
@@ -273,7 +274,7 @@ fn a_transactions_advisory_lock_ends_with_it() {
 }
 
 #[test]
-fn a_lost_connection_undoes_its_transaction_when_the_server_notices() {
+fn partitioned_session_rolls_back_after_keepalive() {
     let settings = Settings { keep_alive: Span::from_secs(60), ..Settings::default() };
     let log = play(
         settings,
@@ -298,7 +299,7 @@ fn a_lost_connection_undoes_its_transaction_when_the_server_notices() {
 }
 
 #[test]
-fn a_dead_client_that_waits_keeps_its_other_locks_until_its_turn_comes() {
+fn blocked_session_keeps_its_locks_after_disconnect() {
     check(
         "A: BEGIN
          A: SELECT qty FROM stock WHERE id = 'a' FOR UPDATE
@@ -323,7 +324,7 @@ fn a_dead_client_that_waits_keeps_its_other_locks_until_its_turn_comes() {
 }
 
 #[test]
-fn a_pooler_gives_one_clients_session_to_the_next() {
+fn pooler_shares_sessions_between_clients() {
     let settings = Settings { access: Access::Pooled { lifetime: Span::from_secs(3_600) }, ..Settings::default() };
     let log = play(
         settings,
@@ -350,7 +351,7 @@ fn a_pooler_gives_one_clients_session_to_the_next() {
 }
 
 #[test]
-fn an_idle_transaction_is_ended_and_its_client_told_at_its_next_statement() {
+fn idle_timeout_is_reported_on_the_next_statement() {
     check(
         "A: SET idle_in_transaction_session_timeout = 5000
          A: BEGIN
@@ -374,7 +375,7 @@ fn an_idle_transaction_is_ended_and_its_client_told_at_its_next_statement() {
 }
 
 #[test]
-fn a_statement_that_takes_too_long_is_cancelled() {
+fn statement_timeout_cancels_a_blocked_statement() {
     check(
         "A: BEGIN
          A: SELECT id FROM stock WHERE id = 'b' FOR UPDATE
@@ -398,7 +399,7 @@ fn a_statement_that_takes_too_long_is_cancelled() {
 }
 
 #[test]
-fn a_lease_in_a_row_is_judged_by_the_servers_clock() {
+fn lease_row_uses_the_server_clock() {
     check(
         "A: CREATE TABLE locks (name text PRIMARY KEY, locked_by text, lock_until timestamptz)
          A: INSERT INTO locks (name, lock_until) VALUES ('lock', to_timestamp(0))
@@ -420,7 +421,7 @@ fn a_lease_in_a_row_is_judged_by_the_servers_clock() {
 }
 
 #[test]
-fn whatever_is_no_statement_is_refused_with_the_code_that_postgresql_has_for_it() {
+fn invalid_statements_return_postgresql_error_codes() {
     let wrong = [
         "SELEKT 1",
         "SELECT qty FROM stock",
@@ -476,7 +477,7 @@ fn whatever_is_no_statement_is_refused_with_the_code_that_postgresql_has_for_it(
 }
 
 #[test]
-fn a_crash_keeps_what_was_committed_and_nothing_else() {
+fn crash_keeps_only_committed_data() {
     let mut database = Database::default();
     let now = LocalTime::default();
     let sql = |database: &mut Database, client, text: &str| {
@@ -499,3 +500,4 @@ fn a_crash_keeps_what_was_committed_and_nothing_else() {
     database.up(now, false);
     assert_eq!(sql(&mut database, 1, "SELECT count(*) FROM stock WHERE qty > 0").as_deref(), Some("(integer) 0"));
 }
+//@ play run_script, wrong invalid

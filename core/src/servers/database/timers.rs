@@ -1,12 +1,11 @@
-//! What time alone does: time-outs, the look for deadlocks, connections found dead, sessions that a pooler closes.
+//! Server timers: timeouts, deadlock checks, TCP keepalive and the pooler's session lifetime.
 
 use super::session::{Kind, Session, SessionId};
-use super::turn::Turn;
+use super::executor::Turn;
 use super::{Access, Database, SqlError};
 use crate::servers::Delivery;
 use crate::time::{LocalTime, Span};
 
-/// Something that is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Alarm {
     Deadlock,
@@ -18,15 +17,15 @@ enum Alarm {
 }
 
 impl Database {
-    /// When time alone changes something next, by the server's monotonic clock in microseconds.
+    /// Returns the earliest deadline, in microseconds on the server's monotonic clock.
     pub(super) fn next_alarm(&self) -> Option<i64> {
         self.alarms().map(|(at, ..)| at).min()
     }
 
-    /// Does what is due.
+    /// Fires all due timers.
     pub(super) fn ring(&mut self, now: LocalTime) -> Vec<Delivery> {
         let mut deliveries = Vec::new();
-        // What one alarm does may make another one needless.
+        // Firing one timer can cancel another, so the set is recomputed each time.
         while let Some((at, session, alarm)) = self.alarms().min()
             && at <= now.monotonic
         {
@@ -65,7 +64,7 @@ impl Database {
             Access::Pooled { lifetime } if unused => Some((after(session.opened, lifetime), Alarm::TooOld)),
             Access::Pooled { .. } | Access::Direct => None,
         };
-        // A session that is idle waits for no lock.
+        // The lock and idle timeouts are never active together.
         [wait, lock.or(idle), statement, dead, old]
     }
 }
@@ -97,3 +96,4 @@ impl Turn<'_> {
         }
     }
 }
+//@ Alarm Timer, alarm timer, alarms timers, alarms_of session_timers, next_alarm next_deadline, ring fire_timers, alarmed on_timer, FoundDead KeepAlive, TooOld PoolLifetime, turn executor, on is_enabled, look check, wait deadlock, dead keep_alive, old retirement, listens is_reachable

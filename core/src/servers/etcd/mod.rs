@@ -1,27 +1,26 @@
-//! The model of an etcd cluster, seen as one service: keys with revisions, leases, transactions, and waiting for a deletion.
+//! Models an etcd cluster as a single server: revisions, leases, transactions and delete watches.
 //!
-//! # Idea
-//!
-//! Every write gets the next *revision* of the whole store, so the revision at which a key was created is a number that only grows: a queue
-//! in order of arrival and a fencing token in one. A key may hang on a *lease*; when the lease ends, its keys are deleted. The leader counts
-//! leases on its monotonic clock, and what is left of a lease is not replicated: a new leader starts every lease at its full time.
+//! Every write increments the store's *revision*, so a key's create revision serves as both a queue position and a
+//! fencing token. A key can be attached to a *lease* and is deleted when the lease expires. The leader tracks leases on
+//! its monotonic clock. Remaining TTLs are not replicated, so a new leader resets every lease to its full TTL.
 //!
 //! # Commands
 //!
-//! As one would type them into etcdctl, a transaction on one line:
+//! The syntax follows `etcdctl`, with transactions on one line:
 //!
 //! - `lease grant SECONDS`, `lease keep-alive ID`, `lease revoke ID`
 //! - `put KEY VALUE [--lease=ID]`, `get KEY`, `del KEY`
-//! - `get PREFIX --first` and `get PREFIX --last-before=REVISION`: of the keys with this prefix the one created first, or last before that
-//!   revision (a range sorted by creation, limited to one)
-//! - `txn if create(KEY)=REVISION then COMMAND... else COMMAND...`: the commands are `put`, `get` and `del`, each with what belongs to it
-//! - `watch KEY --rev=REVISION`: the answer comes when the key is deleted, at once if it has been deleted since that revision
+//! - `get PREFIX --first` returns the oldest key with the prefix, and `get PREFIX --last-before=REVISION` the newest
+//!   one created before the revision. Both are range requests sorted by create revision, with a limit of 1.
+//! - `txn if create(KEY)=REVISION then COMMAND... else COMMAND...`, where each command is a `put`, `get` or `del`.
+//! - `watch KEY --rev=REVISION` blocks until the key is deleted. It returns immediately if the key has been deleted
+//!   since the revision.
 //!
-//! # Limits
+//! # Limitations
 //!
-//! The members and their consensus are one service that is there or not; there is no read that is not linearizable. A lease ends on its
-//! instant, where a real leader looks twice a second; a new leader adds nothing for its election, where a real one adds the election
-//! time-out. Sources: the pages on API guarantees, leases and transactions of the etcd documentation; issues 9888 and 11456.
+//! Consensus is not modeled: the cluster is either up or down, and all reads are linearizable. Leases expire exactly on
+//! time, while a real leader checks twice per second and adds the election timeout after an election. Sources: the etcd
+//! documentation on API guarantees, leases and transactions; etcd issues 9888 and 11456.
 
 mod parse;
 mod store;
@@ -38,10 +37,10 @@ use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 pub use parse::{Operation, Request};
 use store::Store;
 
-/// The shortest lease in seconds: one and a half times the election time-out of 1 s, rounded up.
+/// 1.5 times the election timeout of 1 s, rounded up.
 const SHORTEST: i64 = 2;
 
-/// The longest lease in seconds, as etcd bounds it.
+/// etcd's upper limit.
 const LONGEST: i64 = 9_000_000_000;
 
 /// An etcd cluster.
@@ -49,7 +48,6 @@ const LONGEST: i64 = 9_000_000_000;
 pub struct Etcd {
     store: Store,
     leases: Leases,
-    /// Who waits for the deletion of which key.
     watches: Watches,
 }
 
@@ -91,7 +89,7 @@ impl Etcd {
         Outcome::Reply(reply)
     }
 
-    /// All of a transaction's writes happen at one revision, or none does.
+    /// Applies the operations atomically, at a single revision.
     fn transact(&mut self, client: Option<ClientId>, succeeded: bool, operations: &[Operation<'_>]) -> Reply {
         if let Some(refusal) = self.refusal(operations) {
             return refusal;
@@ -104,9 +102,12 @@ impl Etcd {
         Reply::Array(replies)
     }
 
-    /// A put on a lease that is over is refused, and everything with it.
+    /// Returns an error reply if any `put` refers to a lease that does not exist.
     fn refusal(&self, operations: &[Operation<'_>]) -> Option<Reply> {
-        let missing = |operation: &Operation<'_>| matches!(operation, Operation::Put { lease: Some(lease), .. } if !self.leases.is_on(*lease));
+let missing = |operation: &Operation<'_>| match operation {
+Operation::Put { lease: Some(lease), .. } => !self.leases.is_on(*lease),
+_ => false,
+};
         operations.iter().any(missing).then(no_lease)
     }
 
@@ -116,13 +117,12 @@ impl Etcd {
         }
     }
 
-    /// Answers those whose key has been deleted.
+    /// Completes the watches on deleted keys.
     fn tell_watchers(&mut self) -> Vec<Delivery> {
         self.watches.answer(DELETED, |key| self.store.created(key) > 0)
     }
 }
 
-/// The event of a deletion.
 const DELETED: &str = "DELETE";
 
 fn no_lease() -> Reply {
@@ -155,7 +155,7 @@ impl Service for Etcd {
         self.tell_watchers()
     }
 
-    /// Without a leader nobody counts leases.
+    /// Leases do not expire while there is no leader.
     fn down(&mut self, _now: LocalTime) {
         self.watches.clear();
         self.leases.stop_counting();
@@ -183,8 +183,10 @@ impl Service for Etcd {
     }
 
     fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        self.store.remember(hasher);
-        self.leases.remember(now.monotonic, hasher);
-        self.watches.hash(hasher);
+let Etcd { store, leases, watches } = self;
+store.remember(hasher);
+leases.remember(now.monotonic, hasher);
+watches.hash(hasher);
     }
 }
+//@ SHORTEST MIN_TTL_SECONDS, LONGEST MAX_TTL_SECONDS, Etcd.refusal check_leases, refusal error, end_leases expire_leases, tell_watchers notify_watchers, DELETED DELETE_EVENT, no_lease lease_not_found, words args, shown records, ends expiry, length ttl

@@ -1,83 +1,83 @@
-//! From words to requests.
+//! Parses `etcdctl`-style commands.
 
-/// What a client asks for.
+/// An etcd request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request<'a> {
-    /// A lease of so many seconds.
+    /// Creates a lease.
     Grant {
-        /// The seconds.
+        /// The requested TTL.
         seconds: i64,
     },
-    /// To start a lease anew.
+    /// Resets a lease to its full TTL.
     KeepAlive {
-        /// Its number.
+        /// The lease id.
         lease: u64,
     },
-    /// To end a lease.
+    /// Revokes a lease and deletes its keys.
     Revoke {
-        /// Its number.
+        /// The lease id.
         lease: u64,
     },
-    /// To be told when a key is deleted.
+    /// Waits for a key to be deleted.
     Watch {
         /// The key.
         key: &'a str,
-        /// The deletion happened, or will happen, after this revision.
+        /// Only deletions after this revision count.
         revision: u64,
     },
-    /// One operation on its own.
+    /// An operation outside a transaction.
     Single(Operation<'a>),
-    /// One branch or the other, at one revision.
+    /// Compares a key's create revision and atomically runs one of two branches.
     Transaction {
-        /// The key that decides.
+        /// The key to compare.
         key: &'a str,
-        /// The first branch is taken if the key was created at this revision; 0: if there is none.
+        /// The expected create revision, or 0 if the key must not exist.
         created: u64,
-        /// The first branch.
+        /// Runs if the comparison succeeds.
         then: Vec<Operation<'a>>,
-        /// The other.
+        /// Runs if the comparison fails.
         otherwise: Vec<Operation<'a>>,
     },
 }
 
-/// What a transaction can do.
+/// A key-value operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation<'a> {
-    /// To write a key, on a lease or on none.
+    /// Writes a key.
     Put {
         /// The key.
         key: &'a str,
-        /// Its value.
+        /// The new value.
         value: &'a str,
-        /// The lease that it hangs on.
+        /// The lease to attach the key to.
         lease: Option<u64>,
     },
-    /// To delete a key.
+    /// Deletes a key.
     Delete {
         /// The key.
         key: &'a str,
     },
-    /// To read a key.
+    /// Reads a key.
     Get {
         /// The key.
         key: &'a str,
     },
-    /// To read the key below a prefix that was created first.
+    /// Reads the oldest key with a prefix.
     First {
         /// The prefix.
         prefix: &'a str,
     },
-    /// To read the key below a prefix that was created last before a revision.
+    /// Reads the newest key with a prefix that was created before a revision.
     LastBefore {
         /// The prefix.
         prefix: &'a str,
-        /// The revision.
+        /// The exclusive upper bound on the create revision.
         revision: u64,
     },
 }
 
 impl<'a> Request<'a> {
-    /// Reads a request; `None`: it makes no sense.
+    /// Parses a command. Returns `None` if it is malformed or unsupported.
     pub fn read(words: &[&'a str]) -> Option<Request<'a>> {
         Some(match *words {
             ["lease", "grant", seconds] => Request::Grant { seconds: seconds.parse().ok()? },
@@ -102,7 +102,7 @@ impl<'a> Request<'a> {
 }
 
 impl<'a> Operation<'a> {
-    /// Reads the operation at the beginning of these words: it, and the words after it.
+    /// Parses one operation and returns it with the remaining arguments.
     fn read<'w>(words: &'w [&'a str]) -> Option<(Operation<'a>, &'w [&'a str])> {
         Some(match words {
             ["put", key, value, lease, rest @ ..] if lease.starts_with("--lease=") => {
@@ -133,3 +133,4 @@ fn operations<'a>(mut words: &[&'a str]) -> Option<Vec<Operation<'a>>> {
 fn flag(word: &str, name: &str) -> Option<u64> {
     word.strip_prefix(name)?.parse().ok()
 }
+//@ read parse, words args, word arg, place index, flag parse_flag

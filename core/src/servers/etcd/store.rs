@@ -1,4 +1,4 @@
-//! The keys and the revision of the store.
+//! The revisioned key-value store.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -6,7 +6,6 @@ use std::hash::{Hash, Hasher};
 use super::parse::Operation;
 use crate::wire::{ClientId, Reply};
 
-/// The keys of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Store {
     /// The revision of the latest write.
@@ -15,19 +14,17 @@ pub(super) struct Store {
 }
 
 impl Default for Store {
-    /// An empty store is at revision 1 from its birth.
+    /// A new etcd store starts at revision 1.
     fn default() -> Store {
         Store { revision: 1, keys: BTreeMap::new() }
     }
 }
 
-/// One key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Entry {
     pub value: String,
-    /// The revision at which it was created; what a lock takes as its fencing token.
+    /// Locks use this as their fencing token.
     pub created: u64,
-    /// The revision at which it was last written.
     pub written: u64,
     pub lease: Option<u64>,
     pub created_by: Option<ClientId>,
@@ -38,22 +35,21 @@ impl Store {
         self.keys.iter()
     }
 
-    /// The revision that the next write gets.
     pub fn next_revision(&self) -> u64 {
         self.revision + 1
     }
 
-    /// At which revision a key was created; 0: it does not exist.
+    /// Returns the key's create revision, or 0 if it does not exist.
     pub fn created(&self, key: &str) -> u64 {
         self.keys.get(key).map_or(0, |entry| entry.created)
     }
 
-    /// Whether a key has been there, undeleted, since a revision.
+    /// Returns whether the key has existed continuously since `revision`.
     pub fn stands_since(&self, key: &str, revision: u64) -> bool {
         (1..=revision).contains(&self.created(key))
     }
 
-    /// Does one operation; a write happens at this revision.
+    /// Applies an operation. Writes use `revision`.
     pub fn apply(&mut self, operation: Operation<'_>, client: Option<ClientId>, revision: u64) -> Reply {
         match operation {
             Operation::Put { key, value, lease } => {
@@ -87,7 +83,7 @@ impl Store {
         }
     }
 
-    /// Deletes all keys of a lease, at one revision.
+    /// Deletes all keys attached to a lease, in a single revision.
     pub fn delete_all(&mut self, lease: u64) {
         let before = self.keys.len();
         self.keys.retain(|_, entry| entry.lease != Some(lease));
@@ -100,18 +96,20 @@ impl Store {
         self.keys.iter().filter(move |(key, _)| key.starts_with(prefix))
     }
 
-    /// Feeds the keys into a hasher. Revisions are told as they are: clients compare them with what they saw, the resource with its tokens.
+    /// Revisions are hashed unchanged, because clients and the resource compare them with values that they hold.
     pub fn remember<H: Hasher>(&self, hasher: &mut H) {
-        self.revision.hash(hasher);
-        for (key, entry) in self.keys.iter() {
-            (key, &entry.value, entry.created, entry.written, entry.lease, entry.created_by).hash(hasher);
+let Store { revision, keys } = self;
+revision.hash(hasher);
+for (key, Entry { value, created, written, lease, created_by }) in keys {
+(key, value, created, written, lease, created_by).hash(hasher);
         }
         hasher.write_u8(0xff);
     }
 }
 
-/// A key as `get` shows it: its name, its value, the revisions of its creation and of its last write.
+/// Builds the reply to `get`.
 fn shown((key, entry): (&String, &Entry)) -> Reply {
     let number = |revision: u64| Reply::Integer(i64::try_from(revision).unwrap_or(i64::MAX));
     Reply::Array(vec![Reply::bulk(key), Reply::bulk(&entry.value), number(entry.created), number(entry.written)])
 }
+//@ created create_revision, written mod_revision, stands_since exists_since, shown entry_reply, below with_prefix, fresh new_entry, remember hash_state, delete_all delete_attached

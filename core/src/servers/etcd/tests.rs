@@ -2,7 +2,7 @@ use super::*;
 use crate::servers::test_support::{A, B, at, execute, run};
 
 #[test]
-fn every_write_has_the_next_revision_and_a_key_keeps_that_of_its_creation() {
+fn writes_increment_the_revision_and_keep_the_create_revision() {
     let mut etcd = Etcd::default();
     assert_eq!(run(&mut etcd, 0, "put a 1"), "(integer) 2", "an empty store is at revision 1");
     assert_eq!(run(&mut etcd, 0, "put b 1"), "(integer) 3");
@@ -10,11 +10,11 @@ fn every_write_has_the_next_revision_and_a_key_keeps_that_of_its_creation() {
     assert_eq!(run(&mut etcd, 0, "get a"), r#"["a", "2", (integer) 2, (integer) 4]"#);
     assert_eq!(run(&mut etcd, 0, "del a"), "(integer) 1");
     assert_eq!(run(&mut etcd, 0, "del a"), "(integer) 0");
-    assert_eq!(run(&mut etcd, 0, "put a 3"), "(integer) 6", "the deletion was a revision, deleting nothing was none");
+    assert_eq!(run(&mut etcd, 0, "put a 3"), "(integer) 6", "only the first del increments the revision");
 }
 
 #[test]
-fn a_transaction_does_one_branch_or_the_other_at_one_revision() {
+fn transaction_runs_one_branch_at_one_revision() {
     let mut etcd = Etcd::default();
     let line = "txn if create(k)=0 then put k A put other A get k else get k";
     assert_eq!(
@@ -25,7 +25,7 @@ fn a_transaction_does_one_branch_or_the_other_at_one_revision() {
 }
 
 #[test]
-fn the_keys_below_a_prefix_stand_in_the_order_of_their_creation() {
+fn prefix_queries_sort_by_create_revision() {
     let mut etcd = Etcd::default();
     for key in ["lock/9", "lock/1", "lock/5", "other/0"] {
         run(&mut etcd, 0, &format!("put {key} x"));
@@ -36,7 +36,7 @@ fn the_keys_below_a_prefix_stand_in_the_order_of_their_creation() {
 }
 
 #[test]
-fn a_lease_takes_its_keys_along_on_its_instant_and_not_before() {
+fn lease_expiry_deletes_keys_exactly_on_time() {
     let mut etcd = Etcd::default();
     assert_eq!(run(&mut etcd, 0, "lease grant 10"), r#"["1", (integer) 10]"#);
     run(&mut etcd, 0, "put k A --lease=1");
@@ -51,7 +51,7 @@ fn a_lease_takes_its_keys_along_on_its_instant_and_not_before() {
 }
 
 #[test]
-fn a_kept_lease_goes_on_and_a_revoked_one_is_over() {
+fn keep_alive_extends_and_revoke_ends_a_lease() {
     let mut etcd = Etcd::default();
     run(&mut etcd, 0, "lease grant 10");
     run(&mut etcd, 0, "put k A --lease=1");
@@ -63,12 +63,12 @@ fn a_kept_lease_goes_on_and_a_revoked_one_is_over() {
 }
 
 #[test]
-fn a_lease_is_never_shorter_than_elections_allow() {
+fn short_ttl_is_raised_to_the_minimum() {
     assert_eq!(run(&mut Etcd::default(), 0, "lease grant 1"), r#"["1", (integer) 2]"#);
 }
 
 #[test]
-fn a_watch_answers_at_the_deletion_or_at_once_if_that_has_been() {
+fn watch_reports_future_and_past_deletions() {
     let mut etcd = Etcd::default();
     run(&mut etcd, 0, "put k A");
     assert_eq!(execute(&mut etcd, 0, B, "watch k --rev=2").outcome, Outcome::Blocked { timeout: None });
@@ -76,11 +76,11 @@ fn a_watch_answers_at_the_deletion_or_at_once_if_that_has_been() {
     assert_eq!(told, [Delivery { client: B, message: watch::notice(DELETED, "k"), answers: true }]);
     assert_eq!(run(&mut etcd, 1, "watch k --rev=2"), r#"["DELETE", "k"]"#);
     run(&mut etcd, 2, "put k A");
-    assert_eq!(run(&mut etcd, 2, "watch k --rev=2"), r#"["DELETE", "k"]"#, "it was deleted and is another one now");
+    assert_eq!(run(&mut etcd, 2, "watch k --rev=2"), r#"["DELETE", "k"]"#, "the key was deleted and recreated");
 }
 
 #[test]
-fn the_end_of_a_lease_answers_who_waits_for_its_key() {
+fn lease_expiry_notifies_watchers() {
     let mut etcd = Etcd::default();
     run(&mut etcd, 0, "lease grant 10");
     run(&mut etcd, 0, "put k A --lease=1");
@@ -89,7 +89,7 @@ fn the_end_of_a_lease_answers_who_waits_for_its_key() {
 }
 
 #[test]
-fn who_is_disconnected_waits_no_longer() {
+fn disconnect_cancels_watches() {
     let mut etcd = Etcd::default();
     run(&mut etcd, 0, "put k A");
     execute(&mut etcd, 0, B, "watch k --rev=2");
@@ -98,12 +98,12 @@ fn who_is_disconnected_waits_no_longer() {
 }
 
 #[test]
-fn a_new_leader_starts_every_lease_at_its_full_time() {
+fn new_leader_resets_lease_ttls() {
     let mut etcd = Etcd::default();
     run(&mut etcd, 0, "lease grant 10");
     run(&mut etcd, 0, "put k A --lease=1");
     etcd.down(at(6));
-    assert_eq!(etcd.records(&LocalClock::default(), Time(6_000_000))["k"].gone_at, None, "nobody counts");
+    assert_eq!(etcd.records(&LocalClock::default(), Time(6_000_000))["k"].gone_at, None, "expiry is suspended");
     assert!(etcd.expire(at(11)).is_empty());
     etcd.up(at(12), true);
     assert_eq!(etcd.records(&LocalClock::default(), Time(12_000_000))["k"].gone_at, Some(Time(22_000_000)));
@@ -112,7 +112,7 @@ fn a_new_leader_starts_every_lease_at_its_full_time() {
 }
 
 #[test]
-fn a_wall_clock_that_is_set_changes_no_lease() {
+fn wall_clock_jump_does_not_affect_leases() {
     let mut etcd = Etcd::default();
     run(&mut etcd, 0, "lease grant 10");
     run(&mut etcd, 0, "put k A --lease=1");
@@ -121,7 +121,7 @@ fn a_wall_clock_that_is_set_changes_no_lease() {
 }
 
 #[test]
-fn a_command_that_makes_no_sense_is_refused_in_words() {
+fn malformed_commands_are_rejected() {
     let mut etcd = Etcd::default();
     for line in [
         "",
@@ -136,3 +136,4 @@ fn a_command_that_makes_no_sense_is_refused_in_words() {
         assert!(run(&mut etcd, 0, line).starts_with("(error) InvalidArgument "), "{line}");
     }
 }
+//@ told deliveries

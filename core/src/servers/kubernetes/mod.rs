@@ -1,24 +1,21 @@
-//! The model of a Kubernetes API server, as far as a leader election sees it: Lease objects and their resource versions.
+//! Models the parts of the Kubernetes API server that leader election uses: Lease objects and resource versions.
 //!
-//! # Idea
-//!
-//! The API server is a store with optimistic locking and nothing else. A Lease is a few fields that its writers fill in; the server
-//! looks at none of them, counts no time, and never lets a Lease end. What makes an election work is one rule: a `replace` that names a
-//! `resourceVersion` is refused if the object has changed since. Everything about time is the candidates' business.
+//! The server provides only optimistic concurrency control: a `replace` fails if its `resourceVersion` is out of date.
+//! It never interprets a Lease's fields or expires a Lease. All timing decisions are made by the clients.
 //!
 //! # Commands
 //!
-//! As one would say them to kubectl, with the object's fields as words:
+//! The syntax follows `kubectl`, with the object's fields as arguments:
 //!
-//! - `get lease NAME` gives the fields, name after name, or nothing.
+//! - `get lease NAME` returns alternating field names and values, or nil.
 //! - `create lease NAME FIELD=VALUE...` fails with `AlreadyExists`.
-//! - `replace lease NAME resourceVersion=N FIELD=VALUE...` fails with `NotFound`, or with `Conflict` if N is not the object's version.
+//! - `replace lease NAME resourceVersion=N FIELD=VALUE...` fails with `NotFound`, or with `Conflict` if N is stale.
 //! - `delete lease NAME` fails with `NotFound`.
 //!
-//! # Limits
+//! # Limitations
 //!
-//! One namespace, Leases only, no watch, no admission, no rate limit; the cluster's etcd below it is taken to be always there. Source: the
-//! API conventions (concurrency control) and the Lease reference of the Kubernetes documentation.
+//! There is one namespace, and there are no watches, admission control or rate limits. The backing etcd is always
+//! available. Sources: the Kubernetes API conventions (concurrency control) and the Lease reference.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -35,23 +32,20 @@ pub struct Kubernetes {
     version: u64,
 }
 
-/// A Lease object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Lease {
-    /// What its writers filled in.
     fields: BTreeMap<String, String>,
-    /// The write that made it what it is.
+    /// The resource version of the last write.
     version: u64,
     created: u64,
     created_by: Option<ClientId>,
-    /// When it was last written, by the server's monotonic clock.
+    /// The time of the last write, in microseconds on the server's monotonic clock.
     written: i64,
 }
 
-/// The name under which the object's own version is read and named.
 const VERSION: &str = "resourceVersion";
 
-/// When the server last wrote the object, as its `managedFields` say; shown to observers, not to clients.
+/// The time of the last write, as in `managedFields`. It appears in records but not in replies.
 const WRITTEN: &str = "written";
 
 impl Kubernetes {
@@ -88,7 +82,7 @@ impl Kubernetes {
     fn replace(&mut self, now: LocalTime, name: &str, fields: &[&str]) -> Reply {
         let Some((known, fields)) = read(fields) else { return bad_fields() };
         let Some(lease) = self.leases.get_mut(name) else { return not_found(name) };
-        // A replace that names no version overwrites whatever is there.
+        // Without a version, the update is unconditional.
         if known.is_some_and(|known| known != lease.version) {
             let text = "the object has been modified; please apply your changes to the latest version and try again";
             return Reply::Error(format!("Conflict {text}"));
@@ -109,7 +103,7 @@ impl Lease {
     }
 }
 
-/// Fields and their values, and the version that was named.
+/// Parses `NAME=VALUE` arguments into the optional `resourceVersion` and the other fields.
 fn read(words: &[&str]) -> Option<(Option<u64>, BTreeMap<String, String>)> {
     let mut fields = BTreeMap::new();
     for word in words {
@@ -157,7 +151,7 @@ impl Service for Kubernetes {
         }
     }
 
-    /// The Leases. `written` is the true instant of the last write, from which an observer tells how long a term lasts.
+    /// Returns the Leases. `written` is the simulation time of the last write, from which observers compute expiry.
     fn records(&self, clock: &LocalClock, now: Time) -> Records {
         let elapsed = |since: i64| between(since, clock.read(now).monotonic);
         let shown = self.leases.iter().map(|(name, lease)| {
@@ -171,13 +165,16 @@ impl Service for Kubernetes {
     }
 
     fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        self.version.hash(hasher);
-        for (name, lease) in self.leases.iter() {
-            (name, &lease.fields, lease.version, lease.created_by).hash(hasher);
-            (now.monotonic - lease.written).hash(hasher);
+let Kubernetes { leases, version } = self;
+version.hash(hasher);
+// `created` only identifies the record to observers. No reply contains it.
+for (name, Lease { fields, version, created: _, created_by, written }) in leases {
+(name, fields, version, created_by).hash(hasher);
+(now.monotonic - written).hash(hasher);
         }
     }
 }
 
 #[cfg(test)]
 mod tests;
+//@ VERSION VERSION_FIELD, WRITTEN WRITTEN_FIELD, words args, word arg, Lease.shown to_reply, shown records, read parse_fields, known expected_version

@@ -2,7 +2,7 @@ use super::*;
 use crate::servers::test_support::{at, run};
 
 #[test]
-fn of_two_writers_who_read_the_same_version_the_second_is_refused() {
+fn replace_with_a_stale_version_conflicts() {
     let mut server = Kubernetes::default();
     assert_eq!(run(&mut server, 0, "get lease lock"), "(nil)");
     let created = r#"["holderIdentity", "A", "resourceVersion", "1"]"#;
@@ -17,7 +17,7 @@ fn of_two_writers_who_read_the_same_version_the_second_is_refused() {
 }
 
 #[test]
-fn a_replace_that_names_no_version_overwrites_and_one_of_nothing_is_refused() {
+fn replace_without_a_version_overwrites_an_existing_lease() {
     let mut server = Kubernetes::default();
     assert!(run(&mut server, 0, "replace lease lock holderIdentity=A").starts_with("(error) NotFound "));
     run(&mut server, 0, "create lease lock holderIdentity=A");
@@ -27,7 +27,7 @@ fn a_replace_that_names_no_version_overwrites_and_one_of_nothing_is_refused() {
 }
 
 #[test]
-fn no_lease_ends_by_itself_and_its_record_says_when_it_was_written() {
+fn leases_never_expire_and_record_their_write_time() {
     let mut server = Kubernetes::default();
     run(&mut server, 3, "create lease lock holderIdentity=A leaseDurationSeconds=15");
     assert!(server.expire(at(1_000)).is_empty());
@@ -39,7 +39,7 @@ fn no_lease_ends_by_itself_and_its_record_says_when_it_was_written() {
 }
 
 #[test]
-fn a_request_that_makes_no_sense_is_refused_in_words() {
+fn malformed_requests_are_rejected() {
     let mut server = Kubernetes::default();
     for line in [
         "",

@@ -1,29 +1,27 @@
-//! The model of a ZooKeeper ensemble, seen as one service: sessions, ephemeral sequential znodes, watches.
+//! Models a ZooKeeper ensemble as a single server: sessions, ephemeral sequential znodes and watches.
 //!
-//! # Idea
-//!
-//! A client opens a *session* and keeps it alive by whatever it says, a ping if it has nothing else. What it creates as *ephemeral* lives as
-//! long as the session does: the ensemble deletes it when it has heard nothing for the session's time-out. *Sequential* znodes get a number
-//! that counts creations below their parent; every write gets the next transaction id, the *zxid*. The one of a znode's creation (czxid) is
-//! a fencing token.
+//! Any request, including a ping, keeps a *session* alive. When a session times out, its *ephemeral* znodes are
+//! deleted. A *sequential* znode's name ends in a per-parent counter. Every write gets the next transaction id
+//! (*zxid*), and the zxid that created a znode (*czxid*) serves as a fencing token.
 //!
 //! # Commands
 //!
-//! As one would type them into zkCli. A real connection belongs to one session; here each command names its own (`@1`) as the last word,
-//! and an operator's needs none.
+//! The syntax follows `zkCli`. A real connection is bound to one session. Here, the last argument (`@1`) selects the
+//! session, and operator commands omit it.
 //!
-//! - `connect MILLISECONDS` opens a session; `ping @1` keeps it; `close @1` ends it
-//! - `create -s -e PATH DATA @1` creates an ephemeral sequential znode: its path and its czxid; `create PATH DATA` a lasting one
-//! - `ls PATH`: the names of its children, in order
-//! - `exists PATH`: its data and its czxid; with `-w` the answer comes when it is deleted, at once if there is none (a real server answers and
-//!   then sends the watch's event; here the two are one)
+//! - `connect MILLISECONDS` opens a session, `ping @1` keeps it alive and `close @1` ends it.
+//! - `create -s -e PATH DATA @1` creates an ephemeral sequential znode, and `create PATH DATA` a persistent one. Both
+//!   return the path and czxid.
+//! - `ls PATH` returns the sorted names of the children.
+//! - `exists PATH` returns the data and czxid. With `-w`, it blocks until the znode is deleted, or returns immediately
+//!   if it does not exist. A real server sends the reply and the watch event separately.
 //! - `delete PATH`
 //!
-//! # Limits
+//! # Limitations
 //!
-//! The members and their leader are one service that is there or not. Parents exist when they are needed. A session ends on its instant,
-//! where a real ensemble rounds up to its next tick; its time-out is taken as asked for, where a real one bounds it by the tick. No ACL, no
-//! versions, no child watches. Sources: the Programmer's Guide (sessions, watches) and the lock recipe of the ZooKeeper documentation.
+//! The ensemble is either up or down. Parent znodes are implicit. Sessions expire exactly after the requested timeout,
+//! while a real ensemble clamps the timeout and rounds up to the next tick. There are no ACLs, versions or child
+//! watches. Sources: the ZooKeeper Programmer's Guide (sessions, watches) and the lock recipe.
 
 #[cfg(test)]
 mod tests;
@@ -38,29 +36,25 @@ use super::watch::Watches;
 use crate::time::{LocalClock, LocalTime, Span, Time};
 use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
-/// The number of a session.
 type SessionId = LeaseId;
 
 /// A ZooKeeper ensemble.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ZooKeeper {
     znodes: LiteMap<String, Znode>,
-    /// How many children have been created below each parent, for the numbers of sequential znodes.
+    /// The next sequence number under each parent.
     children: LiteMap<String, u64>,
     /// The id of the latest write.
     zxid: u64,
-    /// Who is taken to be alive.
     sessions: Leases,
-    /// Who is to be told when which znode goes.
     watches: Watches,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Znode {
     data: String,
-    /// The write that created it.
     czxid: u64,
-    /// The session that it lives and dies with.
+    /// The owning session of an ephemeral znode.
     owner: Option<SessionId>,
     created_by: Option<ClientId>,
 }
@@ -79,7 +73,7 @@ impl ZooKeeper {
                 let Some(session) = last.strip_prefix('@').and_then(|id| id.parse().ok()) else {
                     return Outcome::Reply(bad_arguments(command));
                 };
-                // Whatever a session says keeps it alive.
+                // Every request counts as a heartbeat.
                 if self.sessions.renew(now.monotonic, session).is_none() {
                     return Outcome::Reply(Reply::Error("SESSIONEXPIRED the session is over".into()));
                 }
@@ -127,7 +121,7 @@ impl ZooKeeper {
     fn create(&mut self, path: &str, data: &str, created_by: Option<ClientId>, owner: Option<SessionId>) -> Reply {
         let parent = parent(path).to_owned();
         let number = self.children.entry(parent).or_default();
-        // Only an ephemeral znode is asked for by number here.
+        // In this model, a znode is sequential if and only if it is ephemeral.
         let path = if owner.is_some() { format!("{path}{number:010}") } else { path.to_owned() };
         if self.znodes.contains_key(&path) {
             return Reply::Error(format!("NODEEXISTS {path}"));
@@ -145,7 +139,7 @@ impl ZooKeeper {
             .map_or(Reply::Nil, |znode| Reply::Array(vec![Reply::bulk(&znode.data), number_reply(znode.czxid)]))
     }
 
-    /// The children of a path, by name.
+    /// Iterates over the direct children of `path` in name order.
     fn below<'a>(&'a self, path: &'a str) -> impl Iterator<Item = (&'a str, &'a Znode)> {
         self.znodes.iter().filter_map(move |(child, znode)| {
             let name = child.strip_prefix(path)?.strip_prefix('/')?;
@@ -159,13 +153,13 @@ impl ZooKeeper {
         }
     }
 
-    /// A session's end is one write, which deletes all its znodes.
+    /// Deletes a session's ephemeral znodes in a single transaction.
     fn end_session(&mut self, session: SessionId) {
         self.zxid += 1;
         self.znodes.retain(|_, znode| znode.owner != Some(session));
     }
 
-    /// Answers those whose znode is gone.
+    /// Completes the watches on deleted znodes.
     fn tell_watchers(&mut self) -> Vec<Delivery> {
         self.watches.answer("NodeDeleted", |path| self.znodes.contains_key(path))
     }
@@ -206,13 +200,13 @@ impl Service for ZooKeeper {
         self.tell_watchers()
     }
 
-    /// Without a leader nobody counts sessions.
+    /// Sessions do not expire while there is no leader.
     fn down(&mut self, _now: LocalTime) {
         self.watches.clear();
         self.sessions.stop_counting();
     }
 
-    /// A new leader gives every session its full time.
+    /// A new leader resets every session's timeout.
     fn up(&mut self, now: LocalTime, data_kept: bool) {
         if !data_kept {
             *self = ZooKeeper::default();
@@ -231,12 +225,14 @@ impl Service for ZooKeeper {
     }
 
     fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        self.zxid.hash(hasher);
-        for (path, znode) in self.znodes.iter() {
-            (path, &znode.data, znode.czxid, znode.owner, znode.created_by).hash(hasher);
-        }
-        self.children.hash(hasher);
-        self.sessions.remember(now.monotonic, hasher);
-        self.watches.hash(hasher);
+let ZooKeeper { znodes, children, zxid, sessions, watches } = self;
+zxid.hash(hasher);
+for (path, Znode { data, czxid, owner, created_by }) in znodes.iter() {
+(path, data, czxid, owner, created_by).hash(hasher);
+}
+children.hash(hasher);
+sessions.remember(now.monotonic, hasher);
+watches.hash(hasher);
     }
 }
+//@ children sequence_numbers, words args, answer dispatch, below list_children, end_overdue expire_sessions, tell_watchers notify_watchers, shown records, ends expiry

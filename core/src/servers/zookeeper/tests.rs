@@ -1,7 +1,7 @@
 use super::*;
 use crate::servers::test_support::{A, B, at, execute, run};
 
-/// An ensemble with a session of 10 s for A and one for B.
+/// Returns an ensemble with two sessions that time out after 10 s.
 fn connected() -> ZooKeeper {
     let mut zookeeper = ZooKeeper::default();
     assert_eq!(run(&mut zookeeper, 0, "connect 10000"), "\"1\"");
@@ -10,7 +10,7 @@ fn connected() -> ZooKeeper {
 }
 
 #[test]
-fn sequential_znodes_are_numbered_below_their_parent_and_zxids_over_all() {
+fn sequence_numbers_are_per_parent_and_zxids_are_global() {
     let mut zookeeper = connected();
     assert_eq!(run(&mut zookeeper, 0, "create -s -e lock/n- A @1"), r#"["lock/n-0000000000", (integer) 3]"#);
     assert_eq!(run(&mut zookeeper, 0, "create -s -e lock/n- B @2"), r#"["lock/n-0000000001", (integer) 4]"#);
@@ -20,7 +20,7 @@ fn sequential_znodes_are_numbered_below_their_parent_and_zxids_over_all() {
 }
 
 #[test]
-fn a_session_that_is_not_heard_of_ends_on_its_instant_and_takes_its_znodes_along() {
+fn session_timeout_deletes_ephemeral_znodes() {
     let mut zookeeper = connected();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
     assert_eq!(run(&mut zookeeper, 4, "ping @1"), "PONG");
@@ -33,7 +33,7 @@ fn a_session_that_is_not_heard_of_ends_on_its_instant_and_takes_its_znodes_along
 }
 
 #[test]
-fn a_znode_that_lasts_is_no_sessions() {
+fn persistent_znode_outlives_its_session() {
     let mut zookeeper = connected();
     assert_eq!(run(&mut zookeeper, 0, "create config x @1"), r#"["config", (integer) 3]"#);
     assert!(run(&mut zookeeper, 0, "create config y @2").starts_with("(error) NODEEXISTS "));
@@ -44,7 +44,7 @@ fn a_znode_that_lasts_is_no_sessions() {
 }
 
 #[test]
-fn a_watch_answers_at_the_deletion_or_at_once_if_there_is_nothing() {
+fn watch_blocks_only_while_the_znode_exists() {
     let mut zookeeper = connected();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
     let waits = Outcome::Blocked { timeout: None };
@@ -57,7 +57,7 @@ fn a_watch_answers_at_the_deletion_or_at_once_if_there_is_nothing() {
 }
 
 #[test]
-fn the_end_of_a_session_tells_who_watches() {
+fn session_expiry_notifies_watchers() {
     let mut zookeeper = connected();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
     execute(&mut zookeeper, 5, B, "exists -w lock/n-0000000000 @2");
@@ -65,7 +65,7 @@ fn the_end_of_a_session_tells_who_watches() {
 }
 
 #[test]
-fn a_session_outlives_its_connection_and_a_watch_does_not() {
+fn disconnect_cancels_watches_but_keeps_the_session() {
     let mut zookeeper = connected();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
     execute(&mut zookeeper, 0, B, "exists -w lock/n-0000000000 @2");
@@ -76,7 +76,7 @@ fn a_session_outlives_its_connection_and_a_watch_does_not() {
 }
 
 #[test]
-fn a_new_leader_gives_every_session_its_full_time() {
+fn new_leader_resets_session_timeouts() {
     let mut zookeeper = connected();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
     zookeeper.down(at(6));
@@ -87,9 +87,10 @@ fn a_new_leader_gives_every_session_its_full_time() {
 }
 
 #[test]
-fn a_command_that_makes_no_sense_is_refused_in_words() {
+fn malformed_commands_are_rejected() {
     let mut zookeeper = connected();
     for line in ["", "connect soon", "ping", "ping @one", "create -s -e lock/n- A", "ls", "set k v @1"] {
         assert!(run(&mut zookeeper, 0, line).starts_with("(error) BADARGUMENTS "), "{line}");
     }
 }
+//@ connected ensemble_with_sessions, told deliveries, waits blocked

@@ -1,25 +1,23 @@
-//! From a text to its symbols.
+//! The SQL tokenizer.
 
 use super::super::SqlError;
 
-/// A symbol of a statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Symbol {
-    /// A name or keyword, in small letters as PostgreSQL reads it.
+    /// An identifier or keyword, folded to lowercase.
     Word(String),
-    /// Digits, perhaps with a fraction.
     Number(String),
-    /// What stood in single quotes.
+    /// The unescaped contents of a string literal.
     Quoted(String),
-    /// A mark: `(`, `)`, `,`, `*`, `=`, `<>`, `<=`, `>=`, `<`, `>`, `+`, `-`, `||`.
+    /// An operator or delimiter. `!=` is normalized to `<>`.
     Mark(&'static str),
 }
 
-/// Longer marks first.
+/// Longest first, so that `<=` is not read as `<`.
 const MARKS: [&str; 14] = ["<>", "!=", "<=", ">=", "||", "(", ")", ",", "*", "=", "<", ">", "+", "-"];
 
 impl Symbol {
-    /// As it stood in the text, for an error.
+    /// Returns the token's text for error messages.
     pub fn text(&self) -> &str {
         match self {
             Symbol::Word(text) | Symbol::Number(text) | Symbol::Quoted(text) => text,
@@ -28,10 +26,8 @@ impl Symbol {
     }
 }
 
-/// Splits a statement; a last semicolon is left out.
-///
-/// # Errors
-/// 42601 at a character that begins no symbol, or an unclosed quote.
+/// Splits a statement into tokens, ignoring trailing semicolons. Fails with 42601 on an unexpected character or an
+/// unterminated string.
 pub(super) fn symbols(text: &str) -> Result<Vec<Symbol>, SqlError> {
     let mut symbols = Vec::new();
     let text = text.trim().trim_end_matches(';');
@@ -57,7 +53,7 @@ pub(super) fn symbols(text: &str) -> Result<Vec<Symbol>, SqlError> {
     Ok(symbols)
 }
 
-/// A text in single quotes, in which two of them stand for one; and its length in the source.
+/// Reads a string literal, in which `''` is an escaped quote. Returns the token and its source length in bytes.
 fn quoted(source: &str) -> Result<(Symbol, usize), SqlError> {
     let mut text = String::new();
     let mut chars = source.char_indices().skip(1).peekable();
@@ -73,3 +69,4 @@ fn quoted(source: &str) -> Result<(Symbol, usize), SqlError> {
     }
     Err(SqlError::new("42601", format!("unterminated quoted string at or near \"{source}\"")))
 }
+//@ Symbol Token, symbol token, symbols.symbols tokens, symbols tokenize, Mark Punct, mark punct, MARKS PUNCTUATION, quoted string_literal, fits accepts

@@ -1,9 +1,10 @@
-//! The SQL that the model speaks: a small, closed grammar whose every statement means the same to a real PostgreSQL.
+//! The supported SQL subset. Every statement in it has the same meaning in PostgreSQL.
 //!
 //! ```text
 //! BEGIN | COMMIT | ROLLBACK
 //! SET lock_timeout | statement_timeout | idle_in_transaction_session_timeout = MILLISECONDS
-//! CREATE TABLE t (c bigint | text | timestamptz [PRIMARY KEY] [NOT NULL] [DEFAULT literal] [CHECK (c op literal)], ...)
+//! CREATE TABLE t (c bigint | text | timestamptz
+//!                 [PRIMARY KEY] [NOT NULL] [DEFAULT literal] [CHECK (c op literal)], ...)
 //! INSERT INTO t (c, ...) VALUES (e, ...) [ON CONFLICT DO NOTHING] [RETURNING c, ...]
 //! UPDATE t SET c = e, ... WHERE c op e AND ... [RETURNING c, ...]
 //! DELETE FROM t WHERE c op e AND ... [RETURNING c, ...]
@@ -13,8 +14,10 @@
 //! SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
 //! ```
 //!
-//! An expression `e` is a sum or concatenation (`+`, `-`, `||`) of literals, columns, `now()`, `clock_timestamp()`, `to_timestamp(seconds)`,
-//! `interval '250 ms'` (or `'5 seconds'`, minutes, hours) and `trim(e)`; `op` is `=`, `<>`, `<`, `<=`, `>` or `>=`; `k` is a number or `hashtext('text')`.
+//! - `e` combines terms with `+`, `-` and `||`. A term is a literal, a column, `now()`, `clock_timestamp()`,
+//!   `to_timestamp(seconds)`, `trim(e)` or `interval '250 ms'` (also seconds, minutes or hours).
+//! - `op` is `=`, `<>`, `<`, `<=`, `>` or `>=`.
+//! - `k` is an integer or `hashtext('text')`.
 
 mod lexer;
 mod parse;

@@ -1,4 +1,4 @@
-//! From symbols to a statement.
+//! A recursive-descent parser for the SQL subset.
 
 use std::sync::Arc;
 
@@ -13,10 +13,10 @@ use super::statement::{
 use crate::time::Span;
 
 impl Statement {
-    /// Reads one statement.
+    /// Parses one statement.
     ///
     /// # Errors
-    /// 42601 at the first symbol that fits none of the shapes; 0A000 for what PostgreSQL knows and this model does not.
+    /// Returns 42601 at the first unexpected token, or 0A000 for a PostgreSQL feature that the model lacks.
     pub fn parse(text: &str) -> Result<Statement, SqlError> {
         let symbols = symbols(text)?;
         let mut reader = Reader { symbols: &symbols, depth: 0 };
@@ -28,7 +28,7 @@ impl Statement {
     }
 }
 
-/// Expressions nest no deeper than anybody writes them.
+/// Limits expression nesting, so that recursion cannot overflow the stack.
 const DEEPEST: usize = 20;
 
 struct Reader<'a> {
@@ -239,7 +239,7 @@ impl<'a> Reader<'a> {
         Ok(Statement::Advisory(Advisory::Call(call, key)))
     }
 
-    /// The one question to `pg_locks` that a lock needs: how many advisory locks are mine?
+    /// Parses the only supported `pg_locks` query, which counts the session's advisory locks.
     fn own_locks(&mut self, output: &Output) -> Result<Statement, SqlError> {
         self.keyword("where")?;
         self.keyword("locktype")?;
@@ -261,7 +261,7 @@ impl<'a> Reader<'a> {
         if self.takes("returning") { Ok(Output::Columns(self.listed(Reader::name)?)) } else { Ok(Output::Count) }
     }
 
-    /// Every statement says which rows it means: one that forgot to would lock or change all of them.
+    /// Parses the `WHERE` clause. It is mandatory, so that a statement cannot lock or modify every row by accident.
     fn filter(&mut self) -> Result<Vec<Condition>, SqlError> {
         self.keyword("where")?;
         let mut conditions = vec![self.condition()?];
@@ -378,7 +378,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A name of a table or column: no keyword of this grammar.
+    /// Parses a table or column name.
     fn name(&mut self) -> Result<Arc<str>, SqlError> {
         let word = self.word()?;
         if is_reserved(&word) { Err(SqlError::syntax(&word)) } else { Ok(Arc::from(word)) }
@@ -430,7 +430,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// The microseconds of an interval of one unit.
+/// Parses a single-unit interval such as `5 seconds` into microseconds.
 fn interval(text: &str) -> Option<i64> {
     let (number, unit) = text.split_once(' ')?;
     let each = match unit {
@@ -443,7 +443,7 @@ fn interval(text: &str) -> Option<i64> {
     number.parse::<i64>().ok()?.checked_mul(each)
 }
 
-/// Words of this grammar that PostgreSQL reserves, too.
+/// Covers the PostgreSQL reserved words that are relevant to this grammar.
 fn is_reserved(word: &str) -> bool {
     const RESERVED: [&str; 21] = [
         "and",
@@ -479,7 +479,7 @@ fn whole(digits: &str, negative: bool) -> Result<i64, SqlError> {
     signed.parse().map_err(|_| SqlError::new("22003", "bigint out of range"))
 }
 
-/// Seconds with up to six decimals, in microseconds.
+/// Parses seconds with up to six decimal places into microseconds.
 fn micros(digits: &str) -> Result<i64, SqlError> {
     let (seconds, fraction) = digits.split_once('.').unwrap_or((digits, ""));
     let fits = fraction.len() <= 6 && fraction.bytes().all(|byte| byte.is_ascii_digit());
@@ -488,3 +488,4 @@ fn micros(digits: &str) -> Result<i64, SqlError> {
     let total = seconds.zip(fraction).and_then(|(seconds, fraction)| seconds.checked_add(fraction));
     total.filter(|total| *total < i64::MAX / 4).ok_or_else(|| SqlError::new("22008", "timestamp out of range"))
 }
+//@ symbols tokens, Reader Parser, reader parser, DEEPEST MAX_DEPTH, takes eat_keyword, takes_mark eat_punct, Reader.mark expect_punct, mark punct, keyword expect_keyword, whole_number integer, whole parse_integer, listed comma_separated, one parse_item, all items, or_nothing ignore_conflict, sets assignments, own_locks pg_locks_query, named identifier_term, called is_call, deeper descend, quoted string_literal, wanted expected, each unit_micros, fits is_valid

@@ -1,11 +1,11 @@
-//! A statement, parsed.
+//! The SQL syntax tree.
 
 use std::sync::Arc;
 
 use super::super::datum::{Datum, Type};
 use crate::time::Span;
 
-/// A statement.
+/// A parsed SQL statement.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Statement {
     /// `BEGIN`
@@ -14,28 +14,28 @@ pub enum Statement {
     Commit,
     /// `ROLLBACK`
     Rollback,
-    /// `SET name = milliseconds`; zero switches it off.
+    /// `SET name = milliseconds`. Zero disables the timeout.
     Set(Setting, Span),
     /// `CREATE TABLE`
     Create {
         /// The table.
         table: Arc<str>,
-        /// Its columns.
+        /// The column definitions.
         columns: Vec<Column>,
-        /// Which of them is the primary key.
+        /// The index of the primary key in `columns`.
         primary: usize,
     },
     /// `INSERT`
     Insert {
         /// The table.
         table: Arc<str>,
-        /// The columns that are given.
+        /// The target columns.
         columns: Vec<Arc<str>>,
-        /// Their values.
+        /// One value per target column.
         values: Vec<Expression>,
-        /// `ON CONFLICT DO NOTHING`: a row that is there already is no error.
+        /// `ON CONFLICT DO NOTHING`
         or_nothing: bool,
-        /// What is given back.
+        /// The `RETURNING` clause.
         returning: Output,
     },
     /// `UPDATE`
@@ -44,27 +44,27 @@ pub enum Statement {
         table: Arc<str>,
         /// Columns and their new values.
         sets: Vec<(Arc<str>, Expression)>,
-        /// Which rows: all conditions hold.
+        /// The `WHERE` conditions, joined by `AND`.
         filter: Vec<Condition>,
-        /// What is given back.
+        /// The `RETURNING` clause.
         returning: Output,
     },
     /// `DELETE`
     Delete {
         /// The table.
         table: Arc<str>,
-        /// Which rows.
+        /// The `WHERE` conditions, joined by `AND`.
         filter: Vec<Condition>,
-        /// What is given back.
+        /// The `RETURNING` clause.
         returning: Output,
     },
     /// `SELECT ... FROM`
     Select {
         /// The table.
         table: Arc<str>,
-        /// What is given back.
+        /// The select list.
         output: Output,
-        /// Which rows.
+        /// The `WHERE` conditions, joined by `AND`.
         filter: Vec<Condition>,
         /// `FOR UPDATE`.
         locking: Option<Locking>,
@@ -73,36 +73,36 @@ pub enum Statement {
     Advisory(Advisory),
 }
 
-/// What a client may set for its session.
+/// A session parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Setting {
-    /// How long a statement waits for one lock.
+    /// `lock_timeout`
     LockTimeout,
-    /// How long a statement may take.
+    /// `statement_timeout`
     StatementTimeout,
-    /// How long a transaction may be open without a statement.
+    /// `idle_in_transaction_session_timeout`
     IdleInTransaction,
 }
 
-/// A column of a table.
+/// A column definition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Column {
-    /// Its name.
+    /// The name, in lowercase.
     pub name: Arc<str>,
-    /// Its type.
+    /// The data type.
     pub kind: Type,
-    /// Whether `NULL` is refused.
+    /// The `NOT NULL` constraint.
     pub not_null: bool,
-    /// What it is where an `INSERT` says nothing.
+    /// The value to use when an `INSERT` omits the column.
     pub default: Expression,
-    /// What must hold for every value.
+    /// The `CHECK` constraint.
     pub check: Option<Condition>,
 }
 
-/// What a statement gives back.
+/// The shape of a statement's result.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Output {
-    /// Nothing: the number of rows.
+    /// Only the number of affected rows.
     Count,
     /// `count(*)`: the number of rows, as one row.
     CountRow,
@@ -110,29 +110,29 @@ pub enum Output {
     Columns(Vec<Arc<str>>),
 }
 
-/// What `FOR UPDATE` does where a row is locked.
+/// The behavior of `FOR UPDATE` when a row is already locked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Locking {
-    /// It waits.
+    /// Block until the lock is released.
     Wait,
-    /// It fails.
+    /// Fail with 55P03.
     NoWait,
-    /// It leaves the row out.
+    /// Omit the row.
     SkipLocked,
 }
 
 /// `column op expression`
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Condition {
-    /// The column.
+    /// The left operand.
     pub column: Arc<str>,
-    /// How it compares.
+    /// The operator.
     pub comparison: Comparison,
-    /// With what.
+    /// The right operand.
     pub expression: Expression,
 }
 
-/// How two values compare.
+/// A comparison operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Comparison {
     /// `=`
@@ -149,18 +149,18 @@ pub enum Comparison {
     AtLeast,
 }
 
-/// A computed value.
+/// A scalar expression.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Expression {
-    /// A number or `NULL`.
+    /// A constant of known type, or `NULL`.
     Literal(Datum),
-    /// A quoted text, whose type its place decides.
+    /// A string literal, whose type is inferred from its context.
     Quoted(Arc<str>),
     /// A column of the row.
     Column(Arc<str>),
-    /// `now()`: when the transaction began, by the server's wall clock.
+    /// `now()`: the server's wall-clock time at the start of the transaction.
     Now,
-    /// `clock_timestamp()`: now, by the server's wall clock.
+    /// `clock_timestamp()`: the server's current wall-clock time.
     Clock,
     /// `trim(e)`
     Trim(Box<Expression>),
@@ -168,7 +168,7 @@ pub enum Expression {
     Binary(Box<Expression>, Operator, Box<Expression>),
 }
 
-/// An operator of an expression.
+/// A binary operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Operator {
     /// `+`
@@ -186,7 +186,7 @@ pub enum Advisory {
     Call(AdvisoryCall, AdvisoryKey),
     /// `pg_advisory_unlock_all()`
     UnlockAll,
-    /// How many advisory locks this session holds.
+    /// Counts the session's advisory locks in `pg_locks`.
     Count,
 }
 
@@ -205,7 +205,7 @@ pub enum AdvisoryCall {
     TryTransactionLock,
 }
 
-/// What an advisory lock is about. Two texts with one hash would be one lock in PostgreSQL; here they are two.
+/// The key of an advisory lock. Unlike PostgreSQL, the model has no `hashtext` collisions.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum AdvisoryKey {
     /// A number.
@@ -215,7 +215,7 @@ pub enum AdvisoryKey {
 }
 
 impl Comparison {
-    /// As it is written.
+    /// Returns the SQL spelling.
     pub fn symbol(self) -> &'static str {
         match self {
             Comparison::Equal => "=",
@@ -229,7 +229,7 @@ impl Comparison {
 }
 
 impl Operator {
-    /// As it is written.
+    /// Returns the SQL spelling.
     pub fn symbol(self) -> &'static str {
         match self {
             Operator::Plus => "+",
@@ -238,3 +238,4 @@ impl Operator {
         }
     }
 }
+//@ or_nothing ignore_conflict, sets assignments, Unequal NotEqual, AtMost LessOrEqual, AtLeast GreaterOrEqual

@@ -1,4 +1,4 @@
-//! One turn of the server: a statement, the end of a connection or a timer, and everything that follows from it at once.
+//! The lifecycle of sessions and transactions.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,20 +12,19 @@ use crate::servers::{Delivery, Execution, Outcome};
 use crate::time::LocalTime;
 use crate::wire::{Command, Reply};
 
-/// A turn.
+/// Processes one event (a statement, disconnect or timer) and resumes the statements that it unblocks.
 pub(super) struct Turn<'a> {
     pub database: &'a mut Database,
     pub now: LocalTime,
-    /// Sessions that have just got the lock that they waited for.
+    /// Sessions that have been granted a lock and are ready to resume.
     pub woken: VecDeque<SessionId>,
     deliveries: Vec<Delivery>,
 }
 
-/// How far a statement has come.
+/// The state of a statement after it has run as far as it can.
 pub(super) enum Step {
-    /// To its end.
     Done(Reply),
-    /// It waits for a lock that another session holds; it stands in the queue.
+    /// Queued for a lock that another session holds.
     Wait(Lockable),
 }
 
@@ -34,7 +33,7 @@ impl<'a> Turn<'a> {
         Turn { database, now, woken: VecDeque::new(), deliveries: Vec::new() }
     }
 
-    /// Runs a statement of a peer.
+    /// Parses and executes a statement.
     pub fn execute(mut self, peer: Peer, command: &Command) -> Execution {
         if let Some(error) = self.database.ended.remove(&peer) {
             return error.reply().into();
@@ -51,7 +50,7 @@ impl<'a> Turn<'a> {
         Execution { outcome, deliveries }
     }
 
-    /// Lets everybody go on who has got what it waited for.
+    /// Resumes all woken sessions and returns their replies.
     pub fn settle(&mut self) -> Vec<Delivery> {
         while let Some(session) = self.woken.pop_front() {
             let waiting = self.state(session).and_then(|state| state.waiting.take());
@@ -65,7 +64,7 @@ impl<'a> Turn<'a> {
         std::mem::take(&mut self.deliveries)
     }
 
-    /// Ends the wait of a session with an error.
+    /// Fails a blocked statement with `error`.
     pub fn cancel(&mut self, session: SessionId, error: SqlError) {
         self.database.locks.stop_waiting(session);
         if let Some(state) = self.state(session) {
@@ -74,7 +73,7 @@ impl<'a> Turn<'a> {
         self.answer(session, Err(error));
     }
 
-    /// Ends a session: what its transaction did is undone, and all of its locks are free.
+    /// Ends a session, rolling back its transaction and releasing its locks.
     pub fn end_session(&mut self, session: SessionId) {
         self.roll_back(session);
         let woken = self.database.locks.end_session(session);
@@ -84,7 +83,7 @@ impl<'a> Turn<'a> {
         self.database.idle.retain(|idle| *idle != session);
     }
 
-    /// The connection of a session is gone. A server that waits for a lock on its behalf notices when that wait is over.
+    /// Handles a closed connection. A blocked session does not detect it until the lock wait ends.
     pub fn hang_up(&mut self, session: SessionId) {
         self.database.bound.retain(|_, bound| *bound != session);
         match self.state(session) {
@@ -98,7 +97,7 @@ impl<'a> Turn<'a> {
         self.database.sessions.get_mut(&session)
     }
 
-    /// The session that runs a peer's next statement.
+    /// Returns the peer's session, taking one from the pool or opening one if necessary.
     fn session_of(&mut self, peer: Peer) -> SessionId {
         if let Some(session) = self.database.bound.get(&peer) {
             return *session;
@@ -142,7 +141,7 @@ impl<'a> Turn<'a> {
                 state.transaction = Some(Transaction::new(Kind::Block, wall));
                 done("BEGIN")
             }
-            // PostgreSQL only warns that there is a transaction already.
+            // A nested `BEGIN` is only a warning in PostgreSQL.
             (Statement::Begin, Some(_)) => done("BEGIN"),
             (Statement::Set(..) | Statement::Create { .. }, Some(_)) => {
                 Err(SqlError::unsupported("SET and CREATE TABLE inside a transaction"))
@@ -164,7 +163,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Takes a statement on its way, and keeps it where it has to wait.
+    /// Advances a statement, and saves its progress in the session if it blocks.
     fn go_on(&mut self, session: SessionId, mut progress: Progress) -> Result<Step, SqlError> {
         let step = self.advance(session, &mut progress)?;
         if let Step::Wait(what) = &step {
@@ -184,7 +183,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// After a statement: a transaction of its own ends with it, and so does one in which it failed.
+    /// Updates the transaction after a statement and returns the reply, or `None` if the statement is blocked.
     fn conclude(&mut self, session: SessionId, step: Result<Step, SqlError>) -> Option<Reply> {
         let reply = match step {
             Ok(Step::Wait(_)) => return None,
@@ -210,7 +209,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// PostgreSQL undoes a failed transaction, and frees its locks, at the error, not at the ROLLBACK that the client still has to say.
+    /// PostgreSQL rolls back and releases locks at the error, without waiting for the client's `ROLLBACK`.
     fn after_failure(&mut self, session: SessionId) {
         let (now, wall) = (self.now.monotonic, self.now.wall);
         let in_block = self.state(session).is_some_and(|state| state.is_in_block());
@@ -222,7 +221,7 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// A session whose connection is gone ends; one of a pooler is free for the next client.
+    /// Ends an orphaned session, or returns a pooled session to the pool if it has no open transaction.
     fn leave(&mut self, session: SessionId) {
         let now = self.now.monotonic;
         let Some(state) = self.state(session) else { return };
@@ -297,3 +296,4 @@ impl<'a> Turn<'a> {
         self.woken.extend(woken);
     }
 }
+//@ Turn Executor, words args, settle resume_woken, go_on run_or_block, answer deliver_result, what target, hang_up disconnect, Turn.state session_mut, session_of session_for, found snapshot, listens is_reachable, conclude finish_statement, leave release_session, leave.old is_expired, forget_rows_and_locks clean_up_transaction
