@@ -37,12 +37,13 @@ use std::process::ExitCode;
 
 pub use clock::source::Clock;
 pub use driver::{Named, Piece, Setting, play};
-pub use error::LiveError;
-pub use postgres::login::Login;
+pub use error::{Incompatibility, LiveError, ProtocolError, SystemOperation};
+pub use postgres::endpoint::Login;
 pub use probe::{Checkup, checkup};
 use process::supervisor;
 pub use redis::endpoint::Access;
 pub use redis::external::Asked;
+pub use url::{UrlError, UrlKind};
 
 /// Runs this process as a client or supervisor if the first argument selects one. Returns `None` otherwise.
 ///

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::deadline::PATIENCE;
 pub use crate::postgres::connection::Connection as PostgresConnection;
-use crate::postgres::login::Login;
+use crate::postgres::endpoint::Login;
 use crate::postgres::server::OwnServer;
 pub use crate::proxy::connection::Connection as RedisConnection;
 use crate::redis::server::{Persistence, RedisProgram, RedisServer};
@@ -63,7 +63,7 @@ impl TestPostgres {
     /// Replaces `pg_hba.conf` and reloads it.
     pub fn set_hba(&self, rules: &str) {
         fs::write(self.dir.path().join("data/pg_hba.conf"), rules).unwrap();
-        self.connect("postgres").rows("SELECT pg_reload_conf()", PATIENCE).unwrap();
+        self.connect("postgres").query("SELECT pg_reload_conf()", PATIENCE).unwrap();
         // The reload is asynchronous.
         thread::sleep(Duration::from_millis(300));
     }

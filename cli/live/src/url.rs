@@ -1,99 +1,89 @@
-//! The address of a server as a user types it.
+//! Parses the URLs of external servers.
 
+use std::io::ErrorKind;
 use std::net::{SocketAddr, ToSocketAddrs};
 
-use locklab_core::i18n::Text;
-use locklab_core::tr;
 use percent_encoding::percent_decode_str;
 use url::Url;
 
 use crate::error::LiveError;
 
-/// How the addresses of a service are written.
+/// The kind of server that a URL is expected to refer to.
 #[derive(Clone, Copy, Debug)]
-pub struct Form {
-    /// The service.
-    pub service: &'static str,
-    /// What an address begins with.
-    pub schemes: &'static [&'static str],
-    /// How the address of an unencrypted connection differs from that of an encrypted one, in both languages.
-    pub plain: [&'static str; 2],
-    /// What an address of an encrypted connection begins with.
-    pub encrypted: &'static [&'static str],
-    /// Where the service listens unless the address says otherwise.
-    pub port: u16,
-    /// What to write, in both languages.
-    pub example: [&'static str; 2],
+pub enum UrlKind {
+    /// `redis://` or `valkey://`
+    Redis,
+    /// `postgres://` or `postgresql://`
+    Postgres,
 }
 
-impl Form {
-    /// What is said of the address of an encrypted connection.
-    pub fn encrypted(&self) -> LiveError {
-        LiveError::Encrypted { service: self.service, plain: self.plain, port: self.port }
-    }
-
-    /// What is wrong with an address, with what to write instead.
-    pub fn malformed(&self, why: Text) -> LiveError {
-        let example = Text::new(self.example[0], self.example[1]);
-        LiveError::Malformed(tr!(
-            "this is not the address of a {service}: {why}; write {example}",
-            "这不是 {service} 的地址：{why}；请写 {example}",
-            service = self.service,
-            why,
-            example
-        ))
+impl UrlKind {
+    pub(crate) fn default_port(self) -> u16 {
+        match self {
+            UrlKind::Redis => 6379,
+            UrlKind::Postgres => 5432,
+        }
     }
 }
 
-/// The parts of an address.
+/// The reason that a server URL was rejected.
+#[derive(Clone, Debug)]
+pub enum UrlError {
+    /// The text is not a URL.
+    Syntax(url::ParseError),
+    /// The scheme does not match the kind of server.
+    WrongScheme(String),
+    /// The URL requires TLS.
+    TlsUnsupported,
+    /// The URL has no host.
+    MissingHost,
+    /// The PostgreSQL URL has no user.
+    MissingUser,
+    /// The named query parameter is not supported.
+    UnknownParameter(String),
+    /// The Redis database is not a number.
+    InvalidDatabase,
+}
+
+/// The components of a server URL, percent-decoded unless noted.
 pub struct ServerUrl {
-    /// Where it listens.
     pub address: SocketAddr,
-    /// Host and port as they were typed.
-    pub place: String,
-    /// As whom, as it was typed: it may hold signs that stand for others.
-    pub typed_user: String,
-    /// As whom.
+    /// `host:port` before name resolution.
+    pub host_port: String,
+    /// The user name, still percent-encoded.
+    pub encoded_user: String,
     pub user: Option<String>,
-    /// The password.
     pub password: Option<String>,
-    /// What comes after the host, without its stroke.
+    /// The path without its leading slash.
     pub path: String,
-    /// What comes after the question mark.
-    pub settings: Vec<(String, String)>,
+    pub query: Vec<(String, String)>,
 }
 
 impl ServerUrl {
-    /// Reads an address. Errors when it has another form, or when its host has no address.
-    pub fn parse(text: &str, form: Form) -> Result<ServerUrl, LiveError> {
-        let url = Url::parse(text).map_err(|error| form.malformed(Text::same(error.to_string())))?;
-        let scheme = url.scheme();
-        if form.encrypted.contains(&scheme) {
-            return Err(form.encrypted());
+    /// Parses a URL and resolves its host.
+    pub fn parse(text: &str, kind: UrlKind) -> Result<ServerUrl, LiveError> {
+        let invalid = |error| LiveError::InvalidUrl(kind, error);
+        let url = Url::parse(text).map_err(UrlError::Syntax).map_err(invalid)?;
+        match (kind, url.scheme()) {
+            (UrlKind::Redis, "redis" | "valkey") | (UrlKind::Postgres, "postgres" | "postgresql") => {}
+            (UrlKind::Redis, "rediss" | "valkeys") => return Err(invalid(UrlError::TlsUnsupported)),
+            (_, scheme) => return Err(invalid(UrlError::WrongScheme(scheme.into()))),
         }
-        if !form.schemes.contains(&scheme) {
-            return Err(form.malformed(tr!(
-                "{scheme}:// is not {wanted}://",
-                "{scheme}:// 不是 {wanted}://",
-                scheme,
-                wanted = form.schemes[0]
-            )));
-        }
-        let host = url.host_str().filter(|host| !host.is_empty());
-        let host = host.ok_or_else(|| form.malformed(tr!("it names no host", "没有写主机")))?;
-        let port = url.port().unwrap_or(form.port);
-        let place = format!("{host}:{port}");
-        let bare = host.trim_start_matches('[').trim_end_matches(']');
-        let mut addresses = (bare, port).to_socket_addrs().map_err(LiveError::unreachable(&place))?;
-        let nowhere = || LiveError::unreachable(&place)(std::io::ErrorKind::AddrNotAvailable.into());
+        let host = url.host_str().filter(|host| !host.is_empty()).ok_or_else(|| invalid(UrlError::MissingHost))?;
+        let port = url.port().unwrap_or(kind.default_port());
+        let host_port = format!("{host}:{port}");
+        let address = (host.trim_matches(['[', ']']), port)
+            .to_socket_addrs()
+            .and_then(|mut addresses| addresses.next().ok_or(ErrorKind::AddrNotAvailable.into()))
+            .map_err(LiveError::connection(&host_port))?;
         Ok(ServerUrl {
-            address: addresses.next().ok_or_else(nowhere)?,
-            typed_user: url.username().to_owned(),
+            address,
+            host_port,
+            encoded_user: url.username().to_owned(),
             user: Some(url.username()).filter(|user| !user.is_empty()).map(decode),
             password: url.password().map(decode),
             path: decode(url.path().trim_start_matches('/')),
-            settings: url.query_pairs().into_owned().collect(),
-            place,
+            query: url.query_pairs().into_owned().collect(),
         })
     }
 }

@@ -1,4 +1,4 @@
-//! Whoever listens at the address of a server that a user names, a run ends soon and says what is wrong.
+//! A run against a broken or malicious external server must fail quickly with a useful error.
 
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 
 use crate::command::{GC_PAUSE, Said, locklab};
 
-/// Longer than any of these takes, however busy the machine is; what is silent is given ten seconds.
+/// The 10 s I/O timeout plus slack for a busy machine.
 const LONG: Duration = Duration::from_secs(25);
 
-/// The port of somebody who does this to each caller once it has said something.
+/// Starts a fake server that calls `respond` after each connection's first read. Returns its port.
 fn listening(answer: impl Fn(&mut TcpStream) -> std::io::Result<()> + Send + Sync + Clone + 'static) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -20,7 +20,7 @@ fn listening(answer: impl Fn(&mut TcpStream) -> std::io::Result<()> + Send + Syn
             thread::spawn(move || {
                 let _ = stream.read(&mut [0; 4096]);
                 let _hung_up = answer(&mut stream);
-                // Until the other side has enough.
+                // Keep the connection open for the client.
                 let _ = stream.read(&mut [0; 4096]);
             });
         }
@@ -28,12 +28,12 @@ fn listening(answer: impl Fn(&mut TcpStream) -> std::io::Result<()> + Send + Syn
     port
 }
 
-/// The port of somebody who answers each caller with this.
+/// Starts a fake server that sends fixed bytes.
 fn answering(answer: Vec<u8>) -> u16 {
     listening(move |stream| stream.write_all(&answer))
 }
 
-/// Somebody who says a byte now and then.
+/// Starts a fake server that repeats `chunk` every 300 ms.
 fn dripping(piece: &'static [u8]) -> u16 {
     listening(move |stream| {
         loop {
@@ -52,7 +52,7 @@ fn on_postgres(port: u16) -> Said {
     locklab(&["run", "database/for-update", "--postgres", &url])
 }
 
-/// Plays on all of them at once.
+/// Runs against all servers in parallel and checks each error message.
 fn assert_each_is_told(run: fn(u16) -> Said, servers: Vec<(u16, &'static str)>) {
     let runs: Vec<_> = servers
         .into_iter()
@@ -72,7 +72,7 @@ fn assert_each_is_told(run: fn(u16) -> Said, servers: Vec<(u16, &'static str)>) 
 }
 
 #[test]
-fn whatever_answers_instead_of_a_redis_is_told_soon_and_once() {
+fn hostile_redis_fails_quickly_with_one_error() {
     let many = "*1\r\n".repeat(1_000_000).into_bytes();
     let endless = listening(|stream| {
         loop {
@@ -88,37 +88,38 @@ fn whatever_answers_instead_of_a_redis_is_told_soon_and_once() {
     assert_each_is_told(
         on_redis,
         vec![
-            (listening(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "no reply to AUTH within the 10 s"),
-            (dripping(b"+"), "no reply to AUTH within the 10 s"),
-            (dripping(b"+OK\r\n"), "it answers PING with OK"),
+            (listening(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "no reply to AUTH within 10 s"),
+            (dripping(b"+"), "no reply to AUTH within 10 s"),
+            (dripping(b"+OK\r\n"), "unexpected reply to PING: \"OK\""),
+            (answering(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()), r#"invalid RESP2 message: "HTTP/1.1 400"#),
+            (answering(b"\x15\x03\x01\0\x02\x02F".to_vec()), "the server requires TLS"),
+            (listening(|stream| stream.shutdown(std::net::Shutdown::Both)), "connection closed by peer"),
+            (answering(b"$99999999999\r\n".to_vec()), "bulk string too long"),
+            (answering(many), "arrays nested too deeply"),
+            (endless, "line too long"),
+            (numbers, "reply exceeds 8 MB"),
             (
-                answering(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()),
-                r#"malformed reply: this is not the RESP2 protocol: "HTTP/1.1 400"#,
+                answering([b"-WRONGPASS ", "x".repeat(60_000).as_bytes(), b"\r\n"].concat()),
+                "returned an error: WRONGPASS xxx",
             ),
-            (answering(b"\x15\x03\x01\0\x02\x02F".to_vec()), "it wants TLS, which Locklab has not"),
-            (listening(|stream| stream.shutdown(std::net::Shutdown::Both)), "it closed the connection"),
-            (answering(b"$99999999999\r\n".to_vec()), "malformed reply: a string is too long"),
-            (answering(many), "malformed reply: its arrays are nested too deep"),
-            (endless, "malformed reply: a line has no end"),
-            (numbers, "malformed reply: it is longer than 8 MB"),
-            (answering([b"-WRONGPASS ", "x".repeat(60_000).as_bytes(), b"\r\n"].concat()), "refuses: WRONGPASS xxx"),
         ],
     );
 }
 
 #[test]
-fn whatever_answers_instead_of_a_postgresql_is_told_soon_and_once() {
+fn hostile_postgresql_fails_quickly_with_one_error() {
     assert_each_is_told(
         on_postgres,
         vec![
-            (listening(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "it did not let us in within 5 s"),
-            // A notice of four bytes, again and again.
-            (dripping(b"N\0\0\0\x04"), "it did not let us in within 5 s"),
-            (answering(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()), r#"malformed reply: "HTTP/1.1 400"#),
-            (answering(b"-ERR unknown command\r\n".to_vec()), r#"malformed reply: "-ERR unknown command"#),
-            (answering(b"\x01\0\0\0\x05?".to_vec()), r#"malformed reply: "\x01"#),
-            (answering(b"R\0\x0f\xff\xff".to_vec()), r#"malformed reply: "R\x00\x0f"#),
-            (listening(|stream| stream.shutdown(std::net::Shutdown::Both)), "it closed the connection"),
+            (listening(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "login timed out after 5 s"),
+            // An endless stream of empty notices.
+            (dripping(b"N\0\0\0\x04"), "login timed out after 5 s"),
+            (answering(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()), r#"invalid PostgreSQL message: "HTTP/1.1 400"#),
+            (answering(b"-ERR unknown command\r\n".to_vec()), r#"invalid PostgreSQL message: "-ERR unknown command"#),
+            (answering(b"\x01\0\0\0\x05?".to_vec()), r#"invalid PostgreSQL message: "\x01"#),
+            (answering(b"R\0\x0f\xff\xff".to_vec()), r#"invalid PostgreSQL message: "R\x00\x0f"#),
+            (listening(|stream| stream.shutdown(std::net::Shutdown::Both)), "connection closed by peer"),
         ],
     );
 }
+//@ LONG MAX_DURATION, listening fake_server, answering.answer bytes, answer respond, _hung_up _result, answering fixed_reply_server, dripping slow_server, piece chunk, assert_each_is_told assert_errors, wanted expected, begun start, said output, many nested

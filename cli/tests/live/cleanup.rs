@@ -1,4 +1,4 @@
-//! However a live run ends, nothing of it is left.
+//! A live run must leave no processes or files, however it ends.
 
 use std::fs;
 use std::os::unix::process::CommandExt;
@@ -11,61 +11,61 @@ use rustix::process::{Pid, Signal, kill_process, kill_process_group, test_kill_p
 
 use crate::support::{GC_PAUSE, command};
 
-/// Starts a live run of some seconds, in a process group and a temporary folder of its own, and waits until its server is up.
-fn started(folder: &Path) -> Child {
+/// Starts a wall-clock run in its own process group and waits until its server is ready.
+fn start_run(dir: &Path) -> Child {
     let mut command = command(&["run", GC_PAUSE, "--lock", "token-lua", "--clock", "wall", "--live"]);
-    command.env("TMPDIR", folder).process_group(0).stdout(Stdio::null()).stderr(Stdio::null());
+    command.env("TMPDIR", dir).process_group(0).stdout(Stdio::null()).stderr(Stdio::null());
     let run = command.spawn().unwrap();
     wait_until("the server's log is written", || {
-        let logs = glob::glob(&folder.join("locklab-*/node-0/log").display().to_string()).unwrap();
+        let logs = glob::glob(&dir.join("locklab-*/node-0/log").display().to_string()).unwrap();
         logs.flatten().any(|log| fs::read_to_string(log).is_ok_and(|log| log.contains("Ready to accept connections")))
     });
-    // Long enough for its clients to be there too.
+    // Give the clients time to start.
     thread::sleep(Duration::from_millis(300));
     run
 }
 
-pub fn wait_until(what: &str, holds: impl Fn() -> bool) {
+pub fn wait_until(description: &str, condition: impl Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(20);
-    while !holds() {
-        assert!(Instant::now() < deadline, "waited too long until {what}");
+    while !condition() {
+        assert!(Instant::now() < deadline, "timed out waiting until {description}");
         thread::sleep(Duration::from_millis(10));
     }
 }
 
-pub fn assert_nothing_left(folder: &Path, group: Pid) {
+pub fn assert_nothing_left(dir: &Path, group: Pid) {
     wait_until("all processes of the run are gone", || test_kill_process_group(group).is_err());
-    wait_until("the run's folder is gone", || fs::read_dir(folder).unwrap().next().is_none());
+    wait_until("the run's folder is gone", || fs::read_dir(dir).unwrap().next().is_none());
 }
 
 #[test]
-fn a_killed_run_leaves_no_process_and_no_file() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut run = started(folder.path());
+fn killed_run_cleans_up() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut run = start_run(dir.path());
     let id = Pid::from_child(&run);
     kill_process(id, Signal::KILL).unwrap();
     run.wait().unwrap();
-    assert_nothing_left(folder.path(), id);
+    assert_nothing_left(dir.path(), id);
 }
 
 #[test]
-fn an_interrupted_run_leaves_no_process_and_no_file() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut run = started(folder.path());
+fn interrupted_run_cleans_up() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut run = start_run(dir.path());
     let id = Pid::from_child(&run);
     // Ctrl-C reaches the whole group: the run, its servers and its clients.
     kill_process_group(id, Signal::INT).unwrap();
     run.wait().unwrap();
-    assert_nothing_left(folder.path(), id);
+    assert_nothing_left(dir.path(), id);
 }
 
 #[test]
-fn a_finished_run_leaves_no_process_and_no_file() {
-    let folder = tempfile::tempdir().unwrap();
+fn finished_run_cleans_up() {
+    let dir = tempfile::tempdir().unwrap();
     let mut command = command(&["run", GC_PAUSE, "--live"]);
-    command.env("TMPDIR", folder.path()).process_group(0).stdout(Stdio::null());
+    command.env("TMPDIR", dir.path()).process_group(0).stdout(Stdio::null());
     let mut run = command.spawn().unwrap();
     let id = Pid::from_child(&run);
     assert!(run.wait().unwrap().success());
-    assert_nothing_left(folder.path(), id);
+    assert_nothing_left(dir.path(), id);
 }

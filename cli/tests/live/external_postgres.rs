@@ -1,4 +1,4 @@
-//! On a PostgreSQL that the user names a run keeps to a schema of its own, and takes it away.
+//! A run on an external PostgreSQL server must stay in its own schema and drop it afterwards.
 
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -12,31 +12,31 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::support::{command, locklab};
 use locklab_live::testing::{PostgresConnection, TestPostgres};
 
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A server with a database `orders` whose owner, `app`, has a password; `guest` may only look.
-struct Orders {
+/// A server with a database `orders`, its owner `app` and an unprivileged user `guest`.
+struct Fixture {
     server: TestPostgres,
     owner: PostgresConnection,
 }
 
-impl Orders {
-    fn open() -> Orders {
+impl Fixture {
+    fn open() -> Fixture {
         let server = TestPostgres::start(Duration::from_secs(1));
         let mut administrator = server.connect("postgres");
         for statement in [
             "CREATE ROLE app LOGIN PASSWORD 'p@ss: word'",
             "CREATE ROLE guest LOGIN PASSWORD 'guest'",
             "CREATE DATABASE orders OWNER app",
-            // What a run must not depend on.
+            // The run must override these defaults.
             "ALTER ROLE app SET default_transaction_isolation TO 'serializable'",
             "ALTER ROLE app SET statement_timeout TO '50ms'",
         ] {
-            administrator.rows(statement, PATIENCE).unwrap();
+            administrator.query(statement, TIMEOUT).unwrap();
         }
         server.set_hba("host all locklab 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
         let owner = server.connect("orders");
-        Orders { server, owner }
+        Fixture { server, owner }
     }
 
     fn url(&self, user: &str, database: &str) -> String {
@@ -47,31 +47,31 @@ impl Orders {
         self.url("app:p%40ss%3A%20word", "orders")
     }
 
-    fn ask(&mut self, question: &str) -> Vec<Vec<Reply>> {
-        self.owner.rows(question, PATIENCE).unwrap()
+    fn query(&mut self, sql: &str) -> Vec<Vec<Reply>> {
+        self.owner.query(sql, TIMEOUT).unwrap()
     }
 
-    /// How many schemas and sessions of runs there are.
-    fn traces(&mut self) -> i64 {
-        let question = "SELECT (SELECT count(*) FROM pg_namespace WHERE nspname LIKE 'locklab%') \
+    /// Counts the schemas and sessions that belong to runs.
+    fn leftovers(&mut self) -> i64 {
+        let sql = "SELECT (SELECT count(*) FROM pg_namespace WHERE nspname LIKE 'locklab%') \
                         + (SELECT count(*) FROM pg_stat_activity WHERE application_name LIKE 'locklab\\_%')";
-        self.ask(question)[0][0].integer().unwrap()
+        self.query(sql)[0][0].integer().unwrap()
     }
 
-    fn wait_for_traces(&mut self, enough: impl Fn(i64) -> bool) {
-        let deadline = Instant::now() + PATIENCE;
-        while !enough(self.traces()) {
-            assert!(Instant::now() < deadline, "waited too long: {} schemas and sessions", self.traces());
+    fn wait_for_leftovers(&mut self, condition: impl Fn(i64) -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !condition(self.leftovers()) {
+            assert!(Instant::now() < deadline, "timed out waiting: {} schemas and sessions", self.leftovers());
             thread::sleep(Duration::from_millis(10));
         }
     }
 }
 
 #[test]
-fn a_run_on_a_named_postgresql_keeps_to_its_own_schema_and_removes_it() {
-    let mut orders = Orders::open();
-    orders.ask("CREATE TABLE locks (name text PRIMARY KEY); INSERT INTO locks VALUES ('lock')");
-    orders.ask("SELECT pg_advisory_lock(hashtext('lock'))");
+fn run_drops_its_schema_and_preserves_other_data() {
+    let mut orders = Fixture::open();
+    orders.query("CREATE TABLE locks (name text PRIMARY KEY); INSERT INTO locks VALUES ('lock')");
+    orders.query("SELECT pg_advisory_lock(hashtext('lock'))");
     let url = orders.app();
     for (scenario, lock, scale) in [
         ("database/for-update", "for-update", "1"),
@@ -84,45 +84,45 @@ fn a_run_on_a_named_postgresql_keeps_to_its_own_schema_and_removes_it() {
         assert!(output.stdout.contains("Played on PostgreSQL "), "{}", output.stdout);
         let clean_up = format!("psql {} -c 'DROP SCHEMA IF EXISTS locklab_", orders.url("app", "orders"));
         assert!(output.stderr.contains(&clean_up), "{}", output.stderr);
-        assert_eq!(orders.traces(), 0, "{scenario} {lock}");
+        assert_eq!(orders.leftovers(), 0, "{scenario} {lock}");
     }
-    assert_eq!(orders.ask("SELECT name FROM public.locks"), [[Reply::bulk("lock")]]);
+    assert_eq!(orders.query("SELECT name FROM public.locks"), [[Reply::bulk("lock")]]);
 }
 
 #[test]
-fn a_killed_run_on_a_named_postgresql_leaves_no_schema_and_no_session() {
-    let mut orders = Orders::open();
+fn killed_run_leaves_no_schema_or_session() {
+    let mut orders = Fixture::open();
     let url = orders.app();
-    // Its clients wait for each other's rows when it dies.
+    // Kill the run while its clients are blocked on row locks.
     let mut command = command(&["run", "database/for-update", "--lock", "for-update", "--postgres", &url]);
     let mut run = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-    orders.wait_for_traces(|traces| traces >= 4);
+    orders.wait_for_leftovers(|leftovers| leftovers >= 4);
     thread::sleep(Duration::from_millis(500));
     kill_process(Pid::from_child(&run), Signal::KILL).unwrap();
     run.wait().unwrap();
-    orders.wait_for_traces(|traces| traces == 0);
+    orders.wait_for_leftovers(|leftovers| leftovers == 0);
 }
 
 #[test]
-fn a_postgresql_that_cannot_be_used_is_told_with_a_hint_and_exit_code_3() {
-    let orders = Orders::open();
-    for (url, wanted, hint) in [
-        (orders.url("app:wrong", "orders"), "28P01 password authentication failed", "is the password right?"),
-        (orders.url("app", "orders"), "it wants a password", "postgres://USER:PASSWORD@HOST"),
+fn unusable_server_exits_with_3_and_a_hint() {
+    let orders = Fixture::open();
+    for (url, expected, hint) in [
+        (orders.url("app:wrong", "orders"), "28P01 password authentication failed", "check the password"),
+        (orders.url("app", "orders"), "a password is required", "postgres://USER[:PASSWORD]@HOST"),
         (
             orders.url("guest:guest", "orders"),
-            "guest has no right to create a schema",
+            "guest lacks permission to create a schema",
             "GRANT CREATE ON DATABASE orders TO guest",
         ),
-        (orders.url("app:p%40ss%3A%20word", "nowhere"), "3D000", "name a database that is there"),
+        (orders.url("app:p%40ss%3A%20word", "nowhere"), "3D000", "specify an existing database"),
         ("postgres://me@127.0.0.1:1".into(), "cannot reach the server", "check that it is running"),
-        (served("9.6.24", 7), "it is a PostgreSQL 9.6.24; 10 or newer is needed", ""),
-        (served("15.2", 8), "a connection pooler stands before it", "name the server itself"),
-        (insatiable(), "it wants the password hashed 2147483647 times", "SET scram_iterations TO 4096"),
+        (fake_postgres("9.6.24", 7), "PostgreSQL 9.6.24 is too old", "10 or newer"),
+        (fake_postgres("15.2", 8), "belongs to a connection pooler", "connect to the server directly"),
+        (expensive_scram_server(), "2147483647 SCRAM iterations", "SET scram_iterations TO 4096"),
     ] {
         let output = locklab(&["run", "database/for-update", "--lock", "for-update", "--postgres", &url]);
         assert_eq!(output.code, Some(3), "{url}: {}{}", output.stdout, output.stderr);
-        assert!(output.stderr.contains(wanted) && output.stderr.contains(hint), "{url}: {}", output.stderr);
+        assert!(output.stderr.contains(expected) && output.stderr.contains(hint), "{url}: {}", output.stderr);
         assert!(
             !output.stderr.contains("wrong@") && !output.stderr.contains("guest@:"),
             "a password is never shown: {}",
@@ -132,61 +132,61 @@ fn a_postgresql_that_cannot_be_used_is_told_with_a_hint_and_exit_code_3() {
 }
 
 #[test]
-fn what_a_named_postgresql_cannot_be_used_for_is_not_applicable() {
-    let mut orders = Orders::open();
+fn unsupported_scenarios_are_not_applicable() {
+    let mut orders = Fixture::open();
     let url = orders.app();
-    for (arguments, why) in [
-        (&["database/server-restart", "--lock", "advisory-lock"][..], "does something to the server itself"),
-        (&["database/pooler-shared"], "put only before a PostgreSQL of the run's own"),
-        (&["database/lease-clock-jump", "--lock", "lease-row"], "the clock of this server cannot be moved"),
-        (&["expiry/gc-pause", "--lock", "token-lua"], "--postgres names a PostgreSQL, and this lock lives on another"),
+    for (arguments, reason) in [
+        (&["database/server-restart", "--lock", "advisory-lock"][..], "injects server faults"),
+        (&["database/pooler-shared"], "needs a connection pooler"),
+        (&["database/lease-clock-jump", "--lock", "lease-row"], "clock faults require"),
+        (&["expiry/gc-pause", "--lock", "token-lua"], "this lock does not use a database"),
     ] {
         let output = locklab(&[&["run", "--postgres", &url], arguments].concat());
         assert_eq!(output.code, Some(2), "{arguments:?}: {}{}", output.stdout, output.stderr);
-        assert!(output.stdout.contains(why), "{arguments:?}: {}{}", output.stdout, output.stderr);
+        assert!(output.stdout.contains(reason), "{arguments:?}: {}{}", output.stdout, output.stderr);
     }
-    assert_eq!(orders.traces(), 0);
+    assert_eq!(orders.leftovers(), 0);
 }
 
-/// The port of somebody who lets one caller say hello, and then does this.
-fn answering(then: impl FnOnce(&mut TcpStream, &mut [u8; 1024]) + Send + 'static) -> u16 {
+/// Starts a fake server that reads one startup message and then calls `respond`. Returns its port.
+fn fake_server(respond: impl FnOnce(&mut TcpStream, &mut [u8; 1024]) + Send + 'static) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     thread::spawn(move || {
         let (mut stream, _) = listener.accept().unwrap();
         let mut bytes = [0; 1024];
         let _ = stream.read(&mut bytes);
-        then(&mut stream, &mut bytes);
+        respond(&mut stream, &mut bytes);
     });
     port
 }
 
-/// The address of somebody who asks for a proof that takes an hour to make.
-fn insatiable() -> String {
-    let port = answering(|stream, bytes| {
-        let mut ask = |kind: u32, request: &[u8]| {
+/// Returns the URL of a fake server that requests a huge SCRAM iteration count.
+fn expensive_scram_server() -> String {
+    let port = fake_server(|stream, bytes| {
+        let mut exchange = |kind: u32, request: &[u8]| {
             let length = (request.len() as u32 + 8).to_be_bytes();
             stream.write_all(&[b"R", &length[..], &kind.to_be_bytes(), request].concat()).unwrap();
             let length = stream.read(bytes).unwrap_or(0);
             String::from_utf8_lossy(&bytes[..length]).into_owned()
         };
-        let said = ask(10, b"SCRAM-SHA-256\0\0");
-        let nonce = said.rsplit_once("r=").unwrap().1;
-        ask(11, format!("r={nonce}+,s=c2FsdA==,i=2147483647").as_bytes());
+        let response = exchange(10, b"SCRAM-SHA-256\0\0");
+        let nonce = response.split_once(",r=").unwrap().1;
+        exchange(11, format!("r={nonce}+,s=c2FsdA==,i=2147483647").as_bytes());
     });
     format!("postgres://me:secret@127.0.0.1:{port}")
 }
 
-/// The address of somebody who speaks PostgreSQL's protocol, calls himself so and says that his process is `process`, having said that it is 7.
-fn served(version: &'static str, process: i64) -> String {
-    let port = answering(move |stream, bytes| {
-        let mut say = |kind: u8, body: &[u8]| {
+/// Returns the URL of a fake server that reports pid 7 at login, then `version` and `process` to the preflight query.
+fn fake_postgres(version: &'static str, process: i64) -> String {
+    let port = fake_server(move |stream, bytes| {
+        let mut send = |kind: u8, body: &[u8]| {
             let length = (body.len() as u32 + 4).to_be_bytes();
             stream.write_all(&[&[kind], &length[..], body].concat()).unwrap();
         };
-        say(b'R', &0_u32.to_be_bytes());
-        say(b'K', &[7_u32.to_be_bytes(), 0_u32.to_be_bytes()].concat());
-        say(b'Z', b"I");
+        send(b'R', &0_u32.to_be_bytes());
+        send(b'K', &[7_u32.to_be_bytes(), 0_u32.to_be_bytes()].concat());
+        send(b'Z', b"I");
         let columns: Vec<Vec<u8>> = [23_u32, 25, 16, 16]
             .iter()
             .map(|kind| [&b"c\0"[..], &[0; 6], &kind.to_be_bytes(), &[0; 8]].concat())
@@ -195,10 +195,10 @@ fn served(version: &'static str, process: i64) -> String {
             .iter()
             .map(|value| [&(value.len() as u32).to_be_bytes()[..], value.as_bytes()].concat())
             .collect();
-        say(b'T', &[&4_u16.to_be_bytes()[..], &columns.concat()].concat());
-        say(b'D', &[&4_u16.to_be_bytes()[..], &values.concat()].concat());
-        say(b'Z', b"I");
-        // Until the other side has enough.
+        send(b'T', &[&4_u16.to_be_bytes()[..], &columns.concat()].concat());
+        send(b'D', &[&4_u16.to_be_bytes()[..], &values.concat()].concat());
+        send(b'Z', b"I");
+        // Keep the connection open for the client.
         let _ = stream.read(bytes);
         let _ = stream.read(bytes);
     });

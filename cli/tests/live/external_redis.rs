@@ -1,4 +1,4 @@
-//! On a server that the user names a run keeps to its own keys, and takes them away.
+//! A run on an external Redis server must touch only its own keys and delete them afterwards.
 
 use std::process::Stdio;
 use std::thread;
@@ -10,25 +10,25 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::support::{GC_PAUSE, command, locklab, locklab_with};
 use locklab_live::testing::{RedisConnection, TestRedis};
 
-fn ask(connection: &mut RedisConnection, words: &[&str]) -> Reply {
-    connection.call(&Command::new(words), Duration::from_secs(20)).unwrap()
+fn call(connection: &mut RedisConnection, args: &[&str]) -> Reply {
+    connection.call(&Command::new(args), Duration::from_secs(20)).unwrap()
 }
 
 #[test]
-fn a_run_on_a_named_server_touches_only_its_own_keys_and_removes_them() {
+fn run_removes_its_keys_and_preserves_others() {
     let server = TestRedis::start();
     let mut connection = server.connect();
-    ask(&mut connection, &["SET", "lock", "somebody's"]);
+    call(&mut connection, &["SET", "lock", "unrelated"]);
     let url = format!("redis://127.0.0.1:{}", server.port());
     let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--redis", &url, "--time-scale", "10"]);
     assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
     assert!(output.stderr.contains(&format!("redis-cli -u {url} --scan --pattern 'locklab:")), "{}", output.stderr);
-    assert_eq!(ask(&mut connection, &["KEYS", "*"]), Reply::Array(vec![Reply::bulk("lock")]));
-    assert_eq!(ask(&mut connection, &["GET", "lock"]), Reply::bulk("somebody's"));
+    assert_eq!(call(&mut connection, &["KEYS", "*"]), Reply::Array(vec![Reply::bulk("lock")]));
+    assert_eq!(call(&mut connection, &["GET", "lock"]), Reply::bulk("unrelated"));
 }
 
 #[test]
-fn a_killed_run_on_a_named_server_leaves_no_key() {
+fn killed_run_leaves_no_keys() {
     let server = TestRedis::start();
     let mut connection = server.connect();
     let url = format!("redis://127.0.0.1:{}", server.port());
@@ -36,8 +36,8 @@ fn a_killed_run_on_a_named_server_leaves_no_key() {
     let mut run = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
     let mut wait_for = |count: i64| {
         let deadline = Instant::now() + Duration::from_secs(20);
-        while ask(&mut connection, &["DBSIZE"]) != Reply::Integer(count) {
-            assert!(Instant::now() < deadline, "waited too long for {count} keys");
+        while call(&mut connection, &["DBSIZE"]) != Reply::Integer(count) {
+            assert!(Instant::now() < deadline, "timed out waiting for {count} keys");
             thread::sleep(Duration::from_millis(10));
         }
     };
@@ -48,25 +48,25 @@ fn a_killed_run_on_a_named_server_leaves_no_key() {
 }
 
 #[test]
-fn a_server_that_cannot_be_used_is_told_with_a_hint_and_exit_code_3() {
+fn unusable_server_exits_with_3_and_a_hint() {
     let server = TestRedis::start();
-    ask(&mut server.connect(), &["CONFIG", "SET", "requirepass", "secret"]);
+    call(&mut server.connect(), &["CONFIG", "SET", "requirepass", "secret"]);
     let locked = format!("redis://127.0.0.1:{}", server.port());
     let wrong = format!("redis://:wrong@127.0.0.1:{}", server.port());
-    for (url, wanted, hint) in [
-        (locked.as_str(), "NOAUTH", "it wants a password"),
-        (wrong.as_str(), "WRONGPASS", "it wants a password"),
+    for (url, expected, hint) in [
+        (locked.as_str(), "NOAUTH", "check the password"),
+        (wrong.as_str(), "WRONGPASS", "check the password"),
         ("redis://127.0.0.1:1", "cannot reach the server", "check that it is running"),
     ] {
         let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--redis", url]);
         assert_eq!(output.code, Some(3), "{url}: {}", output.stderr);
-        assert!(output.stderr.contains(wanted) && output.stderr.contains(hint), "{url}: {}", output.stderr);
+        assert!(output.stderr.contains(expected) && output.stderr.contains(hint), "{url}: {}", output.stderr);
         assert!(!output.stderr.contains("wrong@"), "a password is never shown: {}", output.stderr);
     }
 }
 
 #[test]
-fn what_would_harm_a_named_server_is_refused_before_anything_is_done() {
+fn unsafe_run_is_rejected_before_any_write() {
     let server = TestRedis::start();
     let url = format!("redis://127.0.0.1:{}", server.port());
     let scenario = |lock: &str, fault: &str| {
@@ -83,21 +83,21 @@ fn what_would_harm_a_named_server_is_refused_before_anything_is_done() {
         "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    SET {key} {token} NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n\"\"\"",
         "[[fault]]\ncrash = \"redis\"\nat = \"A.acquired\"\n",
     );
-    for (text, why) in [(&flush, "\"elsewhere\""), (&crash, "does something to the server itself")] {
+    for (text, reason) in [(&flush, "\"elsewhere\""), (&crash, "injects server faults")] {
         let output = locklab_with(&["run", "-", "--redis", &url], &[], text.as_bytes());
         assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
-        assert!(output.stdout.contains(why), "{}{}", output.stdout, output.stderr);
+        assert!(output.stdout.contains(reason), "{}{}", output.stdout, output.stderr);
     }
-    assert_eq!(ask(&mut server.connect(), &["DBSIZE"]), Reply::Integer(0));
+    assert_eq!(call(&mut server.connect(), &["DBSIZE"]), Reply::Integer(0));
 }
 
 #[test]
-fn a_script_on_a_named_server_is_ended_before_it_touches_what_is_not_the_runs_own() {
+fn scripts_cannot_escape_the_key_prefix() {
     let server = TestRedis::start();
     let mut connection = server.connect();
     let url = format!("redis://127.0.0.1:{}", server.port());
-    ask(&mut connection, &["SET", "foreign", "precious"]);
-    for (line, why) in [
+    call(&mut connection, &["SET", "foreign", "precious"]);
+    for (line, reason) in [
         ("redis.call('DEL', 'foreign')", "\"foreign\""),
         ("if redis.call('EXISTS', KEYS[1]) == 1 then redis.pcall('RENAME', KEYS[1], 'foreign') end", "\"foreign\""),
         ("redis.call('flushall')", "FLUSHALL"),
@@ -114,20 +114,20 @@ fn a_script_on_a_named_server_is_ended_before_it_touches_what_is_not_the_runs_ow
         let output = locklab_with(&["run", "-", "--redis", &url], &[], text.as_bytes());
         assert_eq!(output.code, Some(2), "{line}: {}{}", output.stdout, output.stderr);
         assert!(
-            format!("{}{}", output.stdout, output.stderr).contains(why),
+            format!("{}{}", output.stdout, output.stderr).contains(reason),
             "{line}: {}{}",
             output.stdout,
             output.stderr
         );
-        assert_eq!(ask(&mut connection, &["KEYS", "*"]), Reply::Array(vec![Reply::bulk("foreign")]), "{line}");
+        assert_eq!(call(&mut connection, &["KEYS", "*"]), Reply::Array(vec![Reply::bulk("foreign")]), "{line}");
     }
-    assert_eq!(ask(&mut connection, &["GET", "foreign"]), Reply::bulk("precious"));
+    assert_eq!(call(&mut connection, &["GET", "foreign"]), Reply::bulk("precious"));
 }
 
 #[test]
-fn a_named_server_that_takes_no_writes_is_told_before_anything_is_played() {
+fn server_that_rejects_writes_fails_the_preflight_check() {
     let server = TestRedis::start();
-    ask(&mut server.connect(), &["CONFIG", "SET", "maxmemory", "1"]);
+    call(&mut server.connect(), &["CONFIG", "SET", "maxmemory", "1"]);
     let url = format!("redis://127.0.0.1:{}", server.port());
     let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--redis", &url]);
     assert_eq!(output.code, Some(3), "{}{}", output.stdout, output.stderr);
@@ -135,12 +135,12 @@ fn a_named_server_that_takes_no_writes_is_told_before_anything_is_played() {
 }
 
 #[test]
-fn a_run_that_needs_several_servers_is_left_out_of_a_pass_on_a_named_one() {
+fn multi_server_runs_are_skipped_in_a_batch() {
     let server = TestRedis::start();
     let url = format!("redis://127.0.0.1:{}", server.port());
     let files = ["failover/before-replication", "basics/uncontended"];
     let output = locklab(&[&["run", "--lock", "token-lua", "--redis", &url, "--time-scale", "2"][..], &files].concat());
     assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
-    assert!(output.stdout.contains("this run needs 2 Redis servers, and --redis names one"), "{}", output.stdout);
+    assert!(output.stdout.contains("this run needs 2 Redis servers, but --redis provides one"), "{}", output.stdout);
     assert!(output.stdout.contains("basics/uncontended"), "{}", output.stdout);
 }

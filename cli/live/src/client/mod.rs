@@ -1,8 +1,8 @@
-//! A client of a live run: an operating-system process of its own that runs the same worker as the simulator.
+//! Client processes. Each one runs the same worker state machine as a simulated client.
 //!
-//! *Idea.* The process knows its steps and its lock, and speaks to servers through its links. The driver tells it over a pipe
-//! what its clock shows and which of its connections has something for it, and takes off what the worker wants, one output at a
-//! time. Between two outputs the process waits: a pause stops it, and a crash kills it, exactly there.
+//! The driver controls a client over a pipe: it supplies the local time, reports which connection has data, and polls
+//! for one output at a time. Commands and replies travel over TCP through the proxy. The process is idle between
+//! outputs, so a pause (`SIGSTOP`) or crash (`SIGKILL`) takes effect at an exact point.
 
 mod pool;
 mod process;
@@ -13,5 +13,5 @@ pub use process::run;
 pub use protocol::{Setup, Told, Want};
 pub use remote::RemoteClient;
 
-/// The hidden subcommand under which this program is a client.
+/// The hidden subcommand that starts a client process.
 pub const SUBCOMMAND: &str = "live-client";

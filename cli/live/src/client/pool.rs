@@ -1,4 +1,4 @@
-//! A client process's connections: each request has one to itself until it is answered; an idle one is used again.
+//! The connection pool of a client process.
 
 use std::io;
 use std::net::SocketAddr;
@@ -8,7 +8,7 @@ use locklab_core::wire::{Command, Reply, RequestId};
 use crate::deadline::PATIENCE;
 use crate::proxy::connection::Connection;
 
-/// The connections of one client process.
+/// Each pending request has exclusive use of one connection. Idle connections are reused.
 #[derive(Debug, Default)]
 pub struct Lines {
     lines: Vec<Line>,
@@ -20,15 +20,14 @@ struct Line {
     port: u16,
     connection: Connection,
     request: Option<RequestId>,
-    /// It has subscribed, and is kept for that.
+    /// Whether the connection is reserved for Pub/Sub.
     subscribed: bool,
 }
 
 impl Lines {
-    /// Puts a command on an idle connection, or on a new one; its port on this side.
+    /// Sends a command and returns the local port of the connection that it used.
     ///
-    /// The first idle connection is taken, so that commands in sequence share one, as `WAIT` and `WATCH` need. Subscriptions have one of
-    /// their own.
+    /// Always picks the first idle connection, so that sequential commands share one, as `WAIT` and `WATCH` require.
     pub fn send(&mut self, to: SocketAddr, request: RequestId, command: &Command) -> io::Result<u16> {
         self.lines.retain(|line| line.request.is_some() || line.subscribed || line.connection.is_open());
         let subscribes = command.name().ends_with("SUBSCRIBE");
@@ -48,14 +47,14 @@ impl Lines {
         Ok(line.port)
     }
 
-    /// Takes the reply to a request off its connection, which is idle from then on.
+    /// Reads the reply to a request and marks its connection idle.
     pub fn reply(&mut self, request: RequestId) -> io::Result<Reply> {
         let line = self.find(|line| line.request == Some(request))?;
         line.request = None;
         line.receive()
     }
 
-    /// Takes a message off a subscribed connection.
+    /// Reads a Pub/Sub message from the connection with this local port.
     pub fn message(&mut self, port: u16) -> io::Result<Reply> {
         self.find(|line| line.port == port)?.receive()
     }
@@ -66,7 +65,7 @@ impl Lines {
     }
 
     fn find(&mut self, wanted: impl Fn(&Line) -> bool) -> io::Result<&mut Line> {
-        let none = || io::Error::new(io::ErrorKind::NotConnected, "no connection carries this");
+        let none = || io::Error::new(io::ErrorKind::NotConnected, "no such connection");
         self.lines.iter_mut().find(|line| wanted(line)).ok_or_else(none)
     }
 }
@@ -74,6 +73,7 @@ impl Lines {
 impl Line {
     fn receive(&mut self) -> io::Result<Reply> {
         let reply = self.connection.receive(PATIENCE)?;
-        reply.ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "the driver announced a reply that did not come"))
+        reply.ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "timed out reading a delivered reply"))
     }
 }
+//@ Lines ConnectionPool, Line PoolEntry, lines entries, line entry, fits is_usable, wanted predicate, none not_found, to address

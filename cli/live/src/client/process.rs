@@ -1,4 +1,4 @@
-//! Inside a client process.
+//! The main loop of a client process.
 
 use std::io::{self, BufRead, Write};
 use std::net::SocketAddr;
@@ -13,13 +13,13 @@ use super::pool::Lines;
 use super::protocol::{Order, Setup, Told, Want};
 use crate::proxy::resource::{decode_outcome, encode_ask};
 
-/// The client's life: obeys until its orders end.
+/// Handles the driver's messages until the pipe closes or an error occurs.
 pub fn run(orders: impl BufRead, mut reports: impl Write) {
     let mut client = None;
     for order in orders.lines() {
         let Ok(order) = order else { return };
         if let Err(reason) = obey(&mut client, &order, &mut reports) {
-            // Without a driver there is nobody to tell.
+            // This fails only if the driver is gone.
             let _ = report(&mut reports, &Want::Failed(reason.to_string()));
             return;
         }
@@ -30,7 +30,7 @@ fn obey(client: &mut Option<Client>, order: &str, reports: &mut impl Write) -> i
     match serde_json::from_str(order)? {
         Order::Setup(setup) => {
             *client = Some(Client::new(*setup)?);
-            // The driver waits for this before time begins.
+            // The driver waits for this acknowledgement before it starts the clock.
             report(reports, &Want::Wait(None))
         }
         Order::Handle { wall, monotonic, told } => ready(client)?.handle(LocalTime { wall, monotonic }, told),
@@ -42,7 +42,7 @@ fn obey(client: &mut Option<Client>, order: &str, reports: &mut impl Write) -> i
 }
 
 fn ready(client: &mut Option<Client>) -> io::Result<&mut Client> {
-    client.as_mut().ok_or_else(|| io::Error::other("the first order must be the set-up"))
+    client.as_mut().ok_or_else(|| io::Error::other("the first message must be Setup"))
 }
 
 fn report(reports: &mut impl Write, want: &Want) -> io::Result<()> {
@@ -79,7 +79,8 @@ impl Client {
             Told::Answer(request) => {
                 let request = RequestId(request);
                 let reply = self.lines.reply(request)?;
-                let outcome = decode_outcome(&reply).ok_or_else(|| io::Error::other("the resource gave no answer"))?;
+                let outcome =
+                    decode_outcome(&reply).ok_or_else(|| io::Error::other("invalid reply from the resource"))?;
                 Input::Answer { request, outcome }
             }
             Told::Push { from, line } => Input::Push { from: NodeId(from), message: self.lines.message(line)? },
@@ -116,7 +117,8 @@ impl Client {
     }
 }
 
-/// An event as the client tells it, by its own monotonic clock: true time is the driver's.
+/// Serializes an event with the client's monotonic time. The driver replaces it with the simulation time.
 fn told(now: LocalTime, what: What) -> String {
     Event { at: Time(u64::try_from(now.monotonic).unwrap_or(0)), what }.to_line()
 }
+//@ orders messages, order message, reports writer, report write_output, obey dispatch, want output, obey.told input, handle.told event, told encode_event, ready initialized, lines pool, line port, what kind, stopped suspended, ask operation

@@ -1,4 +1,4 @@
-//! What the driver and a client process say to each other: one JSON value a line.
+//! The JSON Lines protocol between the driver and a client process.
 
 use std::net::SocketAddr;
 
@@ -8,57 +8,45 @@ use serde::{Deserialize, Serialize};
 
 use crate::driver::transform::Changes;
 
-/// From the driver to the client process.
+/// A message from the driver. `wall` and `monotonic` are the client's clock readings, in microseconds since the start
+/// of the run.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
-    /// The first order: who you are.
+    /// Must be the first message.
     Setup(Box<Setup>),
-    /// Take this input; your clock shows so much.
-    Handle {
-        /// The calendar clock in microseconds since the run's epoch.
-        wall: i64,
-        /// The monotonic clock in microseconds since the run's start.
-        monotonic: i64,
-        /// What happened.
-        told: Told,
-    },
-    /// Give the next output; your clock shows so much. Answered by a [`Want`].
-    Poll {
-        /// The calendar clock in microseconds since the run's epoch.
-        wall: i64,
-        /// The monotonic clock in microseconds since the run's start.
-        monotonic: i64,
-    },
+    /// Passes an input to the worker.
+    Handle { wall: i64, monotonic: i64, told: Told },
+    /// Requests the worker's next [`ClientOutput`].
+    Poll { wall: i64, monotonic: i64 },
 }
 
-/// Who a client is, and where its links begin.
+/// The configuration from which a client process builds its worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Setup {
     /// The scenario's name.
     pub name: String,
-    /// The scenario's file, as text.
+    /// The scenario's TOML source.
     pub source: String,
-    /// The lock that is played.
+    /// The lock's name.
     pub lock: String,
-    /// Its listing, when it is not one that this program brings.
+    /// The lock definition, unless the lock is built in.
     pub code: Option<String>,
-    /// How the scenario is changed for this run.
     pub changes: Changes,
-    /// Which of the scenario's clients.
+    /// The client's index in the scenario.
     pub client: u16,
-    /// The how-manieth process of this client, from 1.
+    /// Starts at 1 and increases with each restart.
     pub life: u32,
-    /// How many holds its earlier processes had.
+    /// The number of acquisitions by earlier incarnations.
     pub holds: u32,
-    /// Its links to the servers, by node.
+    /// The proxy address for each node.
     pub nodes: Vec<SocketAddr>,
-    /// Its link to the resource.
+    /// The proxy address for the resource.
     pub resource: SocketAddr,
 }
 
 impl Setup {
-    /// What all clients of a run are told alike.
+    /// Creates a template with placeholders in the per-client fields.
     pub fn new(name: &str, source: &str, lock: &Kind, changes: Changes) -> Setup {
         let nowhere = SocketAddr::from(([127, 0, 0, 1], 0));
         let shipped = locks::find(&lock.name).is_ok_and(|shipped| shipped.code == lock.code);
@@ -68,69 +56,50 @@ impl Setup {
     }
 }
 
-/// A worker's input, without what the process reads from its own connections.
+/// A worker input without its payload, which the process reads from its own sockets.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Told {
-    /// Begin.
     Start,
-    /// A server's reply to this request is on its connection.
+    /// The server's reply to this request is ready to be read.
     Reply(u32),
-    /// The resource's answer to this request is on its connection.
+    /// The resource's reply to this request is ready to be read.
     Answer(u32),
-    /// A message from this node is on the connection that has this port.
+    /// A Pub/Sub message from a node is ready on the connection with this local port.
     Push {
-        /// The node.
         from: u8,
-        /// The port of the client's side.
         line: u16,
     },
     /// The connection of this request has been closed.
     Disconnected(u32),
-    /// The work stops (true) or goes on.
+    /// Suspends (`true`) or resumes the client's work.
     Suspend(bool),
-    /// The timer.
     Timer,
-    /// The index that was chosen.
+    /// The result of a `Choose` output.
     Chosen(u32),
 }
 
-/// A worker's output, without what the process has put on its own connections.
+/// A worker output. The process has already written any payload to the connection with the given local port.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Want {
-    /// A command for a server is on the connection that has this port.
-    Send {
-        /// The event `sent` as a line of a history.
-        sent: String,
-        /// The port of the client's side.
-        line: u16,
-    },
-    /// A question for the resource is on the connection that has this port.
-    Ask {
-        /// The request's number.
-        request: u32,
-        /// The port of the client's side.
-        line: u16,
-    },
-    /// The answer to this request is no longer wanted; its connection is closed.
+    /// A command was sent to a server. `sent` is the serialized history event.
+    Send { sent: String, line: u16 },
+    /// A request was sent to the resource.
+    Ask { request: u32, line: u16 },
+    /// This request was canceled and its connection closed.
     Cancel(u32),
-    /// What the client did or learned, as a line of a history.
+    /// A serialized client event for the history.
     Event(String),
-    /// Pick an index.
-    Choose {
-        /// What is chosen.
-        pick: Pick,
-        /// How many there are.
-        count: u32,
-    },
-    /// Nothing more to do until an input comes or the monotonic clock shows so much.
+    /// Requests an index in `0..count`.
+    Choose { pick: Pick, count: u32 },
+    /// The worker is idle until the next input, or until this monotonic time.
     Wait(Option<i64>),
-    /// The process cannot go on.
+    /// The process is exiting because of an error.
     Failed(String),
 }
 
-/// What a client may leave to chance.
+/// The kinds of nondeterministic choice that a client makes.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Pick {
@@ -154,3 +123,4 @@ impl From<Pick> for ChoiceLabel {
         }
     }
 }
+//@ Order DriverMessage, Told ClientInput, told input, Want ClientOutput, changes transform, life incarnation, nowhere placeholder, shipped builtin, Answer ResourceReply, Ask ResourceRequest, line port, Pick ChoiceKind, pick kind, code definition

@@ -1,9 +1,8 @@
-//! Clocks of servers that a run moves.
+//! Time in a live run: the driver's clock source and the shim that controls server clocks.
 
 pub mod shim;
 pub mod source;
 
-use std::io;
 use std::path::Path;
 
 use locklab_core::history::Machine;
@@ -14,11 +13,10 @@ use locklab_core::tr;
 use self::shim::{ServerClock, Shim};
 use crate::error::LiveError;
 
-/// The calendar instant that clocks call 0 when one of them may be set back before it, in microseconds: the year 2026.
-/// Otherwise it is 1970 itself, so that a server answers TIME as the model does.
+/// 2026-01-01 as Unix time in microseconds.
 const LATER_EPOCH: i64 = 1_767_225_600_000_000;
 
-/// Whether the run moves a server's clock.
+/// Returns whether any server clock is offset, jumps or drifts.
 pub fn moves_clocks(plan: &Plan) -> bool {
     let moves = |kind: &FaultKind| {
         let (FaultKind::Step { machine, .. } | FaultKind::Drift { machine, .. }) = kind else { return false };
@@ -28,40 +26,39 @@ pub fn moves_clocks(plan: &Plan) -> bool {
     wrong || plan.faults.iter().any(|fault| moves(&fault.kind))
 }
 
-/// The calendar instant that the clocks of a run call 0, in microseconds.
+/// Returns the Unix time, in microseconds, that corresponds to time zero of the run.
+///
+/// This is normally 0, so that `TIME` matches the model. It is later if a clock can fall behind time zero, because
+/// servers cannot handle times before 1970.
 pub fn epoch(plan: &Plan) -> i64 {
     if may_go_back(plan) { LATER_EPOCH } else { 0 }
 }
 
-/// A clock that runs with real time and can be moved, for a server of the run's own.
-pub fn movable_clock(folder: &Path) -> Result<ServerClock, LiveError> {
-    let shim = install(folder)?;
+/// Creates a server clock that follows real time with an adjustable offset.
+pub fn movable_clock(dir: &Path) -> Result<ServerClock, LiveError> {
+    let shim = install(dir)?;
     let clock = shim.ok_or_else(immovable)?.clock("server", 0);
-    let clock = clock.map_err(no_clock(folder))?;
+    let clock = clock.map_err(LiveError::temp_file(dir))?;
     clock.run();
     Ok(clock)
 }
 
-/// Brings the shim that moves clocks, where this system has one.
-pub fn install(folder: &Path) -> Result<Option<Shim>, LiveError> {
-    Shim::install(folder).map_err(LiveError::temporary("write the virtual clock to", "写出虚拟时钟，位置：", folder))
+/// Writes the clock shim to a directory. Returns `None` on unsupported platforms.
+pub fn install(dir: &Path) -> Result<Option<Shim>, LiveError> {
+    Shim::install(dir).map_err(LiveError::temp_file(dir))
 }
 
-/// Names the clock that could not be written.
-pub fn no_clock(folder: &Path) -> impl FnOnce(io::Error) -> LiveError {
-    LiveError::temporary("create a server's clock in", "创建服务器的时钟，位置：", folder)
-}
-
-/// Where there is no such shim.
+/// Returns the error for a run that needs the shim on an unsupported platform.
 pub fn immovable() -> LiveError {
     LiveError::NotApplicable(tr!(
-        "a server's clock can be moved only on Linux, on x86-64 or aarch64; other scenarios are played with --clock wall",
-        "只有在 x86-64 或 aarch64 的 Linux 上才能拨动服务器的时钟；其他场景可以用 --clock wall 运行"
+        "server clock control requires Linux on x86-64 or aarch64; without clock faults, you can use --clock wall",
+        "控制服务器时钟需要 x86-64 或 aarch64 上的 Linux；没有时钟故障的场景可使用 --clock wall"
     ))
 }
 
-/// Whether some server's clock may show an instant before the run's beginning.
+/// Returns whether a clock can read earlier than time zero.
 fn may_go_back(plan: &Plan) -> bool {
     let steps_back = |kind: &FaultKind| matches!(kind, FaultKind::Step { machine: Machine::Node(_), by } if *by < 0);
     plan.faults.iter().any(|fault| steps_back(&fault.kind)) || plan.wrong_clocks().iter().any(|(_, error)| *error < 0)
 }
+//@ moves_clocks has_clock_faults, moves is_clock_fault, wrong has_skew, movable_clock adjustable_clock, immovable shim_unavailable, LATER_EPOCH SHIFTED_EPOCH

@@ -1,11 +1,10 @@
-//! The virtual clock of a real server, from the driver's side.
+//! Controls a server's wall clock through an `LD_PRELOAD` shim.
 //!
-//! *Idea.* A small library (`vclock.rs`, built and embedded by the build script) is preloaded into redis-server and answers for
-//! its calendar clock. Both sides map one 16-byte file; the driver stores the instant at which the server's clock stands still.
-//! The server's monotonic clock, by which its event loop runs, is never touched.
+//! The build script compiles and embeds `vclock.rs`. The driver and the shim share a 16-byte memory-mapped file that
+//! holds a frozen time and an offset. The monotonic clock, which drives the server's event loop, is unaffected.
 //!
-//! *Limits.* Linux on x86-64 and aarch64. Valkey 9 caches its clock between commands and lags behind; Redis 6 to 8 and
-//! Valkey 8 follow exactly.
+//! This works on Linux on x86-64 and aarch64. Redis 6 to 8 and Valkey 8 follow the clock exactly. Valkey 9 lags,
+//! because it caches the time between commands.
 
 use std::ffi::OsString;
 use std::fs;
@@ -15,7 +14,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 
 use memmap2::MmapMut;
 
-/// The preloaded library's bytes; `None` where it could not be built.
+/// The compiled shim, or `None` if it could not be built.
 const LIBRARY: Option<&[u8]> = {
     #[cfg(virtual_clock)]
     {
@@ -34,21 +33,21 @@ pub struct Shim {
 }
 
 impl Shim {
-    /// Writes the library into `folder`; `None` where this machine has no virtual clock.
-    pub fn install(folder: &Path) -> io::Result<Option<Shim>> {
+    /// Writes the library to a directory. Returns `None` on unsupported platforms.
+    pub fn install(dir: &Path) -> io::Result<Option<Shim>> {
         let Some(bytes) = LIBRARY else { return Ok(None) };
-        let library = folder.join("libvclock.so");
+        let library = dir.join("libvclock.so");
         fs::write(&library, bytes)?;
         Ok(Some(Shim { library }))
     }
 
-    /// A clock of its own, standing still at `unix_micros`, in a file `name` beside the library.
+    /// Creates a clock frozen at `unix_micros`, backed by the file `<name>.clock` next to the library.
     pub fn clock(&self, name: &str, unix_micros: i64) -> io::Result<ServerClock> {
         ServerClock::create(self.library.clone(), self.library.with_file_name(format!("{name}.clock")), unix_micros)
     }
 }
 
-/// One server's calendar clock, moved by the driver.
+/// The wall clock of one server.
 #[derive(Debug)]
 pub struct ServerClock {
     library: PathBuf,
@@ -59,45 +58,44 @@ pub struct ServerClock {
 impl ServerClock {
     fn create(library: PathBuf, file: PathBuf, unix_micros: i64) -> io::Result<ServerClock> {
         let mut handle = fs::OpenOptions::new().read(true).write(true).create(true).truncate(true).open(&file)?;
-        // Written, not only made so long: on a full disk the first store to a page that has no room would end the process.
+        // Avoid a sparse file, because storing to it would raise `SIGBUS` on a full disk.
         handle.write_all(&[0; 16])?;
-        #[expect(unsafe_code, reason = "the file is this run's own, 16 bytes long, and is never truncated")]
+        #[expect(unsafe_code, reason = "the file is private to this run and is never truncated")]
         let page = unsafe { MmapMut::map_mut(&handle)? };
         let clock = ServerClock { library, file, page };
         clock.freeze(unix_micros);
         Ok(clock)
     }
 
-    /// Lets the clock stand still at this instant, in microseconds since 1970.
-    ///
-    /// An instant of 0 or before is moved to the first nanosecond of 1970: servers know no earlier time.
+    /// Freezes the clock. Times are clamped to at least 1 ns after the Unix epoch, because 0 means unfrozen.
     pub fn freeze(&self, unix_micros: i64) {
         self.number(0).store(unix_micros.saturating_mul(1_000).max(1), Ordering::Release);
     }
 
-    /// Lets the clock run with real time.
+    /// Makes the clock follow real time.
     pub fn run(&self) {
         self.number(0).store(0, Ordering::Release);
     }
 
-    /// Sets what is added to the clock, frozen or running, in microseconds.
+    /// Sets the offset that is added to the frozen or real time.
     pub fn set_offset(&self, micros: i64) {
         self.number(1).store(micros.saturating_mul(1_000), Ordering::Release);
     }
 
-    /// The environment under which a server follows this clock.
+    /// Returns the environment variables that make a server use this clock.
     pub fn environment(&self) -> [(&'static str, OsString); 2] {
         [("LD_PRELOAD", self.library.clone().into()), ("LOCKLAB_CLOCK", self.file.clone().into())]
     }
 
-    /// Whether a process has this clock in its memory. One that could not load the library goes on by the real clock, with no more than a line in its log.
+    /// Returns whether a process has mapped the clock file. If preloading fails, the process only logs a warning and
+    /// uses the real clock.
     pub fn is_followed_by(&self, process_id: u32) -> bool {
         let mapped = fs::read_to_string(format!("/proc/{process_id}/maps")).unwrap_or_default();
         mapped.lines().any(|line| line.ends_with(&*self.file.to_string_lossy()))
     }
 
     fn number(&self, index: usize) -> &AtomicI64 {
-        assert!(index < 2, "the page holds two numbers");
+        assert!(index < 2, "the file has two slots");
         #[expect(
             unsafe_code,
             reason = "both sides use the mapped page only through atomics; it is page-aligned and 16 bytes long"
@@ -107,3 +105,4 @@ impl ServerClock {
         }
     }
 }
+//@ run unfreeze, number slot, is_followed_by is_loaded_by

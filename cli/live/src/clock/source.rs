@@ -1,4 +1,4 @@
-//! Where a live run's time comes from.
+//! The driver's source of time.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -7,31 +7,29 @@ use std::time::{Duration, Instant, SystemTime};
 
 use locklab_core::time::Time;
 
-/// The clock of a live run, as its history names it.
+/// The clock mode of a live run.
 pub use locklab_core::history::PlaceClock as Clock;
 
-/// Where a live run's time comes from.
+/// Maps simulation time to real time.
 #[derive(Debug)]
 pub enum Pace {
-    /// From the world: servers' clocks stand still until it moves them.
+    /// Server clocks are frozen and advance only when the simulator does.
     Virtual {
-        /// The calendar instant, in microseconds since 1970, that the run's clocks call 0.
+        /// The Unix time at time zero of the run, in microseconds.
         epoch: i64,
     },
-    /// From the machine: servers' clocks run, and the world waits.
+    /// Server clocks run normally, and the driver sleeps until each event is due.
     Wall {
-        /// When the run began; `None`: it is still being set up, which takes the world no time.
+        /// `None` during setup, which takes no simulation time.
         start: Option<Start>,
-        /// How late the world has been at worst.
         late: Lateness,
     },
 }
 
-/// When a run began.
+/// The real time at time zero of the run.
 #[derive(Clone, Copy, Debug)]
 pub struct Start {
     instant: Instant,
-    /// The same by the machine's calendar, in microseconds since 1970.
     calendar: i64,
 }
 
@@ -41,18 +39,18 @@ impl Start {
     }
 }
 
-/// What the machine's calendar shows, in microseconds since 1970.
+/// Returns the current Unix time in microseconds.
 pub fn calendar() -> i64 {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     i64::try_from(since.as_micros()).unwrap_or(i64::MAX)
 }
 
-/// How late the world has been at worst; still there when the run is over.
+/// The largest lag behind schedule so far. Clones share the value, so it can be read after the run.
 #[derive(Clone, Debug, Default)]
 pub struct Lateness(Rc<Cell<Duration>>);
 
 impl Lateness {
-    /// By how many milliseconds the world has been too late for its verdict to count; `None`: it has been within the margin.
+    /// Returns the lag in milliseconds if it exceeds `margin`.
     pub fn beyond(&self, margin: Duration) -> Option<u64> {
         let late = self.0.get();
         (late > margin).then(|| u64::try_from(late.as_millis()).unwrap_or(u64::MAX))
@@ -60,12 +58,12 @@ impl Lateness {
 }
 
 impl Pace {
-    /// The wall clock, from the first instant on that is waited for.
+    /// Creates a wall clock that starts at the first call to [`wait_until`](Self::wait_until).
     pub fn wall() -> Pace {
         Pace::Wall { start: None, late: Lateness::default() }
     }
 
-    /// How late the world will have been.
+    /// Returns a shared handle to the maximum lag.
     pub fn lateness(&self) -> Lateness {
         match self {
             Pace::Wall { late, .. } => late.clone(),
@@ -73,7 +71,7 @@ impl Pace {
         }
     }
 
-    /// Waits for an instant; what time it is then.
+    /// Sleeps until `planned` and returns the actual time.
     pub fn reach(&mut self, planned: Time) -> Time {
         let Pace::Wall { start, late } = self else { return planned };
         let due = Duration::from_micros(planned.0);
@@ -85,14 +83,14 @@ impl Pace {
         self.now(planned)
     }
 
-    /// Somebody took so long for what takes no time in a scenario. The world shows no other sign of it where nothing was due meanwhile.
+    /// Records the real duration of a step that is instantaneous in the simulation.
     pub fn held_up(&self, length: Duration) {
         if let Pace::Wall { start: Some(_), late } = self {
             late.0.set(late.0.get().max(length));
         }
     }
 
-    /// Leaves out so much real time: for the world it has not passed.
+    /// Excludes a period of real time from simulation time.
     pub fn leave_out(&mut self, length: Duration) {
         if let Pace::Wall { start: Some(start), .. } = self {
             start.instant += length;
@@ -100,7 +98,7 @@ impl Pace {
         }
     }
 
-    /// The instant that the run's clocks call 0, by the machine's calendar, in microseconds since 1970.
+    /// Returns the Unix time at time zero of the run, in microseconds.
     pub fn epoch(&self) -> i64 {
         match self {
             Pace::Virtual { epoch } => *epoch,
@@ -108,7 +106,7 @@ impl Pace {
         }
     }
 
-    /// What time it is: never before the world's own time.
+    /// Returns the current time, which is never earlier than `simulated`.
     pub fn now(&self, world: Time) -> Time {
         match self {
             Pace::Virtual { .. } | Pace::Wall { start: None, .. } => world,
@@ -118,3 +116,4 @@ impl Pace {
         }
     }
 }
+//@ Pace ClockSource, late lag, Lateness MaxLag, lateness max_lag, calendar unix_micros, beyond exceeding, reach wait_until, left remaining, held_up record_stall, leave_out skip, length duration, world simulated

@@ -1,11 +1,10 @@
-//! The virtual clock of a real server: a tiny library that is preloaded into it and answers for the calendar clock.
+//! An `LD_PRELOAD` library that overrides a server's wall clock. The build script compiles it as a separate crate.
 //!
-//! The build script compiles this file by itself. It needs nothing but the kernel: no allocation, no symbol look-up, since a
-//! server's allocator asks for the time before anything else works. Only the calendar clock (`CLOCK_REALTIME` and its coarse
-//! form) is answered for; the monotonic clock, by which a server's event loop runs, stays real.
+//! It uses raw system calls and avoids allocation and `dlsym`, because the server's allocator reads the time during its
+//! own initialization. Only `CLOCK_REALTIME` and `CLOCK_REALTIME_COARSE` are affected.
 //!
-//! The file named by `LOCKLAB_CLOCK` holds two 64-bit numbers that the driver stores and this library reads: the instant at
-//! which the clock stands still, in nanoseconds since 1970 (0: it runs), and an offset in nanoseconds that is added.
+//! The file at `$LOCKLAB_CLOCK` holds two 64-bit nanosecond values that the driver writes: the frozen Unix time (0 to
+//! follow real time) and an offset.
 
 #![no_std]
 
@@ -42,84 +41,84 @@ unsafe extern "C" {
     fn getenv(name: *const c_char) -> *const c_char;
 }
 
-/// Replaces the C library's function of this name.
+/// Overrides libc's `clock_gettime`.
 ///
 /// # Safety
-/// `out` is null or points to a `timespec`, as the C standard asks.
+/// `out` is null or points to a `timespec`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn clock_gettime(id: c_int, out: *mut Timespec) -> c_int {
     if id != REALTIME && id != REALTIME_COARSE {
         let result = unsafe { system_call(number::CLOCK_GETTIME, [id as c_long, out as c_long, 0, 0, 0, 0]) };
         return if result < 0 { -1 } else { 0 };
     }
-    let now = calendar();
+    let now = virtual_time();
     if !out.is_null() {
         unsafe { *out = Timespec { seconds: now.div_euclid(NANOS), nanos: now.rem_euclid(NANOS) } };
     }
     0
 }
 
-/// Replaces the C library's function of this name; the time zone is not filled in, as on Linux.
+/// Overrides libc's `gettimeofday`. Ignores the time zone argument.
 ///
 /// # Safety
 /// `out` is null or points to a `timeval`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn gettimeofday(out: *mut Timeval, _zone: *mut c_void) -> c_int {
-    let now = calendar();
+    let now = virtual_time();
     if !out.is_null() {
         unsafe { *out = Timeval { seconds: now.div_euclid(NANOS), micros: now.rem_euclid(NANOS) / 1_000 } };
     }
     0
 }
 
-/// Replaces the C library's function of this name.
+/// Overrides libc's `time`.
 ///
 /// # Safety
 /// `out` is null or points to a `time_t`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn time(out: *mut i64) -> i64 {
-    let seconds = calendar().div_euclid(NANOS);
+    let seconds = virtual_time().div_euclid(NANOS);
     if !out.is_null() {
         unsafe { *out = seconds };
     }
     seconds
 }
 
-/// The calendar clock in nanoseconds since 1970: frozen or real, plus the offset.
-fn calendar() -> i64 {
-    let Some(page) = page() else { return real() };
+/// Returns the frozen or real Unix time plus the offset, in nanoseconds.
+fn virtual_time() -> i64 {
+    let Some(page) = page() else { return real_time() };
     let frozen = page.frozen.load(Ordering::Acquire);
-    let base = if frozen == 0 { real() } else { frozen };
+    let base = if frozen == 0 { real_time() } else { frozen };
     base + page.offset.load(Ordering::Acquire)
 }
 
-fn real() -> i64 {
+fn real_time() -> i64 {
     let mut now = Timespec { seconds: 0, nanos: 0 };
     unsafe { system_call(number::CLOCK_GETTIME, [REALTIME as c_long, &raw mut now as c_long, 0, 0, 0, 0]) };
     now.seconds * NANOS + now.nanos
 }
 
-/// The driver's page, mapped at the first call that finds the file; `None` without one.
+/// Returns the shared page, mapping it on first use. Returns `None` if the file is unavailable.
 fn page() -> Option<&'static Page> {
     let known = PAGE.load(Ordering::Acquire);
     if !known.is_null() {
         return Some(unsafe { &*known });
     }
-    const READ_ONLY: c_long = 0;
-    const CLOSE_ON_EXEC: c_long = 0o2000000;
-    const HERE: c_long = -100;
-    const PROTECTION_READ: c_long = 1;
+    const O_RDONLY: c_long = 0;
+    const O_CLOEXEC: c_long = 0o2000000;
+    const AT_FDCWD: c_long = -100;
+    const PROT_READ: c_long = 1;
     const MAP_SHARED: c_long = 1;
     unsafe {
         let path = getenv(c"LOCKLAB_CLOCK".as_ptr());
         if path.is_null() {
             return None;
         }
-        let file = system_call(number::OPENAT, [HERE, path as c_long, READ_ONLY | CLOSE_ON_EXEC, 0, 0, 0]);
+        let file = system_call(number::OPENAT, [AT_FDCWD, path as c_long, O_RDONLY | O_CLOEXEC, 0, 0, 0]);
         if file < 0 {
             return None;
         }
-        let address = system_call(number::MMAP, [0, 4096, PROTECTION_READ, MAP_SHARED, file, 0]);
+        let address = system_call(number::MMAP, [0, 4096, PROT_READ, MAP_SHARED, file, 0]);
         system_call(number::CLOSE, [file, 0, 0, 0, 0, 0]);
         if (-4095..0).contains(&address) {
             return None;

@@ -1,4 +1,4 @@
-//! The model beside a real PostgreSQL: what is answered, what waits, who goes on when.
+//! Compares the database model with PostgreSQL: replies, blocking and wake-up order.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,19 +12,19 @@ use super::sql_cases::{STORIES, TABLES, random_story, sorted};
 use crate::postgres::connection::Connection;
 use crate::testing::TestPostgres;
 
-/// When a wait looks for a deadlock: soon, so that tests are short.
+/// Shorter than the default, to keep the tests fast.
 const DEADLOCK: Duration = Duration::from_millis(150);
-/// How long a statement that waits must not be answered.
+/// A statement counts as blocked if it has no reply for this long.
 const SILENCE: Duration = Duration::from_millis(15);
-/// How long an answer that must come may take.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Random stories in a normal run, and their statements; `LOCKLAB_DATABASE_STORIES` asks for more. The first 249 agree; story 249 meets
-/// the order in which rows lie, which the model does not know (`docs/model.md`).
+/// Override with `LOCKLAB_DATABASE_CASES`. Seeds 0 to 248 pass. Seed 249 depends on physical row order, which is not
+/// modeled (see `docs/model.md`).
 const STORIES_AT_RANDOM: u64 = 64;
 const STATEMENTS: usize = 40;
 
 #[test]
-fn stories_about_locks_go_as_they_do_on_a_real_postgresql() {
+#[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
+fn locking_cases_match_postgresql() {
     let server = TestPostgres::start(DEADLOCK);
     for story in STORIES {
         Stage::new(&server).play(story).unwrap_or_else(|difference| panic!("{story}\n\n{difference}"));
@@ -32,23 +32,24 @@ fn stories_about_locks_go_as_they_do_on_a_real_postgresql() {
 }
 
 #[test]
-fn random_statements_are_answered_as_a_real_postgresql_answers_them() {
+#[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
+fn random_statements_match_postgresql() {
     let server = TestPostgres::start(DEADLOCK);
-    let wanted = std::env::var("LOCKLAB_DATABASE_STORIES").ok().and_then(|text| text.parse().ok());
+    let wanted = std::env::var("LOCKLAB_DATABASE_CASES").ok().and_then(|text| text.parse().ok());
     for seed in 0..wanted.unwrap_or(STORIES_AT_RANDOM) {
         let story = random_story(seed, STATEMENTS);
-        Stage::new(&server).play(&story).unwrap_or_else(|difference| panic!("story {seed}: {difference}"));
+        Stage::new(&server).play(&story).unwrap_or_else(|difference| panic!("seed {seed}: {difference}"));
     }
 }
 
-/// The two of them, side by side.
+/// Runs each statement on both the model and the server.
 struct Stage<'a> {
     server: &'a TestPostgres,
     model: Database,
     connections: BTreeMap<ClientId, Connection>,
-    /// Who waits, and with which statement.
+    /// The statement of each blocked client.
     waiting: BTreeMap<ClientId, String>,
-    /// Whether chance decides on the real server what comes next.
+    /// Whether the server's next step is nondeterministic, which ends the comparison.
     is_open: bool,
     now: i64,
     said: Vec<String>,
@@ -71,8 +72,8 @@ impl<'a> Stage<'a> {
         let mut operator = server.connect("postgres");
         let clean = ["DROP TABLE IF EXISTS stock", "DROP TABLE IF EXISTS locks"];
         for statement in clean.into_iter().chain(TABLES) {
-            operator.send(statement).expect("the server takes statements");
-            let reply = operator.receive(PATIENCE).expect("the server answers").expect("in time");
+            operator.send(statement).unwrap();
+            let reply = operator.receive(PATIENCE).unwrap().expect("no timeout");
             assert!(reply.error_code().is_none(), "{statement}: {reply}");
         }
         for statement in TABLES {
@@ -94,7 +95,7 @@ impl<'a> Stage<'a> {
             } else if line.ends_with('!') {
                 self.hang_up(client)?;
             } else if !self.waiting.contains_key(&client) {
-                // A session that waits says nothing.
+                // A blocked session cannot send statements.
                 self.localize(client, line)?;
             }
             if self.is_open {
@@ -106,7 +107,7 @@ impl<'a> Stage<'a> {
 
     fn localize(&mut self, client: ClientId, line: &str) -> Result<(), String> {
         self.said.push(line.to_owned());
-        // Of two that wait, the one that came first looks for a deadlock first.
+        // Advance the clock so that deadlock checks run in arrival order.
         self.now += 1;
         let statement = &line[3..];
         let execution = self.model.execute(self.clock(), Some(client), &Command::sql(statement));
@@ -117,7 +118,7 @@ impl<'a> Stage<'a> {
             Outcome::Reply(reply) => self.expect(client, &reply)?,
             Outcome::Blocked { .. } => {
                 if let Some(reply) = connection.receive(SILENCE).map_err(|error| error.to_string())? {
-                    return Err(self.differ(&format!("the model waits, the server answers {reply}")));
+                    return Err(self.differ(&format!("the model blocks, but PostgreSQL replies {reply}")));
                 }
                 self.waiting.insert(client, statement.to_owned());
             }
@@ -126,20 +127,20 @@ impl<'a> Stage<'a> {
         if self.waiting.len() == 3 { self.pass() } else { Ok(()) }
     }
 
-    /// Time goes on until everything has happened that time alone brings about.
+    /// Advances time until all timers have fired.
     fn pass(&mut self) -> Result<(), String> {
         while let Some(due) = self.model.due(&LocalClock::default(), Time(self.now as u64)) {
             self.now = self.now.max(due.0 as i64);
             let deliveries = self.model.expire(self.clock());
             self.deliver(deliveries)?;
         }
-        // Time-outs without an answer of their own need to have struck on the server, too.
+        // Wait for the server's timers that produce no reply.
         std::thread::sleep(2 * DEADLOCK);
         Ok(())
     }
 
     fn hang_up(&mut self, client: ClientId) -> Result<(), String> {
-        self.said.push(format!("{client:?} hangs up"));
+        self.said.push(format!("{client:?} disconnects"));
         let deliveries = self.model.disconnect(self.clock(), client);
         drop(self.connections.remove(&client));
         self.waiting.remove(&client);
@@ -162,14 +163,14 @@ impl<'a> Stage<'a> {
     }
 
     fn expect(&mut self, client: ClientId, modelled: &Reply) -> Result<(), String> {
-        let connection = self.connections.get_mut(&client).expect("whoever is answered has a connection");
+        let connection = self.connections.get_mut(&client).expect("the client is connected");
         let real = connection.receive(PATIENCE).map_err(|error| error.to_string())?;
         match real {
-            // Codes count; a message may name a process.
+            // Compare only error codes, because messages can contain pids.
             Some(real) if real.error_code() == modelled.error_code() && real.error_code().is_some() => Ok(()),
             Some(real) if sorted(&real) == sorted(modelled) => Ok(()),
             Some(real) => Err(self.differ(&format!("PostgreSQL {real}\n  model      {modelled}"))),
-            None => Err(self.differ(&format!("PostgreSQL waits, the model answers {modelled}"))),
+            None => Err(self.differ(&format!("PostgreSQL blocks, but the model replies {modelled}"))),
         }
     }
 
@@ -178,8 +179,9 @@ impl<'a> Stage<'a> {
     }
 }
 
-/// Whether a statement that has waited may meet another one that was woken at the same time: it has further rows to visit, or waits for an
-/// inserted key, for which PostgreSQL wakes everybody at once (`docs/model.md`).
+/// Returns whether a woken statement can race with another: it scans several rows, or it is an `INSERT`, for which
+/// PostgreSQL wakes all waiters at once (see `docs/model.md`).
 fn wants_more_than_a_row(statement: &str) -> bool {
     statement.starts_with("INSERT") || !statement.contains("WHERE id = ")
 }
+//@ DEADLOCK DEADLOCK_TIMEOUT, SILENCE BLOCKED_THRESHOLD, PATIENCE REPLY_TIMEOUT, STORIES_AT_RANDOM RANDOM_CASES, story case, Stage Harness, stage harness, play run, wanted count, is_open is_racy, said transcript, pass fire_timers, hang_up disconnect, localize execute, differ mismatch, how detail, wants_more_than_a_row can_race, expect expect_reply

@@ -1,4 +1,4 @@
-//! The model of Redis against a real redis-server: random commands on two connections, reply by reply.
+//! Compares the Redis model with `redis-server`, using random commands on two connections.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -10,9 +10,9 @@ use super::redis_commands::{Random, command};
 use crate::deadline::PATIENCE;
 use crate::testing::{RedisConnection, TestRedis};
 
-/// Commands in a normal run; `LOCKLAB_REDIS_COMMANDS` asks for more.
+/// Override with `LOCKLAB_REDIS_COMMANDS`.
 const COMMANDS: usize = 20_000;
-/// After so many commands both start afresh, so that a failure has a short history.
+/// Both servers are reset after this many commands, to keep failures short.
 const ROUND: usize = 200;
 
 fn wall_clock() -> LocalTime {
@@ -25,7 +25,8 @@ fn number_from(variable: &str) -> Option<usize> {
 }
 
 #[test]
-fn random_commands_are_answered_as_a_real_redis_server_answers_them() {
+#[ignore = "needs Redis; run by cargo xtask test --all"]
+fn random_commands_match_redis() {
     let commands = number_from("LOCKLAB_REDIS_COMMANDS").unwrap_or(COMMANDS);
     let first = number_from("LOCKLAB_REDIS_ROUND").unwrap_or(0);
     let server = TestRedis::start();
@@ -40,21 +41,22 @@ fn random_commands_are_answered_as_a_real_redis_server_answers_them() {
     }
     assert!(
         differences.is_empty(),
-        "{}\nrepeat with: LOCKLAB_REDIS_ROUND=<round> LOCKLAB_REDIS_COMMANDS={ROUND} cargo test -p locklab --test it random_commands",
+        "{}\nreproduce with: LOCKLAB_REDIS_ROUND=<round> LOCKLAB_REDIS_COMMANDS={ROUND} \
+         cargo test -p locklab-live random_commands -- --ignored",
         differences.join("\n\n")
     );
 }
 
-/// Plays one round on both, and tells the first difference.
+/// Runs one round and describes the first mismatch, if any.
 fn play(server: &TestRedis, round: usize) -> Option<String> {
     let mut random = Random(round as u64);
     let mut connections: Vec<RedisConnection> = (0..2).map(|_| server.connect()).collect();
     let flush = ["FLUSHALL", "SCRIPT FLUSH"].map(|line| Command::new(line.split(' ')));
     for command in &flush {
-        connections[0].call(command, PATIENCE).expect("the server answers");
+        connections[0].call(command, PATIENCE).expect("the server replies");
     }
     let settings = Settings { subscriptions: Subscriptions::SameConnection, ..Settings::default() };
-    // Every other round without remembered scripts.
+    // Disable script memoization in every other round.
     let budget = ScriptBudget::default();
     let scripting = if round.is_multiple_of(2) { Scripting::new(budget) } else { Scripting::without_memory(budget) };
     let mut model = Redis::new(settings, scripting);
@@ -62,7 +64,7 @@ fn play(server: &TestRedis, round: usize) -> Option<String> {
     for _ in 0..ROUND {
         let who = random.below(2);
         let command = command(&mut random);
-        let real = connections[who].call(&command, PATIENCE).expect("the server answers");
+        let real = connections[who].call(&command, PATIENCE).expect("the server replies");
         let execution = model.execute(wall_clock(), Some(ClientId(who as u16)), &command);
         let modelled = match execution.outcome {
             Outcome::Reply(reply) => reply,
@@ -79,10 +81,10 @@ fn play(server: &TestRedis, round: usize) -> Option<String> {
     None
 }
 
-/// Whether two replies agree, apart from what differs from instant to instant and what Redis leaves to chance.
+/// Compares replies, allowing for timing differences and unspecified order.
 fn agree(command: &Command, real: &Reply, modelled: &Reply) -> bool {
     match (real, modelled) {
-        // What remains of a time to live: the two were asked a moment apart.
+        // The two servers read their clocks at slightly different times.
         (Reply::Integer(real), Reply::Integer(modelled)) if *real > 1_000_000 && real != modelled => {
             let text = command.to_string().to_uppercase();
             let asks_time = ["TTL", "EXPIRETIME"].iter().any(|name| text.contains(name)) || text == "EXEC";
@@ -97,7 +99,7 @@ fn agree(command: &Command, real: &Reply, modelled: &Reply) -> bool {
     }
 }
 
-/// KEYS and SMEMBERS answer in the order of a hash table; so may a transaction or a script that contains them.
+/// `KEYS` and `SMEMBERS` reply in hash table order, also inside a transaction or script.
 fn is_unordered(command: &Command) -> bool {
     let text = command.to_string().to_uppercase();
     text.contains("KEYS *") || text.contains("SMEMBERS") || text == "EXEC"
@@ -108,3 +110,4 @@ fn sorted(items: &[Reply]) -> Vec<Reply> {
     items.sort();
     items
 }
+//@ number_from env_number, play run_round, who client, asks_time reads_ttl

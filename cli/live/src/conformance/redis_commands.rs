@@ -1,8 +1,8 @@
-//! Random commands, weighted to what locks send: few keys, conditions, expiries, scripts, transactions, and mistakes.
+//! Generates random Redis commands on a few keys, biased toward the commands that locks use.
 
 use locklab_core::wire::Command;
 
-/// A generator whose numbers follow from its seed (SplitMix64).
+/// A SplitMix64 generator.
 pub struct Random(pub u64);
 
 impl Random {
@@ -14,7 +14,7 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number below `bound`.
+    /// Returns a number in `0..bound`.
     pub fn below(&mut self, bound: usize) -> usize {
         (self.next() % bound as u64) as usize
     }
@@ -24,11 +24,11 @@ impl Random {
     }
 }
 
-/// Commands with holes: `K` a key, `V` a value, `N` a number, `F` a field or member, `S` a score, `T` a long time to live,
-/// `E` a condition of EXPIRE, `L` one of two channels.
+/// The placeholders are `K` (key), `V` (value), `N` (number), `F` (field or member), `S` (score), `T` (long TTL), `E`
+/// (`EXPIRE` condition) and `L` (channel).
 ///
-/// Left out: DBSIZE, which counts expired keys until the server's own cycle finds them, and INCRBYFLOAT, whose last digits are those of an
-/// 80-bit sum (`docs/model.md`).
+/// Excludes `DBSIZE`, which depends on the active expiry cycle, and `INCRBYFLOAT`, which uses 80-bit floats (see
+/// `docs/model.md`).
 const TEMPLATES: &[&str] = &[
     "SET K V NX PX T",
     "SET K V NX PX T",
@@ -187,7 +187,7 @@ const TEMPLATES: &[&str] = &[
     "TOUCH K K",
 ];
 
-/// Scripts with the number of keys that they take; the rest of the words are their arguments.
+/// Each script's source, key count and argument template.
 const SCRIPTS: &[(&str, usize, &str)] = &[
     ("if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) else return 0 end", 1, "K V"),
     (
@@ -270,7 +270,7 @@ const SCORES: &[&str] = &["0", "1", "2", "2.5", "-1", "0.1", "1e3", "x", "inf", 
 const CONDITIONS: &[&str] = &["NX", "XX", "GT", "LT", "nx", "FOO"];
 const KEYS: &[&str] = &["k1", "k2", "k3", "k4"];
 
-/// A random command that does not depend on the instant at which it runs.
+/// Generates a command whose result does not depend on timing.
 pub fn command(random: &mut Random) -> Command {
     loop {
         let words = words(random);
@@ -283,7 +283,7 @@ pub fn command(random: &mut Random) -> Command {
 fn words(random: &mut Random) -> Vec<String> {
     match random.below(10) {
         0 | 1 => script(random),
-        // Any command as a script's.
+        // Run the command from Lua.
         2 => {
             let source = random.pick(&["return redis.call(unpack(ARGV))", "return redis.pcall(unpack(ARGV))"]);
             let inner = simple(random);
@@ -300,7 +300,7 @@ fn script(random: &mut Random) -> Vec<String> {
     words.into_iter().chain(fill(random, arguments)).collect()
 }
 
-/// A command from a template, in one of eight cases with a mistake.
+/// Fills in a template. One command in eight has an argument removed, added or replaced.
 fn simple(random: &mut Random) -> Vec<String> {
     let template = random.pick(TEMPLATES);
     let mut words = fill(random, template);
@@ -344,9 +344,10 @@ fn fill(random: &mut Random, template: &str) -> Vec<String> {
     words.collect()
 }
 
-/// Whether the command may set an expiry that falls into the test.
+/// Returns whether the command could set a TTL short enough to expire during the test.
 fn expires_soon(words: &[String]) -> bool {
     const RELATIVE: &[&str] = &["PX", "EX", "EXPIRE", "PEXPIRE", "SETEX", "PSETEX"];
     let sets = words.iter().any(|word| RELATIVE.contains(&word.to_uppercase().as_str()) || word.contains("pexpire"));
     sets && words.iter().skip(1).any(|word| word.parse::<i64>().is_ok_and(|number| (1..10_000_000).contains(&number)))
 }
+//@ words args, word arg, holes placeholders, hole placeholder, more extra

@@ -1,10 +1,10 @@
-//! What is played on the model and on the real server: fixed stories about locks, and random statements.
+//! Handwritten and random SQL scripts for the conformance tests.
 
 use locklab_core::wire::Reply;
 
 use super::redis_commands::Random;
 
-/// The tables of every story.
+/// Runs before every case.
 pub const TABLES: [&str; 4] = [
     "CREATE TABLE stock (id text PRIMARY KEY, qty bigint NOT NULL CHECK (qty >= 0), version bigint DEFAULT 0)",
     "INSERT INTO stock (id, qty) VALUES ('a', 5)",
@@ -12,7 +12,7 @@ pub const TABLES: [&str; 4] = [
     "INSERT INTO stock (id, qty) VALUES ('c', 5)",
 ];
 
-/// Stories, a line a statement: `A: statement`; `A!`: its connection ends; `...`: time passes until what is due has happened.
+/// Each line is `A: statement`, `A!` (disconnect) or `...` (wait for all timers).
 pub const STORIES: [&str; 14] = [
     "A: BEGIN
      A: UPDATE stock SET version = version + 1, qty = 4 WHERE id = 'a' AND version = 0
@@ -74,7 +74,7 @@ pub const STORIES: [&str; 14] = [
      A: SELECT pg_advisory_unlock(7)
      A: COMMIT
      A: SELECT pg_try_advisory_xact_lock(7)",
-    // A dead client that waits keeps its other locks until its turn comes.
+    // A blocked session keeps its locks after a disconnect, until its wait ends.
     "A: BEGIN
      A: SELECT qty FROM stock WHERE id = 'a' FOR UPDATE
      B: BEGIN
@@ -89,7 +89,7 @@ pub const STORIES: [&str; 14] = [
      B: UPDATE stock SET qty = qty - 1 WHERE id = 'a' RETURNING qty
      ...
      A: COMMIT",
-    // A row that no longer fits after the wait stays locked to the end of the transaction.
+    // A row that no longer matches after the wait stays locked until the transaction ends.
     "A: BEGIN
      A: UPDATE stock SET qty = 1 WHERE id = 'a'
      B: BEGIN
@@ -106,21 +106,21 @@ pub const STORIES: [&str; 14] = [
      A: COMMIT
      B: SELECT qty FROM stock WHERE id = 'a'
      B: COMMIT",
-    // A CHECK is looked at before the wait, by the row that the statement saw first, and again after it.
+    // `CHECK` is evaluated on the snapshot before the wait, and again after it.
     "A: BEGIN
      A: UPDATE stock SET qty = 9 WHERE id = 'a'
      B: UPDATE stock SET qty = qty - 6 WHERE id = 'a'
      A: UPDATE stock SET qty = 1 WHERE id = 'a'
      B: UPDATE stock SET qty = qty - 4 WHERE id = 'a'
      A: COMMIT",
-    // A row that comes back under its key is another one: who waited for the old one finds none.
+    // A waiter does not see a row that was deleted and reinserted with the same key.
     "A: BEGIN
      A: DELETE FROM stock WHERE id = 'a'
      A: INSERT INTO stock (id, qty) VALUES ('a', 7)
      B: UPDATE stock SET qty = qty - 1 WHERE id = 'a' RETURNING qty
      A: COMMIT
      B: UPDATE stock SET qty = qty - 1 WHERE id = 'a' RETURNING qty",
-    // The row of a lease, by the server's clock.
+    // A lease row that uses the server's clock.
     "A: CREATE TABLE locks (name text PRIMARY KEY, locked_by text, lock_until timestamptz DEFAULT to_timestamp(0))
      A: INSERT INTO locks (name) VALUES ('lock')
      A: UPDATE locks SET locked_by = 'A-1', lock_until = now() + interval '60000 ms' WHERE name = 'lock' AND lock_until <= now()
@@ -130,7 +130,7 @@ pub const STORIES: [&str; 14] = [
      B: UPDATE locks SET locked_by = 'B-1', lock_until = now() + interval '60000 ms' WHERE name = 'lock' AND lock_until <= now()",
 ];
 
-/// A random story of so many statements by three sessions.
+/// Generates a script for three sessions.
 pub fn random_story(seed: u64, statements: usize) -> String {
     let mut random = Random(seed);
     let lines = (0..statements).map(|_| {
@@ -168,7 +168,7 @@ fn statement(random: &mut Random) -> String {
     }
 }
 
-/// Rows in one order: a real database gives them as they lie in the table.
+/// Sorts result rows, because a real database returns them in physical order.
 pub fn sorted(reply: &Reply) -> Reply {
     match reply {
         Reply::Array(items) => {
@@ -179,3 +179,4 @@ pub fn sorted(reply: &Reply) -> Reply {
         reply => reply.clone(),
     }
 }
+//@ TABLES SETUP, STORIES CASES, random_story random_case, who client

@@ -1,4 +1,4 @@
-//! The model beside SQLite: the statements that need no second session, such as a version column, a conditional UPDATE, a unique key.
+//! Compares the database model with SQLite on single-session statements.
 
 use locklab_core::servers::Service;
 use locklab_core::servers::database::Database;
@@ -10,13 +10,12 @@ use super::redis_commands::Random;
 use super::sql_cases::{TABLES, sorted};
 use crate::sqlite::statement::answer;
 
-/// Statements in one run.
 const STATEMENTS: usize = 4_000;
-/// After so many both start afresh.
+/// Both databases are reset after this many statements.
 const ROUND: usize = 40;
 
 #[test]
-fn statements_on_their_own_are_answered_as_sqlite_answers_them() {
+fn random_statements_match_sqlite() {
     for round in 0..STATEMENTS / ROUND {
         let sqlite = Connection::open_in_memory().expect("SQLite is compiled in");
         let mut model = Database::default();
@@ -27,7 +26,7 @@ fn statements_on_their_own_are_answered_as_sqlite_answers_them() {
         for text in tables.chain(statements.collect::<Vec<_>>()) {
             said += &format!("{text}\n");
             let execution = model.execute(LocalTime::default(), Some(ClientId(0)), &Command::sql(&text));
-            let modelled = execution.reply().cloned().expect("nobody else has a lock");
+            let modelled = execution.reply().cloned().expect("a single session never blocks");
             let real = answer(&sqlite, &text);
             let agree = match (real.error_code(), modelled.error_code()) {
                 (None, None) => sorted(&real) == sorted(&modelled),
@@ -57,3 +56,4 @@ fn statement(random: &mut Random) -> String {
         _ => format!("SELECT id, qty, version FROM stock WHERE id {comparison} '{id}'"),
     }
 }
+//@ said transcript

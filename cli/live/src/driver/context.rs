@@ -1,4 +1,4 @@
-//! What every live run has, whatever its servers are: client processes, the resource, the clock, and whoever cleans up.
+//! The state and behavior that all live backends share.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -18,27 +18,23 @@ use crate::process::supervisor::{Belonging, Supervisor};
 use crate::proxy::client::LiveClient;
 use crate::proxy::link::Link;
 
-/// The clients, the resource and the clock of a live run.
+/// The client processes, resource, clock and cleanup supervisor of a run.
 #[derive(Debug)]
 pub struct Crew {
-    /// This program, of which client processes are made.
+    /// The current executable.
     program: PathBuf,
-    /// What every client process is told at its start.
+    /// The template for each client's configuration.
     setup: Setup,
-    /// The clients' names, for the resource.
+    /// The client names, indexed by id.
     names: Vec<Arc<str>>,
-    /// The clients, once they have been started.
     pub clients: Vec<LiveClient>,
-    /// What the lock protects.
     resource: Resource,
-    /// Where time comes from.
     pub pace: Pace,
-    /// Whoever cleans up.
     pub supervisor: Supervisor,
 }
 
 impl Crew {
-    /// The clients of a plan, not started yet; `program` is this program.
+    /// Opens the links of all clients without starting their processes.
     pub fn new(
         plan: &Plan,
         program: PathBuf,
@@ -52,7 +48,7 @@ impl Crew {
         Ok(Crew { program, setup, names: plan.names.clone(), clients, resource, pace, supervisor })
     }
 
-    /// Starts every client's first process and waits until all know their parts; then time may begin.
+    /// Starts all client processes and waits until they are ready. Call this before the clock starts.
     pub fn begin(&mut self) -> Result<(), LiveError> {
         let clients: Vec<ClientId> = self.ids().collect();
         for client in &clients {
@@ -64,9 +60,8 @@ impl Crew {
         Ok(())
     }
 
-    /// All clients.
     pub fn ids(&self) -> impl Iterator<Item = ClientId> + use<> {
-        (0..self.clients.len()).map(|id| ClientId(u16::try_from(id).expect("a scenario has fewer clients")))
+        (0..self.clients.len()).map(|id| ClientId(u16::try_from(id).expect("client ids fit in u16")))
     }
 
     fn start(&mut self, client: ClientId, life: u32, holds: u32) -> Result<(), LiveError> {
@@ -79,14 +74,13 @@ impl Crew {
         Ok(())
     }
 
-    /// A client with its links.
     pub fn client(&mut self, client: ClientId) -> &mut LiveClient {
         &mut self.clients[usize::from(client.0)]
     }
 
-    /// See [`Parts::spawn`](locklab_core::sim::Parts::spawn).
+    /// Starts an incarnation of a client.
     pub fn spawn(&mut self, client: ClientId, life: u32, holds: u32) -> Result<(), LiveError> {
-        // The first processes stand ready already.
+        // The first incarnations were started in advance.
         if life == 1 && self.client(client).process.is_some() {
             return Ok(());
         }
@@ -94,7 +88,7 @@ impl Crew {
         self.client(client).process()?.await_ready()
     }
 
-    /// See [`Parts::kill`](locklab_core::sim::Parts::kill).
+    /// Kills a client process and closes its connections.
     pub fn kill(&mut self, client: ClientId) {
         let client = self.client(client);
         client.process = None;
@@ -103,12 +97,12 @@ impl Crew {
         client.resource.lose_client();
     }
 
-    /// See [`Parts::freeze`](locklab_core::sim::Parts::freeze).
+    /// Pauses or resumes a client process.
     pub fn freeze(&mut self, client: ClientId, frozen: bool) -> Result<(), LiveError> {
         self.client(client).process()?.suspend(frozen)
     }
 
-    /// See [`Parts::drive`](locklab_core::sim::Parts::drive).
+    /// Passes an optional input to a client and returns its next output.
     pub fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
         let asked = Instant::now();
         let client = self.client(client);
@@ -122,9 +116,41 @@ impl Crew {
         output
     }
 
-    /// See [`Parts::answer`](locklab_core::sim::Parts::answer).
+    /// Applies a client's request to the resource.
     pub fn answer(&mut self, client: ClientId, ask: &Ask) -> Outcome {
         let name = self.names[usize::from(client.0)].clone();
         self.resource.answer(&name, ask)
     }
 }
+
+/// Implements the backend methods for time, clients and the resource by forwarding them to `self.context`.
+macro_rules! delegate_to_context {
+    () => {
+        fn reach(&mut self, now: Time) -> Result<Time, LiveError> {
+            Ok(self.crew.pace.reach(now))
+        }
+
+        fn spawn(&mut self, client: ClientId, life: u32, holds: u32) -> Result<(), LiveError> {
+            self.crew.spawn(client, life, holds)
+        }
+
+        fn kill(&mut self, client: ClientId) -> Result<(), LiveError> {
+            self.crew.kill(client);
+            Ok(())
+        }
+
+        fn freeze(&mut self, client: ClientId, frozen: bool) -> Result<(), LiveError> {
+            self.crew.freeze(client, frozen)
+        }
+
+        fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
+            self.crew.drive(client, now, input)
+        }
+
+        fn answer(&mut self, client: ClientId, _request: RequestId, ask: &Ask) -> Result<Outcome, LiveError> {
+            Ok(self.crew.answer(client, ask))
+        }
+    };
+}
+pub(crate) use delegate_to_context;
+//@ Crew LiveContext, pace clock, begin start_clients, ids client_ids, life incarnation, freeze set_paused, frozen paused, asked start, told notification, want polled, answer access_resource, ask request

@@ -1,8 +1,7 @@
-//! How late a real machine may be without changing a scenario's verdict.
+//! Estimates how much lag a wall-clock run tolerates.
 //!
-//! A machine is late now and then. The scenario is therefore simulated with messages that are late at random, and with faults that are; the greatest lateness that
-//! leaves what breaks as it is, is what a run on the wall clock may show. A scenario that has been hastened so far that not even a tenth of a
-//! second is left is refused.
+//! The scenario is simulated with random message delays and late faults. The tolerance is the largest delay that leaves
+//! the outcome unchanged. A time scale that leaves less than 100 ms of tolerance is rejected.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,65 +19,64 @@ use locklab_core::tr;
 use super::transform::Changes;
 use crate::error::LiveError;
 
-/// How many late runs are simulated for each lateness.
+/// The number of simulated runs per candidate delay.
 const TRIALS: u64 = 8;
 
-/// What is tried, in milliseconds.
 const LATENESS: [u64; 10] = [1_000, 500, 200, 100, 50, 20, 10, 5, 2, 1];
 
-/// After so many steps a late run counts as one that does not end.
+/// A simulation that exceeds this many steps is treated as nonterminating.
 const MOST_STEPS: u64 = 20_000;
 
-/// What a scenario that is hastened must be able to bear, in milliseconds.
+/// The tolerance that a time scale above 1 must leave.
 const LEAST_WHEN_HASTENED: u64 = 100;
 
-/// How many times faster a scenario might be played that cannot be played as fast as was asked for.
+/// The time scales to suggest when the requested one is too high.
 const SCALES: [u32; 8] = [500, 200, 100, 50, 20, 10, 5, 2];
 
-/// What stands among the properties that break for a run that comes to what its scenario expects.
+/// An outcome is a set of violated property ids. It also contains this marker if the run meets its expectation.
 const EXPECT: &str = "expect";
 
-/// What stands there for a run that does not end.
+/// The outcome marker for a run that hits the step limit.
 const UNTIL: &str = "until";
 
-/// What a run on the wall clock is held against.
+/// The reference for deciding whether a wall-clock run is trustworthy.
 #[derive(Clone, Debug)]
 pub struct Margin {
-    /// How late the world may be without changing the verdict.
+    /// The largest lag that does not change the outcome.
     pub bears: Duration,
-    /// What breaks in the simulation.
-    broken: BTreeSet<&'static str>,
+    /// The outcome of the simulation.
+    outcome: BTreeSet<&'static str>,
 }
 
 impl Margin {
-    /// Of a run whose time does not run by itself.
-    pub const UNLIMITED: Margin = Margin { bears: Duration::MAX, broken: BTreeSet::new() };
+    /// The margin of a virtual-clock run, which lag cannot affect.
+    pub const UNLIMITED: Margin = Margin { bears: Duration::MAX, outcome: BTreeSet::new() };
 
-    /// Whether a run came to the verdict of the simulation. One that did was not disturbed, however late it was.
+    /// Returns whether a run has the simulation's outcome. Such a run is accepted regardless of its lag.
     pub fn agrees(&self, scenario: &Scenario, lock: &Kind, run: &Run) -> bool {
-        broken_in(scenario, lock, &run.history, run.end) == self.broken
+        broken_in(scenario, lock, &run.history, run.end) == self.outcome
     }
 }
 
-/// What a run of a scenario is held against that is played `scale` times faster.
+/// Computes the margin of a scenario at a time scale.
 ///
-/// Errors when it is hastened and bears hardly any lateness then. Otherwise it may bear none at all: then only a run that agrees says something.
+/// Fails if `scale` is above 1 and leaves too little tolerance. At scale 1, the tolerance can be zero.
 pub fn margin(scenario: &Scenario, scale: u32, lock: &Kind, choices: &Choices) -> Result<Margin, LiveError> {
-    let broken = broken(scenario, lock, choices.clone())?;
-    let bears = |scale| bears(scenario, scale, lock, choices, &broken);
-    let bears = match bears(scale)? {
+    let outcome = simulate_outcome(scenario, lock, choices.clone())?;
+    let tolerance_at = |scale| find_tolerance(scenario, scale, lock, choices, &outcome);
+    let bears = match tolerance_at(scale)? {
         Ok(bears) => bears,
         Err(_) if scale == 1 => Duration::ZERO,
         Err(property) => {
             let mut slower = SCALES.into_iter().filter(|slower| *slower < scale);
-            return Err(too_fast(scale, property, slower.find(|slower| matches!(bears(*slower), Ok(Ok(_))))));
+            return Err(too_fast(scale, property, slower.find(|slower| matches!(tolerance_at(*slower), Ok(Ok(_))))));
         }
     };
-    Ok(Margin { bears, broken })
+    Ok(Margin { bears, outcome })
 }
 
-/// The greatest lateness that leaves what breaks as it is, when the scenario is played so many times faster; else what changes even at the least.
-fn bears(
+/// Returns the tolerance at `scale`. The inner error is the part of the outcome that even the smallest delay changes.
+fn find_tolerance(
     scenario: &Scenario,
     scale: u32,
     lock: &Kind,
@@ -88,13 +86,13 @@ fn bears(
     let mut hastened = scenario.clone();
     Changes { scale, prefix: None }.apply(&mut hastened);
     let differs = |found: BTreeSet<&'static str>| expected.symmetric_difference(&found).next().copied();
-    let mut changed = differs(broken(&hastened, lock, choices.clone())?);
+    let mut changed = differs(simulate_outcome(&hastened, lock, choices.clone())?);
     if changed.is_none() {
         for millis in LATENESS.into_iter().filter(|millis| scale == 1 || *millis >= LEAST_WHEN_HASTENED) {
             let worlds =
-                [0, millis].map(|faults| late(&hastened, Span::from_millis(millis), Span::from_millis(faults)));
+                [0, millis].map(|faults| with_delays(&hastened, Span::from_millis(millis), Span::from_millis(faults)));
             let found = (1..=TRIALS).zip(worlds.iter().cycle());
-            let found = found.map(|(seed, late)| broken(late, lock, Choices::seeded(seed)));
+            let found = found.map(|(seed, late)| simulate_outcome(late, lock, Choices::seeded(seed)));
             changed = found.collect::<Result<Vec<_>, _>>()?.into_iter().find_map(differs);
             if changed.is_none() {
                 return Ok(Ok(Duration::from_millis(millis)));
@@ -104,8 +102,8 @@ fn bears(
     Ok(changed.map_or(Ok(Duration::ZERO), Err))
 }
 
-/// The scenario with messages that are late at random, by at most so much, and with faults that a timer strikes late.
-fn late(scenario: &Scenario, most: Span, faults: Span) -> Scenario {
+/// Adds up to `max_delay` of random latency to messages, and postpones timed faults by `fault_delay`.
+fn with_delays(scenario: &Scenario, most: Span, faults: Span) -> Scenario {
     let mut late = scenario.clone();
     for moment in late.faults.iter_mut().map(|fault| &mut fault.at).filter(|moment| moment.plus > Span::ZERO) {
         moment.plus += faults;
@@ -119,19 +117,19 @@ fn late(scenario: &Scenario, most: Span, faults: Span) -> Scenario {
 
 fn too_fast(scale: u32, changed: &str, slower: Option<u32>) -> LiveError {
     let changed = match changed {
-        EXPECT => tr!("what it comes to", "它的结果"),
-        UNTIL => tr!("whether it ends", "它能否结束"),
+        EXPECT => tr!("the outcome", "运行结果"),
+        UNTIL => tr!("whether the run terminates", "运行能否结束"),
         property => tr!("the verdict on {property}", "{property} 的结论", property),
     };
     let instead = match slower {
         Some(scale) => tr!("use --time-scale {scale}", "请用 --time-scale {scale}", scale),
         None => {
-            tr!("no --time-scale leaves so much time: leave it out", "任何 --time-scale 都留不出这么多时间：请去掉它")
+            tr!("omit --time-scale", "请去掉 --time-scale")
         }
     };
     LiveError::NotApplicable(tr!(
-        "{scale} times faster, a message that is {millis} ms late would change {changed}; {instead}",
-        "快 {scale} 倍时，一条消息只要迟到 {millis} 毫秒，就会改变{changed}；{instead}",
+        "at {scale}x speed, a message delay of {millis} ms would change {changed}; {instead}",
+        "在 {scale} 倍速下，消息延迟 {millis} 毫秒就会改变{changed}；{instead}",
         scale,
         millis = LEAST_WHEN_HASTENED,
         changed,
@@ -139,8 +137,7 @@ fn too_fast(scale: u32, changed: &str, slower: Option<u32>) -> LiveError {
     ))
 }
 
-/// What breaks in a simulated run.
-fn broken(scenario: &Scenario, lock: &Kind, choices: Choices) -> Result<BTreeSet<&'static str>, LiveError> {
+fn simulate_outcome(scenario: &Scenario, lock: &Kind, choices: Choices) -> Result<BTreeSet<&'static str>, LiveError> {
     let plan = Arc::new(Plan::new(scenario, lock).map_err(|refused| LiveError::NotApplicable(refused.why))?);
     let header = plan.header.clone();
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
@@ -149,7 +146,7 @@ fn broken(scenario: &Scenario, lock: &Kind, choices: Choices) -> Result<BTreeSet
     Ok(broken_in(scenario, lock, &history, end))
 }
 
-/// The properties that break; and, where the scenario expects something of this lock, whether it comes to it (`happens`).
+/// Returns the ids of the violated properties, plus the markers that apply. Expected totals are ignored.
 fn broken_in(scenario: &Scenario, lock: &Kind, history: &History, end: EndReason) -> BTreeSet<&'static str> {
     let report = check(history);
     let mut broken: BTreeSet<&'static str> = report.broken().map(|property| property.name()).collect();
@@ -171,12 +168,12 @@ mod tests {
     use locklab_core::sim;
 
     #[test]
-    fn a_time_out_of_a_millisecond_bears_no_lateness() {
-        let text = library::find("libraries/token-forgotten-before-the-release").expect("it is shipped").text;
-        let scenario = Scenario::parse("a time-out of 1 ms", text).expect("it is right");
-        let lock = locklab_core::locks::find("redis-py").expect("it is shipped");
-        let run = |scenario: &Scenario| sim::run(scenario, lock, Choices::scripted()).expect("it can be told");
-        let margin = margin(&scenario, 1, lock, &Choices::scripted()).expect("nothing is hastened");
+    fn one_millisecond_timeout_tolerates_no_lag() {
+        let text = library::find("libraries/token-forgotten-before-the-release").expect("built in").text;
+        let scenario = Scenario::parse("1 ms timeout", text).expect("valid scenario");
+        let lock = locklab_core::locks::find("redis-py").expect("built in");
+        let run = |scenario: &Scenario| sim::run(scenario, lock, Choices::scripted()).expect("the lock is applicable");
+        let margin = margin(&scenario, 1, lock, &Choices::scripted()).expect("scale 1 is always accepted");
         let mut slow = scenario.clone();
         slow.network.default.latency = Span::from_millis(3);
         slow.network.default.latency_max = Span::from_millis(3);
@@ -186,19 +183,20 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_for_too_much_haste_is_told_what_is_bearable() {
+    fn excessive_time_scale_suggests_a_usable_one() {
         let refused = |name: &str, lock: &str, scale: u32| {
-            let text = library::find(name).expect("it is shipped").text;
-            let scenario = Scenario::parse(name, text).expect("it is right");
-            let lock = locklab_core::locks::find(lock).expect("it is shipped");
+            let text = library::find(name).expect("built in").text;
+            let scenario = Scenario::parse(name, text).expect("valid scenario");
+            let lock = locklab_core::locks::find(lock).expect("built in");
             margin(&scenario, scale, lock, &Choices::scripted()).expect_err("too fast").to_string()
         };
         let told = refused("expiry/gc-pause", "token-lua", 1_000);
         assert!(told.ends_with("; use --time-scale 20"), "{told}");
         let told = refused("libraries/re-armed-after-the-release", "distlock-as-printed", 10);
-        assert!(told.contains("would change what it comes to; use --time-scale 5"), "{told}");
-        // It turns on a time-out of a millisecond.
+        assert!(told.contains("would change the outcome; use --time-scale 5"), "{told}");
+        // This scenario depends on a 1 ms timeout.
         let told = refused("libraries/token-forgotten-before-the-release", "redis-py", 10);
-        assert!(told.ends_with("; no --time-scale leaves so much time: leave it out"), "{told}");
+        assert!(told.ends_with("; omit --time-scale"), "{told}");
     }
 }
+//@ LATENESS CANDIDATE_DELAYS_MS, MOST_STEPS MAX_STEPS, LEAST_WHEN_HASTENED MIN_SCALED_TOLERANCE_MS, EXPECT MEETS_EXPECTATION, UNTIL NONTERMINATING, bears tolerance, broken outcome, broken_in run_outcome, hastened scaled, late delayed, most max_delay, faults fault_delay, worlds variants, instead suggestion, meant expected, told message, refused rejection, moment trigger

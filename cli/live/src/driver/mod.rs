@@ -1,4 +1,4 @@
-//! A live run from beginning to end: sets the stage, plays, and leaves nothing behind.
+//! Orchestrates a live run: validates the request, starts the servers and runs the simulator against them.
 
 pub mod context;
 mod margin;
@@ -30,69 +30,68 @@ use self::transform::Changes;
 use crate::client::Setup;
 use crate::clock::moves_clocks;
 use crate::clock::source::{Clock, Lateness, Pace};
-use crate::error::LiveError;
-use crate::postgres::login::Login;
+use crate::error::{LiveError, SystemOperation};
+use crate::postgres::endpoint::Login;
 use crate::postgres::schema::Schema;
 use crate::postgres::{PostgreSql, allow_list};
 use crate::process::supervisor::{Belonging, Supervisor};
 use crate::redis::backend::LiveParts;
-use crate::redis::cluster::{Stage, folder};
+use crate::redis::cluster::Stage;
 use crate::redis::endpoint::Access;
 use crate::redis::external::{self, Asked};
 use crate::redis::node::Node;
 
-/// How often a run that this machine was too slow for is tried.
+/// The maximum number of attempts when lag makes a wall-clock run inconclusive.
 const ATTEMPTS: u32 = 3;
 
-/// What is played.
+/// The scenario and lock to run.
 #[derive(Clone, Copy, Debug)]
 pub struct Piece<'a> {
-    /// The scenario's file, as text, with all changes made: client processes read it again.
+    /// The TOML source with all overrides applied. Each client process parses it again.
     pub source: &'a str,
-    /// The scenario in it.
+    /// The result of parsing `source`.
     pub scenario: &'a Scenario,
-    /// The lock.
+    /// The lock under test.
     pub lock: &'a Kind,
-    /// Whether the choices say which of several simultaneous events comes first; else it is the file's order.
+    /// Whether the choices order simultaneous events. Otherwise, they follow the order in the file.
     pub order_is_chosen: bool,
 }
 
 impl Piece<'_> {
-    /// The plan of a scenario, which is the piece's or a changed form of it.
+    /// Builds the plan for the request's scenario or a transformed copy of it.
     fn plan(&self, scenario: &Scenario) -> Result<Plan, LiveError> {
         let plan = Plan::new(scenario, self.lock).map_err(|refused| LiveError::NotApplicable(refused.why))?;
         Ok(Plan { order_is_chosen: self.order_is_chosen, ..plan })
     }
 }
 
-/// Where and by which clock.
+/// The clock and servers to use.
 #[derive(Clone, Debug)]
 pub struct Setting {
-    /// The clock that was asked for; `None`: the exact one wherever the servers can follow it.
+    /// The requested clock. `None` selects the virtual clock for Redis and the wall clock otherwise.
     pub clock: Option<Clock>,
-    /// The servers that a user names; where there are none, the run starts its own. Only on the wall clock.
+    /// External servers, which require the wall clock. If there are none, the run starts local servers.
     pub named: Named,
-    /// The language in which the user is told how to clean up there by hand.
+    /// The language of the cleanup instructions on standard error.
     pub language: Language,
 }
 
-/// The servers that a user names.
+/// User-supplied servers.
 #[derive(Clone, Debug, Default)]
 pub struct Named {
-    /// For locks on one Redis.
+    /// Used for single-node Redis locks.
     pub redis: Option<Asked<Access>>,
-    /// For locks in a database.
+    /// Used for database locks.
     pub postgres: Option<Asked<Login>>,
 }
 
 impl Named {
-    /// Whether there is one.
+    /// Returns whether any external server is configured.
     pub fn is_any(&self) -> bool {
         self.redis.is_some() || self.postgres.is_some()
     }
 
-    /// Refuses a run that would harm a server that the user names, and one on a service of which the user names no server, while naming one of
-    /// another.
+    /// Rejects a run that could harm an external server or that needs a different kind of server.
     fn check(&self, service: Option<service::Kind>, plan: &Plan) -> Result<(), LiveError> {
         match service {
             _ if !self.is_any() => return Ok(()),
@@ -101,30 +100,29 @@ impl Named {
             _ => {}
         }
         Err(LiveError::NotApplicable(match self {
-            Named { redis: Some(_), postgres: None } => tr!(
-                "--redis names a Redis, and this lock lives on another service",
-                "--redis 指的是 Redis，而这把锁用的是别的服务"
-            ),
+            Named { redis: Some(_), postgres: None } => {
+                tr!("--redis was given, but this lock does not use Redis", "指定了 --redis，但该锁不使用 Redis")
+            }
             Named { redis: None, .. } => tr!(
-                "--postgres names a PostgreSQL, and this lock lives on another service",
-                "--postgres 指的是 PostgreSQL，而这把锁用的是别的服务"
+                "--postgres was given, but this lock does not use a database",
+                "指定了 --postgres，但该锁不使用数据库"
             ),
             Named { .. } => tr!(
-                "--redis and --postgres name a Redis and a PostgreSQL, and this lock lives on another service",
-                "--redis 和 --postgres 指的是 Redis 和 PostgreSQL，而这把锁用的是别的服务"
+                "--redis and --postgres were given, but this lock uses neither",
+                "指定了 --redis 和 --postgres，但该锁不使用这两种服务"
             ),
         }))
     }
 }
 
 impl Setting {
-    /// The clock of a run of this plan. Only a Redis follows the simulator's.
+    /// Returns the clock that a run of `plan` uses.
     pub fn clock(&self, plan: &Plan) -> Clock {
         let fitting = if plan.topology.is_redis() { Clock::Virtual } else { Clock::Wall { scale: 1 } };
         self.clock.unwrap_or(fitting)
     }
 
-    /// What a command needs to play there again. Passwords are for whoever types it to add.
+    /// Returns the equivalent CLI flags, with a leading space and without passwords.
     pub fn arguments(&self) -> String {
         let mut arguments = String::from(" --live");
         match self.clock {
@@ -143,11 +141,14 @@ impl Setting {
     }
 }
 
-/// Plays a scenario on real servers with real clients.
+/// Runs a scenario against real servers. All processes, files and keys are cleaned up, even if this process is killed.
 ///
-/// Before anything is done to a server that a user names, the standard error says how to clean up there by hand.
+/// Before a wall-clock run, calls `on_wall_clock` with its expected duration. Before it runs on an external server,
+/// prints a manual cleanup command to standard error.
 ///
-/// Errors: the scenario cannot be played so, a server cannot be started or reached, or this machine was too slow.
+/// # Errors
+/// Fails if the scenario cannot run with these options, if a server cannot be started or reached, or if the machine
+/// lags too much for a reliable result.
 pub fn play(
     piece: Piece<'_>,
     setting: &Setting,
@@ -166,8 +167,8 @@ pub fn play(
     }
     if piece.order_is_chosen && clock != Clock::Virtual {
         return Err(LiveError::NotApplicable(tr!(
-            "the run's choices say which of several simultaneous events comes first, and only the virtual clock can follow them",
-            "这次运行的选择规定了同时发生的事件谁先谁后，只有虚拟时钟能照做"
+            "this run specifies the order of simultaneous events, which requires the virtual clock",
+            "本次运行指定了同时发生的事件的顺序，必须使用虚拟时钟"
         )));
     }
     let scale = match clock {
@@ -189,9 +190,8 @@ pub fn play(
     let can_be_exact = service.is_none() && !setting.named.is_any();
     if margin.bears.is_zero() && can_be_exact {
         return Err(LiveError::NotApplicable(tr!(
-            "on the wall clock chance would decide: a message that is 1 ms late changes the outcome; without --clock and --time-scale the \
-             virtual clock plays it, exactly",
-            "在真实时钟上，结果全凭运气：消息晚到 1 毫秒，结局就变了；不写 --clock 和 --time-scale，由虚拟时钟精确重放"
+            "a message delay of 1 ms changes the outcome; omit --clock and --time-scale to use the virtual clock",
+            "消息延迟 1 毫秒就会改变结果；请去掉 --clock 和 --time-scale 以使用虚拟时钟"
         )));
     }
     if clock != Clock::Virtual {
@@ -212,13 +212,18 @@ pub fn play(
             Attempt::Played(run) => return Ok(*run),
         }
     }
-    Err(LiveError::Disturbed { millis: late, bears, is_hastened: scale > 1, can_be_exact })
+    Err(LiveError::Overloaded {
+        lag_ms: late,
+        tolerance_ms: bears,
+        is_scaled: scale > 1,
+        supports_virtual_clock: can_be_exact,
+    })
 }
 
-/// How an attempt is played.
+/// The inputs of one attempt.
 struct Cue<'a> {
     changes: &'a Changes,
-    /// With the changes made.
+    /// The transformed scenario.
     scenario: &'a Scenario,
     lock: &'a Kind,
     choices: Choices,
@@ -226,20 +231,17 @@ struct Cue<'a> {
 }
 
 impl Cue<'_> {
-    /// What the run does when it is simulated.
+    /// Simulates the run to find the keys and statements that it will use.
     fn simulated(&self) -> Result<History, LiveError> {
         let plan = Plan::new(self.scenario, self.lock).map_err(|refused| LiveError::NotApplicable(refused.why))?;
         Ok(meant(plan, Choices::scripted()).history)
     }
 }
 
-/// What came of an attempt.
 enum Attempt {
-    /// A run that counts.
     Played(Box<Run>),
-    /// The machine was later than the verdict bears, and the verdict is another than the simulation's: nobody knows by what.
+    /// The lag exceeded the tolerance and the outcome differs from the simulation, so the lag may be the cause.
     Late {
-        /// By how many milliseconds.
         millis: u64,
     },
 }
@@ -273,7 +275,7 @@ fn on_service(
     let mut supervisor = Supervisor::start(&program)?;
     let server = match &setting.named.postgres {
         Some(server) => somebodys_database(server, &cue, setting.language, &plan, &mut supervisor)?,
-        None => service.start(&folder(&mut supervisor)?, &plan)?,
+        None => service.start(&supervisor.create_temp_dir()?, &plan)?,
     };
     for id in server.process_ids() {
         supervisor.entrust(&Belonging::process(id))?;
@@ -289,10 +291,10 @@ fn on_service(
 }
 
 fn this_program() -> Result<PathBuf, LiveError> {
-    env::current_exe().map_err(LiveError::system("find this program", "找到本程序"))
+    env::current_exe().map_err(LiveError::system(SystemOperation::FindExecutable))
 }
 
-/// Plays a plan on parts whose time has begun.
+/// Runs a plan on a started backend and checks the lag.
 fn perform(
     plan: Plan,
     parts: impl Parts<Error = LiveError>,
@@ -308,7 +310,7 @@ fn perform(
     })
 }
 
-/// A server that a user names, once the run is known to keep to its own keys there.
+/// Checks that the run stays within its key prefix, then connects to the external Redis server.
 fn somebodys(
     server: &Asked<Access>,
     cue: &Cue<'_>,
@@ -324,7 +326,7 @@ fn somebodys(
     Ok((vec![Node::named(access.clone(), prefix, keys)?], Pace::wall(), version))
 }
 
-/// A schema on a PostgreSQL that a user names, once the run is known to keep to it.
+/// Checks the run's statements, then creates its schema on the external PostgreSQL server.
 fn somebodys_database(
     server: &Asked<Login>,
     cue: &Cue<'_>,
@@ -345,20 +347,20 @@ fn somebodys_database(
 
 fn tell_how_to_clean_up(server: impl Display, command: &str, language: Language) {
     let words = tr!(
-        "should anything be left on {server}, this removes it: {command}",
-        "万一 {server} 上有残留，用这条命令清除：{command}",
+        "if automatic cleanup of {server} fails, run: {command}",
+        "如果 {server} 的自动清理失败，请执行：{command}",
         server = server.to_string(),
         command
     );
     eprintln!("{}", words.in_language(language));
 }
 
-/// Refuses a scenario whose lengths of time do not divide so far: what a command says is never rounded.
+/// Rejects a time scale that would require rounding a duration in a command.
 fn can_be_hastened(hastened: &Scenario, lock: &Kind, scale: u32) -> Result<(), LiveError> {
     let refuse = |refused: NotApplicable| {
         LiveError::NotApplicable(tr!(
-            "this scenario cannot be played {scale} times faster: {why}; use another --time-scale",
-            "这个场景不能快 {scale} 倍：{why}；请换一个 --time-scale",
+            "this scenario cannot run at {scale}x speed: {why}; use another --time-scale",
+            "该场景无法以 {scale} 倍速运行：{why}；请使用其他 --time-scale",
             scale,
             why = refused.why
         ))
@@ -366,26 +368,26 @@ fn can_be_hastened(hastened: &Scenario, lock: &Kind, scale: u32) -> Result<(), L
     Plan::new(hastened, lock).map(drop).map_err(refuse)
 }
 
-/// A run as the models play it, be it that real servers can answer what they cannot: it is not judged.
+/// Runs a plan on the models. Commands that they do not support are tolerated, because real servers may accept them.
 fn meant(plan: Plan, choices: Choices) -> Run {
     let plan = Arc::new(plan);
     let Ok(run) = run_with(plan.clone(), Model::new(plan), choices);
     run
 }
 
-/// How long a run takes. Refuses one that would not end by itself: real servers take their time.
+/// Returns the simulated duration of a run. Rejects a run that does not terminate.
 fn length(plan: Plan, choices: Choices) -> Result<Span, LiveError> {
     let simulated = meant(plan, choices);
     if simulated.end == EndReason::Bound {
         return Err(LiveError::NotApplicable(tr!(
-            "this run would never end: somebody waits for ever; write `until` in the scenario",
-            "这次运行不会结束：有人会一直等下去；请在场景里写 `until`"
+            "this run does not terminate, because a client waits forever; set `until` in the scenario",
+            "有客户端会无限等待，本次运行无法结束；请在场景中设置 `until`"
         )));
     }
     Ok(simulated.history.events.last().map_or(Span::ZERO, |event| event.at.since(Time::START)))
 }
 
-/// The worker of a client process.
+/// Builds the worker of a client process.
 pub fn worker(setup: &Setup) -> Result<Worker<LockClient>, String> {
     let mut scenario =
         Scenario::parse_for(&setup.name, &setup.source, &[&setup.lock]).map_err(|errors| errors.to_string())?;
@@ -394,23 +396,24 @@ pub fn worker(setup: &Setup) -> Result<Worker<LockClient>, String> {
         Some(code) => Kind::from_listing(&setup.lock, code).map_err(|errors| errors[0].to_string())?,
         None => locks::find(&setup.lock).map_err(|error| error.to_string())?.clone(),
     };
-    let plan = Plan::new(&scenario, &lock).map_err(|refused| refused.why.en)?;
+    let plan = Plan::new(&scenario, &lock).map_err(|refused| refused.why.in_language(Language::English).to_owned())?;
     Ok(Arc::unwrap_or_clone(plan.worker(ClientId(setup.client), setup.life, setup.holds)))
 }
 
-/// Refuses what only a Redis can be asked for.
+/// Rejects clock options and clock faults that the service does not support.
 fn can_be_translated(service: service::Kind, plan: &Plan, setting: &Setting, clock: Clock) -> Result<(), LiveError> {
     if clock == Clock::Virtual {
         return Err(LiveError::NotApplicable(tr!(
-            "only a Redis follows the virtual clock: leave --clock out, or use --clock wall",
-            "只有 Redis 能跟随虚拟时钟：请去掉 --clock，或使用 --clock wall"
+            "only Redis supports the virtual clock; omit --clock or use --clock wall",
+            "只有 Redis 支持虚拟时钟；请去掉 --clock，或使用 --clock wall"
         )));
     }
     if moves_clocks(plan) && (setting.named.is_any() || !service.has_movable_clock()) {
         return Err(LiveError::NotApplicable(tr!(
-            "the clock of this server cannot be moved, only that of a Redis or a PostgreSQL of the run's own",
-            "这个服务器的时钟无法拨动，只有本次运行自己启动的 Redis 和 PostgreSQL 可以"
+            "clock faults require a Redis or PostgreSQL server that Locklab starts",
+            "时钟故障仅适用于由 Locklab 启动的 Redis 或 PostgreSQL"
         )));
     }
     Ok(())
 }
+//@ ATTEMPTS MAX_ATTEMPTS, Piece LiveRequest, piece request, Setting LiveOptions, setting options, Named ExternalServers, named external, is_any any, fitting default, Setting.arguments cli_flags, arguments flags, play run, changes transform, can_be_translated check_clock_support, can_be_hastened check_time_scale, hastened scaled, length expected_duration, can_be_exact supports_virtual_clock, late lag_ms, bears tolerance_ms, Cue AttemptSpec, cue spec, Cue.simulated dry_run, Attempt AttemptResult, Played Completed, Late Lagged, on_redis run_on_redis, on_service run_on_service, pace time_source, stage cluster, lateness max_lag, crew context, parts backend, this_program current_executable, perform run_attempt, played_on environment, somebodys connect_external_redis, somebodys_database connect_external_postgres, access endpoint, login endpoint, tell_how_to_clean_up print_cleanup_command, words message, meant simulate, refused error, refuse reject, worker build_worker

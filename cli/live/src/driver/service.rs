@@ -1,34 +1,15 @@
-//! Real servers that are no Redis: what a live run needs of one, and which there are.
+//! The adapter interface for servers other than Redis.
 //!
-//! # Idea
+//! These servers run on the wall clock. Clients send the model's commands (`lease grant 10`, `BEGIN`) through the
+//! proxy, and an adapter translates them to the server's protocol and translates the replies back. The driver handles
+//! clients, faults, the resource and time.
 //!
-//! A Redis shows its clock and takes its commands as they cross the wire; other services do neither. They run on the *wall clock*, and a
-//! command is *translated*: client processes send the words that the model knows (`lease grant 10`, `BEGIN`), over their own loopback
-//! connection into the driver, which takes them to the real server in the server's own language and brings the answer back in the words
-//! of the model. Between the two the world holds, loses or doubles a message as in every run. That is all that a service has to do; clients,
-//! faults, the resource, time, order and the judgement are there already.
+//! # Adding a service
 //!
-//! # How to add one
-//!
-//! 1. A file or folder here with a type that implements [`RealService`], and a function that starts it: find the program, else
-//!    [`LiveError::NotInstalled`] with the packages (exit code 3, never a silent skip); start it as a [`ServerProcess`](process::ServerProcess)
-//!    in the run's temporary folder on ports from [`free_port`](crate::process::ports::free_port), and wait until it answers. Nothing else is to be cleaned up:
-//!    processes die with the run, folder and processes are entrusted to the supervisor by whoever calls you.
-//! 2. Its line in [`Kind`], and in the check-up for `locklab doctor`. The wall clock is chosen by itself.
-//!
-//! # What is asked of an implementation
-//!
-//! - A command comes at the instant at which it arrives at the server. [`execute`](RealService::execute) returns when the server has
-//!   answered, or when it is certain that it will not answer yet (`Outcome::Blocked`): a lock is waited for, a watch is set.
-//! - The answer has the form that the model gives (`core::servers`): same shapes, same error codes. Where the two differ, one is wrong.
-//! - Each client has its own connections; a command of nobody (`None`) is an operator's or the set-up's.
-//! - After every command the driver looks at [`records`](RealService::records) and compares: what appeared was created by the command's client;
-//!   what went was removed by it if it [`may_remove`](RealService::may_remove) that record, and else ended by itself, which the world is told
-//!   apart. Then it takes the [`deliveries`](RealService::deliveries): whatever the command has set free must be among them, so wait for it,
-//!   as long as it is certain to come.
-//! - A record that ends says *by when it is gone at the latest*: a real server is late. One that still stands has its end ahead. From the
-//!   moment at which it may go the service is [`due`](RealService::due) again and again, a few milliseconds apart, until it has gone.
-//! - Nothing sleeps longer than a server needs; a guard against waiting for ever is `PATIENCE`.
+//! 1. Implement [`LiveService`] in a new module. Return [`LiveError::NotInstalled`] if the binary is missing. Run it as
+//!    a [`ServerProcess`](crate::process::server::ServerProcess) in the run's directory, on a
+//!    [`free_port`](crate::process::ports::free_port). The driver cleans up both the process and the directory.
+//! 2. Add it to [`ServiceKind`] and to [`probe`](crate::probe()).
 
 use std::fmt;
 use std::path::Path;
@@ -44,77 +25,82 @@ use crate::clock::{movable_clock, moves_clocks};
 use crate::error::LiveError;
 use crate::{etcd, postgres, sql, sqlite, zookeeper};
 
-/// A real server of a service that is no Redis. See the module for what is asked of it.
+/// An adapter for a real server.
+///
+/// Replies must have the same structure and error codes as the model in `locklab_core::servers`. Each client needs its
+/// own connections. Methods must not wait longer than necessary, and every wait needs a timeout.
+///
+/// After each command, the driver calls `records` and then `deliveries`. It attributes new records to the command's
+/// client. A missing record counts as deleted if `may_remove` allows that, and as expired otherwise.
 pub trait RealService: fmt::Debug {
-    /// What it is, such as `etcd 3.4.23`.
+    /// Returns the name and version, such as `etcd 3.4.23`.
     fn name(&self) -> String;
 
-    /// The numbers of its processes, while they run.
+    /// Returns the ids of the running server processes.
     fn process_ids(&self) -> Vec<u32>;
 
-    /// Runs a command of a client, or of an operator, that arrives at `now`.
+    /// Runs a command that arrives at `now`. Returns once the server has replied or the command is known to be blocked.
+    /// `client` is `None` for operator and setup commands.
     fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError>;
 
-    /// So many microseconds its clock is ahead from now on, where it can be moved.
+    /// Sets the server's clock offset in microseconds, if supported.
     fn set_clock(&mut self, _error: i64) {}
 
-    /// Whether this command, which has just run, may have removed a record that was there at the last look.
+    /// Returns whether the command that just ran could have removed the record.
     fn may_remove(&self, _command: &Command, _key: &str) -> bool {
         true
     }
 
-    /// Whether a record may go with the connections of a client; else it outlives them, and ends by itself.
+    /// Returns whether a disconnect can remove the record.
     fn ends_with_connection(&self, _key: &str) -> bool {
         true
     }
 
-    /// What others have got since they were last asked: answers to commands that had blocked, messages.
+    /// Returns the notifications and the replies to unblocked commands since the last call. Must wait for any that are
+    /// known to be in flight.
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError>;
 
-    /// Ends a client's command that had blocked for as long as it said: its reply.
+    /// Cancels a blocked command whose timeout has elapsed, and returns its reply.
     fn time_out(&mut self, client: ClientId) -> Result<Reply, LiveError>;
 
-    /// A client's process has died: its connections close as the operating system closes them.
+    /// Closes a client's connections, as the kernel does when its process dies.
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError>;
 
-    /// A client's connections are cut, and nobody tells the server. Unless the service says otherwise that is the same to it.
+    /// Partitions a client without notifying the server. Defaults to a disconnect.
     fn cut_off(&mut self, client: ClientId) -> Result<(), LiveError> {
         self.disconnect(client)
     }
 
-    /// All records, as the model's `records` shows them; who created what is known to the caller.
+    /// Returns all records in the model's format. The caller fills in missing creators.
+    ///
+    /// Real servers expire records late, so each expiry time must be an upper bound and later than `now`.
     fn records(&mut self, now: Time) -> Result<Records, LiveError>;
 
-    /// When to look again because something may have ended by itself.
+    /// Returns the time of the next poll. While an expiry is overdue, this must be a few milliseconds after `now`.
     fn due(&self, now: Time) -> Option<Time>;
 
-    /// It is killed at once, without a word, and every connection to it with it.
+    /// Kills the server and drops all its connections.
     fn crash(&mut self);
 
-    /// It starts again, with what it had on disk or without, and answers. The world's time stands still meanwhile.
+    /// Restarts the server, with or without its data, and waits until it is ready. This takes no simulation time.
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError>;
 }
 
-/// A service that is no Redis and can be played live.
+/// The services that have a [`LiveService`] adapter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// An etcd of one member.
     Etcd,
-    /// A ZooKeeper of one member.
     ZooKeeper,
-    /// An SQLite database, which is a part of this program.
     Sqlite,
-    /// A PostgreSQL server.
     PostgreSql,
 }
 
 impl Kind {
-    /// Whether it is a database.
     pub fn is_database(self) -> bool {
         matches!(self, Kind::Sqlite | Kind::PostgreSql)
     }
 
-    /// The service that a plan's servers are; `None`: Redis. Errors where that service is only ever simulated.
+    /// Returns the service that a plan needs, or `None` for Redis. Fails if the service can only be simulated.
     pub fn of(plan: &Plan) -> Result<Option<Kind>, LiveError> {
         match plan.topology {
             Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. } => Ok(None),
@@ -128,21 +114,21 @@ impl Kind {
         }
     }
 
-    /// Whether the clock of a server of the run's own can be moved.
     pub fn has_movable_clock(self) -> bool {
         self == Kind::PostgreSql
     }
 
-    /// Starts it in a folder of the run's own.
-    pub fn start(self, folder: &Path, plan: &Plan) -> Result<Box<dyn RealService>, LiveError> {
+    /// Starts a local server in the run's directory.
+    pub fn start(self, dir: &Path, plan: &Plan) -> Result<Box<dyn RealService>, LiveError> {
         Ok(match self {
-            Kind::Etcd => Box::new(etcd::Etcd::start(folder)?),
-            Kind::ZooKeeper => Box::new(zookeeper::ZooKeeper::start(folder)?),
-            Kind::Sqlite => Box::new(sqlite::Sqlite::start(folder, plan.clients.len())?),
+            Kind::Etcd => Box::new(etcd::Etcd::start(dir)?),
+            Kind::ZooKeeper => Box::new(zookeeper::ZooKeeper::start(dir)?),
+            Kind::Sqlite => Box::new(sqlite::Sqlite::start(dir, plan.clients.len())?),
             Kind::PostgreSql => {
-                let clock = moves_clocks(plan).then(|| movable_clock(folder)).transpose()?;
-                Box::new(postgres::PostgreSql::start(folder, plan.database_settings, clock, plan.clients.len())?)
+                let clock = moves_clocks(plan).then(|| movable_clock(dir)).transpose()?;
+                Box::new(postgres::PostgreSql::start(dir, plan.database_settings, clock, plan.clients.len())?)
             }
         })
     }
 }
+//@ RealService LiveService, set_clock set_clock_offset, _error _offset, cut_off partition, due next_poll, Kind ServiceKind, PostgreSql Postgres, of for_plan, has_movable_clock supports_clock_faults

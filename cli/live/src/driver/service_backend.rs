@@ -1,51 +1,48 @@
-//! The parts of a world whose server is a real one that is no Redis.
+//! The simulator backend for servers other than Redis.
 
 use std::sync::Arc;
 use std::time::Instant as RealInstant;
 
-use locklab_core::history::{KeyChange, Outcome as Answered};
+use locklab_core::history::{KeyChange, Outcome};
 use locklab_core::resource::Ask;
-use locklab_core::servers::Outcome;
+use locklab_core::servers;
 use locklab_core::sim::{Answer, Call, Change, Executed, Instant, Parts};
 use locklab_core::time::{LocalTime, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_core::worker::{Input, Output};
 
-use super::context::Crew;
+use super::context::{Crew, delegate_to_context};
 use super::service::RealService;
 use crate::error::LiveError;
 use crate::process::supervisor::Belonging;
 
-/// The clients and the service of a live run.
+/// Runs commands on a [`LiveService`] and derives key changes from its snapshots.
 #[derive(Debug)]
 pub struct ServiceParts {
     service: Box<dyn RealService>,
     crew: Crew,
-    /// The records that the world knows of.
+    /// The records last reported to the simulator.
     known: Records,
-    /// Whether it has not been killed.
     is_up: bool,
-    /// Something has ended by itself while a command ran, and the world is still to be told.
+    /// Whether a record expired during a command and has not been reported yet.
     ended: bool,
 }
 
 impl ServiceParts {
-    /// A service that runs, and the clients that will use it.
     pub fn new(service: Box<dyn RealService>, crew: Crew) -> ServiceParts {
         ServiceParts { service, crew, known: Records::new(), is_up: true, ended: false }
     }
 
-    /// Starts the clients; then time may begin.
+    /// Starts the client processes.
     pub fn begin(&mut self) -> Result<(), LiveError> {
         self.crew.begin()
     }
 
-    /// Sets the server's clock to what the world says.
     fn turn(&mut self, at: Instant<'_>) {
         self.service.set_clock(at.clock.error(at.now));
     }
 
-    /// The records now; who created those that the world does not know yet is `by`.
+    /// Returns the current records, attributing new ones to `client`.
     fn look(&mut self, at: Instant<'_>, by: Option<ClientId>) -> Result<Records, LiveError> {
         let mut records = self.service.records(self.crew.pace.now(at.now))?;
         for (key, record) in records.iter_mut() {
@@ -58,7 +55,8 @@ impl ServiceParts {
         Ok(records)
     }
 
-    /// What has changed since the world was last told. A record that is gone went by `gone`; `None`: the world is to be told later.
+    /// Returns the changes since the last report. `classify` gives the cause of each removal, or `None` to report it
+    /// later as an expiry.
     fn changes(&mut self, after: &Records, gone: impl Fn(&dyn RealService, &str) -> Option<KeyChange>) -> Vec<Change> {
         let mut changes = Vec::new();
         self.ended = false;
@@ -79,7 +77,7 @@ impl ServiceParts {
         changes
     }
 
-    /// Looks, and tells what others have got.
+    /// Collects the key changes and deliveries that an event caused.
     fn seen(
         &mut self,
         at: Instant<'_>,
@@ -99,33 +97,14 @@ impl ServiceParts {
 impl Parts for ServiceParts {
     type Error = LiveError;
 
-    fn reach(&mut self, now: Time) -> Result<Time, LiveError> {
-        Ok(self.crew.pace.reach(now))
-    }
-
-    fn spawn(&mut self, client: ClientId, life: u32, holds: u32) -> Result<(), LiveError> {
-        self.crew.spawn(client, life, holds)
-    }
-
-    fn kill(&mut self, client: ClientId) -> Result<(), LiveError> {
-        self.crew.kill(client);
-        Ok(())
-    }
-
-    fn freeze(&mut self, client: ClientId, frozen: bool) -> Result<(), LiveError> {
-        self.crew.freeze(client, frozen)
-    }
-
-    fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
-        self.crew.drive(client, now, input)
-    }
+    delegate_to_context!();
 
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, LiveError> {
         let Call { at, client, command } = call;
         self.turn(at);
         let answer = match self.service.execute(self.crew.pace.now(at.now), client, command)? {
-            Outcome::Reply(reply) => Answer::Reply(reply),
-            Outcome::Blocked { timeout } => Answer::Blocked { timeout },
+            servers::Outcome::Reply(reply) => Answer::Reply(reply),
+            servers::Outcome::Blocked { timeout } => Answer::Blocked { timeout },
         };
         let command: &Command = command;
         let gone =
@@ -181,7 +160,7 @@ impl Parts for ServiceParts {
     fn down(&mut self, _at: Instant<'_>) -> Result<Vec<Change>, LiveError> {
         self.service.crash();
         (self.is_up, self.ended) = (false, false);
-        // While it is down nobody counts what is left of a lease.
+        // Leases do not expire while the server is down.
         let mut changes = Vec::new();
         for (key, record) in self.known.iter_mut().filter(|(_, record)| record.gone_at.is_some()) {
             record.gone_at = None;
@@ -192,7 +171,7 @@ impl Parts for ServiceParts {
     }
 
     fn up(&mut self, _at: Instant<'_>, data_kept: bool) -> Result<(), LiveError> {
-        // A scenario knows nothing of how long a process takes to start.
+        // Restarts are instantaneous in a scenario.
         let begun = RealInstant::now();
         self.service.restart(data_kept)?;
         self.is_up = true;
@@ -210,8 +189,5 @@ impl Parts for ServiceParts {
     fn flush_scripts(&mut self, _at: Instant<'_>) -> Result<(), LiveError> {
         Ok(())
     }
-
-    fn answer(&mut self, client: ClientId, _request: RequestId, ask: &Ask) -> Result<Answered, LiveError> {
-        Ok(self.crew.answer(client, ask))
-    }
 }
+//@ ServiceParts ServiceBackend, crew context, known reported, ended has_pending_expiry, begin start_clients, turn sync_clock, look snapshot, by client, gone classify, lost removed, seen observe, begun start

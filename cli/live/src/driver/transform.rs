@@ -1,4 +1,4 @@
-//! How a scenario is changed before it is played live: faster on the wall clock, or under a prefix on somebody's server.
+//! Adapts a scenario to a live run by scaling its durations and prefixing its keys.
 
 use std::sync::Arc;
 
@@ -9,17 +9,16 @@ use locklab_core::time::{Span, Time};
 use locklab_core::worker::Step;
 use serde::{Deserialize, Serialize};
 
-/// The changes of a live run. A client process makes the same ones.
+/// The adjustments that the driver and every client process apply to the scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Changes {
-    /// How many times faster it is played.
+    /// The factor by which all durations are divided.
     pub scale: u32,
-    /// What its keys begin with.
+    /// The key prefix on an external server.
     pub prefix: Option<String>,
 }
 
 impl Changes {
-    /// Makes the changes.
     pub fn apply(&self, scenario: &mut Scenario) {
         if self.scale > 1 {
             hasten(scenario, u64::from(self.scale));
@@ -34,7 +33,7 @@ impl Changes {
     }
 }
 
-/// Divides every length of time. What a scenario leaves to a lock's defaults is divided where it stands in the scenario already.
+/// Divides every duration in the scenario, including the defaults that parsing filled in.
 fn hasten(scenario: &mut Scenario, scale: u64) {
     let span = |span: &mut Span| span.0 /= scale;
     let time = |time: &mut Time| time.0 /= scale;
@@ -101,3 +100,4 @@ fn hasten_fault(fault: &mut Fault, scale: u64) {
         | FaultKind::Operator { .. } => {}
     }
 }
+//@ Changes Transform, hasten scale_durations, hasten_fault scale_fault, under add_prefix, ahead offset

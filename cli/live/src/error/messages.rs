@@ -1,65 +1,336 @@
-//! What a peer or the system said, in words that a person can read in either language, whatever it was.
+//! English and Chinese messages and hints for live-run errors.
 
-use std::error::Error;
 use std::fmt;
 use std::io::{self, ErrorKind};
 
-use locklab_core::i18n::Text;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
-/// The most characters of an answer that are shown.
-const MOST_SHOWN: usize = 300;
-/// The most bytes that are quoted of what is no answer.
-const MOST_QUOTED: usize = 48;
+use super::{Incompatibility, LiveError, ProtocolError, ProtocolErrorKind, SystemOperation, Timeout};
+use crate::postgres::connection::MAX_SCRAM_ITERATIONS;
+use crate::postgres::schema::MIN_VERSION;
+use crate::url::{UrlError, UrlKind};
 
-/// An error of a connection whose words are in both languages.
-#[derive(Debug)]
-pub struct Said(Text);
+/// The number of characters of an error reply that a message shows.
+const MAX_REPLY_CHARS: usize = 300;
 
-impl Said {
-    /// As an error of this kind, which [`words`] understands.
-    pub fn error(kind: ErrorKind, text: Text) -> io::Error {
-        io::Error::new(kind, Said(text))
+impl LiveError {
+    /// Describes the error.
+    pub fn message(&self) -> Text {
+        match self {
+            Self::NotInstalled { server, .. } => tr!("{server} is not installed", "未安装 {server}", server),
+            Self::NotStarted { server, reason } => {
+                tr!("{server} failed to start: {reason}", "{server} 启动失败：{reason}", server, reason)
+            }
+            Self::Unreachable { server, source } => {
+                let cause = io_message(source);
+                tr!("cannot reach the server {server}: {cause}", "无法连接服务器 {server}：{cause}", server, cause)
+            }
+            Self::Protocol { server, source } => {
+                let cause = source.message();
+                tr!("malformed reply from {server}: {cause}", "{server} 的回复格式错误：{cause}", server, cause)
+            }
+            Self::Refused { server, reply } => {
+                let reply = truncate(reply);
+                tr!("{server} returned an error: {reply}", "{server} 返回错误：{reply}", server, reply)
+            }
+            Self::Incompatible { server, reason } => {
+                let (cause, _) = reason.message_and_hint();
+                tr!("cannot use {server}: {cause}", "无法使用 {server}：{cause}", server, cause)
+            }
+            Self::System { operation, source } => {
+                let (action, cause) = (operation.message(), io_message(source));
+                tr!("failed to {action}: {cause}", "无法{action}：{cause}", action, cause)
+            }
+            Self::TempFile { path, source } => {
+                let (path, cause) = (path.display().to_string(), io_message(source));
+                tr!(
+                    "failed to write temporary data to {path}: {cause}",
+                    "无法向 {path} 写入临时数据：{cause}",
+                    path,
+                    cause
+                )
+            }
+            Self::InvalidUrl(kind, error) => url_message(*kind, error),
+            Self::NotApplicable(reason) => reason.clone(),
+            Self::Overloaded { lag_ms, tolerance_ms, .. } => tr!(
+                "inconclusive after three attempts: this machine lagged by {lag_ms} ms, \
+                 but the scenario tolerates only {tolerance_ms} ms",
+                "尝试三次仍无法得出结论：本机滞后 {lag_ms} 毫秒，而场景只能容忍 {tolerance_ms} 毫秒",
+                lag_ms,
+                tolerance_ms
+            ),
+            Self::Internal(cause) => tr!("the live run failed: {cause}", "真实运行失败：{cause}", cause),
+        }
+    }
+
+    /// Suggests a fix, if one is known.
+    pub fn hint(&self) -> Option<Text> {
+        Some(match self {
+            Self::NotInstalled { packages, .. } => tr!(
+                "on Debian and Ubuntu: apt-get install {packages}; elsewhere, add it to PATH",
+                "在 Debian 和 Ubuntu 上：apt-get install {packages}；其他系统请将其加入 PATH",
+                packages
+            ),
+            Self::Unreachable { .. } => {
+                tr!("check that it is running and listening on that address", "请检查服务器是否正在运行并监听该地址")
+            }
+            Self::Protocol { source, .. } if source.is_tls() => tr!(
+                "the server requires TLS, which is not supported; use a plaintext port or a tunnel (ssh -L, stunnel)",
+                "服务器要求 TLS，Locklab 暂不支持；请使用明文端口或隧道（ssh -L、stunnel）"
+            ),
+            Self::Protocol { .. } => {
+                tr!("check the port; another program may be listening on it", "请检查端口，监听它的可能是其他程序")
+            }
+            Self::Refused { reply, .. } => error_code_hint(reply.split(' ').next()?)?,
+            Self::Incompatible { reason, .. } => reason.message_and_hint().1,
+            Self::TempFile { .. } => {
+                tr!("set TMPDIR to a writable directory with free space", "请将 TMPDIR 设为可写且有剩余空间的目录")
+            }
+            Self::InvalidUrl(kind, UrlError::TlsUnsupported) => tls_hint(*kind),
+            Self::Overloaded { supports_virtual_clock: true, .. } => tr!(
+                "omit --clock and --time-scale to use the virtual clock, which is unaffected by load",
+                "去掉 --clock 和 --time-scale 以使用虚拟时钟，它不受机器负载影响"
+            ),
+            Self::Overloaded { is_scaled: true, .. } => tr!(
+                "use a smaller --time-scale, or retry when the machine is idle",
+                "请减小 --time-scale，或在机器空闲时重试"
+            ),
+            Self::Overloaded { .. } => tr!(
+                "retry when the machine is idle, or omit --live to simulate the run",
+                "请在机器空闲时重试，或去掉 --live 改用模拟运行"
+            ),
+            Self::NotStarted { .. }
+            | Self::System { .. }
+            | Self::InvalidUrl(..)
+            | Self::NotApplicable(_)
+            | Self::Internal(_) => return None,
+        })
     }
 }
 
-impl fmt::Display for Said {
+impl SystemOperation {
+    fn message(self) -> Text {
+        match self {
+            Self::FindExecutable => tr!("locate the locklab executable", "定位 locklab 可执行文件"),
+            Self::Spawn(program) => tr!("start {program}", "启动 {program}", program),
+            Self::HelperIo => tr!("communicate with a helper process", "与辅助进程通信"),
+            Self::Listen => tr!("listen on a loopback port", "监听回环端口"),
+        }
+    }
+}
+
+impl Incompatibility {
+    fn message_and_hint(&self) -> (Text, Text) {
+        match self {
+            Self::ShimNotLoaded => (
+                tr!("it did not load the virtual clock", "未能加载虚拟时钟"),
+                tr!(
+                    "set TMPDIR to a path without spaces or colons that is not mounted noexec, or use --clock wall",
+                    "请将 TMPDIR 设为不含空格和冒号、且未以 noexec 挂载的路径，或改用 --clock wall"
+                ),
+            ),
+            Self::RedisCluster => (
+                tr!("Redis Cluster is not supported", "不支持 Redis Cluster"),
+                tr!(
+                    "use a standalone server, so that all keys are on one node",
+                    "请使用单机服务器，使所有键位于同一节点"
+                ),
+            ),
+            Self::PasswordRequired => (tr!("a password is required", "需要密码"), password_hint(UrlKind::Postgres)),
+            Self::UnsupportedAuthentication => (
+                tr!("unsupported authentication method", "不支持该认证方式"),
+                tr!("use scram-sha-256 or trust in pg_hba.conf", "请在 pg_hba.conf 中使用 scram-sha-256 或 trust"),
+            ),
+            Self::TooManyIterations(count) => (
+                tr!(
+                    "it requests {count} SCRAM iterations; the limit is {max}",
+                    "服务器要求 {count} 次 SCRAM 迭代，上限为 {max}",
+                    count = count.to_string(),
+                    max = MAX_SCRAM_ITERATIONS
+                ),
+                tr!(
+                    "if this is the right server, run SET scram_iterations TO 4096 and reset the password",
+                    "如果服务器无误，请执行 SET scram_iterations TO 4096 并重设密码"
+                ),
+            ),
+            Self::OldPostgres(version) => (
+                tr!("PostgreSQL {version} is too old", "PostgreSQL {version} 版本过低", version),
+                tr!("use version {min} or newer", "请使用 {min} 或更高版本", min = MIN_VERSION),
+            ),
+            Self::Pooler => (
+                tr!("the address belongs to a connection pooler", "该地址指向连接池"),
+                tr!("connect to the server directly", "请直接连接数据库服务器"),
+            ),
+            Self::Standby => {
+                (tr!("it is a read-only standby", "该服务器是只读备库"), tr!("connect to the primary", "请连接主库"))
+            }
+            Self::NoCreatePrivilege { user, database } => (
+                tr!("{user} lacks permission to create a schema", "{user} 没有创建 schema 的权限", user),
+                tr!(
+                    "as the database owner, run GRANT CREATE ON DATABASE {database} TO {user}",
+                    "请以数据库所有者身份执行 GRANT CREATE ON DATABASE {database} TO {user}",
+                    database,
+                    user
+                ),
+            ),
+        }
+    }
+}
+
+impl ProtocolError {
+    fn message(&self) -> Text {
+        let problem = match self.kind {
+            ProtocolErrorKind::InvalidMessage(protocol) => {
+                tr!("invalid {protocol} message", "无效的 {protocol} 消息", protocol)
+            }
+            ProtocolErrorKind::TooLarge { max_bytes } => {
+                tr!("reply exceeds {max} MB", "回复超过 {max} MB", max = (max_bytes >> 20).to_string())
+            }
+            ProtocolErrorKind::TooDeep => tr!("arrays nested too deeply", "数组嵌套过深"),
+            ProtocolErrorKind::LineTooLong => tr!("line too long", "行过长"),
+            ProtocolErrorKind::StringTooLong => tr!("bulk string too long", "字符串过长"),
+            ProtocolErrorKind::ArrayTooLong => tr!("array too long", "数组过长"),
+            ProtocolErrorKind::InvalidInteger => tr!("invalid integer", "无效的整数"),
+            ProtocolErrorKind::LengthMismatch => tr!("bulk string length mismatch", "字符串长度与声明不符"),
+            ProtocolErrorKind::ExpectedCommand => tr!("expected an array of bulk strings", "应为字符串数组"),
+            ProtocolErrorKind::ExpectedPong => tr!("unexpected reply to PING", "PING 的回复不符合预期"),
+        };
+        if self.excerpt.is_empty() {
+            return problem;
+        }
+        let excerpt = format!("\"{}{}\"", self.excerpt.escape_ascii(), if self.truncated { "…" } else { "" });
+        tr!("{problem}: {excerpt}", "{problem}：{excerpt}", problem, excerpt)
+    }
+}
+
+impl Timeout {
+    fn message(&self) -> Text {
+        match self {
+            Self::Reply { command, limit } => tr!(
+                "no reply to {command} within {seconds} s",
+                "{seconds} 秒内未收到 {command} 的回复",
+                command,
+                seconds = limit.as_secs()
+            ),
+            Self::Login { limit } => {
+                tr!("login timed out after {seconds} s", "登录超时（{seconds} 秒）", seconds = limit.as_secs())
+            }
+        }
+    }
+}
+
+impl fmt::Display for LiveError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0.en)
+        f.write_str(self.message().in_language(Language::English))
     }
 }
 
-impl Error for Said {}
+impl fmt::Display for ProtocolError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.message().in_language(Language::English))
+    }
+}
 
-/// An error in words: its own, those of a common reason, or what the system says.
-pub fn words(error: &io::Error) -> Text {
-    if let Some(Said(text)) = error.get_ref().and_then(|inner| inner.downcast_ref()) {
-        return text.clone();
+impl fmt::Display for Timeout {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.message().in_language(Language::English))
+    }
+}
+
+/// Translates common I/O errors. Others keep the operating system's text.
+fn io_message(error: &io::Error) -> Text {
+    if let Some(timeout) = error.get_ref().and_then(|inner| inner.downcast_ref::<Timeout>()) {
+        return timeout.message();
     }
     match error.kind() {
-        ErrorKind::ConnectionRefused => tr!("the connection was refused", "连接被拒绝"),
-        ErrorKind::TimedOut | ErrorKind::WouldBlock => tr!("nobody answered in time", "没有等到应答"),
+        ErrorKind::ConnectionRefused => tr!("connection refused", "连接被拒绝"),
+        ErrorKind::TimedOut | ErrorKind::WouldBlock => tr!("timed out", "超时"),
         ErrorKind::UnexpectedEof
         | ErrorKind::ConnectionReset
         | ErrorKind::ConnectionAborted
-        | ErrorKind::BrokenPipe => tr!("it closed the connection", "对方关闭了连接"),
+        | ErrorKind::BrokenPipe => tr!("connection closed by peer", "连接被对端关闭"),
+        ErrorKind::NotFound => tr!("no such file or directory", "文件或目录不存在"),
+        ErrorKind::PermissionDenied => tr!("permission denied", "没有权限"),
+        ErrorKind::StorageFull => tr!("the disk is full", "磁盘已满"),
+        ErrorKind::ReadOnlyFilesystem => tr!("read-only file system", "文件系统只读"),
         _ => Text::same(error.to_string()),
     }
 }
 
-/// The first bytes of something that may be anything, in quotation marks.
-pub fn quoted(bytes: &[u8]) -> String {
-    let shown = bytes[..bytes.len().min(MOST_QUOTED)].escape_ascii();
-    let more = if bytes.len() > MOST_QUOTED { "…" } else { "" };
-    format!("\"{shown}{more}\"")
+fn truncate(reply: &str) -> String {
+    match reply.char_indices().nth(MAX_REPLY_CHARS) {
+        Some((end, _)) => format!("{}…", &reply[..end]),
+        None => reply.to_owned(),
+    }
 }
 
-/// The beginning of an answer that may be of any length.
-pub fn cut(answer: &str) -> String {
-    match answer.char_indices().nth(MOST_SHOWN) {
-        Some((end, _)) => format!("{}…", &answer[..end]),
-        None => answer.to_owned(),
+fn url_message(kind: UrlKind, error: &UrlError) -> Text {
+    let problem = match error {
+        UrlError::TlsUnsupported => {
+            return tr!("the URL requires TLS, which is not supported", "该 URL 要求 TLS，Locklab 暂不支持");
+        }
+        UrlError::Syntax(error) => Text::same(error.to_string()),
+        UrlError::WrongScheme(scheme) => tr!("unsupported scheme {scheme}://", "不支持 {scheme}://", scheme),
+        UrlError::MissingHost => tr!("missing host", "缺少主机"),
+        UrlError::MissingUser => tr!("missing user", "缺少用户名"),
+        UrlError::UnknownParameter(name) => tr!("unsupported parameter {name}", "不支持参数 {name}", name),
+        UrlError::InvalidDatabase => tr!("the database must be a number", "数据库必须是数字"),
+    };
+    tr!(
+        "invalid server URL: {problem}; expected {syntax}",
+        "服务器 URL 无效：{problem}；格式应为 {syntax}",
+        problem,
+        syntax = url_syntax(kind)
+    )
+}
+
+fn url_syntax(kind: UrlKind) -> Text {
+    match kind {
+        UrlKind::Redis => {
+            tr!("redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]", "redis://[[用户]:密码@]主机[:端口][/数据库]")
+        }
+        UrlKind::Postgres => {
+            tr!("postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE]", "postgres://用户[:密码]@主机[:端口][/数据库]")
+        }
     }
+}
+
+fn tls_hint(kind: UrlKind) -> Text {
+    let fix = match kind {
+        UrlKind::Redis => tr!("use redis://", "改用 redis://"),
+        UrlKind::Postgres => tr!("remove sslmode", "去掉 sslmode"),
+    };
+    tr!(
+        "{fix} if the server accepts plaintext connections; otherwise open a tunnel \
+         (ssh -L {local}:127.0.0.1:{port} HOST) and connect to 127.0.0.1:{local}",
+        "如果服务器接受明文连接，请{fix}；否则请建立隧道（ssh -L {local}:127.0.0.1:{port} 主机）并连接 127.0.0.1:{local}",
+        fix,
+        local = (10_000 + kind.default_port()).to_string(),
+        port = kind.default_port().to_string()
+    )
+}
+
+fn password_hint(kind: UrlKind) -> Text {
+    tr!("check the password in the URL: {syntax}", "请检查 URL 中的密码：{syntax}", syntax = url_syntax(kind))
+}
+
+/// Returns a hint for a Redis error code or a PostgreSQL SQLSTATE.
+fn error_code_hint(code: &str) -> Option<Text> {
+    Some(match code {
+        "NOAUTH" | "WRONGPASS" => password_hint(UrlKind::Redis),
+        "28P01" => password_hint(UrlKind::Postgres),
+        "28000" => tr!(
+            "add a `host` line to pg_hba.conf that lets this user connect from here without TLS",
+            "请在 pg_hba.conf 中添加 host 规则，允许该用户从本机以明文连接"
+        ),
+        "3D000" => tr!(
+            "specify an existing database: {syntax}",
+            "请指定已存在的数据库：{syntax}",
+            syntax = url_syntax(UrlKind::Postgres)
+        ),
+        _ => return None,
+    })
 }
 
 #[cfg(test)]
@@ -67,16 +338,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_may_be_anything_is_escaped_and_cut() {
-        assert_eq!(quoted(b"HTTP/1.1 400\r\n\x1b[31m"), r#""HTTP/1.1 400\r\n\x1b[31m""#);
-        assert_eq!(quoted(&[0; 50]), format!("\"{}…\"", r"\x00".repeat(48)));
-        assert_eq!(cut(&"锁".repeat(301)), format!("{}…", "锁".repeat(300)));
+    fn untrusted_input_is_escaped_and_truncated() {
+        let message = |bytes: &[u8]| ProtocolError::new(ProtocolErrorKind::LineTooLong, bytes).to_string();
+        assert_eq!(message(b"HTTP/1.1 400\r\n\x1b[31m"), r#"line too long: "HTTP/1.1 400\r\n\x1b[31m""#);
+        assert_eq!(message(&[0; 50]), format!("line too long: \"{}…\"", r"\x00".repeat(48)));
+        assert_eq!(truncate(&"锁".repeat(301)), format!("{}…", "锁".repeat(300)));
     }
 
     #[test]
-    fn an_error_keeps_its_words_in_both_languages() {
-        let error = Said::error(ErrorKind::TimedOut, Text::new("no reply", "没有回复"));
-        assert_eq!(words(&error), Text::new("no reply", "没有回复"));
-        assert_eq!(words(&ErrorKind::UnexpectedEof.into()).en, "it closed the connection");
+    fn io_errors_are_localized() {
+        let timeout = Timeout::Login { limit: std::time::Duration::from_secs(5) };
+        assert_eq!(io_message(&timeout.into()), Text::new("login timed out after 5 s", "登录超时（5 秒）"));
+        assert_eq!(
+            io_message(&ErrorKind::UnexpectedEof.into()).in_language(Language::English),
+            "connection closed by peer"
+        );
     }
 }

@@ -1,7 +1,7 @@
-//! The JSON gateway of an etcd: one question a connection, answered in whole or as a stream of lines.
+//! A minimal client for etcd's gRPC JSON gateway, with one request per connection.
 //!
-//! Spoken in HTTP/1.0, in which a body simply ends with its connection; so there is nothing to be decoded, and a watch is cut by closing its
-//! connection. A client that retries or keeps connections in a pool would hide what a live run is about.
+//! It uses HTTP/1.0, so bodies are not chunked and closing the connection cancels a watch. There are no retries or
+//! pooling, because they would hide the injected faults.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -11,36 +11,33 @@ use serde_json::Value;
 
 use crate::deadline::PATIENCE;
 
-/// The most that is read of a header, in bytes.
 const LONGEST_HEADER: usize = 16 << 10;
 
-/// What the gateway answered.
+/// The response to a unary request.
 #[derive(Debug)]
 pub enum Said {
-    /// What was asked for.
     Yes(Value),
-    /// A refusal: the number of its gRPC code, and its words.
+    /// A gRPC status code and message.
     No(i64, String),
 }
 
-/// Asks a question and waits for the whole answer.
+/// Sends a unary request and waits for the response.
 pub fn ask(address: SocketAddr, path: &str, question: &Value) -> io::Result<Said> {
     let mut stream = Stream::open(address, path, question)?;
-    let answer = stream.line(PATIENCE)?.ok_or_else(|| io::Error::new(ErrorKind::TimedOut, "no answer"))?;
+    let answer = stream.line(PATIENCE)?.ok_or_else(|| io::Error::new(ErrorKind::TimedOut, "no response"))?;
     Ok(said(answer))
 }
 
-/// An answer that goes on for as long as its connection: JSON values, one a line.
+/// A streaming response with one JSON value per line.
 #[derive(Debug)]
 pub struct Stream {
     stream: TcpStream,
     received: Vec<u8>,
-    /// The server has closed the connection.
     ended: bool,
 }
 
 impl Stream {
-    /// Asks a question; the header of the answer is read by then.
+    /// Sends a request and reads the response header.
     pub fn open(address: SocketAddr, path: &str, question: &Value) -> io::Result<Stream> {
         let mut stream = TcpStream::connect_timeout(&address, PATIENCE)?;
         stream.set_nodelay(true)?;
@@ -52,7 +49,7 @@ impl Stream {
         Ok(stream)
     }
 
-    /// The next value, or what is left when the connection ends; `None` when it does not come within `limit`.
+    /// Reads the next JSON value, which ends at a newline or EOF. Returns `None` on timeout.
     pub fn line(&mut self, limit: Duration) -> io::Result<Option<Value>> {
         let deadline = Instant::now() + limit;
         loop {
@@ -80,7 +77,7 @@ impl Stream {
                     return Ok(());
                 }
                 httparse::Status::Partial if self.ended || self.received.len() > LONGEST_HEADER => {
-                    return Err(io::Error::new(ErrorKind::InvalidData, "no header of an HTTP response"));
+                    return Err(io::Error::new(ErrorKind::InvalidData, "incomplete HTTP response header"));
                 }
                 httparse::Status::Partial if !self.read(deadline)? => return Err(ErrorKind::TimedOut.into()),
                 httparse::Status::Partial => {}
@@ -88,7 +85,7 @@ impl Stream {
         }
     }
 
-    /// Reads what comes; false: nothing until the deadline.
+    /// Reads from the socket once. Returns `false` on timeout.
     fn read(&mut self, deadline: Instant) -> io::Result<bool> {
         let left = deadline.saturating_duration_since(Instant::now());
         self.stream.set_read_timeout(Some(left.max(Duration::from_micros(100))))?;
@@ -104,7 +101,7 @@ impl Stream {
     }
 }
 
-/// A refusal has a code; a stream wraps what it says.
+/// Unary errors have a top-level `code`. Streaming errors are nested under `error`.
 fn said(answer: Value) -> Said {
     let refusal = answer.get("code").or_else(|| answer.pointer("/error/grpc_code"));
     match refusal.and_then(Value::as_i64) {
@@ -115,3 +112,4 @@ fn said(answer: Value) -> Said {
         None => Said::Yes(answer),
     }
 }
+//@ LONGEST_HEADER MAX_HEADER_BYTES, Said Response, Yes Success, No Failure, ask call, question request, answer body, said parse_response, ended at_eof, Stream.line next_value, left remaining, refusal status

@@ -1,8 +1,7 @@
-//! An etcd of the run's own, spoken to through its JSON gateway.
+//! Live runs against a local single-member etcd.
 //!
-//! The words of the model map one to one: a transaction is one transaction, a watch is one watch. The numbers of leases are the server's own.
-//! A lease ends when the leader looks, which is twice a second; and a new leader adds its election time-out to every lease. So a key is gone
-//! up to that much later than the model says.
+//! Each model command maps to one gateway request. The server assigns the lease ids. Keys can expire later than in the
+//! model: the leader checks leases twice per second, and a new leader extends them by its election timeout.
 
 mod gateway;
 #[cfg(test)]
@@ -24,39 +23,39 @@ use serde_json::{Value, json};
 
 use crate::deadline::PATIENCE;
 use crate::driver::service::RealService;
-use crate::error::LiveError;
+use crate::error::{LiveError, SystemOperation};
 use crate::process::ports::free_port;
 use crate::process::server::{ServerProcess, on_path};
 use gateway::{Said, Stream, ask};
 use translate::{Entry, encoded, integer, number};
 
-/// From the end of a lease to that of its keys at the latest: the leader looks twice a second, and then writes.
+/// The maximum delay from a lease's expiry to the deletion of its keys.
 const LATE: Span = Span::from_millis(1_000);
-/// The same under a leader that has just begun and added its election time-out.
+/// The same delay after a restart, which includes the election timeout.
 const LATER: Span = Span::from_millis(2_500);
-/// How often a server is looked at while a lease may end.
+/// The polling interval while a lease is overdue.
 const LOOK: Span = Span::from_millis(10);
 
-/// The etcd program of this machine.
+/// The installed `etcd` binary.
 #[derive(Clone, Debug)]
 pub struct EtcdProgram {
     path: PathBuf,
 }
 
 impl EtcdProgram {
-    /// Looks for it on the PATH.
+    /// Searches `PATH`.
     pub fn find() -> Result<EtcdProgram, LiveError> {
-        let missing = LiveError::NotInstalled { what: "etcd", packages: "etcd-server" };
+        let missing = LiveError::NotInstalled { server: "etcd", packages: "etcd-server" };
         Ok(EtcdProgram { path: on_path("etcd").ok_or(missing)? })
     }
 
-    /// Its name and version, such as `etcd 3.4.23`.
+    /// Returns the name and version, such as `etcd 3.4.23`.
     pub fn version(&self) -> Result<String, LiveError> {
         let output = Program::new(&self.path).arg("--version").output();
-        let output = output.map_err(LiveError::system("start etcd", "启动 etcd"))?;
+        let output = output.map_err(LiveError::system(SystemOperation::Spawn("etcd")))?;
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
         let number = text.lines().find_map(|line| line.strip_prefix("etcd Version: "));
-        Ok(format!("etcd {}", number.unwrap_or("of unknown version").trim()))
+        Ok(format!("etcd {}", number.unwrap_or("(unknown version)").trim()))
     }
 }
 
@@ -70,22 +69,22 @@ pub struct Etcd {
     peer: SocketAddr,
     process: ServerProcess,
     leases: BTreeMap<u64, Lease>,
-    /// Every key that was there at the last look.
+    /// The last snapshot.
     keys: BTreeMap<String, Entry>,
-    /// The lease of every key that has ever been seen.
+    /// The most recent lease of each key, including deleted keys.
     hung: BTreeMap<String, u64>,
     watches: Vec<Watch>,
 }
 
-/// A lease, as far as it can be known from outside.
+/// The driver's estimate of a lease's state.
 #[derive(Clone, Copy, Debug)]
 struct Lease {
     length: Span,
-    /// It is over at this instant at the soonest, and its keys are gone so much later at the latest; `None`: to be counted from the next look.
+    /// The earliest expiry and the slack after it. `None` from a restart until the next snapshot.
     ends: Option<(Time, Span)>,
 }
 
-/// A client that waits for the deletion of a key that was created at a revision or before.
+/// A delete watch on a key that was created at or before `revision`.
 #[derive(Debug)]
 struct Watch {
     client: ClientId,
@@ -95,17 +94,17 @@ struct Watch {
 }
 
 impl Etcd {
-    /// Starts an etcd of one member in a folder.
-    pub fn start(folder: &Path) -> Result<Etcd, LiveError> {
+    /// Starts a server that keeps its data in the given directory.
+    pub fn start(dir: &Path) -> Result<Etcd, LiveError> {
         let program = EtcdProgram::find()?;
         let at = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let mut etcd = Etcd {
             version: program.version()?,
             program,
-            data: folder.join("data"),
+            data: dir.join("data"),
             address: at(free_port()?),
             peer: at(free_port()?),
-            process: ServerProcess::new("etcd", folder.join("log")),
+            process: ServerProcess::new("etcd", dir.join("log")),
             leases: BTreeMap::new(),
             keys: BTreeMap::new(),
             hung: BTreeMap::new(),
@@ -123,13 +122,13 @@ impl Etcd {
         command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
         command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
         command.args(["--initial-cluster", &format!("locklab={peer}")]);
-        // It answers a linearizable read once it has a leader.
+        // A linearizable read succeeds only after a leader is elected.
         let everything = everything();
-        self.process.launch(&mut command, || matches!(ask(address, "/v3/kv/range", &everything), Ok(Said::Yes(_))))
+        self.process.launch(&mut command, |_| matches!(ask(address, "/v3/kv/range", &everything), Ok(Said::Yes(_))))
     }
 
     fn ask(&self, path: &str, question: &Value) -> Result<Said, LiveError> {
-        ask(self.address, path, question).map_err(LiveError::unreachable(self.address))
+        ask(self.address, path, question).map_err(LiveError::connection(self.address))
     }
 
     fn grant(&mut self, now: Time, seconds: i64) -> Result<Reply, LiveError> {
@@ -148,7 +147,7 @@ impl Etcd {
             Said::Yes(answer) => answer,
             Said::No(code, message) => return Ok(translate::refusal(code, &message)),
         };
-        // A lease that is over is answered without a time to live.
+        // The response for an expired lease has no TTL.
         let seconds = answer.get("result").map_or(0, |result| number(result, "TTL"));
         if seconds == 0 {
             return Ok(translate::refusal(5, "requested lease not found"));
@@ -191,7 +190,7 @@ impl Etcd {
         let responses = answer.get("responses").and_then(Value::as_array).cloned().unwrap_or_default();
         let mut replies = vec![Reply::Integer(i64::from(succeeded))];
         for (operation, response) in done.iter().zip(&responses) {
-            // Each response is an object of one field, named after what it answers.
+            // Each response is wrapped in an object with one field, such as `response_put`.
             let inner = response.as_object().and_then(|object| object.values().next()).unwrap_or(&Value::Null);
             replies.push(translate::reply(*operation, inner, revision(&answer)));
         }
@@ -199,12 +198,12 @@ impl Etcd {
     }
 
     fn watch(&mut self, client: ClientId, key: &str, since: u64) -> Result<Outcome, LiveError> {
-        let unreachable = LiveError::unreachable(self.address);
+        let unreachable = LiveError::connection(self.address);
         let create = json!({ "key": encoded(key), "start_revision": since.to_string(), "filters": ["NOPUT"] });
         let stream = Stream::open(self.address, "/v3/watch", &json!({ "create_request": create }));
         let mut watch = Watch { client, key: key.to_owned(), revision: since, stream: stream.map_err(unreachable)? };
-        // The first line says that the watch is there.
-        watch.stream.line(PATIENCE).map_err(LiveError::unreachable(self.address))?;
+        // The first message confirms that the watch was created.
+        watch.stream.line(PATIENCE).map_err(LiveError::connection(self.address))?;
         let stands = match self.ask("/v3/kv/range", &json!({ "key": encoded(key) }))? {
             Said::Yes(answer) => answer.pointer("/kvs/0").map(Entry::read).is_some_and(|entry| watch.waits_for(&entry)),
             Said::No(..) => false,
@@ -213,10 +212,10 @@ impl Etcd {
             self.watches.push(watch);
             return Ok(Outcome::Blocked { timeout: None });
         }
-        Ok(Outcome::Reply(watch.event().map_err(LiveError::unreachable(self.address))?))
+        Ok(Outcome::Reply(watch.event().map_err(LiveError::connection(self.address))?))
     }
 
-    /// Lets every lease that nobody counts be counted from now.
+    /// Restarts the expiry estimates that a server restart invalidated.
     fn count(&mut self, now: Time) {
         for lease in self.leases.values_mut().filter(|lease| lease.ends.is_none()) {
             lease.ends = Some((now + lease.length, LATER));
@@ -225,14 +224,14 @@ impl Etcd {
 }
 
 impl Watch {
-    /// Whether this key is the one that it waits for, and not another of its name.
+    /// Returns `false` if the key has been deleted and recreated.
     fn waits_for(&self, entry: &Entry) -> bool {
         (1..=self.revision).contains(&entry.created)
     }
 
-    /// The deletion, which is certain to come.
+    /// Waits for the delete event. Call this only after the key has been deleted.
     fn event(&mut self) -> io::Result<Reply> {
-        let late = || io::Error::new(io::ErrorKind::TimedOut, format!("nobody is told that {} is deleted", self.key));
+        let late = || io::Error::new(io::ErrorKind::TimedOut, format!("no delete event for {}", self.key));
         loop {
             let line = self.stream.line(PATIENCE)?.ok_or_else(late)?;
             let events = line.pointer("/result/events").and_then(Value::as_array);
@@ -295,7 +294,7 @@ impl RealService for Etcd {
             .partition(|watch| !self.keys.get(&watch.key).is_some_and(|entry| watch.waits_for(entry)));
         self.watches = waiting;
         let deliveries = told.into_iter().map(|mut watch| {
-            let message = watch.event().map_err(LiveError::unreachable(self.address))?;
+            let message = watch.event().map_err(LiveError::connection(self.address))?;
             Ok(Delivery { client: watch.client, message, answers: true })
         });
         deliveries.collect()
@@ -306,7 +305,7 @@ impl RealService for Etcd {
         Ok(Reply::Nil)
     }
 
-    /// A watch lives as long as its connection; a lease and its keys do not.
+    /// Cancels the client's watches. Its leases and keys remain.
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError> {
         self.watches.retain(|watch| watch.client != client);
         Ok(())
@@ -344,7 +343,7 @@ impl RealService for Etcd {
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         if !data_kept {
             self.leases.clear();
-            fs::remove_dir_all(&self.data).map_err(LiveError::system("remove a server's data", "删除服务器的数据"))?;
+            fs::remove_dir_all(&self.data).map_err(LiveError::temp_file(&self.data))?;
         }
         self.launch()?;
         for lease in self.leases.values_mut() {
@@ -354,12 +353,13 @@ impl RealService for Etcd {
     }
 }
 
-/// A question for all keys.
+/// Builds a range request for all keys.
 fn everything() -> Value {
     json!({ "key": encoded([0]), "range_end": encoded([0]) })
 }
 
-/// The revision of the store at which an answer was given.
+/// Returns the store revision from a response header.
 fn revision(answer: &Value) -> u64 {
     answer.get("header").map_or(0, |header| number(header, "revision"))
 }
+//@ LATE EXPIRY_SLACK, LATER RESTART_EXPIRY_SLACK, LOOK POLL_INTERVAL, Etcd.hung key_leases, hung expiries, length ttl, ends expiry, everything all_keys, ask call, question request, answer body, asked requests, done executed, stands exists, count restart_lease_timers, waits_for matches, Watch.event await_deletion, event.late timed_out, late slack, words args, told fired, unreachable to_error

@@ -1,4 +1,4 @@
-//! The model and a real etcd are asked the same.
+//! Compares the etcd model with a real server.
 
 use locklab_core::servers::Service as _;
 use locklab_core::servers::etcd::Etcd as Model;
@@ -10,9 +10,10 @@ const A: ClientId = ClientId(0);
 const B: ClientId = ClientId(1);
 
 #[test]
-fn a_real_etcd_answers_as_the_model_does() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut real = Etcd::start(folder.path()).expect("etcd is installed: apt-get install etcd-server");
+#[ignore = "needs etcd; run by cargo xtask test --all"]
+fn model_matches_etcd() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut real = Etcd::start(dir.path()).expect("etcd is installed: apt-get install etcd-server");
     let mut model = Model::default();
     for line in [
         "put lock/9 A",
@@ -44,7 +45,7 @@ fn a_real_etcd_answers_as_the_model_does() {
             real.execute(Time::START, Some(A), &command).unwrap(),
             model.execute(LocalTime::default(), Some(A), &command).outcome,
         );
-        // What an error says in words is no part of the contract, its code is.
+        // Error codes must match, but messages can differ.
         let code = |outcome: &Outcome| match outcome {
             Outcome::Reply(reply) => reply.error_code().map(str::to_owned),
             Outcome::Blocked { .. } => None,
@@ -57,9 +58,10 @@ fn a_real_etcd_answers_as_the_model_does() {
 }
 
 #[test]
-fn a_real_etcd_tells_who_waits_for_a_key_and_forgets_who_has_gone() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut real = Etcd::start(folder.path()).expect("etcd is installed: apt-get install etcd-server");
+#[ignore = "needs etcd; run by cargo xtask test --all"]
+fn deletion_notifies_only_connected_watchers() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut real = Etcd::start(dir.path()).expect("etcd is installed: apt-get install etcd-server");
     let mut execute =
         |client, line: &str| real.execute(Time::START, Some(client), &Command::new(line.split(' '))).unwrap();
     execute(A, "put lock/1 A");
@@ -72,3 +74,4 @@ fn a_real_etcd_tells_who_waits_for_a_key_and_forgets_who_has_gone() {
     assert_eq!(real.deliveries().unwrap(), [Delivery { client: B, message, answers: true }]);
     assert!(real.deliveries().unwrap().is_empty());
 }
+//@ said actual, meant expected

@@ -1,4 +1,4 @@
-//! Between the words of the model and the JSON of the gateway.
+//! Translates between the model's commands and the gateway's JSON.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -6,7 +6,7 @@ use locklab_core::servers::etcd::Operation;
 use locklab_core::wire::Reply;
 use serde_json::{Value, json};
 
-/// An operation as the gateway takes it: where it is asked for on its own, what it is called in a transaction, and its question.
+/// Returns an operation's URL path, its field name in a transaction and its request body.
 pub fn operation(operation: Operation<'_>) -> (&'static str, &'static str, Value) {
     const RANGE: (&str, &str) = ("/v3/kv/range", "request_range");
     match operation {
@@ -18,15 +18,15 @@ pub fn operation(operation: Operation<'_>) -> (&'static str, &'static str, Value
         Operation::Get { key } => (RANGE.0, RANGE.1, json!({ "key": encoded(key) })),
         Operation::First { prefix } => (RANGE.0, RANGE.1, below(prefix, "ASCEND", None)),
         Operation::LastBefore { prefix, revision } => {
-            // Revision 1 is that of the empty store; 0 would mean any.
+            // A maximum of 0 means unlimited. Revision 1 is the empty store, so it matches no key.
             (RANGE.0, RANGE.1, below(prefix, "DESCEND", Some(revision.saturating_sub(1).max(1))))
         }
     }
 }
 
-/// One key below a prefix: the first or the last to be created, up to a revision.
+/// Builds a request for the oldest or newest key with a prefix.
 fn below(prefix: &str, order: &str, newest: Option<u64>) -> Value {
-    // The prefix with its last byte raised ends the range.
+    // A prefix range ends at the prefix with its last byte incremented.
     let mut end = prefix.as_bytes().to_vec();
     if let Some(last) = end.last_mut() {
         *last = last.saturating_add(1);
@@ -38,7 +38,7 @@ fn below(prefix: &str, order: &str, newest: Option<u64>) -> Value {
     })
 }
 
-/// The reply to an operation that was done at a revision, from what the gateway answered to it.
+/// Converts the response to an operation that ran at `revision`.
 pub fn reply(operation: Operation<'_>, answer: &Value, revision: u64) -> Reply {
     match operation {
         Operation::Put { .. } => integer(revision),
@@ -49,7 +49,7 @@ pub fn reply(operation: Operation<'_>, answer: &Value, revision: u64) -> Reply {
     }
 }
 
-/// The reply to whatever was refused: the name of its code, then its words.
+/// Converts a gRPC status to an error reply.
 pub fn refusal(code: i64, message: &str) -> Reply {
     let name = match code {
         3 => "InvalidArgument",
@@ -60,19 +60,19 @@ pub fn refusal(code: i64, message: &str) -> Reply {
     Reply::Error(format!("{name} {}", message.trim_start_matches("etcdserver: ")))
 }
 
-/// A key as the gateway shows it.
+/// A key-value pair from a range response.
 #[derive(Clone, Debug)]
 pub struct Entry {
     pub key: String,
     pub value: String,
     pub created: u64,
     pub written: u64,
-    /// The lease that it hangs on; 0: none.
+    /// The attached lease, or 0.
     pub lease: u64,
 }
 
 impl Entry {
-    /// Reads one of the `kvs` of an answer. What is 0 or empty is left out there.
+    /// Parses an element of `kvs`. The gateway omits zero and empty fields.
     pub fn read(kv: &Value) -> Entry {
         let (created, written) = (number(kv, "create_revision"), number(kv, "mod_revision"));
         Entry { key: decoded(kv, "key"), value: decoded(kv, "value"), created, written, lease: number(kv, "lease") }
@@ -84,18 +84,16 @@ impl Entry {
     }
 }
 
-/// A number of an answer, which JSON carries as a string; 0 where it is left out.
+/// Reads a 64-bit field, which the gateway encodes as a string. Defaults to 0.
 pub fn number(answer: &Value, name: &str) -> u64 {
     let value = answer.get(name);
     value.and_then(Value::as_str).and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
-/// A number as a reply.
 pub fn integer(number: u64) -> Reply {
     Reply::Integer(i64::try_from(number).unwrap_or(i64::MAX))
 }
 
-/// Bytes as the gateway takes them.
 pub fn encoded(bytes: impl AsRef<[u8]>) -> String {
     STANDARD.encode(bytes)
 }
@@ -104,3 +102,4 @@ fn decoded(kv: &Value, name: &str) -> String {
     let text = kv.get(name).and_then(Value::as_str).unwrap_or_default();
     String::from_utf8_lossy(&STANDARD.decode(text).unwrap_or_default()).into_owned()
 }
+//@ below prefix_range, newest max_revision, answer body, refusal error_reply, read from_json, shown to_reply, created create_revision, written mod_revision, encoded to_base64, decoded string_field

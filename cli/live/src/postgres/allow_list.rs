@@ -1,4 +1,4 @@
-//! Which statements a server that a user names is asked: those that touch nothing but what is the run's own.
+//! Confines the statements sent to an external PostgreSQL server to the run's own tables and locks.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use locklab_core::tr;
 use crate::error::LiveError;
 use crate::sql::text_of;
 
-/// Who lets statements pass: they are ones that the model knows, on tables that the run has made and locks whose names begin with its prefix.
+/// Allows only statements in the model's grammar, on tables that the run created and advisory locks with its prefix.
 #[derive(Debug)]
 pub struct Admission {
     prefix: String,
@@ -22,17 +22,16 @@ pub struct Admission {
 }
 
 impl Admission {
-    /// Before anything was done.
     pub fn new(prefix: &str) -> Admission {
         Admission { prefix: prefix.to_owned(), tables: BTreeSet::new() }
     }
 
-    /// Refuses a statement that would touch something else.
+    /// Checks a statement, and records the table if it creates one.
     pub fn admit(&mut self, text: &str) -> Result<(), LiveError> {
         let Ok(parsed) = Statement::parse(text) else {
             return refuse(tr!(
-                "the run would send a statement that Locklab does not know: {text}",
-                "这次运行会发送 Locklab 不认识的语句：{text}",
+                "this statement is not allowed on an external server: {text}",
+                "不允许在外部服务器上执行该语句：{text}",
                 text
             ));
         };
@@ -50,8 +49,8 @@ impl Admission {
                     return Ok(());
                 }
                 refuse(tr!(
-                    "the run would touch the table \"{table}\", which it has not made",
-                    "这次运行会碰到表 \"{table}\"，它不是本次运行建的",
+                    "the run would access the table \"{table}\", which it did not create",
+                    "本次运行会访问并非由它创建的表 \"{table}\"",
                     table = &*table
                 ))
             }
@@ -63,8 +62,8 @@ impl Admission {
                     AdvisoryKey::Number(number) => number.to_string(),
                 };
                 refuse(tr!(
-                    "the run would take the advisory lock {key}, which others may use; write hashtext('{{key}}') in the listing",
-                    "这次运行会使用 advisory lock {key}，别人也可能在用；请在清单里写 hashtext('{{key}}')",
+                    "the advisory lock {key} may be in use elsewhere; use hashtext('{{key}}') in the lock definition",
+                    "咨询锁 {key} 可能正被其他程序使用；请在锁定义中使用 hashtext('{{key}}')",
                     key
                 ))
             }
@@ -72,12 +71,12 @@ impl Admission {
     }
 }
 
-/// Refuses a run that harms the server, or puts something before it.
+/// Rejects plans that need a connection pooler or inject faults into the server.
 pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
     if let Access::Pooled { .. } = plan.database_settings.access {
         return refuse(tr!(
-            "this scenario has a connection pooler in front of the database, which is put only before a PostgreSQL of the run's own",
-            "这个场景的数据库前面有连接池，而连接池只会放在本次运行自己启动的 PostgreSQL 前面"
+            "this scenario needs a connection pooler, which is not supported with an external server",
+            "该场景需要连接池，使用外部服务器时不支持"
         ));
     }
     let harms = |kind: &FaultKind| {
@@ -85,14 +84,14 @@ pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
     };
     if plan.faults.iter().any(|fault| harms(&fault.kind)) {
         return refuse(tr!(
-            "this scenario does something to the server itself, which is never done to a server that you name",
-            "这个场景会对服务器本身动手脚，在你指定的服务器上绝不会这样做"
+            "this scenario injects server faults, which are not allowed on an external server",
+            "该场景会向服务器注入故障，外部服务器不允许此操作"
         ));
     }
     Ok(())
 }
 
-/// Refuses a run of which a statement, of the simulated run, touches something that is not its own.
+/// Checks all setup, operator and client statements of a simulated run.
 pub fn check_statements(plan: &Plan, simulated: &History, prefix: &str) -> Result<(), LiveError> {
     let mut admission = Admission::new(prefix);
     let of_operators = plan.faults.iter().filter_map(|fault| match &fault.kind {
@@ -116,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_touches_only_its_own_tables_and_locks() {
+    fn only_the_runs_tables_and_locks_are_allowed() {
         let mut admission = Admission::new("locklab:0123456789ab:");
         let mut told = |text: &str| admission.admit(text).err().map(|error| error.to_string());
         for text in [
@@ -134,9 +133,10 @@ mod tests {
             ("DELETE FROM pg_authid WHERE rolname = 'x'", "the table \"pg_authid\""),
             ("SELECT pg_advisory_lock(hashtext('lock'))", "the advisory lock lock"),
             ("SELECT pg_advisory_lock(7)", "the advisory lock 7"),
-            ("DROP DATABASE orders", "does not know: DROP DATABASE"),
+            ("DROP DATABASE orders", "not allowed on an external server: DROP DATABASE"),
         ] {
             assert!(told(text).is_some_and(|told| told.contains(why)), "{text}");
         }
     }
 }
+//@ Admission AllowList, admission allow_list, admit check, refuse reject, harms is_server_fault, of_operators operator_commands, of_clients client_commands, why reason, told rejection

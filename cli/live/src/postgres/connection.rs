@@ -1,377 +1,295 @@
-//! One connection to a PostgreSQL: its simple query protocol, version 3.
+//! A PostgreSQL connection that uses the simple query protocol.
+//!
+//! The driver must send a statement, let it block on a lock and poll for the result later. A blocking client cannot
+//! do that, so this module does its own I/O and uses `postgres-protocol` for messages and SCRAM. The peer is
+//! untrusted: every read has a size limit and a deadline.
 
-use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use bytes::BytesMut;
+use fallible_iterator::FallibleIterator;
 use locklab_core::wire::Reply;
+use postgres_protocol::Oid;
+use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
+use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Header, Message};
+use postgres_protocol::message::frontend;
 
-use super::login::Login;
-use super::scram::{MOST_ROUNDS, NoProof, Proof, Scram};
+use super::endpoint::Login;
+use crate::error::{Incompatibility, LiveError, ProtocolError, ProtocolErrorKind, Timeout};
 
-/// How long a server may take to let somebody in.
-const ENTRY: Duration = Duration::from_secs(5);
-/// How long an answer of which a part has come in time may go on.
-const GRACE: Duration = Duration::from_secs(5);
-/// How many bytes an answer may have, its messages' lengths included: no lock asks for more.
-const LONGEST: usize = 16 * 1_024 * 1_024;
-/// How many bytes a message may have before somebody is let in: it is an error's, at most.
-const LONGEST_AT_ENTRY: usize = 32 * 1_024;
-/// The messages of a server that lets somebody in or refuses to: a request, a setting, a key, a notice, another version, an error, and that it is ready.
-const AT_ENTRY: &[u8] = b"RSKNvEZ";
-/// The one way to prove a password that is spoken here.
-const MECHANISM: &str = "SCRAM-SHA-256";
+/// The limit that `postgres-protocol` enforces. Checking it here gives a more helpful error.
+pub const MAX_SCRAM_ITERATIONS: u64 = 100_000;
+/// Covers the whole handshake, so that a peer cannot prolong it by trickling bytes.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
+/// Extra time for a response that is still arriving at its deadline.
+const GRACE_PERIOD: Duration = Duration::from_secs(5);
+const MAX_RESPONSE_BYTES: usize = 16 << 20;
+const MAX_LOGIN_MESSAGE_BYTES: usize = 32 << 10;
+/// The tags that are valid during login: authentication, parameter status, key data, notice, error and ready.
+const LOGIN_TAGS: &[u8] = b"RSKNEZ";
+/// `int8`, `int2` and `int4`.
+const INTEGER_TYPES: [Oid; 3] = [20, 21, 23];
 
-/// A connection. Statements are sent and answered one at a time; an answer may be a long time in coming.
+/// A connection with at most one statement in flight.
 #[derive(Debug)]
 pub struct Connection {
     stream: TcpStream,
-    received: Vec<u8>,
-    answer: Answer,
-    /// How many bytes of the answer have come.
-    answered: usize,
-    process: u32,
+    buffer: BytesMut,
+    response: Response,
+    backend_pid: u32,
     is_in_transaction: bool,
 }
 
-/// Why there is no connection.
-#[derive(Debug)]
-pub enum NoConnection {
-    /// Nobody answers.
-    Unreachable(io::Error),
-    /// Somebody took the connection, and did not let us in within so long.
-    Silent(Duration),
-    /// Somebody answers, and not in PostgreSQL's protocol: what came.
-    Strange(Vec<u8>),
-    /// The server lets this user not in: code and reason.
-    Refused(String),
-    /// The server asks for a password, and there is none.
-    WantsPassword,
-    /// The server asks for something else than a password proven by SCRAM-SHA-256.
-    WantsAnother,
-    /// The server asks for so many rounds of hashing a password, more than [`MOST_ROUNDS`].
-    WantsTooManyRounds(u64),
-}
-
-impl From<io::Error> for NoConnection {
-    fn from(error: io::Error) -> NoConnection {
-        NoConnection::Unreachable(error)
-    }
-}
-
-impl From<NoConnection> for io::Error {
-    fn from(why: NoConnection) -> io::Error {
-        match why {
-            NoConnection::Unreachable(error) => error,
-            NoConnection::Silent(_) => io::ErrorKind::TimedOut.into(),
-            NoConnection::Strange(_) => strange(),
-            NoConnection::Refused(reply) => io::Error::other(reply),
-            NoConnection::WantsPassword => io::Error::other("it wants a password"),
-            NoConnection::WantsAnother => io::Error::other("it wants another authentication"),
-            NoConnection::WantsTooManyRounds(rounds) => {
-                io::Error::other(format!("it wants a password hashed {rounds} times, more than {MOST_ROUNDS}"))
-            }
-        }
-    }
-}
-
-/// What has come of an answer so far.
+/// The response to a statement, accumulated until `ReadyForQuery`.
 #[derive(Debug, Default)]
-struct Answer {
-    types: Vec<u32>,
+struct Response {
+    /// `None` if the statement has no result set.
+    column_types: Option<Vec<Oid>>,
     rows: Vec<Vec<Reply>>,
-    has_rows: bool,
-    tag: String,
+    command_tag: String,
     error: Option<String>,
+    bytes_received: usize,
+}
+
+/// A [`LiveError`] that does not have the server's address yet.
+enum LoginError {
+    Io(io::Error),
+    Refused(String),
+    Incompatible(Incompatibility),
+}
+
+impl From<io::Error> for LoginError {
+    fn from(error: io::Error) -> LoginError {
+        LoginError::Io(error)
+    }
 }
 
 impl Connection {
-    /// Connects, logs in and waits until the server is ready.
-    pub fn open(login: &Login) -> Result<Connection, NoConnection> {
-        // One for everything: whoever says a word now and then, and never lets us in, is not waited for.
-        let deadline = Instant::now() + ENTRY;
-        let stream = TcpStream::connect_timeout(&login.address, ENTRY)?;
-        stream.set_nodelay(true)?;
-        // Whoever takes nothing in is not waited for either.
-        stream.set_write_timeout(Some(ENTRY))?;
-        let (received, answer) = (Vec::new(), Answer::default());
-        let mut connection = Connection { stream, received, answer, answered: 0, process: 0, is_in_transaction: false };
-        let mut start = 196_608_u32.to_be_bytes().to_vec();
-        for (name, value) in
-            [("user", &login.user), ("database", &login.database), ("application_name", &login.application)]
-        {
-            start.extend([name.as_bytes(), b"\0", value.as_bytes(), b"\0"].concat());
-        }
-        start.push(0);
-        connection.frame(None, &start)?;
-        loop {
-            match connection.await_message(deadline)? {
-                (b'R', body) => connection.authenticate(&body, login, deadline)?,
-                (b'K', body) => connection.process = number(&body),
-                (b'E', body) => return Err(NoConnection::Refused(error(&body))),
-                (b'Z', _) => return Ok(connection),
-                // Settings and notices.
-                _ => {}
-            }
-        }
+    /// Connects, authenticates and waits until the server is ready for a query.
+    pub fn open(endpoint: &Login) -> Result<Connection, LiveError> {
+        Connection::log_in(endpoint).map_err(|error| match error {
+            LoginError::Io(error) => LiveError::connection(endpoint)(error),
+            LoginError::Refused(reply) => LiveError::Refused { server: endpoint.to_string(), reply },
+            LoginError::Incompatible(reason) => LiveError::incompatible(endpoint, reason),
+        })
     }
 
-    /// Does what the server asks for before it lets somebody in.
-    fn authenticate(&mut self, request: &[u8], login: &Login, deadline: Instant) -> Result<(), NoConnection> {
-        const NONE: u32 = 0;
-        const SASL: u32 = 10;
-        let mut offered = request.get(4..).unwrap_or_default().split(|byte| *byte == 0);
-        match number(request) {
-            NONE => return Ok(()),
-            SASL if offered.any(|mechanism| mechanism == MECHANISM.as_bytes()) => {}
-            _ => return Err(NoConnection::WantsAnother),
-        }
-        let password = login.password.as_deref().ok_or(NoConnection::WantsPassword)?;
-        let scram = Scram::new("", nonce()?);
-        let first = scram.first();
-        let length = (first.len() as u32).to_be_bytes();
-        self.frame(Some(b'p'), &[MECHANISM.as_bytes(), b"\0", &length, first.as_bytes()].concat())?;
-        let challenge = self.await_proof(deadline)?;
-        let Proof { message, expected } = scram.answer(&challenge, password).map_err(|why| match why {
-            NoProof::Strange => NoConnection::Strange(challenge.clone().into_bytes()),
-            NoProof::TooManyRounds(rounds) => NoConnection::WantsTooManyRounds(rounds),
-        })?;
-        self.frame(Some(b'p'), message.as_bytes())?;
-        // Whoever cannot show that it knows the password is not the server that was meant.
-        let shown = self.await_proof(deadline)?;
-        if shown == expected { Ok(()) } else { Err(NoConnection::Strange(shown.into_bytes())) }
-    }
-
-    /// The next message of an exchange of proofs.
-    fn await_proof(&mut self, deadline: Instant) -> Result<String, NoConnection> {
-        match self.await_message(deadline)? {
-            (b'R', body) if body.len() >= 4 => Ok(String::from_utf8_lossy(&body[4..]).into_owned()),
-            (b'E', body) => Err(NoConnection::Refused(error(&body))),
-            (kind, body) => Err(NoConnection::Strange([&[kind], body.as_slice()].concat())),
-        }
-    }
-
-    /// The next message of a server that lets somebody in.
-    fn await_message(&mut self, deadline: Instant) -> Result<(u8, Vec<u8>), NoConnection> {
-        loop {
-            if self.received.first().is_some_and(|kind| !AT_ENTRY.contains(kind)) {
-                return Err(NoConnection::Strange(self.received.clone()));
-            }
-            match self.message(LONGEST_AT_ENTRY) {
-                Ok(Some(message)) => return Ok(message),
-                Ok(None) => {}
-                Err(_) => return Err(NoConnection::Strange(self.received.clone())),
-            }
-            match self.read(deadline)? {
-                Some(0) => return Err(NoConnection::Unreachable(io::ErrorKind::UnexpectedEof.into())),
-                Some(_) if Instant::now() < deadline => {}
-                _ => return Err(NoConnection::Silent(ENTRY)),
-            }
-        }
-    }
-
-    /// Sends a statement.
+    /// Sends a statement without waiting for its response.
     pub fn send(&mut self, statement: &str) -> io::Result<()> {
-        let mut text = statement.as_bytes().to_vec();
-        text.push(0);
-        self.frame(Some(b'Q'), &text)
+        self.write(|buffer| frontend::query(statement, buffer))
     }
 
-    /// The number of the server process at the other end.
-    pub fn process(&self) -> u32 {
-        self.process
+    /// Returns the pending response in the model's reply format, or `None` if it does not arrive within `timeout`.
+    pub fn receive(&mut self, timeout: Duration) -> io::Result<Option<Reply>> {
+        Ok(self.read_response(timeout)?.map(Response::into_reply))
     }
 
-    /// Whether the last answer left a transaction open, or failed.
+    /// Runs a statement and returns its rows. Fails on an SQL error or a timeout.
+    pub fn query(&mut self, statement: &str, timeout: Duration) -> io::Result<Vec<Vec<Reply>>> {
+        self.send(statement)?;
+        let response = self.read_response(timeout)?.ok_or(ErrorKind::TimedOut)?;
+        match response.error {
+            Some(error) => Err(io::Error::other(error)),
+            None => Ok(response.rows),
+        }
+    }
+
+    /// Returns the process id that the server reported at login.
+    pub fn backend_pid(&self) -> u32 {
+        self.backend_pid
+    }
+
+    /// Returns whether the last statement left a transaction block open, including a failed one.
     pub fn is_in_transaction(&self) -> bool {
         self.is_in_transaction
     }
 
-    /// Whether something has come that no statement asked for: the end of the connection, with the reason.
-    pub fn has_unasked(&self) -> bool {
-        let mut byte = [0];
-        let peeked = self.stream.set_nonblocking(true).and_then(|()| self.stream.peek(&mut byte));
+    /// Returns whether data or EOF is waiting. On an idle connection, this means that the server terminated it.
+    pub fn is_readable(&self) -> bool {
+        let peeked = self.stream.set_nonblocking(true).and_then(|()| self.stream.peek(&mut [0]));
         let restored = self.stream.set_nonblocking(false);
-        restored.is_err() || !matches!(&peeked, Err(error) if error.kind() == io::ErrorKind::WouldBlock)
+        restored.is_err() || !peeked.is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
     }
 
-    /// The rows that a statement gives, whose answer comes at once.
-    pub fn rows(&mut self, statement: &str, wait: Duration) -> io::Result<Vec<Vec<Reply>>> {
-        self.send(statement)?;
-        let answer = self.answered(wait)?.ok_or(io::ErrorKind::TimedOut)?;
-        match answer.error {
-            Some(error) => Err(io::Error::other(error)),
-            None => Ok(answer.rows),
+    fn log_in(endpoint: &Login) -> Result<Connection, LoginError> {
+        let deadline = Instant::now() + LOGIN_TIMEOUT;
+        let stream = TcpStream::connect_timeout(&endpoint.address, LOGIN_TIMEOUT)?;
+        stream.set_nodelay(true)?;
+        stream.set_write_timeout(Some(LOGIN_TIMEOUT))?;
+        let (buffer, response) = (BytesMut::new(), Response::default());
+        let mut connection = Connection { stream, buffer, response, backend_pid: 0, is_in_transaction: false };
+        let parameters =
+            [("user", &*endpoint.user), ("database", &endpoint.database), ("application_name", &endpoint.application)];
+        connection.write(|buffer| frontend::startup_message(parameters, buffer))?;
+        loop {
+            match connection.read_login_message(deadline)? {
+                Message::AuthenticationSasl(body) if body.mechanisms().any(|name| Ok(name == SCRAM_SHA_256))? => {
+                    let missing = LoginError::Incompatible(Incompatibility::PasswordRequired);
+                    connection.authenticate(endpoint.password.as_deref().ok_or(missing)?, deadline)?;
+                }
+                Message::BackendKeyData(body) => connection.backend_pid = body.process_id().cast_unsigned(),
+                Message::ReadyForQuery(_) => return Ok(connection),
+                Message::AuthenticationOk | Message::ParameterStatus(_) | Message::NoticeResponse(_) => {}
+                _ => return Err(LoginError::Incompatible(Incompatibility::UnsupportedAuthentication)),
+            }
         }
     }
 
-    /// The answer to the last statement, in the shape in which the model gives it; `None` if it does not come within `wait`.
-    pub fn receive(&mut self, wait: Duration) -> io::Result<Option<Reply>> {
-        Ok(self.answered(wait)?.map(Answer::into_reply))
+    /// Performs the SCRAM-SHA-256 exchange (RFC 7677), which also verifies that the server knows the password.
+    fn authenticate(&mut self, password: &str, deadline: Instant) -> Result<(), LoginError> {
+        let mut scram = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
+        self.write(|buffer| frontend::sasl_initial_response(SCRAM_SHA_256, scram.message(), buffer))?;
+        let Message::AuthenticationSaslContinue(challenge) = self.read_login_message(deadline)? else {
+            return Err(invalid_scram(&[]));
+        };
+        accept_challenge(&mut scram, challenge.data())?;
+        self.write(|buffer| frontend::sasl_response(scram.message(), buffer))?;
+        let Message::AuthenticationSaslFinal(signature) = self.read_login_message(deadline)? else {
+            return Err(invalid_scram(&[]));
+        };
+        scram.finish(signature.data()).map_err(|_| invalid_scram(signature.data()))
     }
 
-    fn answered(&mut self, wait: Duration) -> io::Result<Option<Answer>> {
-        let deadline = Instant::now() + wait;
+    fn read_login_message(&mut self, deadline: Instant) -> Result<Message, LoginError> {
         loop {
-            while let Some((kind, body)) = self.message(LONGEST)? {
-                self.answered += body.len();
-                if self.answered > LONGEST {
-                    return Err(strange());
-                }
-                match kind {
-                    b'Z' => {
-                        self.is_in_transaction = body != b"I";
-                        self.answered = 0;
-                        return Ok(Some(std::mem::take(&mut self.answer)));
-                    }
-                    _ => self.answer.take(kind, &body)?,
-                }
+            if self.buffer.first().is_some_and(|tag| !LOGIN_TAGS.contains(tag)) {
+                return Err(invalid_message(&self.buffer).into());
             }
-            match self.read(deadline)? {
-                Some(0) => {
-                    let answer = std::mem::take(&mut self.answer);
-                    return match answer.error {
-                        Some(_) => Ok(Some(answer)),
-                        None => Err(io::ErrorKind::UnexpectedEof.into()),
-                    };
+            match parse_message(&mut self.buffer, MAX_LOGIN_MESSAGE_BYTES)? {
+                Some(Message::ErrorResponse(body)) => return Err(LoginError::Refused(format_error(&body)?)),
+                Some(message) => return Ok(message),
+                None => {}
+            }
+            match self.fill_buffer(deadline)? {
+                Some(0) => return Err(LoginError::Io(ErrorKind::UnexpectedEof.into())),
+                Some(_) if Instant::now() < deadline => {}
+                _ => return Err(LoginError::Io(Timeout::Login { limit: LOGIN_TIMEOUT }.into())),
+            }
+        }
+    }
+
+    fn read_response(&mut self, timeout: Duration) -> io::Result<Option<Response>> {
+        let deadline = Instant::now() + timeout;
+        loop {
+            while let Some(message) = parse_message(&mut self.buffer, MAX_RESPONSE_BYTES)? {
+                if let Message::ReadyForQuery(body) = message {
+                    self.is_in_transaction = body.status() != b'I';
+                    return Ok(Some(std::mem::take(&mut self.response)));
                 }
-                // What has come is looked at first; whoever goes on and on without coming to an end is late, too.
-                Some(_) if Instant::now() < deadline + GRACE => {}
+                self.response.push(message).map_err(|_| invalid_message(&[]))?;
+            }
+            match self.fill_buffer(deadline)? {
+                // After a fatal error, the server closes the connection without `ReadyForQuery`.
+                Some(0) if self.response.error.is_some() => return Ok(Some(std::mem::take(&mut self.response))),
+                Some(0) => return Err(ErrorKind::UnexpectedEof.into()),
+                Some(length) if Instant::now() < deadline + GRACE_PERIOD => self.response.bytes_received += length,
                 _ => return Ok(None),
             }
+            if self.response.bytes_received > MAX_RESPONSE_BYTES {
+                let kind = ProtocolErrorKind::TooLarge { max_bytes: MAX_RESPONSE_BYTES };
+                return Err(ProtocolError::new(kind, &[]).into());
+            }
         }
     }
 
-    /// Takes in what has come: how many bytes, none at the end; `None`: nothing has come by the deadline.
-    fn read(&mut self, deadline: Instant) -> io::Result<Option<usize>> {
-        let left = deadline.saturating_duration_since(Instant::now());
-        self.stream.set_read_timeout(Some(left.max(Duration::from_millis(1))))?;
+    /// Reads from the socket once. Returns the byte count (0 at EOF), or `None` on timeout.
+    fn fill_buffer(&mut self, deadline: Instant) -> io::Result<Option<usize>> {
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        self.stream.set_read_timeout(Some(remaining.max(Duration::from_millis(1))))?;
         let mut chunk = [0; 4096];
         match self.stream.read(&mut chunk) {
             Ok(length) => {
-                self.received.extend_from_slice(&chunk[..length]);
+                self.buffer.extend_from_slice(&chunk[..length]);
                 Ok(Some(length))
             }
-            Err(error) if matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut) => Ok(None),
+            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
-    fn frame(&mut self, kind: Option<u8>, body: &[u8]) -> io::Result<()> {
-        let mut bytes: Vec<u8> = kind.into_iter().collect();
-        bytes.extend_from_slice(&(body.len() as u32 + 4).to_be_bytes());
-        bytes.extend_from_slice(body);
-        self.stream.write_all(&bytes)
-    }
-
-    /// The next whole message: its kind and its body. Errors when it is longer than `longest`.
-    fn message(&mut self, longest: usize) -> io::Result<Option<(u8, Vec<u8>)>> {
-        let Some((kind, rest)) = self.received.split_first().filter(|(_, rest)| rest.len() >= 4) else {
-            return Ok(None);
-        };
-        let (kind, length) = (*kind, number(rest) as usize);
-        if !(4..=longest).contains(&length) {
-            return Err(strange());
-        }
-        let Some(body) = rest.get(4..length).map(<[u8]>::to_vec) else { return Ok(None) };
-        self.received.drain(..=length);
-        Ok(Some((kind, body)))
+    fn write(&mut self, encode: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> io::Result<()> {
+        let mut buffer = BytesMut::new();
+        encode(&mut buffer)?;
+        self.stream.write_all(&buffer)
     }
 }
 
-impl Answer {
-    fn take(&mut self, kind: u8, body: &[u8]) -> io::Result<()> {
-        match kind {
-            b'T' => {
-                self.has_rows = true;
-                self.types = column_types(body).ok_or_else(strange)?;
+impl Response {
+    fn push(&mut self, message: Message) -> io::Result<()> {
+        match message {
+            Message::RowDescription(body) => {
+                self.column_types = Some(body.fields().map(|field| Ok(field.type_oid())).collect()?)
             }
-            b'D' => self.rows.push(self.row(body).ok_or_else(strange)?),
-            b'C' => self.tag = String::from_utf8_lossy(body).trim_end_matches('\0').to_owned(),
-            b'E' => self.error = Some(error(body)),
+            Message::DataRow(body) => self.rows.push(self.decode_row(&body)?),
+            Message::CommandComplete(body) => self.command_tag = body.tag()?.to_owned(),
+            Message::ErrorResponse(body) => self.error = Some(format_error(&body)?),
             _ => {}
         }
         Ok(())
     }
 
-    /// `None`: it has not the columns that were announced.
-    fn row(&self, body: &[u8]) -> Option<Vec<Reply>> {
-        let mut rest = body.get(2..)?;
-        let mut value = |kind: &u32| {
-            let (length, behind) = rest.split_at_checked(4)?;
-            rest = behind;
-            let Ok(length) = usize::try_from(number(length).cast_signed()) else { return Some(Reply::Nil) };
-            let (text, behind) = rest.split_at_checked(length)?;
-            rest = behind;
-            let text = String::from_utf8_lossy(text).into_owned();
-            Some(match (kind, text.parse()) {
-                (20..=23, Ok(number)) => Reply::Integer(number),
+    fn decode_row(&self, body: &DataRowBody) -> io::Result<Vec<Reply>> {
+        let mut ranges = body.ranges();
+        let decode = |oid| {
+            let Some(range) = ranges.next()?.ok_or(ErrorKind::InvalidData)? else { return Ok(Reply::Nil) };
+            let text = String::from_utf8_lossy(&body.buffer()[range]).into_owned();
+            Ok(match text.parse() {
+                Ok(number) if INTEGER_TYPES.contains(oid) => Reply::Integer(number),
                 _ => Reply::bulk(text),
             })
         };
-        self.types.iter().map(&mut value).collect()
+        self.column_types.iter().flatten().map(decode).collect()
     }
 
     fn into_reply(self) -> Reply {
         if let Some(error) = self.error {
             return Reply::Error(error);
         }
-        if !self.has_rows {
-            // `UPDATE 1`, `INSERT 0 1`: the last word counts rows.
-            let count = self.tag.rsplit(' ').next().and_then(|word| word.parse().ok());
-            return count.map_or(Reply::Status(self.tag), Reply::Integer);
+        if self.column_types.is_some() {
+            return crate::sql::rows_to_reply(self.rows);
         }
-        let row = |mut values: Vec<Reply>| if values.len() == 1 { values.remove(0) } else { Reply::Array(values) };
-        let mut rows: Vec<Reply> = self.rows.into_iter().map(row).collect();
-        match rows.len() {
-            0 => Reply::Nil,
-            1 => rows.remove(0),
-            _ => Reply::Array(rows),
-        }
+        // Tags such as `UPDATE 1` and `INSERT 0 1` end in the row count.
+        let count = self.command_tag.rsplit(' ').next().and_then(|word| word.parse().ok());
+        count.map_or(Reply::Status(self.command_tag), Reply::Integer)
     }
 }
 
-/// Somebody at the other end speaks another protocol.
-fn strange() -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, "this is not what a PostgreSQL answers")
-}
-
-/// A word that nobody has used before.
-fn nonce() -> io::Result<String> {
-    let mut bytes = [0; 18];
-    File::open("/dev/urandom")?.read_exact(&mut bytes)?;
-    Ok(STANDARD.encode(bytes))
-}
-
-/// Four bytes as a number.
-fn number(bytes: &[u8]) -> u32 {
-    bytes.iter().take(4).fold(0, |number, byte| (number << 8) | u32::from(*byte))
-}
-
-/// `None`: it is no description of columns.
-fn column_types(body: &[u8]) -> Option<Vec<u32>> {
-    let mut types = Vec::new();
-    let mut rest = body.get(2..)?;
-    while let Some(end) = rest.iter().position(|byte| *byte == 0) {
-        // After the name: table, column, type, size, modifier, format.
-        let (field, behind) = rest[end + 1..].split_at_checked(18)?;
-        types.push(number(&field[6..]));
-        rest = behind;
+/// Takes one complete message from `buffer`. Checks the length first, because the parser allocates that many bytes.
+fn parse_message(buffer: &mut BytesMut, max_bytes: usize) -> io::Result<Option<Message>> {
+    // Parsing consumes the bytes that the error quotes.
+    let error = invalid_message(buffer);
+    match Header::parse(buffer) {
+        Ok(None) => Ok(None),
+        Ok(Some(header)) if header.len() as usize <= max_bytes => Message::parse(buffer).map_err(|_| error),
+        _ => Err(error),
     }
-    Some(types)
 }
 
-/// The code and the message.
-fn error(body: &[u8]) -> String {
-    let field = |wanted: u8| {
-        let mut fields = body.split(|byte| *byte == 0);
-        let found = fields.find(|field| field.first() == Some(&wanted));
-        found.map(|field| String::from_utf8_lossy(&field[1..]).into_owned()).unwrap_or_default()
+fn accept_challenge(scram: &mut ScramSha256, challenge: &[u8]) -> Result<(), LoginError> {
+    match String::from_utf8_lossy(challenge).split(',').find_map(|field| field.strip_prefix("i=")?.parse().ok()) {
+        None | Some(0) => Err(invalid_scram(challenge)),
+        Some(1..=MAX_SCRAM_ITERATIONS) => scram.update(challenge).map_err(|_| invalid_scram(challenge)),
+        Some(count) => Err(LoginError::Incompatible(Incompatibility::TooManyIterations(count))),
+    }
+}
+
+/// Formats an error as `SQLSTATE message`, like the model.
+fn format_error(body: &ErrorResponseBody) -> io::Result<String> {
+    let field = |tag| -> io::Result<String> {
+        let field = body.fields().find(|field| Ok(field.type_() == tag)).map_err(|_| invalid_message(&[]))?;
+        Ok(field.map(|field| String::from_utf8_lossy(field.value_bytes()).into_owned()).unwrap_or_default())
     };
-    format!("{} {}", field(b'C'), field(b'M'))
+    Ok(format!("{} {}", field(b'C')?, field(b'M')?))
+}
+
+fn invalid_message(received: &[u8]) -> io::Error {
+    ProtocolError::new(ProtocolErrorKind::InvalidMessage("PostgreSQL"), received).into()
+}
+
+fn invalid_scram(received: &[u8]) -> LoginError {
+    LoginError::Io(ProtocolError::new(ProtocolErrorKind::InvalidMessage("SCRAM"), received).into())
 }
 
 #[cfg(test)]
@@ -379,30 +297,68 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::testing::TestPostgres;
+
+    fn feed(response: &mut Response, tag: u8, body: &[u8]) -> io::Result<()> {
+        let frame = [&[tag], &(body.len() as u32 + 4).to_be_bytes()[..], body].concat();
+        response.push(parse_message(&mut BytesMut::from(&frame[..]), MAX_RESPONSE_BYTES)?.unwrap())
+    }
 
     #[test]
-    fn a_row_that_is_cut_short_is_strange() {
-        let mut answer = Answer::default();
+    fn truncated_rows_are_rejected() {
+        let mut response = Response::default();
         let columns = [&b"\0\x01"[..], b"n\0", &[0; 6], &23_u32.to_be_bytes(), &[0; 8]].concat();
         let row = b"\0\x01\0\0\0\x0242";
-        answer.take(b'T', &columns).expect("it is a description");
-        answer.take(b'D', row).expect("it is a row");
-        assert_eq!(answer.rows, [[Reply::Integer(42)]]);
+        feed(&mut response, b'T', &columns).unwrap();
+        feed(&mut response, b'D', row).unwrap();
+        assert_eq!(response.rows, [[Reply::Integer(42)]]);
         for end in 0..row.len() {
-            assert!(answer.take(b'D', &row[..end]).is_err(), "{end}");
+            assert!(feed(&mut response, b'D', &row[..end]).is_err(), "{end}");
         }
-        assert!(answer.take(b'T', &columns[..columns.len() - 1]).is_err());
+        assert!(feed(&mut response, b'T', &columns[..columns.len() - 1]).is_err());
+    }
+
+    #[test]
+    fn invalid_or_expensive_scram_challenges_are_rejected() {
+        let accept = |nonce_prefix: &str, iterations: &str| {
+            let mut scram = ScramSha256::new(b"pencil", ChannelBinding::unsupported());
+            let (_, nonce) = str::from_utf8(scram.message()).unwrap().split_once(",r=").unwrap();
+            let challenge = format!("r={nonce_prefix}{nonce}+,s=c2FsdA==,i={iterations}");
+            accept_challenge(&mut scram, challenge.as_bytes())
+        };
+        assert!(accept("", "1").is_ok());
+        assert!(matches!(accept("wrong", "1"), Err(LoginError::Io(_))));
+        for excessive in ["100001", "4294967296"] {
+            assert!(matches!(accept("", excessive), Err(LoginError::Incompatible(_))), "{excessive}");
+        }
+        for invalid in ["0", "-1", "", "99999999999999999999999"] {
+            assert!(matches!(accept("", invalid), Err(LoginError::Io(_))), "{invalid}");
+        }
+    }
+
+    #[test]
+    #[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
+    fn passwords_are_normalized_with_saslprep() {
+        let server = TestPostgres::start(Duration::from_secs(1));
+        // The server stores the hash of the normalized form, `pass1`.
+        server.connect("postgres").query("CREATE ROLE app LOGIN PASSWORD 'ｐａｓｓ１'", LOGIN_TIMEOUT).unwrap();
+        server.set_hba("host all locklab 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
+        let log_in = |password: &str| {
+            Connection::open(&Login::parse(&format!("postgres://app:{password}@127.0.0.1:{}/postgres", server.port()))?)
+        };
+        log_in("ｐａｓｓ１").unwrap();
+        assert!(matches!(log_in("ｐａｓｓ２"), Err(LiveError::Refused { .. })));
     }
 
     proptest! {
         #[test]
-        fn nothing_that_a_server_sends_makes_us_panic(
+        fn arbitrary_messages_do_not_panic(
             messages in prop::collection::vec((any::<u8>(), prop::collection::vec(any::<u8>(), 0..64)), 0..8),
         ) {
-            let mut answer = Answer::default();
-            for (kind, body) in messages {
-                let kinds = [b'T', b'D', b'C', b'E', kind];
-                let _strange = answer.take(kinds[usize::from(kind) % kinds.len()], &body);
+            let mut response = Response::default();
+            for (tag, body) in messages {
+                let tags = [b'T', b'D', b'C', b'E', tag];
+                let _ = feed(&mut response, tags[usize::from(tag) % tags.len()], &body);
             }
         }
     }

@@ -1,16 +1,17 @@
-//! The PostgreSQL that is installed on this machine, and as whom it runs.
+//! Locates the PostgreSQL binaries and chooses the user that runs them.
 
 use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Names the folder of the programs where there are several, or where they are not found.
+/// The environment variable that overrides the binary directory.
 pub const FOLDER: &str = "LOCKLAB_POSTGRESQL";
 
-/// The folder of PostgreSQL's programs, if they are here: the one that the environment names, else the newest of Debian's, which are on no PATH.
+/// Returns the binary directory: `$LOCKLAB_POSTGRESQL` if set, otherwise the newest Debian installation or a `PATH`
+/// entry.
 pub fn programs() -> Option<PathBuf> {
-    let is_complete = |folder: &PathBuf| folder.join("initdb").is_file() && folder.join("postgres").is_file();
+    let is_complete = |dir: &PathBuf| dir.join("initdb").is_file() && dir.join("postgres").is_file();
     if let Some(named) = env::var_os(FOLDER) {
         return Some(PathBuf::from(named)).filter(is_complete);
     }
@@ -20,7 +21,7 @@ pub fn programs() -> Option<PathBuf> {
     folders.into_iter().find(is_complete)
 }
 
-/// A program that runs as somebody else where root asks for it: PostgreSQL refuses to be root's.
+/// Builds a command that drops root privileges, because PostgreSQL refuses to run as root.
 pub fn as_user(program: &Path) -> Command {
     use std::os::unix::process::CommandExt;
 
@@ -31,7 +32,7 @@ pub fn as_user(program: &Path) -> Command {
     command
 }
 
-/// Who runs PostgreSQL, by the numbers of user and group; `None`: whoever runs this program, who is not root.
+/// Returns the uid and gid to switch to, or `None` if this process is not root.
 pub fn other_user() -> Option<(u32, u32)> {
     if !rustix::process::getuid().is_root() {
         return None;
@@ -44,3 +45,4 @@ pub fn other_user() -> Option<(u32, u32)> {
     };
     named("postgres").or_else(|| named("nobody"))
 }
+//@ FOLDER BIN_DIR_VAR, programs find_bin_dir, programs.named configured, named lookup, as_user unprivileged_command, other_user unprivileged_user, folders dirs

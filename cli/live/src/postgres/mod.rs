@@ -1,21 +1,20 @@
-//! A PostgreSQL, of the run's own or one that a user names.
+//! Live runs against a local or external PostgreSQL server.
 //!
-//! Every client has a connection, and the driver one of its own, from which it looks at rows and locks. Whether a statement waits is what `pg_locks`
-//! says: whoever frees a lock marks it as granted there before it is answered itself, so there is no moment at which nobody knows.
+//! Each client has its own connection, and the driver has another for observing rows and locks. The driver detects
+//! blocked statements through `pg_locks`. This is free of races, because a backend grants a released lock to the next
+//! waiter before it sends its own reply.
 
 pub mod allow_list;
 pub mod connection;
+pub mod endpoint;
 pub mod install;
-pub mod login;
 mod observer;
 pub mod pooler;
 pub mod schema;
-mod scram;
 pub mod server;
 mod session;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -28,7 +27,7 @@ use locklab_core::wire::{ClientId, Command, Records, Reply};
 
 use self::allow_list::Admission;
 use self::connection::Connection;
-use self::login::Login;
+use self::endpoint::Login;
 use self::observer::{Looker, Sessions};
 use self::pooler::Pooler;
 use self::schema::Schema;
@@ -40,28 +39,23 @@ use crate::driver::service::RealService;
 use crate::error::LiveError;
 use crate::sql::text_of;
 
-/// How long an answer is waited for before the server is asked whether the statement waits for a lock.
+/// The time to wait for a reply before checking whether the statement is blocked.
 const SOON: Duration = Duration::from_millis(2);
-/// How often a service that may do something by itself is looked at.
+/// The polling interval while a server-side timer is due.
 const AGAIN: Span = Span(3_000);
 
-/// Where a server is from.
 #[derive(Debug)]
 enum Home {
-    /// The run has started it.
     Own(OwnServer),
-    /// A user has named it, and the run has a schema there.
     Named(Schema, Admission),
 }
 
-/// A connection that was cut without a word.
+/// A partitioned connection, kept open until the server's keepalive would detect the failure.
 #[derive(Debug)]
 struct Cut {
-    /// When the server finds out.
     until: Instant,
-    /// It stays open until then, and silent.
     _connection: Connection,
-    /// The server process at its other end, if one works for it.
+    /// The pid of its backend, if it has one.
     process: Option<u32>,
 }
 
@@ -69,21 +63,19 @@ struct Cut {
 #[derive(Debug)]
 pub struct PostgreSql {
     home: Home,
-    /// What stands between the clients and the server; `None`: nothing.
     pooler: Option<Pooler>,
     settings: Settings,
-    /// How many microseconds its clock is ahead.
+    /// In microseconds.
     clock_error: i64,
     version: String,
-    /// `None`: the server is down.
+    /// `None` while the server is down.
     observer: Option<Connection>,
     sessions: BTreeMap<Option<ClientId>, Session>,
-    /// Connections that stand ready, so that no client waits for one while time goes on.
+    /// Opened in advance, so that connecting does not delay the run.
     spare: BTreeMap<Option<ClientId>, Connection>,
-    /// How many clients there are.
     clients: usize,
     cut: Vec<Cut>,
-    /// Server processes whose client went away while they waited for a lock: they notice when they get it, and give it back.
+    /// Blocked backends whose client has disconnected. They exit once they are granted the lock.
     forsaken: BTreeSet<u32>,
     opened: u32,
     looker: Looker,
@@ -91,22 +83,22 @@ pub struct PostgreSql {
 }
 
 impl PostgreSql {
-    /// A server with an empty database in a folder of the run's own.
+    /// Starts a local server, and a pooler if the settings require one.
     pub fn start(
-        folder: &Path,
+        dir: &Path,
         settings: Settings,
         clock: Option<ServerClock>,
         clients: usize,
     ) -> Result<PostgreSql, LiveError> {
-        let server = OwnServer::start(folder, settings, clock)?;
+        let server = OwnServer::start(dir, settings, clock)?;
         let pooler = match settings.access {
             Access::Direct => None,
-            Access::Pooled { lifetime } => Some(Pooler::start(folder, server.login(), lifetime, clients)?),
+            Access::Pooled { lifetime } => Some(Pooler::start(dir, server.login(), lifetime, clients)?),
         };
         PostgreSql::open(Home::Own(server), pooler, settings, clients)
     }
 
-    /// A schema of the run's own on a server that a user names; the names of its locks begin with the prefix.
+    /// Creates the run's schema on an external server. Advisory lock names must start with `prefix`.
     pub fn within(schema: Schema, prefix: &str, settings: Settings, clients: usize) -> Result<PostgreSql, LiveError> {
         schema.create()?;
         PostgreSql::open(Home::Named(schema, Admission::new(prefix)), None, settings, clients)
@@ -133,7 +125,7 @@ impl PostgreSql {
         Ok(server)
     }
 
-    /// Connects to a server that runs.
+    /// Opens the driver's and the clients' connections, and reads the server's settings.
     fn connect(&mut self) -> Result<(), LiveError> {
         self.observer = Some(self.fresh(self.login())?);
         let clients = (0..self.clients).filter_map(|id| u16::try_from(id).ok()).map(|id| Some(ClientId(id)));
@@ -145,14 +137,14 @@ impl PostgreSql {
         };
         let (version, deadlock) = (shown("server_version")?, shown("deadlock_timeout")?);
         self.version = version.split(' ').next().unwrap_or_default().to_owned();
-        // A server that a user names may have another.
+        // An external server may use a different value.
         self.settings.deadlock_timeout = deadlock.parse().map_or(self.settings.deadlock_timeout, Span::from_millis);
-        // As with the clients' connections: whatever is asked for the first time takes longer, and time has not begun.
+        // Warm the catalog caches before the clock starts.
         self.ask("SELECT hashtext('')")?;
         self.records(Time::START).map(drop)
     }
 
-    /// How one logs in at the server itself.
+    /// Returns the endpoint of the server itself, bypassing any pooler.
     fn login(&self) -> &Login {
         match &self.home {
             Home::Own(server) => server.login(),
@@ -160,7 +152,7 @@ impl PostgreSql {
         }
     }
 
-    /// A connection of a client, or of an operator.
+    /// Opens a connection for a client or operator, through the pooler if there is one.
     fn of_client(&self, client: Option<ClientId>) -> Result<Connection, LiveError> {
         match &self.pooler {
             Some(pooler) => self.fresh(&pooler.login(client)),
@@ -168,73 +160,73 @@ impl PostgreSql {
         }
     }
 
-    /// A connection whose server process has run a statement: the first one takes longer than all others.
+    /// Opens a connection and runs a warm-up query, because a backend's first statement is slow.
     fn fresh(&self, login: &Login) -> Result<Connection, LiveError> {
         let greeting = match &self.home {
             Home::Own(_) => None,
             Home::Named(schema, _) => Some(schema.greeting()),
         };
-        let mut connection = Connection::open(login).map_err(io::Error::from).map_err(unreachable())?;
+        let mut connection = Connection::open(login)?;
         for first in greeting.as_deref().into_iter().chain(["SELECT count(*) FROM pg_locks"]) {
-            connection.rows(first, PATIENCE).map_err(unreachable())?;
+            connection.query(first, PATIENCE).map_err(unreachable())?;
         }
         Ok(connection)
     }
 
-    /// The rows of a question of the driver's own.
+    /// Runs a query on the driver's connection.
     fn ask(&mut self, question: &str) -> Result<Vec<Vec<Reply>>, LiveError> {
-        let observer = self.observer.as_mut().ok_or_else(|| LiveError::Broken("PostgreSQL is down".into()))?;
-        observer.rows(question, PATIENCE).map_err(unreachable())
+        let observer = self.observer.as_mut().ok_or_else(|| LiveError::Internal("PostgreSQL is down".into()))?;
+        observer.query(question, PATIENCE).map_err(unreachable())
     }
 
-    /// The server processes whose statements wait for a lock.
+    /// Returns the backends that are waiting for a lock.
     fn waiting(&mut self) -> Result<BTreeSet<u32>, LiveError> {
         let rows = self.ask("SELECT pid FROM pg_locks WHERE NOT granted")?;
         Ok(rows.iter().filter_map(|row| row.first()?.integer()).filter_map(|pid| u32::try_from(pid).ok()).collect())
     }
 
-    /// Whose the server's processes are.
+    /// Maps backends to clients.
     fn owners(&mut self) -> Result<Sessions, LiveError> {
         if self.pooler.is_some() {
             let rows = self.ask(pooler::SESSIONS)?;
             return Ok(self.pooler.as_mut().map(|pooler| pooler.sessions(&rows)).unwrap_or_default());
         }
         let sessions = self.sessions.iter();
-        Ok(sessions.map(|(client, session)| (session.connection.process(), (*client, session.number))).collect())
+        Ok(sessions.map(|(client, session)| (session.connection.backend_pid(), (*client, session.number))).collect())
     }
 
-    /// The clients whose statements wait for a lock; `None` among them: an operator.
+    /// Returns the clients that are waiting for a lock. `None` is the operator.
     fn waiting_clients(&mut self) -> Result<BTreeSet<Option<ClientId>>, LiveError> {
         let waiting = self.waiting()?;
         let owners = self.owners()?;
         Ok(waiting.iter().filter_map(|process| owners.get(process)).map(|(client, _)| *client).collect())
     }
 
-    /// The server process that works for a client. Behind a pooler there is none outside a transaction.
+    /// Returns a client's backend. With a pooler, it has none outside a transaction.
     fn process_of(&mut self, client: ClientId) -> Result<Option<u32>, LiveError> {
         let Some(session) = self.sessions.get(&Some(client)) else { return Ok(None) };
         if self.pooler.is_none() {
-            return Ok(Some(session.connection.process()));
+            return Ok(Some(session.connection.backend_pid()));
         }
         let rows = self.ask(&pooler::busy(client))?;
         let process = rows.first().and_then(|row| row.first()).and_then(Reply::integer);
         Ok(process.and_then(|process| u32::try_from(process).ok()))
     }
 
-    /// The session of a client, opened now where it has none.
+    /// Returns a client's session, opening one if necessary.
     fn session(&mut self, client: Option<ClientId>) -> Result<&mut Session, LiveError> {
         if !self.sessions.contains_key(&client) {
             self.opened += 1;
             let connection = self.spare.remove(&client).map_or_else(|| self.of_client(client), Ok)?;
             self.sessions.insert(client, Session::new(connection, self.opened));
         }
-        self.sessions.get_mut(&client).ok_or_else(|| LiveError::Broken("a session is lost".into()))
+        self.sessions.get_mut(&client).ok_or_else(|| LiveError::Internal("missing session".into()))
     }
 
-    /// Sends a statement; its answer, unless it waits for a lock.
+    /// Runs a statement. Returns `None` if it blocks on a lock.
     fn run(&mut self, client: Option<ClientId>, text: &str) -> Result<Option<Reply>, LiveError> {
         let session = self.session(client)?;
-        if session.ended.is_none() && session.connection.has_unasked() {
+        if session.ended.is_none() && session.connection.is_readable() {
             session.ended = Some(last_words(&mut session.connection));
         }
         if let Some(reply) = session.ended.take() {
@@ -254,10 +246,10 @@ impl PostgreSql {
                 return Ok(None);
             }
         }
-        Err(LiveError::Broken(format!("PostgreSQL does not answer: {text}")))
+        Err(LiveError::Internal(format!("PostgreSQL did not respond to: {text}")))
     }
 
-    /// Lets everything happen that is certain to: whoever no longer waits for a lock is answered.
+    /// Collects the replies of statements that are no longer blocked, and detects terminated sessions.
     fn settle(&mut self) -> Result<(), LiveError> {
         self.cut.retain(|cut| cut.until > Instant::now());
         let deadline = Instant::now() + PATIENCE;
@@ -281,14 +273,14 @@ impl PostgreSql {
             }
         }
         for session in self.sessions.values_mut().filter(|session| session.waiting.is_none()) {
-            if session.ended.is_none() && session.connection.has_unasked() {
+            if session.ended.is_none() && session.connection.is_readable() {
                 session.ended = Some(last_words(&mut session.connection));
             }
         }
         std::mem::take(&mut self.forsaken).into_iter().try_for_each(|process| self.await_end(process))
     }
 
-    /// Waits until the server has noticed that a connection is gone; while it waits for a lock it does not notice.
+    /// Waits for a disconnected backend to exit. If it is blocked on a lock, marks it as orphaned instead.
     fn await_end(&mut self, process: u32) -> Result<(), LiveError> {
         let deadline = Instant::now() + PATIENCE;
         let lives = format!("SELECT pid FROM pg_stat_activity WHERE pid = {process}");
@@ -355,7 +347,7 @@ impl RealService for PostgreSql {
         }
     }
 
-    /// A row goes by a statement that changes rows, or at the end of the transaction that did.
+    /// Any statement can release locks, but only a write or its commit removes a row.
     fn may_remove(&self, command: &Command, key: &str) -> bool {
         key.ends_with(" FOR UPDATE")
             || key.starts_with("advisory/")
@@ -366,9 +358,9 @@ impl RealService for PostgreSql {
         Ok(std::mem::take(&mut self.deliveries))
     }
 
-    /// No statement asks for it: its time-outs are the server's own.
+    /// Statements block without a timeout, because the server's own timers cancel them.
     fn time_out(&mut self, _client: ClientId) -> Result<Reply, LiveError> {
-        Err(LiveError::Broken("a statement of a database ends at the database".into()))
+        Err(LiveError::Internal("the driver cannot time out a PostgreSQL statement".into()))
     }
 
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError> {
@@ -378,7 +370,7 @@ impl RealService for PostgreSql {
         self.settle()
     }
 
-    /// The server keeps the session for as long as its keep-alive time: the connection stays open so long, and silent.
+    /// Emulates a partition by keeping the connection open and idle until the keepalive timeout.
     fn cut_off(&mut self, client: ClientId) -> Result<(), LiveError> {
         let keep_alive = Duration::from_micros(self.settings.keep_alive.micros());
         if keep_alive.is_zero() {
@@ -410,7 +402,7 @@ impl RealService for PostgreSql {
     fn due(&self, now: Time) -> Option<Time> {
         let deadlock = Duration::from_micros(self.settings.deadlock_timeout.micros());
         let of_sessions = self.sessions.values().filter_map(|session| session.due(deadlock));
-        // With a session that the pooler closes the locks go that were left on it.
+        // When the pooler retires a session, its leaked advisory locks are released.
         let closes = self.pooler.as_ref().filter(|_| self.looker.sees_advisory()).and_then(Pooler::closes);
         let next = of_sessions.chain(self.cut.iter().map(|cut| cut.until)).chain(closes).min();
         let next = next.map(|at| {
@@ -433,10 +425,10 @@ impl RealService for PostgreSql {
         }
     }
 
-    /// It has its tables even without its data, as in the model.
+    /// As in the model, data loss empties the tables but keeps them.
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         let Home::Own(server) = &mut self.home else {
-            return Err(LiveError::Broken("a server that a user names was to be started".into()));
+            return Err(LiveError::Internal("cannot restart an external server".into()));
         };
         server.launch()?;
         self.pooler.iter_mut().try_for_each(Pooler::launch)?;
@@ -456,12 +448,13 @@ impl Drop for PostgreSql {
     }
 }
 
-/// Why the server has ended a connection.
+/// Reads the error with which the server terminated a connection.
 fn last_words(connection: &mut Connection) -> Reply {
     let words = connection.receive(PATIENCE).ok().flatten();
     words.unwrap_or_else(|| Reply::Error("57P01 terminating connection".into()))
 }
 
 fn unreachable() -> impl FnOnce(std::io::Error) -> LiveError {
-    LiveError::unreachable("PostgreSQL")
+    LiveError::connection("PostgreSQL")
 }
+//@ SOON REPLY_WAIT, AGAIN POLL_INTERVAL, Home Deployment, home deployment, Own Local, Named External, Cut PartitionedConnection, cut partitioned, process pid, PostgreSql Postgres, clock_error clock_offset, error offset, observer control, looker observer, forsaken orphaned, opened sessions_opened, within external, fresh open_connection, of_client connect_client, shown read_setting, ask query, question sql, login endpoint, greeting setup, first sql, PostgreSql.waiting blocked_backends, waiting blocked, waiting_clients blocked_clients, process_of backend_pid, last_words termination_error, words reply, settle poll_sessions, is_quiet is_stable, await_end await_exit, lives is_alive_query, admission allow_list, found_out timed_out, of_sessions session_deadlines, closes retirement, left remaining, unreachable connection_error

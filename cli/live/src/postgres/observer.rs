@@ -1,4 +1,4 @@
-//! What a real PostgreSQL shows of its rows and locks, as the model's records.
+//! Reads the rows and locks of a real PostgreSQL server as the model's [`Records`].
 
 use std::collections::BTreeMap;
 use std::io;
@@ -13,42 +13,40 @@ use super::connection::Connection;
 use crate::deadline::PATIENCE;
 use crate::sql::record_ids::Ledger;
 
-/// How late a row may be seen for which its lease's end has come.
+/// Added to a lease's expiry to allow for query latency.
 const LATE: Span = Span(2_000);
 
-/// A time that lies within so much of the beginning of all runs is a client's own.
+/// Timestamps earlier than `EPOCH` plus this interval are assumed to come from a client's simulated clock.
 const LONGEST_RUN: &str = "7 days";
 
-/// Sessions by their server process: whose, and as the how-manieth opened.
+/// Maps each backend pid to its client and session number.
 pub type Sessions = BTreeMap<u32, (Option<ClientId>, u32)>;
 
-/// Looks at a database, and remembers what it has seen.
+/// Takes snapshots of a database and tracks record identity between them.
 #[derive(Debug, Default)]
 pub struct Looker {
     tables: Vec<Shape>,
-    /// The names behind the numbers of advisory locks.
+    /// The name of each advisory lock key.
     names: BTreeMap<i64, Arc<str>>,
-    /// Whose a transaction is that has changed something.
+    /// The client of each transaction id.
     transactions: BTreeMap<String, Option<ClientId>>,
-    /// The ends of leases: the column as it was, and the time.
+    /// The last `lock_until` value of each lease and the corresponding simulation time.
     ends: BTreeMap<String, (String, Time)>,
-    /// Whether somebody held an advisory lock at the last look.
     sees_advisory: bool,
     ledger: Ledger,
 }
 
-/// A table's columns.
 #[derive(Debug)]
 struct Shape {
     name: Arc<str>,
     columns: Vec<Arc<str>>,
     primary: usize,
-    /// Where its rows are leases: the places of `locked_by` and `lock_until`.
+    /// The indices of `locked_by` and `lock_until` in a lease table.
     lease: Option<(usize, usize)>,
 }
 
 impl Looker {
-    /// Remembers a table that is made.
+    /// Starts observing a table if the statement creates one.
     pub fn notice(&mut self, statement: &Statement) {
         let Statement::Create { table, columns, primary } = statement else { return };
         let place =
@@ -61,38 +59,37 @@ impl Looker {
         });
     }
 
-    /// Remembers what an advisory lock's number stands for.
+    /// Starts observing an advisory lock.
     pub fn name(&mut self, number: i64, name: &Arc<str>) {
         self.names.insert(number, name.clone());
     }
 
-    /// The tables that have been made.
     pub fn tables(&self) -> Vec<Arc<str>> {
         self.tables.iter().map(|table| table.name.clone()).collect()
     }
 
-    /// The server's clock has been moved: every lease may be over, or end at another time.
+    /// Forces all expiry times to be read again, after a clock jump.
     pub fn doubt_ends(&mut self) {
         self.ends.values_mut().for_each(|(_, end)| *end = Time::START);
     }
 
-    /// When the next lease ends.
+    /// Returns the earliest lease expiry.
     pub fn next_end(&self) -> Option<Time> {
         self.ends.values().map(|(_, end)| *end).min()
     }
 
-    /// Whether somebody held an advisory lock at the last look.
+    /// Returns whether the last snapshot contained an advisory lock.
     pub fn sees_advisory(&self) -> bool {
         self.sees_advisory
     }
 
-    /// All records: rows, row locks, advisory locks.
+    /// Returns the current rows, row locks and advisory locks.
     pub fn look(&mut self, observer: &mut Connection, sessions: &Sessions, now: Time) -> io::Result<Records> {
         let mut records = Records::new();
         let running = self.running(observer, sessions)?;
         for index in 0..self.tables.len() {
             let question = self.tables[index].question(now);
-            for row in observer.rows(&question, PATIENCE)? {
+            for row in observer.query(&question, PATIENCE)? {
                 self.row(index, &row, &running, now, &mut records);
             }
         }
@@ -102,11 +99,11 @@ impl Looker {
         Ok(records)
     }
 
-    /// The transactions that have changed something and are still open, and their server processes.
+    /// Returns the session of each open write transaction, by transaction id.
     fn running(&mut self, observer: &mut Connection, sessions: &Sessions) -> io::Result<BTreeMap<String, Holder>> {
         let question = "SELECT backend_xid::text, pid FROM pg_stat_activity WHERE backend_xid IS NOT NULL";
         let mut running = BTreeMap::new();
-        for row in observer.rows(question, PATIENCE)? {
+        for row in observer.query(question, PATIENCE)? {
             let Some((transaction, process)) = row.first().and_then(Reply::text).zip(number(&row, 1)) else { continue };
             let holder = holder(sessions, process);
             self.transactions.insert(transaction.clone(), holder.client);
@@ -164,9 +161,9 @@ impl Looker {
                         WHERE locktype = 'advisory' AND granted \
                         AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
         self.sees_advisory = false;
-        for row in observer.rows(question, PATIENCE)? {
+        for row in observer.query(question, PATIENCE)? {
             let Some((key, process)) = number(&row, 0).zip(number(&row, 1)) else { continue };
-            // A server that a user names has locks of others, too.
+            // Ignore other applications' locks on an external server.
             let Some(name) = self.names.get(&key).map(|name| format!("advisory/{name}")) else { continue };
             self.sees_advisory = true;
             let created = self.ledger.number(&name, &process.to_string());
@@ -177,19 +174,19 @@ impl Looker {
 }
 
 impl Shape {
-    /// Who wrote each row, who has locked it, for how many microseconds its lease still lasts, and its columns.
+    /// Builds a query for each row's writer (`xmin`), locker (`xmax`), remaining lease time and columns.
     fn question(&self, now: Time) -> String {
         let left = match self.lease {
-            Some(_) => left(now),
+            Some(_) => remaining_lease_sql(now),
             None => "NULL".to_owned(),
         };
         format!("SELECT xmin::text, xmax::text, {left}, {} FROM {}", self.columns.join(", "), self.name)
     }
 }
 
-/// For how many microseconds a lease still lasts, as SQL: by the server's clock, or, where a client has written its own time, which begins with the
-/// run, by the run's.
-fn left(now: Time) -> String {
+/// Builds an SQL expression for a lease's remaining microseconds. Timestamps from a client's clock are compared with
+/// simulation time, and all others with the server's clock.
+fn remaining_lease_sql(now: Time) -> String {
     let run = EPOCH.saturating_add_unsigned(now.0);
     format!(
         "(extract(epoch FROM lock_until - CASE WHEN lock_until < to_timestamp({EPOCH} / 1000000) + interval '{LONGEST_RUN}' \
@@ -197,7 +194,6 @@ fn left(now: Time) -> String {
     )
 }
 
-/// Who holds a lock.
 #[derive(Clone, Copy, Debug)]
 struct Holder {
     client: Option<ClientId>,
@@ -211,7 +207,7 @@ impl Holder {
     }
 }
 
-/// The session of a server process. One whose client is gone is nobody's.
+/// Looks up the session of a backend. It has no client after a disconnect.
 fn holder(sessions: &Sessions, process: i64) -> Holder {
     let session = u32::try_from(process).ok().and_then(|process| sessions.get(&process)).copied();
     let (client, session) = session.unwrap_or((None, 0));
@@ -221,3 +217,4 @@ fn holder(sessions: &Sessions, process: i64) -> Holder {
 fn number(row: &[Reply], index: usize) -> Option<i64> {
     row.get(index).and_then(Reply::integer)
 }
+//@ LATE EXPIRY_SLACK, LONGEST_RUN MAX_RUN_INTERVAL, Looker Observer, Shape TableSchema, shape schema, names advisory_names, ends expiries, end expiry, sees_advisory has_advisory_locks, ledger record_ids, notice track_table, place index_of, Looker.name track_advisory_lock, doubt_ends invalidate_expiries, next_end next_expiry, look snapshot, observer connection, running open_transactions, question query, Looker.row add_row, advisory add_advisory_locks, process pid, left remaining, inserted xmin, locked xmax, by xid

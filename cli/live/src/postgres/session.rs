@@ -1,4 +1,4 @@
-//! A client's session on a real PostgreSQL, and when the server may do something to it by itself.
+//! Tracks a client's PostgreSQL session to predict when server-side timers fire.
 
 use std::time::{Duration, Instant};
 
@@ -7,31 +7,29 @@ use locklab_core::wire::Reply;
 
 use super::connection::Connection;
 
-/// How long after its time the server may still be at it.
+/// The time to keep polling after a deadlock check is due.
 const GRACE: Duration = Duration::from_millis(500);
 
-/// A session: a connection, and what goes on there.
+/// A client's connection and its state.
 #[derive(Debug)]
 pub struct Session {
     pub connection: Connection,
-    /// As the how-manieth session of the run it was opened.
+    /// The session's sequence number in this run.
     pub number: u32,
-    /// Since when its statement waits for a lock.
+    /// The start of the current lock wait.
     pub waiting: Option<Instant>,
-    /// The server has ended it: what its client will be told.
+    /// The reply to the next statement, if the server has terminated the session.
     pub ended: Option<Reply>,
-    /// Since when it does nothing.
     idle: Instant,
     timeouts: Vec<(Setting, Duration)>,
 }
 
 impl Session {
-    /// A session that has just been opened.
     pub fn new(connection: Connection, number: u32) -> Session {
         Session { connection, number, waiting: None, ended: None, idle: Instant::now(), timeouts: Vec::new() }
     }
 
-    /// Remembers a time-out that its client asks for.
+    /// Records the new timeout if the statement is a `SET`.
     pub fn notice(&mut self, statement: &Statement) {
         if let Statement::Set(setting, span) = statement {
             self.timeouts.retain(|(known, _)| known != setting);
@@ -39,19 +37,19 @@ impl Session {
         }
     }
 
-    /// Its statement has been answered.
+    /// Marks the current statement as complete.
     pub fn answered(&mut self) {
         (self.waiting, self.idle) = (None, Instant::now());
     }
 
-    /// When the server may next end a wait, a statement or the session by itself.
+    /// Returns the earliest time at which the server may cancel the statement or terminate the session.
     pub fn due(&self, deadlock: Duration) -> Option<Instant> {
         let timeout = |wanted: Setting| {
             self.timeouts.iter().find(|(setting, span)| *setting == wanted && !span.is_zero()).map(|(_, span)| *span)
         };
         match self.waiting {
             Some(since) => {
-                // Whoever is not in a circle at that time waits on, and does not look again.
+                // The deadlock check runs only once per wait.
                 let looks = Some(since + deadlock).filter(|look| *look + GRACE > Instant::now());
                 let lock = timeout(Setting::LockTimeout).map(|span| since + span);
                 let statement = timeout(Setting::StatementTimeout).map(|span| since + span);
@@ -64,3 +62,4 @@ impl Session {
         }
     }
 }
+//@ waiting blocked_since, ended termination, idle idle_since, notice track_timeout, answered mark_idle, due next_deadline, looks deadlock_check, look check, GRACE GRACE_PERIOD

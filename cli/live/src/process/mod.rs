@@ -1,4 +1,4 @@
-//! Child processes that never outlive the run, and the last words of one that ends too early.
+//! Starts child processes and ensures that they do not outlive the run.
 
 pub mod ports;
 pub mod server;
@@ -8,9 +8,9 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-/// Lets the kernel kill the child when the thread that starts it ends, however it ends.
+/// Makes the kernel kill the child when the spawning thread exits.
 ///
-/// Outside Linux there is no such thing, and the supervisor alone cleans up.
+/// This only works on Linux. Other platforms rely on the supervisor.
 pub fn die_with_parent(command: &mut Command) {
     #[cfg(target_os = "linux")]
     {
@@ -18,7 +18,7 @@ pub fn die_with_parent(command: &mut Command) {
 
         use rustix::process::{Signal, set_parent_process_death_signal};
 
-        #[expect(unsafe_code, reason = "between fork and exec only one system call is made, which is safe there")]
+        #[expect(unsafe_code, reason = "the closure makes a single async-signal-safe system call")]
         unsafe {
             command.pre_exec(|| Ok(set_parent_process_death_signal(Some(Signal::KILL))?));
         }
@@ -27,7 +27,7 @@ pub fn die_with_parent(command: &mut Command) {
     let _ = command;
 }
 
-/// The end of a process's log on one line.
+/// Returns the last three lines of a log, joined into one.
 pub fn last_lines(log: &Path) -> String {
     let text = fs::read(log).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default();
     let mut lines: Vec<&str> = text.lines().rev().take(3).collect();

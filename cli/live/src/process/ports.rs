@@ -1,29 +1,28 @@
-//! Loopback ports for servers, each handed out once.
+//! Allocates loopback ports for servers.
 //!
-//! Asking the system for a free port and closing it again is a race: two servers can be given the same one. These ports lie
-//! below the range from which systems choose by themselves, and a process never hands one out twice.
+//! Binding port 0 and closing the socket is racy, because the kernel can assign the same port again. These ports are
+//! below the ephemeral range, and a process never uses one twice.
 
 use std::io;
 use std::net::{Ipv4Addr, TcpListener};
 use std::process;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use crate::error::LiveError;
+use crate::error::{LiveError, SystemOperation};
 
 const FIRST: u32 = 10_000;
 const COUNT: u32 = 22_700;
-/// Processes that run at the same time start this far apart.
+/// The distance between the first ports of consecutive process ids.
 const STRIDE: u32 = 64;
 
 static HANDED_OUT: AtomicU32 = AtomicU32::new(0);
 
-/// A port that nobody listens on.
+/// Returns a port that is currently unused.
 pub fn free_port() -> Result<u16, LiveError> {
-    let none_left = || io::Error::new(io::ErrorKind::AddrInUse, "none is left between 10000 and 32700");
-    next().ok_or_else(none_left).map_err(LiveError::system("find a free port", "找到空闲端口"))
+    let none_left = || io::Error::new(io::ErrorKind::AddrInUse, "no free port between 10000 and 32700");
+    next().ok_or_else(none_left).map_err(LiveError::system(SystemOperation::Listen))
 }
 
-/// A port that nobody listened on just now; `None` when all have been handed out.
 fn next() -> Option<u16> {
     let start = process::id().wrapping_mul(STRIDE) % COUNT;
     loop {
@@ -37,3 +36,4 @@ fn next() -> Option<u16> {
         }
     }
 }
+//@ HANDED_OUT NEXT_INDEX, none_left exhausted

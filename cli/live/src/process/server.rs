@@ -1,4 +1,4 @@
-//! A server process of the run's own, whatever it serves.
+//! The process lifecycle that all local servers share.
 
 use std::env;
 use std::fs::File;
@@ -9,85 +9,79 @@ use std::time::{Duration, Instant};
 
 use super::{die_with_parent, last_lines};
 use crate::deadline::PATIENCE;
-use crate::error::LiveError;
+use crate::error::{LiveError, SystemOperation};
 
-/// How often a server that starts is asked whether it answers.
-const PAUSE: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// Where a program lies on the PATH.
+/// Searches `PATH` for a program.
 pub fn on_path(program: &str) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;
-    env::split_paths(&path).map(|folder| folder.join(program)).find(|file| file.is_file())
+    env::split_paths(&path).map(|dir| dir.join(program)).find(|file| file.is_file())
 }
 
-/// A server process, running or crashed. Dropping it kills it.
+/// A server process, running or crashed. Killed on drop.
 #[derive(Debug)]
 pub struct ServerProcess {
-    /// What it is called in an error.
+    /// Used in error messages.
     title: &'static str,
     log: PathBuf,
     process: Option<Child>,
 }
 
 impl ServerProcess {
-    /// A process that is not running yet, whose output goes to a file.
+    /// Creates a handle without starting the process. Its output will go to `log`.
     pub fn new(title: &'static str, log: PathBuf) -> ServerProcess {
         ServerProcess { title, log, process: None }
     }
 
-    /// Its number, while it runs.
+    /// Returns the process id if the server is running.
     pub fn id(&self) -> Option<u32> {
         self.process.as_ref().map(Child::id)
     }
 
-    /// Starts it and waits until it `answers`. What ran before is killed.
-    pub fn launch(&mut self, command: &mut Command, mut answers: impl FnMut() -> bool) -> Result<(), LiveError> {
+    /// Kills any previous process, spawns `command` and polls `is_ready` with its pid until that returns `true`.
+    pub fn launch(&mut self, command: &mut Command, mut answers: impl FnMut(u32) -> bool) -> Result<(), LiveError> {
         self.crash();
-        let output = File::create(&self.log).map_err(LiveError::temporary(
-            "write a server's log to",
-            "写服务器的日志",
-            &self.log,
-        ))?;
-        let errors =
-            output.try_clone().map_err(LiveError::temporary("write a server's log to", "写服务器的日志", &self.log))?;
-        // Whatever it leaves where it runs goes with the run's folder.
-        if let Some(folder) = self.log.parent() {
-            command.current_dir(folder);
+        let output = File::create(&self.log).map_err(LiveError::temp_file(&self.log))?;
+        let errors = output.try_clone().map_err(LiveError::temp_file(&self.log))?;
+        // Keep any stray files inside the run's directory.
+        if let Some(dir) = self.log.parent() {
+            command.current_dir(dir);
         }
         command.stdin(Stdio::null()).stdout(output).stderr(errors);
         die_with_parent(command);
-        let process = command.spawn().map_err(LiveError::system("start a server", "启动服务器"))?;
+        let process = command.spawn().map_err(LiveError::system(SystemOperation::Spawn(self.title)))?;
         let process = self.process.insert(process);
         let deadline = Instant::now() + PATIENCE;
         loop {
             let why = match process.try_wait() {
                 Ok(Some(status)) => status.to_string(),
-                _ if answers() => return Ok(()),
-                _ if Instant::now() > deadline => format!("no answer in {PATIENCE:?}"),
+                _ if answers(process.id()) => return Ok(()),
+                _ if Instant::now() > deadline => format!("not ready after {PATIENCE:?}"),
                 _ => {
-                    thread::sleep(PAUSE);
+                    thread::sleep(POLL_INTERVAL);
                     continue;
                 }
             };
             self.crash();
-            let reason = format!("{why}; its log ends: {}", last_lines(&self.log));
+            let reason = format!("{why}; end of log: {}", last_lines(&self.log));
             return Err(LiveError::NotStarted { server: self.title, reason });
         }
     }
 
-    /// Waits until it has ended by itself, for at most so long.
+    /// Waits up to `timeout` for the process to exit.
     pub fn await_end(&mut self, patience: Duration) {
         let deadline = Instant::now() + patience;
         let lives = |process: &mut Child| matches!(process.try_wait(), Ok(None));
         while self.process.as_mut().is_some_and(lives) && Instant::now() < deadline {
-            thread::sleep(PAUSE);
+            thread::sleep(POLL_INTERVAL);
         }
     }
 
-    /// Kills it as a crash does: at once, without a word.
+    /// Kills the process with `SIGKILL` and reaps it.
     pub fn crash(&mut self) {
         if let Some(mut process) = self.process.take() {
-            // The process may have died by itself; either way it is gone after the wait.
+            // The process may have exited already.
             let _ = process.kill();
             let _ = process.wait();
         }
@@ -99,3 +93,4 @@ impl Drop for ServerProcess {
         self.crash();
     }
 }
+//@ on_path find_on_path, title name, answers is_ready, why failure, await_end await_exit, patience timeout, lives is_running

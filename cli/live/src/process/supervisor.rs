@@ -1,8 +1,7 @@
-//! The supervisor: a process beside the run that leaves nothing behind, however the run ends.
+//! A helper process that cleans up after a run, even if the run is killed.
 //!
-//! *Idea.* The run tells it, through a pipe, what it is about to create: processes, its folder, keys or a schema on a server of the user's.
-//! When the pipe closes (the run has finished, was interrupted, or was killed) the supervisor removes all of that and ends.
-//! It is in a process group of its own, so that Ctrl-C does not reach it.
+//! The driver registers each process, directory, key prefix and schema through a pipe. When the pipe closes, the
+//! supervisor removes them and exits. It has its own process group, so Ctrl-C does not reach it.
 
 use std::fs;
 use std::io::{self, BufRead, Write};
@@ -13,40 +12,35 @@ use std::process::{Child, ChildStdin, Command, Stdio};
 use rustix::process::{Pid, Signal, kill_process};
 use serde::{Deserialize, Serialize};
 
-use crate::error::LiveError;
+use crate::error::{LiveError, SystemOperation};
 use crate::postgres::schema::Schema;
 use crate::redis::endpoint::Access;
 use crate::redis::external::remove_keys;
 
-/// The hidden subcommand under which this program is a supervisor.
+/// The hidden subcommand that starts the supervisor.
 pub const SUBCOMMAND: &str = "live-supervisor";
 
-/// Something that must not outlive the run.
+/// A resource that must not outlive the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Belonging {
-    /// A folder with all that is in it.
     Folder(PathBuf),
-    /// Keys on a server that a user names.
+    /// All keys with a prefix on an external Redis server.
     Keys {
-        /// The server.
         access: Access,
-        /// What they begin with.
         prefix: String,
     },
-    /// A schema on a PostgreSQL that a user names.
+    /// A schema on an external PostgreSQL server.
     Schema(Schema),
-    /// A process.
     Process {
-        /// Its number.
         id: u32,
-        /// When it started, in the kernel's own count: a later process may have the same number.
+        /// The start time in clock ticks, which guards against pid reuse.
         started: Option<u64>,
     },
 }
 
 impl Belonging {
-    /// A process of this number that runs now.
+    /// Identifies a running process.
     pub fn process(id: u32) -> Belonging {
         Belonging::Process { id, started: start_of(id) }
     }
@@ -54,14 +48,14 @@ impl Belonging {
     fn remove(&self) {
         match self {
             // The run may have removed it already.
-            Belonging::Folder(folder) => drop(fs::remove_dir_all(folder)),
-            // A server that is gone keeps what it has; the user was told how to remove it by hand.
+            Belonging::Folder(dir) => drop(fs::remove_dir_all(dir)),
+            // If the server is unreachable, the user can run the printed cleanup command.
             Belonging::Keys { access, prefix } => drop(remove_keys(access, prefix)),
             Belonging::Schema(schema) => drop(schema.remove()),
             Belonging::Process { id, started } => {
                 let process = i32::try_from(*id).ok().and_then(Pid::from_raw);
                 if let Some(process) = process.filter(|_| start_of(*id) == *started) {
-                    // It may have ended just now.
+                    // The process may have just exited.
                     let _ = kill_process(process, Signal::KILL);
                 }
             }
@@ -69,7 +63,7 @@ impl Belonging {
     }
 }
 
-/// The run's end of the pipe. Dropping it lets the supervisor clean up, and waits for that.
+/// The driver's handle to the supervisor. Dropping it triggers the cleanup and waits for it.
 #[derive(Debug)]
 pub struct Supervisor {
     process: Child,
@@ -77,44 +71,52 @@ pub struct Supervisor {
 }
 
 impl Supervisor {
-    /// Starts a supervisor; `program` is this program.
+    /// Starts the supervisor. `program` is the current executable.
     pub fn start(program: &Path) -> Result<Supervisor, LiveError> {
         let mut command = Command::new(program);
         command.arg(SUBCOMMAND).process_group(0);
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-        let mut process = command.spawn().map_err(LiveError::system("start the supervisor", "启动监护进程"))?;
+        let mut process = command.spawn().map_err(LiveError::system(SystemOperation::Spawn(SUBCOMMAND)))?;
         let pipe = process.stdin.take();
         Ok(Supervisor { process, pipe })
     }
 
-    /// Entrusts something to the supervisor, before or right after it comes to be.
+    /// Creates a temporary directory and registers it for cleanup.
+    pub fn create_temp_dir(&mut self) -> Result<PathBuf, LiveError> {
+        let dir = tempfile::Builder::new().prefix("locklab-").tempdir();
+        let dir = dir.map_err(LiveError::temp_file(std::env::temp_dir()))?.keep();
+        self.entrust(&Belonging::Folder(dir.clone()))?;
+        Ok(dir)
+    }
+
+    /// Registers an item for cleanup. Call this before or immediately after creating it.
     pub fn entrust(&mut self, belonging: &Belonging) -> Result<(), LiveError> {
-        let mut line = serde_json::to_string(belonging).expect("belongings are plain data");
+        let mut line = serde_json::to_string(belonging).expect("cleanup items are serializable");
         line.push('\n');
         let pipe = self.pipe.as_mut().expect("the pipe is open until the drop");
-        pipe.write_all(line.as_bytes()).map_err(LiveError::system("speak to the supervisor", "与监护进程通信"))
+        pipe.write_all(line.as_bytes()).map_err(LiveError::system(SystemOperation::HelperIo))
     }
 }
 
 impl Drop for Supervisor {
     fn drop(&mut self) {
         drop(self.pipe.take());
-        // Its exit code says nothing: it does what can be done.
+        // Cleanup is best effort, so the exit status is ignored.
         let _ = self.process.wait();
     }
 }
 
-/// The supervisor's own life: listens until the pipe closes, then removes everything, last things first.
+/// Reads items until the pipe closes, then removes them in reverse order.
 pub fn supervise(pipe: impl io::Read) {
     let lines = io::BufReader::new(pipe).lines().map_while(Result::ok);
     let belongings: Vec<Belonging> = lines.filter_map(|line| serde_json::from_str(&line).ok()).collect();
     belongings.iter().rev().for_each(Belonging::remove);
 }
 
-/// When a process started, in clock ticks since boot; `None` when there is no such process, or no way to know.
+/// Returns a process's start time in clock ticks since boot, or `None` if `/proc` has no entry for it.
 fn start_of(id: u32) -> Option<u64> {
     let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
-    // The second field, the program's name, is in parentheses and may hold anything.
+    // The second field is the parenthesized program name, which can contain spaces and parentheses.
     let (_, fields) = stat.rsplit_once(')')?;
     fields.split_whitespace().nth(19)?.parse().ok()
 }
@@ -124,21 +126,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whatever_was_entrusted_is_gone_when_the_pipe_closes() {
-        let folder = tempfile::tempdir().unwrap().keep();
-        fs::write(folder.join("file"), "content").unwrap();
+    fn registered_items_are_removed_when_the_pipe_closes() {
+        let dir = tempfile::tempdir().unwrap().keep();
+        fs::write(dir.join("file"), "content").unwrap();
         let mut sleeper = Command::new("sleep").arg("600").spawn().unwrap();
         let mut bystander = Command::new("sleep").arg("600").spawn().unwrap();
         let wrong_start = Belonging::Process { id: bystander.id(), started: Some(1) };
-        let belongings = [Belonging::Folder(folder.clone()), Belonging::process(sleeper.id()), wrong_start];
+        let belongings = [Belonging::Folder(dir.clone()), Belonging::process(sleeper.id()), wrong_start];
         let lines: Vec<String> = belongings.iter().map(|belonging| serde_json::to_string(belonging).unwrap()).collect();
 
         supervise(lines.join("\n").as_bytes());
 
-        assert!(!folder.exists());
+        assert!(!dir.exists());
         assert!(!sleeper.wait().unwrap().success(), "the process was killed");
-        assert!(bystander.try_wait().unwrap().is_none(), "another process with a reused number is left alone");
+        assert!(bystander.try_wait().unwrap().is_none(), "a process with a reused pid is not killed");
         bystander.kill().unwrap();
         bystander.wait().unwrap();
     }
 }
+//@ Belonging CleanupItem, belonging item, belongings items, Folder Directory, access endpoint, start_of start_time, entrust register

@@ -1,20 +1,19 @@
-//! One connection to a Redis, or from somebody who takes us for one: commands out, replies in, without pool or retry.
+//! A blocking RESP2 connection that works as either client or server.
 //!
-//! A deterministic driver must see each reply, byte for byte, and must know the difference between an answer that is still to
-//! come and one that never will; that is why there is no client library here.
+//! It has no pooling or retries, because the driver must see every reply exactly as the server sent it and must
+//! distinguish a pending reply from a lost one.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 
 use super::resp::{Decoder, encode, encode_reply};
 use crate::deadline::{Deadline, PATIENCE};
-use crate::error::messages::Said;
+use crate::error::Timeout;
 
-/// Bytes of a peer, taken off as whole frames.
+/// A TCP stream that sends and receives whole RESP2 frames.
 #[derive(Debug)]
 pub struct Connection {
     stream: TcpStream,
@@ -27,20 +26,20 @@ impl Connection {
         Connection::over(TcpStream::connect_timeout(&address, limit)?)
     }
 
-    /// Speaks over an established stream.
+    /// Wraps an established stream.
     pub fn over(stream: TcpStream) -> io::Result<Connection> {
         stream.set_nodelay(true)?;
-        // Whoever takes nothing in is not waited for either.
+        // A peer that stops reading must not block the driver forever.
         stream.set_write_timeout(Some(PATIENCE))?;
         Ok(Connection { stream, decoder: Decoder::default() })
     }
 
-    /// The port of this side.
+    /// Returns the local port.
     pub fn local_port(&self) -> io::Result<u16> {
         Ok(self.stream.local_addr()?.port())
     }
 
-    /// Whether the peer has neither closed the connection nor sent anything that nobody has asked for.
+    /// Returns whether the connection is open and has no unread data.
     pub fn is_open(&self) -> bool {
         let quiet = self.stream.set_nonblocking(true).and_then(|()| self.stream.peek(&mut [0]));
         let blocking = self.stream.set_nonblocking(false);
@@ -54,17 +53,17 @@ impl Connection {
         self.stream.write_all(&encode(command))
     }
 
-    /// Sends a reply, as a server does.
+    /// Sends a reply.
     pub fn send_reply(&mut self, reply: &Reply) -> io::Result<()> {
         self.stream.write_all(&encode_reply(reply))
     }
 
-    /// The next reply, or `None` when it did not come within `limit`.
+    /// Reads the next reply. Returns `None` on timeout.
     pub fn receive(&mut self, limit: Duration) -> io::Result<Option<Reply>> {
         self.frame(Deadline::after(limit), Decoder::reply)
     }
 
-    /// A reply that has already arrived in full.
+    /// Reads the next reply if it has fully arrived, without blocking.
     pub fn arrived(&mut self) -> io::Result<Option<Reply>> {
         self.stream.set_nonblocking(true)?;
         let reply = self.frame(Deadline::after(Duration::ZERO), Decoder::reply);
@@ -72,28 +71,21 @@ impl Connection {
         reply
     }
 
-    /// The next command of a peer, or `None` when it did not come within `limit`.
+    /// Reads the next command. Returns `None` on timeout.
     pub fn receive_command(&mut self, limit: Duration) -> io::Result<Option<Command>> {
         self.frame(Deadline::after(limit), Decoder::command)
     }
 
-    /// Sends a command and waits for its reply; no reply within `limit` is a time-out error.
+    /// Sends a command and returns its reply. Fails with `TimedOut` after `limit`.
     pub fn call(&mut self, command: &Command, limit: Duration) -> io::Result<Reply> {
         self.call_by(command, Deadline::after(limit))
     }
 
-    /// Sends a command and waits for its reply; no reply by the deadline is a time-out error.
+    /// Like [`call`](Self::call), with an explicit deadline.
     pub fn call_by(&mut self, command: &Command, deadline: Deadline) -> io::Result<Reply> {
         self.send(command)?;
-        self.frame(deadline, Decoder::reply)?.ok_or_else(|| {
-            let text = tr!(
-                "no reply to {command} within the {seconds} s that it was given",
-                "在给定的 {seconds} 秒内没有回复 {command}",
-                command = command.name(),
-                seconds = deadline.given().as_secs()
-            );
-            Said::error(ErrorKind::TimedOut, text)
-        })
+        self.frame(deadline, Decoder::reply)?
+            .ok_or_else(|| Timeout::Reply { command: command.name().to_string(), limit: deadline.given() }.into())
     }
 
     fn frame<T>(
@@ -106,7 +98,7 @@ impl Connection {
             if let Some(frame) = next(&mut self.decoder)? {
                 return Ok(Some(frame));
             }
-            // Whoever goes on and on without coming to an end is late, too.
+            // The deadline also applies to a peer that keeps sending an unfinished frame.
             if is_late {
                 return Ok(None);
             }
@@ -134,7 +126,7 @@ mod tests {
 
     use super::*;
 
-    /// What a call comes to whose peer does this once it has been asked, and how long it took; it is given 200 ms.
+    /// Sends `PING` to `peer` with a 200 ms timeout. Returns the result and the elapsed time.
     fn called(peer: impl FnOnce(TcpStream) + Send + 'static) -> (io::Result<Reply>, Duration) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
@@ -148,7 +140,7 @@ mod tests {
         (reply, took)
     }
 
-    /// Sends this again and again until the other side has enough.
+    /// Writes `chunk` repeatedly until the connection closes.
     fn send_on(mut stream: TcpStream, piece: &[u8], pause: Duration) {
         while stream.write_all(piece).is_ok() {
             thread::sleep(pause);
@@ -156,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_that_drips_or_says_nothing_is_late_after_the_time_that_it_was_given() {
+    fn slow_or_silent_peer_times_out() {
         let drips = |pause| {
             called(move |mut stream| {
                 let begun = stream.write_all(b"$1000000\r\n");
@@ -172,8 +164,9 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_that_floods_is_stopped_when_it_has_said_too_much() {
+    fn flooding_peer_hits_the_size_limit() {
         let (reply, _) = called(|stream| send_on(stream, &[b'+'; 16 * 1024], Duration::ZERO));
         assert_eq!(reply.unwrap_err().kind(), ErrorKind::InvalidData);
     }
 }
+//@ over from_stream, is_open is_reusable, quiet peeked, arrived try_receive, Connection.frame read_frame, next decode, is_late timed_out, left remaining, called ping, begun start, took elapsed, send_on send_forever, piece chunk, drips trickle

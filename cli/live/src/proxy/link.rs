@@ -1,10 +1,8 @@
-//! The network between one client and its servers: loopback proxies that carry whole commands and whole replies.
+//! A message-level TCP proxy between one client and one server.
 //!
-//! *Idea.* A client connects to its link, never to a server. The link takes a command off the client's connection, keeps it until
-//! the driver lets it arrive, asks the server over a connection that belongs to this one alone, and keeps the reply until the
-//! driver delivers it. Held in between, a message is late; never passed on, it is lost; hung up, the client sees a reset.
-//!
-//! *Why whole messages.* "Executed, but not yet answered" is an exact state here, and faults strike there.
+//! Clients connect only to their links. The driver reads a command from the link, forwards it when the simulator
+//! delivers it, and does the same with the reply. Each client connection has a dedicated upstream connection. Because
+//! the proxy handles whole messages, a fault can occur exactly between a command's execution and its reply.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -19,11 +17,11 @@ use crate::deadline::PATIENCE;
 use crate::error::LiveError;
 use crate::redis::endpoint::Access;
 
-/// A client's connection, named by the port of the client's side.
+/// Identifies a client connection by the client's local port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LineId(pub u16);
 
-/// The network between one client and whatever one of its addresses leads to.
+/// The proxy behind one of a client's addresses. Its upstream server can change after a failover.
 #[derive(Debug)]
 pub struct Link {
     listener: TcpListener,
@@ -31,7 +29,6 @@ pub struct Link {
     lines: BTreeMap<LineId, Line>,
 }
 
-/// One connection of the client, and the one that carries its commands on.
 #[derive(Debug, Default)]
 struct Line {
     near: Option<Connection>,
@@ -47,42 +44,42 @@ impl Link {
         Ok(Link { listener, address, lines: BTreeMap::new() })
     }
 
-    /// Where the client connects.
+    /// Returns the address that the client connects to.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Takes the command that the client has put on this line.
+    /// Reads the next command from a client connection.
     pub fn take(&mut self, line: LineId) -> io::Result<Command> {
         self.accept(line)?;
-        let near = self.lines.get_mut(&line).and_then(|line| line.near.as_mut());
-        let near = near.ok_or_else(|| io::Error::new(io::ErrorKind::NotConnected, "the client hung up"))?;
-        near.receive_command(PATIENCE)?.ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "no command came"))
+        let near = self.lines.get_mut(&line).and_then(|pair| pair.near.as_mut());
+        let near = near.ok_or_else(|| io::Error::new(io::ErrorKind::NotConnected, "the client disconnected"))?;
+        near.receive_command(PATIENCE)?.ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "no command received"))
     }
 
-    /// Lets a command arrive at the server.
+    /// Sends a command to the server, connecting first if necessary.
     pub fn forward(&mut self, line: LineId, server: &Access, command: &Command) -> Result<(), LiveError> {
         let far = &mut self.lines.entry(line).or_default().far;
         if far.as_ref().is_none_or(|(address, _)| *address != server.address()) {
             *far = Some((server.address(), server.connect()?));
         }
-        let (_, connection) = far.as_mut().expect("it was connected just now");
-        connection.send(command).map_err(LiveError::unreachable(server))
+        let (_, connection) = far.as_mut().expect("connected above");
+        connection.send(command).map_err(LiveError::connection(server))
     }
 
-    /// The server's next message on this line; `None` when it does not come within `limit`.
+    /// Reads the server's next message. Returns `None` on timeout.
     pub fn reply(&mut self, line: LineId, limit: Duration) -> Result<Option<Reply>, LiveError> {
         let (address, far) = self.far(line)?;
-        far.receive(limit).map_err(LiveError::unreachable(address))
+        far.receive(limit).map_err(LiveError::connection(address))
     }
 
-    /// A message that has already arrived on this line.
+    /// Reads the server's next message without blocking.
     pub fn arrived(&mut self, line: LineId) -> Result<Option<Reply>, LiveError> {
         let (address, far) = self.far(line)?;
-        far.arrived().map_err(LiveError::unreachable(address))
+        far.arrived().map_err(LiveError::connection(address))
     }
 
-    /// Delivers a reply to the client, unless it has hung up.
+    /// Sends a reply to the client, unless it has disconnected.
     pub fn deliver(&mut self, line: LineId, reply: &Reply) {
         let Some(entry) = self.lines.get_mut(&line) else { return };
         if entry.near.as_mut().is_some_and(|near| near.send_reply(reply).is_err()) {
@@ -90,41 +87,41 @@ impl Link {
         }
     }
 
-    /// Closes the client's side: the client sees a reset. What is on its way to the server still arrives.
+    /// Closes the client side of a connection. Commands in flight can still reach the server.
     pub fn hang_up(&mut self, line: LineId) {
         if let Some(entry) = self.lines.get_mut(&line) {
             entry.near = None;
         }
     }
 
-    /// Closes all connections to this server: it forgets what it knew of them.
+    /// Closes all connections to `server`, which discards their session state.
     pub fn part_from(&mut self, server: SocketAddr) {
-        for line in self.lines.values_mut() {
-            if line.far.as_ref().is_some_and(|(address, _)| *address == server) {
-                line.far = None;
+        for pair in self.lines.values_mut() {
+            if pair.far.as_ref().is_some_and(|(address, _)| *address == server) {
+                pair.far = None;
             }
         }
     }
 
-    /// Closes the client's side of every line.
+    /// Closes the client side of every connection.
     pub fn lose_client(&mut self) {
-        self.lines.values_mut().for_each(|line| line.near = None);
+        self.lines.values_mut().for_each(|pair| pair.near = None);
     }
 
     fn far(&mut self, line: LineId) -> Result<(SocketAddr, &mut Connection), LiveError> {
-        let far = self.lines.get_mut(&line).and_then(|line| line.far.as_mut());
-        let nothing = || LiveError::Broken("a reply was awaited on a line on which nothing was asked".into());
+        let far = self.lines.get_mut(&line).and_then(|pair| pair.far.as_mut());
+        let nothing = || LiveError::Internal("expected a reply before any command was forwarded".into());
         far.map(|(address, far)| (*address, far)).ok_or_else(nothing)
     }
 
-    /// Accepts connections until this one is among them.
+    /// Accepts connections until `id` is connected.
     fn accept(&mut self, wanted: LineId) -> io::Result<()> {
         let deadline = Instant::now() + PATIENCE;
         loop {
             match self.listener.accept() {
                 Ok((stream, peer)) => self.admit(stream, LineId(peer.port()))?,
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                    if self.lines.get(&wanted).is_some_and(|line| line.near.is_some()) {
+                    if self.lines.get(&wanted).is_some_and(|pair| pair.near.is_some()) {
                         return Ok(());
                     }
                     if Instant::now() > deadline {
@@ -143,3 +140,4 @@ impl Link {
         Ok(())
     }
 }
+//@ LineId ConnectionId, Line ConnectionPair, lines connections, line id, near downstream, far upstream, take read_command, Link.reply receive, arrived try_receive, hang_up close_downstream, part_from close_upstream, lose_client close_all_downstream, nothing not_connected, wanted id, admit register

@@ -1,8 +1,7 @@
-//! A relay of bytes from a master to its replica, with a gate: the replication link of a live run.
+//! A byte-level proxy that injects replication lag between a master and a replica.
 //!
-//! A replica follows its master through the relay. The gate lets bytes pass up to a mark in the stream and holds what comes after it:
-//! that is what lag is. Both sides count the stream in bytes, so the driver can let exactly one more write through.
-//! What the replica says to its master (its acknowledgements) always passes.
+//! A gate forwards the master's stream up to a byte offset and buffers the rest. Redis replication offsets also count
+//! bytes, so the driver can release exactly one write at a time. Traffic from the replica is never delayed.
 
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
@@ -11,12 +10,11 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
-/// How far the stream may flow, in bytes since the relay was opened.
+/// Limits the bytes forwarded to the replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Gate {
-    /// Everything passes at once.
     Open,
-    /// What lies beyond this mark waits.
+    /// Forward up to this total since the relay was opened.
     UpTo(u64),
 }
 
@@ -37,7 +35,7 @@ struct Shared {
 struct State {
     target: SocketAddr,
     finished: bool,
-    /// Counts connections; the pumps of an older one end.
+    /// Incremented on every disconnect, so that the old connection's threads exit.
     generation: u64,
     streams: Vec<TcpStream>,
     gate: Gate,
@@ -46,7 +44,7 @@ struct State {
 }
 
 impl Relay {
-    /// Listens on loopback in front of `target`, its gate open.
+    /// Starts a relay to `target` on a loopback port, with the gate open.
     pub fn open(target: SocketAddr) -> io::Result<Relay> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let address = listener.local_addr()?;
@@ -59,30 +57,28 @@ impl Relay {
                 if door.state().finished {
                     return;
                 }
-                // A connection that cannot be led on is dropped, as a network would; a replica tries again.
+                // On failure, drop the connection. The replica reconnects.
                 let _ = stream.and_then(|stream| lead(&door, stream));
             }
         });
         Ok(Relay { address, shared })
     }
 
-    /// Where it listens.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Sets how far the stream may flow.
     pub fn set_gate(&self, gate: Gate) {
         self.shared.state().gate = gate;
         self.shared.changed.notify_all();
     }
 
-    /// How many bytes have passed so far.
+    /// Returns the total number of bytes forwarded to the replica.
     pub fn passed(&self) -> u64 {
         self.shared.state().passed
     }
 
-    /// How many bytes wait at the gate.
+    /// Returns the number of bytes waiting at the gate.
     #[cfg(test)]
     pub fn held(&self) -> usize {
         self.shared.state().held.len()
@@ -97,7 +93,7 @@ impl Drop for Relay {
             state.cut();
         }
         self.shared.changed.notify_all();
-        // Wakes the listening thread, which then sees that it is finished.
+        // Wake the accept thread so that it exits.
         let _ = TcpStream::connect_timeout(&self.address, Duration::from_secs(1));
     }
 }
@@ -113,7 +109,7 @@ impl Shared {
 }
 
 impl State {
-    /// How many of the held bytes may pass now.
+    /// Returns the number of buffered bytes that the gate allows through.
     fn free(&self) -> usize {
         match self.gate {
             Gate::Open => self.held.len(),
@@ -133,7 +129,7 @@ impl State {
     }
 }
 
-/// Connects a newcomer to the target and starts the pumps.
+/// Connects a replica to the master, replacing any previous connection, and spawns the forwarding threads.
 fn lead(shared: &Arc<Shared>, near: TcpStream) -> io::Result<()> {
     let target = shared.state().target;
     let far = TcpStream::connect_timeout(&target, Duration::from_secs(1))?;
@@ -147,7 +143,7 @@ fn lead(shared: &Arc<Shared>, near: TcpStream) -> io::Result<()> {
     };
     let (mut up_from, mut up_to, down_from, down_to) = (near.try_clone()?, far.try_clone()?, far, near);
     thread::spawn(move || {
-        // Either end may go at any time; then nothing is left to say.
+        // Either side can disconnect at any time.
         let _ = io::copy(&mut up_from, &mut up_to);
         let _ = up_to.shutdown(Shutdown::Write);
     });
@@ -158,7 +154,7 @@ fn lead(shared: &Arc<Shared>, near: TcpStream) -> io::Result<()> {
     Ok(())
 }
 
-/// Takes in what the master sends, until the connection ends.
+/// Buffers the master's stream until the connection closes.
 fn take_in(shared: &Shared, generation: u64, mut from: TcpStream) {
     let mut chunk = [0; 16 * 1024];
     loop {
@@ -173,7 +169,7 @@ fn take_in(shared: &Shared, generation: u64, mut from: TcpStream) {
         state.held.extend(&chunk[..length]);
         shared.changed.notify_all();
     }
-    // What had been on its way before the master died still arrives; what the gate holds is lost.
+    // Bytes that the gate has released still arrive after the master dies. The rest are lost.
     let mut state = shared.state();
     while state.generation == generation && state.free() > 0 {
         state = shared.wait(state);
@@ -184,10 +180,10 @@ fn take_in(shared: &Shared, generation: u64, mut from: TcpStream) {
     }
 }
 
-/// Lets out what may pass the gate, until the connection ends.
+/// Writes released bytes to the replica until the connection closes.
 ///
-/// Bytes count as passed before they are written: whoever has seen the replica apply them must find them counted, since marks in the
-/// stream are reckoned from that count.
+/// The counter is updated before the write. Otherwise, the driver could see the replica apply bytes that are not
+/// counted yet, and compute wrong gate offsets.
 fn let_out(shared: &Shared, generation: u64, mut to: TcpStream) {
     loop {
         let bytes: Vec<u8> = {
@@ -224,13 +220,12 @@ mod tests {
     use crate::deadline::PATIENCE;
     use crate::redis::server::{Persistence, RedisProgram, RedisServer, follow};
 
-    /// A takes the lock on the master, which dies; the replica is promoted; B tries.
+    /// A acquires the lock, the master crashes and the replica is promoted. Returns the reply to B's attempt.
     fn second_owner_after_failover() -> Reply {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
-        let start = |name| {
-            RedisServer::start(&program, folder.path().join(name), Persistence::Nothing, Vec::new(), None).unwrap()
-        };
+        let start =
+            |name| RedisServer::start(&program, dir.path().join(name), Persistence::Nothing, Vec::new(), None).unwrap();
         let (mut master, replica) = (start("master"), start("replica"));
         let relay = Relay::open(master.address()).unwrap();
         follow(&replica, relay.address(), &master).unwrap();
@@ -252,9 +247,11 @@ mod tests {
     }
 
     #[test]
-    fn a_held_replication_link_loses_the_lock_in_a_failover_every_time() {
+    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    fn failover_with_replication_lag_always_loses_the_lock() {
         for _ in 0..5 {
             assert_eq!(second_owner_after_failover(), Reply::ok());
         }
     }
 }
+//@ held buffered, passed forwarded, door acceptor, lead connect_replica, cut disconnect, free releasable, mark limit, near replica, far master, intake reader, outlet writer, take_in read_from_master, let_out write_to_replica, take acquire

@@ -1,4 +1,4 @@
-//! The protected resource behind a socket: its questions and answers as commands and replies.
+//! Encodes resource requests and outcomes as RESP, so that they use the same proxy as server commands.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use locklab_core::history::{CellId, Effected, Operation, Outcome, Token};
 use locklab_core::resource::Ask;
 use locklab_core::wire::{Command, Reply};
 
-/// A question as a command: operation, hold, cell, token, unique key, amount, and for a computed write its base version and value.
+/// Encodes a request as `OPERATION hold cell token idempotency-key amount [base-version value]`.
 pub fn encode_ask(ask: &Ask) -> Command {
     let operation = match ask.operation {
         Operation::Read => "READ",
@@ -27,7 +27,7 @@ pub fn encode_ask(ask: &Ask) -> Command {
     Command::new(words)
 }
 
-/// The question in a command; `None` when it is not one.
+/// Decodes a request. Returns `None` if it is malformed.
 pub fn decode_ask(command: &Command) -> Option<Ask> {
     let word = |index| command.word(index);
     let operation = match word(0)? {
@@ -51,7 +51,7 @@ pub fn decode_ask(command: &Command) -> Option<Ask> {
     Some(Ask { hold, cell, operation, token, write, amount, unique: word(4)?.into() })
 }
 
-/// An answer as a reply.
+/// Encodes an outcome as `[base-version, version, value]` or as an error reply.
 pub fn encode_outcome(outcome: &Outcome) -> Reply {
     match outcome {
         Outcome::Accepted(Effected { base, version, value }) => Reply::Array(vec![
@@ -64,7 +64,7 @@ pub fn encode_outcome(outcome: &Outcome) -> Reply {
     }
 }
 
-/// The answer in a reply; `None` when it is not one.
+/// Decodes an outcome. Returns `None` if it is malformed.
 pub fn decode_outcome(reply: &Reply) -> Option<Outcome> {
     match reply {
         Reply::Array(items) => {
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn questions_and_answers_survive_the_wire() {
+    fn requests_and_outcomes_round_trip() {
         let unique: Arc<str> = "A-1".into();
         let (hold, cell, operation) = (0, CellId(0), Operation::Read);
         let plain = Ask { hold, cell, operation, token: None, write: None, amount: -5, unique };
@@ -105,3 +105,4 @@ mod tests {
         }
     }
 }
+//@ encode_ask encode_request, decode_ask decode_request, ask request, words args, word arg, because reason, effected effect

@@ -1,25 +1,22 @@
-//! RESP2, the language of Redis: commands and replies as bytes, and back.
+//! A RESP2 encoder and incremental decoder.
 //!
-//! Whatever a peer sends, its bytes are looked at once, and no more is kept of them than a lock can need: a peer may be anybody.
+//! The peer is untrusted, so the decoder limits size and nesting and never parses a completed element twice. Unlike the
+//! common Redis crates, it distinguishes `$-1` from `*-1`, as histories do.
 
-use std::io::{self, ErrorKind};
+use std::io;
 
-use locklab_core::i18n::Text;
-use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 
-use crate::error::messages::{Said, quoted};
+use crate::error::{ProtocolError, ProtocolErrorKind};
 
-/// The longest frame that is read, in bytes: far more than any lock needs, far less than memory.
 const LONGEST: usize = 8 << 20;
-/// The longest line of a status or an error, in bytes.
+/// Applies to simple strings and errors.
 const LONGEST_LINE: usize = 64 << 10;
-/// The longest line that says a number or a length, in bytes: `:-9223372036854775808` and its end.
+/// Enough for `:-9223372036854775808\r\n`.
 const LONGEST_NUMBER: usize = 24;
-/// The deepest nesting of arrays that is read.
 const DEEPEST: usize = 32;
 
-/// A command as the bytes that cross the network.
+/// Encodes a command as an array of bulk strings.
 pub fn encode(command: &Command) -> Vec<u8> {
     let mut bytes = format!("*{}\r\n", command.words().len()).into_bytes();
     for word in command.words() {
@@ -30,7 +27,7 @@ pub fn encode(command: &Command) -> Vec<u8> {
     bytes
 }
 
-/// A reply as the bytes that cross the network.
+/// Encodes a reply.
 pub fn encode_reply(reply: &Reply) -> Vec<u8> {
     let mut bytes = Vec::new();
     write_reply(&mut bytes, reply);
@@ -56,61 +53,55 @@ fn write_reply(bytes: &mut Vec<u8>, reply: &Reply) {
     }
 }
 
-/// Takes frames off a stream of bytes, in whatever pieces they come.
+/// Decodes frames from input that arrives in arbitrary chunks.
 #[derive(Debug, Default)]
 pub struct Decoder {
     bytes: Vec<u8>,
-    /// Where the next element begins.
+    /// The offset of the next element in `bytes`.
     at: usize,
-    /// The arrays that have begun and not ended, the outermost first.
+    /// The incomplete arrays, outermost first.
     open: Vec<Unfinished>,
 }
 
-/// An array of which not everything has come.
 #[derive(Debug)]
 struct Unfinished {
     items: Vec<Reply>,
     missing: usize,
 }
 
-/// What stands between two line ends, or behind the announcement of a string.
 enum Element {
     Whole(Reply),
-    /// The beginning of an array of so many elements, which is at least one.
+    /// The header of a nonempty array with this length.
     Array(usize),
 }
 
 impl Decoder {
-    /// Takes in what has come.
+    /// Appends received bytes.
     pub fn feed(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// Whether nothing has come that was not taken off.
+    /// Returns whether all input has been consumed.
     pub fn is_empty(&self) -> bool {
         self.bytes.is_empty()
     }
 
-    /// The next reply; `None` while it is incomplete.
-    ///
-    /// Errors when the bytes are not RESP2, or larger or deeper than any lock needs.
+    /// Returns the next reply, or `None` if it is incomplete. Fails with a [`ProtocolError`] on invalid or oversized
+    /// input.
     pub fn reply(&mut self) -> io::Result<Option<Reply>> {
         loop {
             let (element, length) = match element(&self.bytes[self.at..]) {
-                Err(what) => return Err(malformed(&what, &self.bytes[self.at..])),
+                Err(what) => return Err(malformed(what, &self.bytes[self.at..])),
                 Ok(None) if self.bytes.len() <= LONGEST => return Ok(None),
                 Ok(Some(found)) if self.at <= LONGEST => found,
                 Ok(_) => {
-                    let most = (LONGEST >> 20).to_string();
-                    let what = tr!("it is longer than {most} MB", "超过了 {most} MB", most);
-                    return Err(malformed(&what, &self.bytes));
+                    return Err(malformed(ProtocolErrorKind::TooLarge { max_bytes: LONGEST }, &self.bytes));
                 }
             };
             let whole = match element {
                 Element::Whole(reply) => self.close(reply),
                 Element::Array(_) if self.open.len() == DEEPEST => {
-                    let what = tr!("its arrays are nested too deep", "数组嵌套太深");
-                    return Err(malformed(&what, &self.bytes[self.at..]));
+                    return Err(malformed(ProtocolErrorKind::TooDeep, &self.bytes[self.at..]));
                 }
                 Element::Array(missing) => {
                     self.open.push(Unfinished { items: Vec::new(), missing });
@@ -126,7 +117,7 @@ impl Decoder {
         }
     }
 
-    /// The next command of a peer; `None` while it is incomplete.
+    /// Returns the next command, or `None` if it is incomplete.
     pub fn command(&mut self) -> io::Result<Option<Command>> {
         let Some(reply) = self.reply()? else { return Ok(None) };
         let word = |item| if let Reply::Bulk(word) = item { Some(word) } else { None };
@@ -134,12 +125,11 @@ impl Decoder {
             Reply::Array(items) => items.into_iter().map(word).collect::<Option<Vec<Vec<u8>>>>(),
             _ => None,
         };
-        let no_command =
-            || Said::error(ErrorKind::InvalidData, tr!("a command is an array of strings", "命令是字符串的数组"));
-        words.map(|words| Some(Command::new(words))).ok_or_else(no_command)
+        words.map(|words| Some(Command::new(words))).ok_or_else(|| malformed(ProtocolErrorKind::ExpectedCommand, &[]))
     }
 
-    /// Puts a reply into the array to which it belongs, and that one into its own if it was the last; what belongs to none is the whole.
+    /// Adds a value to the innermost open array and closes any arrays that it completes. Returns the frame once it is
+    /// complete.
     fn close(&mut self, mut reply: Reply) -> Option<Reply> {
         while let Some(array) = self.open.last_mut() {
             array.items.push(reply);
@@ -153,32 +143,31 @@ impl Decoder {
     }
 }
 
-/// The element at the start of `bytes` and its length; `None` while it is incomplete.
-fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, Text> {
+/// Parses one element and returns it with its length in bytes, or `None` if it is incomplete.
+fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> {
     let Some(kind) = bytes.first() else { return Ok(None) };
     let longest = match kind {
         b'+' | b'-' => LONGEST_LINE,
         b':' | b'$' | b'*' => LONGEST_NUMBER,
-        _ => return Err(tr!("this is not the RESP2 protocol", "这不是 RESP2 协议")),
+        _ => return Err(ProtocolErrorKind::InvalidMessage("RESP2")),
     };
     let window = &bytes[..bytes.len().min(longest)];
     let Some(end) = window.windows(2).position(|pair| pair == b"\r\n") else {
-        let is_endless = window.len() == longest;
-        return if is_endless { Err(tr!("a line has no end", "有一行没有结尾")) } else { Ok(None) };
+        return if window.len() == longest { Err(ProtocolErrorKind::LineTooLong) } else { Ok(None) };
     };
     let (line, behind) = (String::from_utf8_lossy(&bytes[1..end]), end + 2);
-    let number = || line.parse::<i64>().map_err(|_| tr!("a number was expected", "这里应当是数字"));
+    let number = || line.parse::<i64>().map_err(|_| ProtocolErrorKind::InvalidInteger);
     let reply = match kind {
         b'+' => Reply::Status(line.into_owned()),
         b'-' => Reply::Error(line.into_owned()),
         b':' => Reply::Integer(number()?),
         b'$' => match usize::try_from(number()?) {
             Err(_) => Reply::Nil,
-            Ok(length) if length > LONGEST => return Err(tr!("a string is too long", "字符串太长")),
+            Ok(length) if length > LONGEST => return Err(ProtocolErrorKind::StringTooLong),
             Ok(length) => {
                 let Some(content) = bytes.get(behind..behind + length + 2) else { return Ok(None) };
                 let Some(content) = content.strip_suffix(b"\r\n") else {
-                    return Err(tr!("a string is longer than it says", "字符串比它声明的长"));
+                    return Err(ProtocolErrorKind::LengthMismatch);
                 };
                 return Ok(Some((Element::Whole(Reply::Bulk(content.to_vec())), behind + length + 2)));
             }
@@ -186,16 +175,15 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, Text> {
         _ => match usize::try_from(number()?) {
             Err(_) => Reply::NilArray,
             Ok(0) => Reply::Array(Vec::new()),
-            Ok(length) if length > LONGEST => return Err(tr!("an array is too long", "数组太长")),
+            Ok(length) if length > LONGEST => return Err(ProtocolErrorKind::ArrayTooLong),
             Ok(length) => return Ok(Some((Element::Array(length), behind))),
         },
     };
     Ok(Some((Element::Whole(reply), behind)))
 }
 
-fn malformed(what: &Text, came: &[u8]) -> io::Error {
-    let text = tr!("malformed reply: {what}: {came}", "回复的格式不对：{what}：{came}", what, came = quoted(came));
-    Said::error(ErrorKind::InvalidData, text)
+fn malformed(kind: ProtocolErrorKind, received: &[u8]) -> io::Error {
+    ProtocolError::new(kind, received).into()
 }
 
 #[cfg(test)]
@@ -211,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reply_is_decoded_only_when_all_of_it_has_arrived() {
+    fn reply_is_decoded_only_when_complete() {
         let reply = Reply::Array(vec![
             Reply::Integer(-3),
             Reply::Bulk(b"a\r\nb".to_vec()),
@@ -234,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_survives_the_wire() {
+    fn command_round_trips() {
         let command = Command::new(["SET", "lock", "", "line\r\nbreak"]);
         let mut decoder = Decoder::default();
         decoder.feed(&encode(&command));
@@ -246,23 +234,23 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_resp_is_an_error_at_once_and_is_quoted() {
+    fn invalid_input_fails_immediately_and_is_quoted() {
         for (bytes, why) in [
-            (&b"HTTP/1.1 400 Bad Request\r\n"[..], r#"this is not the RESP2 protocol: "HTTP/1.1 400 Bad Request\r\n""#),
-            (b"\r\n", r#"this is not the RESP2 protocol: "\r\n""#),
-            (b"\x15", r#"this is not the RESP2 protocol: "\x15""#),
-            (b":one\r\n", r#"a number was expected: ":one\r\n""#),
-            (b":11111111111111111111111", r#"a line has no end: ":11111111111111111111111""#),
-            (b"$3\r\nlock\r\n", r#"a string is longer than it says: "$3\r\nlock\r\n""#),
-            (b"$99999999999\r\n", r#"a string is too long: "$99999999999\r\n""#),
-            (b"*99999999999\r\n", r#"an array is too long: "*99999999999\r\n""#),
+            (&b"HTTP/1.1 400 Bad Request\r\n"[..], r#"invalid RESP2 message: "HTTP/1.1 400 Bad Request\r\n""#),
+            (b"\r\n", r#"invalid RESP2 message: "\r\n""#),
+            (b"\x15", r#"invalid RESP2 message: "\x15""#),
+            (b":one\r\n", r#"invalid integer: ":one\r\n""#),
+            (b":11111111111111111111111", r#"line too long: ":11111111111111111111111""#),
+            (b"$3\r\nlock\r\n", r#"bulk string length mismatch: "$3\r\nlock\r\n""#),
+            (b"$99999999999\r\n", r#"bulk string too long: "$99999999999\r\n""#),
+            (b"*99999999999\r\n", r#"array too long: "*99999999999\r\n""#),
         ] {
-            assert_eq!(decode(bytes).unwrap_err().to_string(), format!("malformed reply: {why}"));
+            assert_eq!(decode(bytes).unwrap_err().to_string(), why);
         }
     }
 
     #[test]
-    fn a_reply_of_any_depth_or_length_is_refused_in_little_time() {
+    fn oversized_replies_are_rejected_quickly() {
         let begun = Instant::now();
         let mut decoder = Decoder::default();
         let chunk = ":1\r\n".repeat(4096);
@@ -274,9 +262,10 @@ mod tests {
                 Err(error) => break error,
             }
         };
-        assert!(error.to_string().contains("it is longer than 8 MB"), "{error}");
+        assert!(error.to_string().contains("reply exceeds 8 MB"), "{error}");
         let deep = decode("*1\r\n".repeat(1_000_000).as_bytes()).unwrap_err();
         assert!(deep.to_string().contains("nested too deep"), "{deep}");
         assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
     }
 }
+//@ LONGEST MAX_FRAME_BYTES, LONGEST_LINE MAX_LINE_BYTES, LONGEST_NUMBER MAX_NUMBER_BYTES, DEEPEST MAX_DEPTH, word arg, words args, at position, Unfinished PartialArray, missing remaining, Whole Value, whole frame, what kind, close push_value, longest max_length, behind header_length, why expected, begun start

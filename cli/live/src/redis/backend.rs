@@ -1,8 +1,8 @@
-//! The real parts of a world: client processes, redis-servers, and the network between them.
+//! The simulator backend for real Redis servers.
 //!
-//! *Idea.* The world (time, network, faults, order) is the simulator's own; only what clients and servers do is real. A command
-//! crosses a real connection into the driver, waits there as long as the world says, and crosses another into a real server, whose clock
-//! shows what the world's clock shows. That is why a live run can be compared with a simulated one to the microsecond.
+//! The simulator decides when each message arrives. The proxy holds a command until then, and the server's clock is set
+//! to the simulated time before the command runs. On the virtual clock, a live run therefore matches the simulation to
+//! the microsecond.
 
 use std::sync::Arc;
 use std::thread;
@@ -18,21 +18,19 @@ use locklab_core::worker::{Input, Output};
 use super::guard::stopped;
 use super::node::Node;
 use crate::deadline::{Deadline, PATIENCE};
-use crate::driver::context::Crew;
+use crate::driver::context::{Crew, delegate_to_context};
 use crate::error::LiveError;
 use crate::process::supervisor::Belonging;
 use crate::proxy::client::LiveClient;
 use crate::proxy::link::LineId;
 
-/// How often a server is looked at again, a millisecond apart, until it no longer shows what is over.
+/// The number of 1 ms polls to wait for an overdue key to expire.
 const MOST_LOOKS: u32 = 50;
 
-/// The real parts of a world.
+/// Runs commands and faults on real Redis servers.
 #[derive(Debug)]
 pub struct LiveParts {
-    /// The servers.
     pub nodes: Vec<Node>,
-    /// The clients, the resource and the clock.
     pub crew: Crew,
 }
 
@@ -45,7 +43,7 @@ impl LiveParts {
         &mut self.nodes[usize::from(node.0)]
     }
 
-    /// A master and one of its replicas, both to be changed.
+    /// Mutably borrows a replica and its master.
     fn pair(&mut self, replica: NodeId, master: NodeId) -> (&mut Node, &mut Node) {
         let (replica, master) = (usize::from(replica.0), usize::from(master.0));
         let [replica, master] =
@@ -53,17 +51,15 @@ impl LiveParts {
         (replica, master)
     }
 
-    /// Sets a server's clock to what the world says.
     fn turn(&mut self, at: Instant<'_>) {
         self.nodes[usize::from(at.node.0)].turn(at, &self.crew.pace);
     }
 
-    /// The same server a moment later, where time goes on by itself.
+    /// Advances `at` to the current time. Has no effect on the virtual clock.
     fn just_now<'a>(&self, at: Instant<'a>) -> Instant<'a> {
         Instant { now: self.crew.pace.now(at.now), ..at }
     }
 
-    /// Looks at a server's keys.
     fn look(&mut self, at: Instant<'_>, by: Option<ClientId>, lost: KeyChange) -> Result<Vec<Change>, LiveError> {
         let at = self.just_now(at);
         self.node(at.node).look(at, by, lost)
@@ -73,8 +69,10 @@ impl LiveParts {
         self.nodes.iter().filter(move |node| node.master() == Some(master))
     }
 
-    /// Waits until a master knows of as many replicas that have a write as the world does: what they tell is on its way for a moment, during which no clock may
-    /// be turned. Gives the answer to WAIT if it comes of it.
+    /// Waits until the master has received `count` replica acknowledgements. Returns the `WAIT` reply if it arrives
+    /// first.
+    ///
+    /// The clock must not advance while acknowledgements are in flight, or `WAIT` would time out with too low a count.
     fn confirmed(
         &mut self,
         master: NodeId,
@@ -91,14 +89,14 @@ impl LiveParts {
                 return Ok(Some(reply));
             }
             if deadline.has_passed() {
-                return Err(LiveError::Broken("a replica did not confirm what it has".into()));
+                return Err(LiveError::Internal("timed out waiting for a replica acknowledgement".into()));
             }
             thread::sleep(Duration::from_millis(1));
         }
         Ok(None)
     }
 
-    /// Lets a client's command arrive at a server.
+    /// Forwards a client's command to a server. Returns its link index and connection.
     fn forward(
         &mut self,
         node: NodeId,
@@ -109,7 +107,7 @@ impl LiveParts {
         let admitted = self.node(node).admit(command)?;
         let client = self.client(client);
         let sent = client.sent.iter().rev().find(|(sent, _, _)| Arc::ptr_eq(sent, command));
-        let unknown = || LiveError::Broken(format!("nobody has sent {command}"));
+        let unknown = || LiveError::Internal(format!("the client never sent {command}"));
         let (_, link, line) = *sent.ok_or_else(unknown)?;
         client.links[link].forward(line, &access, &admitted)?;
         Ok((link, line))
@@ -118,11 +116,11 @@ impl LiveParts {
     fn reply(&mut self, client: ClientId, link: usize, line: LineId) -> Result<Reply, LiveError> {
         let reply = self.client(client).links[link]
             .reply(line, PATIENCE)?
-            .ok_or_else(|| LiveError::Broken(format!("a server did not answer within {PATIENCE:?}")))?;
+            .ok_or_else(|| LiveError::Internal(format!("no reply from a server within {PATIENCE:?}")))?;
         stopped(&reply).map_or(Ok(reply), Err)
     }
 
-    /// The server's answer to a command that has just been forwarded.
+    /// Reads the reply to a forwarded command, or determines that the command has blocked.
     fn answer_to(
         &mut self,
         node: NodeId,
@@ -140,7 +138,7 @@ impl LiveParts {
             return Ok(Answer::Reply(Reply::Array(replies)));
         }
         let Some(wait) = blocking(command) else { return Ok(Answer::Reply(self.reply(client, link, line)?)) };
-        // Twice over another connection and back: whatever the server answers at once has been answered by then.
+        // After two round trips on another connection, any immediate reply has been written.
         self.node(node).command(&["PING"])?;
         self.node(node).command(&["PING"])?;
         let arrived = self.client(client).links[link].arrived(line)?;
@@ -156,11 +154,11 @@ impl LiveParts {
         })
     }
 
-    /// What has arrived on other connections because of a command: messages, and answers to commands that had blocked.
+    /// Collects the Pub/Sub messages and the replies to unblocked commands that a node has sent.
     fn deliveries(&mut self, node: NodeId) -> Result<Vec<Delivery>, LiveError> {
         let mut deliveries = Vec::new();
         for (index, client) in self.crew.clients.iter_mut().enumerate() {
-            let id = ClientId(u16::try_from(index).expect("a scenario has fewer clients"));
+            let id = ClientId(u16::try_from(index).expect("client ids fit in u16"));
             let LiveClient { links, blocked, subscribed, .. } = client;
             let mut still_blocked = Vec::new();
             for (on, link, line) in std::mem::take(blocked) {
@@ -184,26 +182,7 @@ impl LiveParts {
 impl Parts for LiveParts {
     type Error = LiveError;
 
-    fn reach(&mut self, now: Time) -> Result<Time, LiveError> {
-        Ok(self.crew.pace.reach(now))
-    }
-
-    fn spawn(&mut self, client: ClientId, life: u32, holds: u32) -> Result<(), LiveError> {
-        self.crew.spawn(client, life, holds)
-    }
-
-    fn kill(&mut self, client: ClientId) -> Result<(), LiveError> {
-        self.crew.kill(client);
-        Ok(())
-    }
-
-    fn freeze(&mut self, client: ClientId, frozen: bool) -> Result<(), LiveError> {
-        self.crew.freeze(client, frozen)
-    }
-
-    fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
-        self.crew.drive(client, now, input)
-    }
+    delegate_to_context!();
 
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, LiveError> {
         let Call { at, client, command } = call;
@@ -235,7 +214,7 @@ impl Parts for LiveParts {
     fn unblock(&mut self, at: Instant<'_>, client: ClientId, acknowledged: Option<u64>) -> Result<Reply, LiveError> {
         let blocked = &mut self.client(client).blocked;
         let place = blocked.iter().position(|(node, _, _)| *node == at.node);
-        let unknown = || LiveError::Broken("a client that does not wait was to be answered".into());
+        let unknown = || LiveError::Internal("tried to unblock a client that is not blocked".into());
         let (_, link, line) = blocked.remove(place.ok_or_else(unknown)?);
         let reply = self.confirmed(at.node, acknowledged.unwrap_or(0), (client, link, line))?;
         self.turn(at);
@@ -255,7 +234,7 @@ impl Parts for LiveParts {
     fn expire(&mut self, at: Instant<'_>) -> Result<Executed, LiveError> {
         self.turn(at);
         let mut changes = self.look(at, None, KeyChange::Expired)?;
-        // A clock that runs may reach the end of a key a moment after the world does.
+        // On the wall clock, the server can expire a key slightly later than the simulator.
         for _ in 0..MOST_LOOKS {
             if !self.node(at.node).has_overdue(at) {
                 break;
@@ -323,21 +302,17 @@ impl Parts for LiveParts {
         self.node(at.node).command(&["SCRIPT", "FLUSH"])?;
         Ok(())
     }
-
-    fn answer(&mut self, client: ClientId, _request: RequestId, ask: &Ask) -> Result<Outcome, LiveError> {
-        Ok(self.crew.answer(client, ask))
-    }
 }
 
-/// A command that may keep its caller waiting.
+/// The parameters of a blocking command.
 enum Blocking {
-    /// WAIT.
+    /// `WAIT`.
     Replicas { count: u64, timeout: Option<Span> },
-    /// BLPOP and its kin.
+    /// `BLPOP` and similar commands.
     Other { timeout: Option<Span> },
 }
 
-/// How a command may keep its caller waiting; `None`: it answers at once, be it with an error.
+/// Returns `None` if the command does not block or has invalid arguments.
 fn blocking(command: &Command) -> Option<Blocking> {
     let last = command.word(command.words().len().checked_sub(1)?)?;
     match command.name().as_str() {
@@ -354,3 +329,4 @@ fn blocking(command: &Command) -> Option<Blocking> {
         _ => None,
     }
 }
+//@ MOST_LOOKS MAX_EXPIRY_POLLS, LiveParts RedisBackend, crew context, turn sync_clock, just_now at_current_time, look observe, by client, lost removal, confirmed await_acknowledgements, line connection, access endpoint, admitted prepared, answer_to read_outcome, on server, place position, blocking parse_blocking

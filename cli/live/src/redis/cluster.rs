@@ -1,8 +1,7 @@
-//! The servers of a run's own.
+//! Starts the local Redis servers of a run.
 
-use std::env;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use locklab_core::history::NodeRole;
 use locklab_core::scenario::FaultKind;
@@ -15,27 +14,25 @@ use super::node::Node;
 use super::server::{Persistence, RedisProgram, RedisServer};
 use crate::clock::shim::{ServerClock, Shim};
 use crate::clock::source::{Clock, Pace};
-use crate::clock::{epoch, immovable, install, moves_clocks, no_clock};
+use crate::clock::{epoch, immovable, install, moves_clocks};
 use crate::error::LiveError;
 use crate::process::supervisor::{Belonging, Supervisor};
 
-/// Servers that are up, replicas following their master, ready for the run to begin.
+/// Running servers with replication established. Unrelated to Redis Cluster.
 #[derive(Debug)]
 pub struct Stage {
-    /// The servers.
     pub nodes: Vec<Node>,
-    /// Where time comes from.
     pub pace: Pace,
-    /// What the servers are, such as `redis 7.0.15`.
+    /// For example, `redis 7.0.15`.
     pub servers: String,
 }
 
 impl Stage {
-    /// Starts a plan's servers in a folder of the run's own.
+    /// Starts a plan's servers in a temporary directory.
     pub fn set(plan: &Plan, clock: Clock, supervisor: &mut Supervisor) -> Result<Stage, LiveError> {
         let redis = RedisProgram::find()?;
-        let folder = folder(supervisor)?;
-        let shim = install(&folder)?;
+        let dir = supervisor.create_temp_dir()?;
+        let shim = install(&dir)?;
         let pace = match clock {
             Clock::Virtual => Pace::Virtual { epoch: epoch(plan) },
             Clock::Wall { .. } => Pace::wall(),
@@ -43,7 +40,7 @@ impl Stage {
         if shim.is_none() && (clock == Clock::Virtual || moves_clocks(plan)) {
             return Err(immovable());
         }
-        let mut nodes = start(&redis, &folder, plan, shim.as_ref(), &pace)?;
+        let mut nodes = start(&redis, &dir, plan, shim.as_ref(), &pace)?;
         for id in nodes.iter().filter_map(Node::process_id) {
             supervisor.entrust(&Belonging::process(id))?;
         }
@@ -57,18 +54,9 @@ impl Stage {
     }
 }
 
-/// A temporary folder of the run's own.
-pub fn folder(supervisor: &mut Supervisor) -> Result<PathBuf, LiveError> {
-    let folder = tempfile::Builder::new().prefix("locklab-").tempdir();
-    let folder =
-        folder.map_err(LiveError::temporary("create a folder in", "创建文件夹，位置：", env::temp_dir()))?.keep();
-    supervisor.entrust(&Belonging::Folder(folder.clone()))?;
-    Ok(folder)
-}
-
 fn start(
     redis: &RedisProgram,
-    folder: &Path,
+    dir: &Path,
     plan: &Plan,
     shim: Option<&Shim>,
     pace: &Pace,
@@ -78,15 +66,15 @@ fn start(
     let servers = plan.nodes.iter().enumerate().map(|(index, server)| {
         let name = format!("node-{index}");
         let error = server.clock.error(Time::START);
-        let clock = shim.map(|shim| clock(shim, &name, pace, error)).transpose();
-        let clock = clock.map_err(no_clock(folder))?;
-        Node::own(RedisServer::start(redis, folder.join(&name), persistence, Vec::new(), clock)?, pace)
+        let clock = shim.map(|shim| create_clock(shim, &name, pace, error)).transpose();
+        let clock = clock.map_err(LiveError::temp_file(dir))?;
+        Node::own(RedisServer::start(redis, dir.join(&name), persistence, Vec::new(), clock)?, pace)
     });
     servers.collect()
 }
 
-/// A server's clock as it is at the start: `error` microseconds ahead.
-fn clock(shim: &Shim, name: &str, pace: &Pace, error: i64) -> io::Result<ServerClock> {
+/// Creates a server's clock with an initial offset in microseconds.
+fn create_clock(shim: &Shim, name: &str, pace: &Pace, error: i64) -> io::Result<ServerClock> {
     match pace {
         Pace::Virtual { epoch } => shim.clock(name, epoch + error),
         Pace::Wall { .. } => {
@@ -110,3 +98,4 @@ fn replicate(plan: &Plan, nodes: &mut [Node]) -> Result<(), LiveError> {
     }
     Ok(())
 }
+//@ Stage Cluster, pace time_source, Stage.servers version, set launch, start start_nodes, error offset, replicate connect_replicas

@@ -1,8 +1,8 @@
-//! A server that a user names: what a run may do there, and how it is cleaned up.
+//! Safety checks and cleanup for an external (user-supplied) Redis server.
 //!
-//! Nothing is done to the server itself: no configuration, no flush, no fault, no `MONITOR`, no look at other keys. Every key of the run
-//! begins with a prefix that no other run has; the run is simulated first, and refused if it would touch any other key. What a simulation cannot tell is
-//! stopped on the way (see [`Guard`](super::guard::Guard)).
+//! A run never reconfigures, flushes or monitors the server, injects faults into it, or reads other keys. All its keys
+//! have a unique prefix. The run is simulated first and rejected if it would touch any other key.
+//! [`guard`](super::guard) enforces the same rule at run time.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -21,31 +21,28 @@ use locklab_core::wire::{Command, Reply};
 use super::endpoint::Access;
 use super::guard::{keys_under, outside};
 use crate::deadline::{Deadline, PATIENCE};
-use crate::error::LiveError;
-use crate::error::messages::cut;
+use crate::error::{Incompatibility, LiveError, ProtocolError, ProtocolErrorKind};
 
-/// How long the keys of a server are gone through for those of a run: enough for tens of millions.
+/// Long enough to scan tens of millions of keys.
 const CLEAN_UP: Duration = Duration::from_secs(60);
-/// How much of what a server says about its version is shown.
 const LONGEST_VERSION: usize = 40;
 
-/// A server that a user names. One that cannot be used is not asked again: a pass of many runs does not wait for it each time.
+/// An external server. Caches a failed preflight check, so that a batch of runs waits for a timeout only once.
 #[derive(Clone, Debug)]
 pub struct Asked<T> {
-    /// How to reach it.
+    /// The connection parameters.
     pub server: T,
-    /// Why it cannot be used, once that is known.
     failed: OnceCell<LiveError>,
 }
 
 impl<T> Asked<T> {
-    /// A server that was not asked yet.
+    /// Wraps an endpoint without connecting to it.
     pub fn new(server: T) -> Asked<T> {
         Asked { server, failed: OnceCell::new() }
     }
 
-    /// Asks whether a run can be played there.
-    pub fn look<U>(&self, look: impl FnOnce(&T) -> Result<U, LiveError>) -> Result<U, LiveError> {
+    /// Runs a preflight check, unless an earlier one failed.
+    pub(crate) fn look<U>(&self, look: impl FnOnce(&T) -> Result<U, LiveError>) -> Result<U, LiveError> {
         if let Some(error) = self.failed.get() {
             return Err(error.clone());
         }
@@ -53,25 +50,25 @@ impl<T> Asked<T> {
     }
 }
 
-/// A prefix for the keys of one run.
+/// Generates a unique key prefix for one run.
 pub fn fresh_prefix() -> String {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let mixed = since.as_nanos() ^ (u128::from(process::id()) << 40);
     format!("locklab:{:012x}:", mixed & 0xffff_ffff_ffff)
 }
 
-/// The command with which a user can remove by hand what a run with this prefix left behind.
+/// Returns a shell command that deletes all keys with the prefix.
 pub fn clean_up_command(access: &Access, prefix: &str) -> String {
     let access = access.to_type();
     format!("redis-cli -u {access} --scan --pattern '{prefix}*' | xargs -r redis-cli -u {access} DEL")
 }
 
-/// Refuses what cannot be done to somebody's server.
+/// Rejects plans that need several servers or inject faults into the server.
 pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
     let refuse = |why: Text| Err(LiveError::NotApplicable(why));
     if plan.nodes.len() != 1 {
         return refuse(tr!(
-            "this run needs {count} Redis servers, and --redis names one",
+            "this run needs {count} Redis servers, but --redis provides one",
             "这次运行需要 {count} 台 Redis，而 --redis 只指定了一台",
             count = plan.nodes.len().to_string()
         ));
@@ -90,14 +87,14 @@ pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
     let wrong_clock = plan.wrong_clocks().iter().any(|(machine, _)| is_server(*machine));
     if wrong_clock || plan.faults.iter().any(|fault| harms(&fault.kind)) {
         return refuse(tr!(
-            "this scenario does something to the server itself, which is never done to a server that you name",
-            "这个场景会对服务器本身动手脚，在你指定的服务器上绝不会这样做"
+            "this scenario injects server faults, which are not allowed on an external server",
+            "该场景会向服务器注入故障，外部服务器不允许此操作"
         ));
     }
     Ok(())
 }
 
-/// The keys of a simulated run; refuses it if one lies outside the prefix, in a command or in what a script did.
+/// Returns the keys that a simulated run uses. Fails if one is outside the prefix or a script does not terminate.
 pub fn keys(simulated: &History, prefix: &str) -> Result<BTreeSet<String>, LiveError> {
     let mut keys = BTreeSet::new();
     for event in &simulated.events {
@@ -107,8 +104,8 @@ pub fn keys(simulated: &History, prefix: &str) -> Result<BTreeSet<String>, LiveE
             What::Sent { command, .. } => keys.extend(keys_under(prefix, command)?),
             What::Got { reply, .. } if redis::was_killed(reply) => {
                 return Err(LiveError::NotApplicable(tr!(
-                    "a script of this run does not come to an end: your server would answer nobody meanwhile",
-                    "这次运行里有一段脚本不会结束：在此期间你的服务器不会应答任何人"
+                    "a script in this run does not terminate and would block your server",
+                    "本次运行中有脚本无法终止，会阻塞你的服务器"
                 )));
             }
             _ => {}
@@ -117,24 +114,23 @@ pub fn keys(simulated: &History, prefix: &str) -> Result<BTreeSet<String>, LiveE
     Ok(keys)
 }
 
-/// Whether the server is one that scenarios can be played on; what it says about its version.
+/// Checks that the server is usable and returns its version.
 pub fn look_at(access: &Access) -> Result<String, LiveError> {
-    // One for everything: a server that answers each question at the last moment has not answered.
+    // One deadline covers all commands, so that a slow peer cannot multiply the timeout.
     let deadline = Deadline::after(PATIENCE);
     let mut connection = access.connect_by(deadline)?;
     let refused = |reply: String| Err(LiveError::Refused { server: access.to_string(), reply });
     let mut call =
-        |words: &[&str]| connection.call_by(&Command::new(words), deadline).map_err(LiveError::unreachable(access));
+        |words: &[&str]| connection.call_by(&Command::new(words), deadline).map_err(LiveError::connection(access));
     match call(&["PING"])? {
         Reply::Status(answer) if answer == "PONG" => {}
         Reply::Error(reply) => return refused(reply),
         other => {
-            let said =
-                tr!("it answers PING with {reply}", "它对 PING 的回复是 {reply}", reply = cut(&other.to_string()));
-            return Err(LiveError::Strange { server: access.to_string(), said });
+            let source = ProtocolError::new(ProtocolErrorKind::ExpectedPong, other.to_string().as_bytes());
+            return Err(LiveError::Protocol { server: access.to_string(), source });
         }
     }
-    // What a run needs, on a key that nobody else has: to write, to ask by a script, to clean up.
+    // A run needs permission to write, run scripts and delete.
     let probe = format!("{}probe", fresh_prefix());
     for words in [&["SET", &*probe, "", "PX", "10000"][..], &["EVAL", "return 1", "1", &*probe], &["DEL", &*probe]] {
         if let Reply::Error(reply) = call(words)? {
@@ -144,37 +140,35 @@ pub fn look_at(access: &Access) -> Result<String, LiveError> {
     let info = call(&["INFO", "server"])?.text().unwrap_or_default();
     let line = |name: &str| info.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default().trim().to_owned();
     if line("redis_mode:") == "cluster" {
-        return refused("it is a node of a cluster, on which a run's keys would lie on several nodes".into());
+        return Err(LiveError::incompatible(access, Incompatibility::RedisCluster));
     }
-    // It goes into the report, and a server may say anything.
+    // The version is untrusted and appears in the report.
     let is_harmless = |char: &char| char.is_ascii_alphanumeric() || ".-+".contains(*char);
     let version: String = line("redis_version:").chars().filter(is_harmless).take(LONGEST_VERSION).collect();
     Ok(format!("redis {version}"))
 }
 
-/// Removes every key under a prefix.
-///
-/// Errors when the server does not answer, or does not come to the end of its keys.
+/// Deletes all keys with the prefix. Fails if the server is unreachable or the scan times out.
 pub fn remove_keys(access: &Access, prefix: &str) -> Result<(), LiveError> {
     let mut connection = access.connect()?;
     let mut cursor = String::from("0");
     let deadline = Deadline::after(CLEAN_UP);
     while !deadline.has_passed() {
         let scan = Command::new(["SCAN", &cursor, "MATCH", &format!("{prefix}*"), "COUNT", "1000"]);
-        let reply = connection.call(&scan, PATIENCE).map_err(LiveError::unreachable(access))?;
+        let reply = connection.call(&scan, PATIENCE).map_err(LiveError::connection(access))?;
         let Reply::Array(items) = reply else {
             return Err(LiveError::Refused { server: access.to_string(), reply: reply.to_string() });
         };
         let [next, Reply::Array(keys)] = items.as_slice() else { return Ok(()) };
         for key in keys.iter().filter_map(Reply::text).filter(|key| key.starts_with(prefix)) {
-            connection.call(&Command::new(["DEL", &key]), PATIENCE).map_err(LiveError::unreachable(access))?;
+            connection.call(&Command::new(["DEL", &key]), PATIENCE).map_err(LiveError::connection(access))?;
         }
         cursor = next.text().unwrap_or_default();
         if cursor == "0" || cursor.is_empty() {
             return Ok(());
         }
     }
-    Err(LiveError::unreachable(access)(ErrorKind::TimedOut.into()))
+    Err(LiveError::connection(access)(ErrorKind::TimedOut.into()))
 }
 
 fn is_server(machine: Machine) -> bool {
@@ -186,10 +180,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_that_cannot_be_used_is_asked_once() {
+    fn failed_preflight_is_not_repeated() {
         let server = Asked::new("127.0.0.1:6379");
         let mut times = 0;
-        for outcome in [Ok("7.0.15"), Err(LiveError::NoRedis), Ok("7.0.15")] {
+        for outcome in [Ok("7.0.15"), Err(LiveError::Internal("down".into())), Ok("7.0.15")] {
             let looked = server.look(|_| {
                 times += 1;
                 outcome
@@ -199,3 +193,4 @@ mod tests {
         assert_eq!(times, 2);
     }
 }
+//@ CLEAN_UP CLEANUP_TIMEOUT, LONGEST_VERSION MAX_VERSION_CHARS, Asked External, Asked.server endpoint, failed failure, look check, look_at preflight, fresh_prefix unique_prefix, clean_up_command cleanup_command, access endpoint, why reason, refuse reject, harms is_server_fault, wrong_clock has_skew, words args, answer status, line field, times calls, looked result

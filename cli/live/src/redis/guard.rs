@@ -1,9 +1,9 @@
-//! What may be sent to a server that a user names: commands that concern the run's own keys, in scripts too.
+//! Confines commands and Lua scripts on an external server to the run's key prefix.
 //!
-//! *Idea.* A simulated run tells beforehand which keys a lock touches. It cannot tell what a script does to a key that only the real server has, nor
-//! what it would do on a way that the simulation never takes. So no script reaches the server as it is: before it, on the same line, stands a guard in Lua that looks
-//! at the keys of each command and ends the script before one that is not the run's own. What would lead a script past its guard, such as a chunk that it loads, is
-//! barred too.
+//! A simulated dry run cannot predict how a script behaves with the server's real data. Every script therefore gets a
+//! Lua prelude that wraps `redis.call` and `redis.pcall` and aborts before a command touches a key outside the prefix.
+//! The prelude also blocks ways around the wrapper, such as `loadstring`. It contains no newline, so line numbers in
+//! errors are unchanged.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use locklab_core::wire::{Bytes, Command, Reply, script_digest};
 
 use crate::error::LiveError;
 
-/// Where a command's keys are among its words, as Redis' own command table says it: the first, the last (from the end if negative), and the step between two.
+/// The key positions of a command, as in `COMMAND INFO`: first, last (negative counts from the end) and step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Keys(usize, isize, usize);
 
@@ -23,7 +23,7 @@ const ALL: Keys = Keys(1, -1, 1);
 const PAIRS: Keys = Keys(1, -1, 2);
 const BUT_LAST: Keys = Keys(1, -2, 1);
 
-/// The commands that a lock may want, by where their keys are. Any other concerns more than keys: the server, its scripts, another database.
+/// The allowed commands, grouped by key positions. Any other command could affect more than its keys.
 const COMMANDS: [(Keys, &str); 6] = [
     (
         NONE,
@@ -43,20 +43,19 @@ const COMMANDS: [(Keys, &str); 6] = [
     (BUT_LAST, "BLPOP BRPOP"),
 ];
 
-/// What stands around the word at which a guard has ended a script.
+/// Delimits the offending key or command in the prelude's error message.
 const MARKS: (&str, char) = ("locklab<", '>');
 
-/// The guard of one run's scripts.
+/// Adds the prelude to the scripts of one run.
 #[derive(Clone, Debug)]
 pub struct Guard {
-    /// What stands before each script.
     before: String,
-    /// The names by which EVALSHA calls the scripts that the server has got from this run: the run's own, and the server's.
+    /// Maps the SHA-1 of each original script to the SHA-1 of its guarded version.
     names: BTreeMap<String, String>,
 }
 
 impl Guard {
-    /// Lets only keys under a prefix pass.
+    /// Creates a guard that only allows keys that start with `prefix`.
     pub fn new(prefix: &str) -> Guard {
         let commands = COMMANDS.iter().flat_map(|(keys, names)| names.split(' ').map(move |name| (name, keys)));
         let known: String =
@@ -82,16 +81,16 @@ impl Guard {
         Guard { before, names: BTreeMap::new() }
     }
 
-    /// The command as the server gets it: with the guard before its script.
+    /// Rewrites `EVAL` and `EVALSHA` to use the guarded script. Other commands are unchanged.
     pub fn guarded(&mut self, command: &Command) -> Command {
         let mut words = command.words().to_vec();
         match (command.name().as_str(), words.get(1)) {
             ("EVAL" | "EVAL_RO", Some(script)) => {
-                let guarded = self.before(&script.text());
+                let guarded = self.with_prelude(&script.text());
                 self.names.insert(script_digest(script.as_slice()), script_digest(guarded.as_bytes()));
                 words[1] = guarded.as_str().into();
             }
-            // A script that is not the run's own is not there for it.
+            // Scripts that this run did not load are unguarded, so force a `NOSCRIPT` error.
             ("EVALSHA" | "EVALSHA_RO", Some(name)) => {
                 let unknown = "0".repeat(40);
                 words[1] = self.names.get(&name.text().to_lowercase()).map_or(&*unknown, String::as_str).into();
@@ -101,8 +100,8 @@ impl Guard {
         words.into_iter().collect::<Command>()
     }
 
-    /// The script with its guard; a first line that tells the engine is left where it must be.
-    fn before(&self, script: &str) -> String {
+    /// Prepends the prelude. A shebang must stay on the first line.
+    fn with_prelude(&self, script: &str) -> String {
         match script.split_once('\n') {
             Some((engine, rest)) if engine.starts_with("#!") => format!("{engine}\n{}{rest}", self.before),
             _ => format!("{}{script}", self.before),
@@ -110,7 +109,7 @@ impl Guard {
     }
 }
 
-/// Why the run cannot go on: a reply by which the guard has ended a script.
+/// Returns an error if the reply shows that the prelude aborted a script.
 pub fn stopped(reply: &Reply) -> Option<LiveError> {
     let Reply::Error(message) = reply else { return None };
     let (_, rest) = message.split_once(MARKS.0)?;
@@ -121,10 +120,7 @@ pub fn stopped(reply: &Reply) -> Option<LiveError> {
     }
 }
 
-/// The keys that a command names, if they are all under the prefix.
-///
-/// # Errors
-/// One is not, or the command concerns more than keys.
+/// Returns a command's keys. Fails if the command is not allowed or a key is outside the prefix.
 pub fn keys_under(prefix: &str, command: &Command) -> Result<Vec<String>, LiveError> {
     let keys = keys_of(command).ok_or_else(|| foreign(&command.name()))?;
     match keys.iter().find(|key| !key.starts_with(prefix)) {
@@ -133,24 +129,24 @@ pub fn keys_under(prefix: &str, command: &Command) -> Result<Vec<String>, LiveEr
     }
 }
 
-/// The run would touch a key that is not its own.
+/// Returns the error for a key outside the run's prefix.
 pub fn outside(key: &str) -> LiveError {
     LiveError::NotApplicable(tr!(
-        "the run would touch the key \"{key}\", which is not under its prefix; write {{key}} in the listing",
-        "这次运行会碰到键 \"{key}\"，它不在本次运行的前缀之下；请在清单里写 {{key}}",
+        "the key \"{key}\" is outside the run's prefix; use {{key}} in the lock definition",
+        "键 \"{key}\" 不在本次运行的前缀范围内；请在锁定义中使用 {{key}}",
         key
     ))
 }
 
 fn foreign(command: &str) -> LiveError {
     LiveError::NotApplicable(tr!(
-        "the run would send {command}, which can concern more than the run's own keys; that is never done to a server that you name",
-        "这次运行会发送 {command}，它可能影响本次运行以外的数据；在你指定的服务器上绝不会这样做",
+        "{command} is not allowed on an external server, because it can affect data outside this run",
+        "不允许在外部服务器上执行 {command}，因为它可能影响本次运行以外的数据",
         command = command.to_uppercase()
     ))
 }
 
-/// The keys that a command names; `None` where it concerns more than keys.
+/// Returns a command's keys, or `None` if the command is not allowed.
 fn keys_of(command: &Command) -> Option<Vec<String>> {
     let words = command.words();
     let name = command.name();
@@ -181,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn the_keys_of_a_command_are_those_that_it_names() {
+    fn keys_are_extracted_from_commands() {
         for (words, wanted) in [
             (&["SET", "lock", "A", "NX"][..], "lock"),
             (&["DEL", "a", "b"], "a b"),
@@ -197,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn what_concerns_more_than_keys_is_not_for_somebody_elses_server() {
+    fn server_wide_commands_are_not_allowed() {
         for words in
             [&["FLUSHALL"][..], &["SELECT", "1"], &["SCRIPT", "FLUSH"], &["CONFIG", "SET", "a", "b"], &["KEYS", "*"]]
         {
@@ -205,3 +201,4 @@ mod tests {
         }
     }
 }
+//@ Keys KeySpec, COMMANDS ALLOWED_COMMANDS, BUT_LAST ALL_BUT_LAST, MARKS ERROR_DELIMITERS, Guard ScriptGuard, before prelude, Guard.names digests, Guard.guarded rewrite, words args, engine shebang, stopped.stopped detail, stopped guard_error, keys_under check_keys, outside key_outside_prefix, foreign command_not_allowed, keys_of command_keys, keys_at key_spec, wanted expected

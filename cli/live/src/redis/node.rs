@@ -1,4 +1,6 @@
-//! A real server as the driver sees it: its process, its clock, the observer beside it, and its place in replication.
+//! The driver's view of one Redis server: its process, clock, key observer and replication state.
+//!
+//! Replication offsets count bytes since the start of the run and, unlike the server's offsets, survive restarts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,36 +17,36 @@ use super::observer::{Observer, Scope};
 use super::server::{RedisServer, follow};
 use crate::clock::source::{Pace, calendar};
 use crate::deadline::PATIENCE;
-use crate::error::LiveError;
+use crate::error::{LiveError, SystemOperation};
 use crate::proxy::connection::Connection;
 use crate::proxy::relay::{Gate, Relay};
 
-/// How often a server that a user names is asked for the time.
+/// The number of `TIME` round trips used to estimate an external server's clock offset.
 const QUESTIONS_OF_TIME: u32 = 5;
 
-/// A real server.
+/// A local or external Redis server.
 #[derive(Debug)]
 pub struct Node {
     access: Access,
-    /// Its process, when it is the run's own.
+    /// `None` for an external server.
     process: Option<RedisServer>,
-    /// The observer's connection; `None` while the server is down.
+    /// The driver's own connection. `None` while the server is down.
     connection: Option<Connection>,
     observer: Observer,
-    /// Who looks at what is sent to it, when it is somebody else's.
+    /// Present only for an external server.
     guard: Option<Guard>,
-    /// By how much its calendar is ahead of this machine's, in microseconds, apart from what the run does to it.
+    /// The server's clock minus this machine's, in microseconds, excluding injected faults.
     ahead: i64,
-    /// What its own count of the replication stream is ahead of the run's.
+    /// The server's replication offset minus the run's.
     base: i64,
-    /// How far its stream was when it was last asked, as the run counts it.
+    /// The most recently read replication offset.
     offset: u64,
-    /// What its stream has carried: the offset after each change, the key, how it changed, and who did it.
+    /// The key changes in the replication stream, used to attribute keys on replicas.
     journal: Vec<Carried>,
     following: Option<Following>,
 }
 
-/// A change on its way to the replicas.
+/// A key change and the replication offset just after it.
 #[derive(Clone, Debug)]
 struct Carried {
     upto: u64,
@@ -58,28 +60,28 @@ struct Carried {
 struct Following {
     master: NodeId,
     relay: Relay,
-    /// What the relay's count of bytes is ahead of the run's count of the stream.
+    /// The relay's byte count minus the run's replication offset.
     zero: i64,
-    /// How far it has been let, and how far its journal has been read.
+    /// The offset up to which the stream has been released and applied.
     applied: u64,
 }
 
 impl Node {
-    /// A server of the run's own, observed.
+    /// Wraps a server that the run started.
     pub fn own(server: RedisServer, pace: &Pace) -> Result<Node, LiveError> {
         let clock_runs = matches!(pace, Pace::Wall { .. });
         Node::new(Access::own(server.address()), Some(server), Observer::new(Scope::All, clock_runs))
     }
 
-    /// A server that a user names, of which only keys under a prefix are looked at: these, and those that commands name.
+    /// Connects to an external server. Only `keys` and the keys of later commands are observed.
     pub fn named(access: Access, prefix: String, keys: BTreeSet<String>) -> Result<Node, LiveError> {
         let guard = Guard::new(&prefix);
         let mut node = Node::new(access, None, Observer::new(Scope::Under { prefix, keys }, true))?;
-        let ahead = node.ahead()?;
+        let ahead = node.measure_clock_offset()?;
         Ok(Node { guard: Some(guard), ahead, ..node })
     }
 
-    /// A command that is about to run, as the server is to get it. Takes note of its keys; refuses it when one is nobody's business here.
+    /// Returns the command to forward. On an external server, this checks and tracks its keys and guards its script.
     pub fn admit(&mut self, command: &Command) -> Result<Command, LiveError> {
         if let Scope::Under { prefix, keys } = &mut self.observer.scope {
             keys.extend(keys_under(prefix, command)?);
@@ -103,17 +105,16 @@ impl Node {
         })
     }
 
-    /// Its process number, when it is the run's own and runs.
+    /// Returns the process id of a running local server.
     pub fn process_id(&self) -> Option<u32> {
         self.process.as_ref().and_then(RedisServer::process_id)
     }
 
-    /// How to reach it.
     pub fn access(&self) -> &Access {
         &self.access
     }
 
-    /// Sets its clock to what it shows at this instant, or by how much it is wrong.
+    /// Sets the server's clock to its simulated time or, on the wall clock, to its simulated offset.
     pub fn turn(&mut self, at: Instant<'_>, pace: &Pace) {
         self.observer.epoch = pace.epoch() + self.ahead;
         let Some(clock) = self.process.as_ref().and_then(RedisServer::clock) else { return };
@@ -123,8 +124,8 @@ impl Node {
         }
     }
 
-    /// By how much its calendar is ahead of this machine's, in microseconds: as the question with the quickest answer tells it, of a few.
-    fn ahead(&mut self) -> Result<i64, LiveError> {
+    /// Estimates the clock offset in microseconds, from the sample with the shortest round trip.
+    fn measure_clock_offset(&mut self) -> Result<i64, LiveError> {
         let mut quickest = (i64::MAX, 0);
         for _ in 0..QUESTIONS_OF_TIME {
             let asked = calendar();
@@ -141,58 +142,57 @@ impl Node {
         Ok(quickest.1)
     }
 
-    /// Runs a command of an operator, or of the driver itself.
+    /// Like [`run`](Self::run), for a list of arguments.
     pub fn command(&mut self, words: &[&str]) -> Result<Reply, LiveError> {
         self.run(&Command::new(words))
     }
 
-    /// Runs a command of an operator.
+    /// Runs a command on the driver's connection.
     pub fn run(&mut self, command: &Command) -> Result<Reply, LiveError> {
         let reply = self.connection()?.call(command, PATIENCE);
-        reply.map_err(LiveError::unreachable(&self.access))
+        reply.map_err(LiveError::connection(&self.access))
     }
 
-    /// Looks at its keys; what has changed was done by `by`, and what is gone went by `lost`.
+    /// Returns the key changes since the last call. See [`Observer::observe`].
     pub fn look(&mut self, at: Instant<'_>, by: Option<ClientId>, lost: KeyChange) -> Result<Vec<Change>, LiveError> {
         let access = &self.access;
         let connection = self.connection.as_mut().ok_or_else(|| down(access))?;
-        self.observer.look(connection, at, by, lost).map_err(LiveError::unreachable(access))
+        self.observer.look(connection, at, by, lost).map_err(LiveError::connection(access))
     }
 
-    /// Whether it still shows a key that is over by now.
+    /// Returns whether the last snapshot has a key that should have expired by `at`.
     pub fn has_overdue(&self, at: Instant<'_>) -> bool {
         self.observer.has_overdue(at)
     }
 
-    /// All its records.
+    /// Returns a fresh snapshot of all observed keys.
     pub fn records(&mut self, at: Instant<'_>) -> Result<Records, LiveError> {
         self.look(at, None, KeyChange::Vanished)?;
         Ok(self.observer.records(at))
     }
 
-    /// Counts its replication stream from here on as the run does: so far it is at `offset`.
+    /// Defines the server's current replication position as `offset`.
     pub fn count_from(&mut self, offset: u64) -> Result<(), LiveError> {
         self.base = self.stream_offset()? - signed(offset);
         Ok(())
     }
 
-    /// How far its replication stream is, as the run counts it.
+    /// Reads the current replication offset.
     pub fn offset(&mut self) -> Result<u64, LiveError> {
         self.offset = u64::try_from(self.stream_offset()? - self.base).unwrap_or(0);
         Ok(self.offset)
     }
 
-    /// Notes what its stream carries up to an offset.
+    /// Records the changes that the replication stream contains up to an offset.
     pub fn carry(&mut self, upto: u64, changes: &[Change], by: Option<ClientId>) {
         let carried =
             changes.iter().map(|Change { key, change, .. }| Carried { upto, key: key.clone(), change: *change, by });
         self.journal.extend(carried);
     }
 
-    /// Becomes a replica of `master` and waits until it has all that the master has. The gate is open afterwards.
+    /// Becomes a replica of `master` and waits for the full sync. Leaves the relay's gate open.
     pub fn follow(&mut self, id: NodeId, master: &mut Node) -> Result<(), LiveError> {
-        let relay = Relay::open(master.access.address())
-            .map_err(LiveError::system("open a replication link", "打开复制链路"))?;
+        let relay = Relay::open(master.access.address()).map_err(LiveError::system(SystemOperation::Listen))?;
         follow(self.own_process()?, relay.address(), master.own_process()?)?;
         let applied = master.offset()?;
         self.base = master.base;
@@ -203,19 +203,18 @@ impl Node {
         Ok(())
     }
 
-    /// Whose replica it is.
     pub fn master(&self) -> Option<NodeId> {
         self.following.as_ref().map(|following| following.master)
     }
 
-    /// Holds back all that its master will send beyond this offset.
+    /// Closes the gate, so that the replica receives nothing beyond `offset`.
     pub fn hold_beyond(&self, offset: u64) {
         if let Some(following) = &self.following {
             following.hold(following.applied.min(offset));
         }
     }
 
-    /// Applies its master's stream up to an offset, and tells what changed.
+    /// Applies the master's stream up to an offset and returns the resulting changes.
     pub fn apply(&mut self, at: Instant<'_>, master: &mut Node, upto: u64) -> Result<Vec<Change>, LiveError> {
         let latest = master.offset()?;
         let Some(following) = &mut self.following else { return Ok(Vec::new()) };
@@ -226,7 +225,7 @@ impl Node {
             .cloned()
             .collect();
         following.applied = upto;
-        // With nothing left to hold back the gate is open, so that the master's questions for acknowledgements pass.
+        // Once the replica has caught up, the gate stays open so that `REPLCONF GETACK` gets through.
         if upto >= latest {
             following.relay.set_gate(Gate::Open);
         } else {
@@ -245,7 +244,7 @@ impl Node {
         self.look(at, None, KeyChange::Deleted)
     }
 
-    /// Opens the gate again where nothing is held back: a command that wrote nothing has passed.
+    /// Reopens the gate if the replica is at `offset`, as it is after a read-only command.
     pub fn open_if_caught_up(&self, offset: u64) {
         if let Some(following) = &self.following
             && following.applied >= offset
@@ -254,20 +253,20 @@ impl Node {
         }
     }
 
-    /// Loses a key as by an eviction. A server chooses by itself what it evicts, so the driver removes the key in its place.
+    /// Emulates an eviction with `DEL`, because Redis cannot be made to evict a specific key.
     pub fn evict(&mut self, key: &str) -> Result<(), LiveError> {
         self.command(&["DEL", key])?;
         Ok(())
     }
 
-    /// Becomes a master.
+    /// Promotes this replica to master.
     pub fn promote(&mut self) -> Result<(), LiveError> {
         self.command(&["REPLICAOF", "NO", "ONE"])?;
         self.following = None;
         Ok(())
     }
 
-    /// Dies, and its link to a master with it.
+    /// Kills the server and drops its replication link.
     pub fn crash(&mut self) {
         self.connection = None;
         self.following = None;
@@ -276,7 +275,7 @@ impl Node {
         }
     }
 
-    /// Starts again, with what it had on disk or without.
+    /// Restarts the server, with or without its data.
     pub fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         let process = self.process.as_mut().ok_or_else(|| not_ours(&self.access))?;
         if !data_kept {
@@ -284,7 +283,7 @@ impl Node {
         }
         process.restart()?;
         self.connection = Some(self.access.connect()?);
-        // A new process counts its stream anew; for the run it goes on.
+        // The new process resets its replication offset.
         self.count_from(self.offset)
     }
 
@@ -300,19 +299,19 @@ impl Node {
         let deadline = RealInstant::now() + PATIENCE;
         while self.offset()? < offset {
             if RealInstant::now() > deadline {
-                return Err(LiveError::Broken("a replica did not take in what its master sent".into()));
+                return Err(LiveError::Internal("a replica failed to catch up with its master".into()));
             }
             thread::sleep(Duration::from_micros(200));
         }
         Ok(())
     }
 
-    /// How much of its master's stream it has; `None`: it has no master.
+    /// Returns the applied replication offset, or `None` if this is not a replica.
     pub fn applied(&self) -> Option<u64> {
         self.following.as_ref().map(|following| following.applied)
     }
 
-    /// How many replicas have told it that they have its stream up to an offset.
+    /// Returns the number of replicas that have acknowledged `offset`.
     pub fn acknowledgements(&mut self, offset: u64) -> Result<usize, LiveError> {
         let wanted = signed(offset) + self.base;
         let role = self.command(&["INFO", "replication"])?.text().unwrap_or_default();
@@ -337,13 +336,14 @@ impl Following {
 }
 
 fn signed(count: u64) -> i64 {
-    i64::try_from(count).expect("no stream of a run is that long")
+    i64::try_from(count).expect("replication offsets fit in i64")
 }
 
 fn not_ours(server: &Access) -> LiveError {
-    LiveError::Broken(format!("{server} is not a server of the run's own"))
+    LiveError::Internal(format!("cannot control the external server {server}"))
 }
 
 fn down(server: &Access) -> LiveError {
-    LiveError::Broken(format!("{server} is down, but the driver still asks it"))
+    LiveError::Internal(format!("sent a command to {server} while it was down"))
 }
+//@ QUESTIONS_OF_TIME CLOCK_SAMPLES, access endpoint, ahead clock_offset, base base_offset, Carried JournalEntry, carried journaled, Following ReplicationLink, following replication, zero relay_base, by client, own local, named external, pace time_source, clock_runs is_wall_clock, admit prepare_command, turn sync_clock, quickest fastest, asked sent_at, answered received_at, shown server_time, words args, look observe, lost removal, count_from rebase_offset, carry journal_changes, follow replicate_from, wanted target, told acked, own_process local_process, not_ours not_local

@@ -1,12 +1,10 @@
-//! An observer beside a real server: reads all of its keys in one step, and tells what has changed since.
+//! Detects key changes on a real Redis server by comparing snapshots.
 //!
-//! It asks over a connection of its own, with one script, so that what it sees is one instant. It changes nothing, except that a
-//! server forgets an expired key when somebody looks.
+//! A Lua script takes each snapshot atomically. Its only side effect is to trigger lazy expiry. Expiry times come from
+//! the server's clock, so network latency does not affect them.
 //!
-//! When a key ends is told by the server's own clock, so that it does not matter how long the answer takes.
-//!
-//! On a clock that runs, a key may end between a command and the look that follows. A server does not say which of its keys have ended, but it
-//! counts them: what is gone was deleted by the command, unless the count has gone up.
+//! On the wall clock, a key can expire between a command and the next snapshot. The observer distinguishes this from a
+//! deletion by the `expired_keys` counter in `INFO stats`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -21,8 +19,8 @@ use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply}
 use crate::deadline::PATIENCE;
 use crate::proxy::connection::Connection;
 
-/// What time it is; how many keys have ended so far, or -1; and keys with their type, the last millisecond of their life, and their value: those that are
-/// named, or all. A key that is over counts as ended once somebody has asked for it. A Redis older than 7 says only what is left of a life.
+/// Returns `{now_ms, expired_keys or -1, {{key, type, expiry_ms, value}, ...}}` for the keys in `ARGV`, or for all keys
+/// if it is empty. Touches `KEYS` first to trigger lazy expiry. Falls back to `PTTL` before Redis 7.
 const SCRIPT: &str = "\
 for _, key in ipairs(KEYS) do redis.call('EXISTS', key) end
 local time = redis.call('TIME')
@@ -49,34 +47,28 @@ local stats = redis.pcall('INFO', 'stats')
 local ended = type(stats) == 'string' and stats:match('expired_keys:(%d+)') or -1
 return {now, tonumber(ended), found}";
 
-/// How far apart two readings of one expiry may lie on a clock that runs, where the server is older than Redis 7.
+/// The error of an expiry time derived from `PTTL` while the clock is running.
 const JITTER: Duration = Duration::from_millis(5);
 
-/// Which keys an observer looks at.
+/// The keys to observe.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Scope {
-    /// All: the server is the run's own.
+    /// Every key, on a local server.
     #[default]
     All,
-    /// Those of the run: the server is somebody's, and has other keys too.
-    Under {
-        /// What they begin with.
-        prefix: String,
-        /// All that are known.
-        keys: BTreeSet<String>,
-    },
+    /// Only the run's known keys, on an external server.
+    Under { prefix: String, keys: BTreeSet<String> },
 }
 
-/// A key as the server shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Seen {
     value: RecordValue,
-    /// The last millisecond at which it is there, by the server's calendar.
+    /// The last millisecond in which the key exists, as Unix time on the server's clock.
     expires_at: Option<i64>,
 }
 
 impl Seen {
-    /// The expiry as it was read before, where this reading differs by no more than the jitter of a clock that runs.
+    /// Keeps the previous expiry if the new reading is within [`JITTER`] of it.
     fn steady(&mut self, before: &Seen) {
         if let (Some(now), Some(then)) = (self.expires_at, before.expires_at)
             && u128::from(now.abs_diff(then)) <= JITTER.as_millis()
@@ -86,48 +78,45 @@ impl Seen {
     }
 }
 
-/// What a look shows.
 struct View {
-    /// The keys.
     keys: BTreeMap<String, Seen>,
-    /// How many keys of the server have ended since it was started; `None`: it does not say.
+    /// The `expired_keys` counter, if the server reports it.
     ended: Option<u64>,
-    /// What time it was, in milliseconds of the server's calendar.
+    /// The server's Unix time in milliseconds.
     now: i64,
 }
 
-/// Where a key came from: its creator, and the count of creations on this server.
+/// Identifies the creation of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Origin {
-    /// Who created it; `None`: an operator or the set-up.
+    /// `None` for an operator or setup command.
     pub by: Option<ClientId>,
-    /// The how-manieth creation it was.
+    /// A per-server sequence number.
     pub created: u64,
 }
 
-/// What is known of one server's keys.
+/// Tracks the keys of one server.
 #[derive(Debug, Default)]
 pub struct Observer {
-    /// Which keys are looked at.
     pub scope: Scope,
-    /// Whether the server's clock runs while it is being looked at.
     clock_runs: bool,
-    /// The instant of the server's calendar that the run's clocks call 0, in microseconds since 1970.
+    /// The server's Unix time at time zero of the run, in microseconds.
     pub epoch: i64,
     seen: BTreeMap<String, Seen>,
-    /// How many keys of the server have ended, as it counts; `None`: it does not say.
+    /// The `expired_keys` counter of the last snapshot.
     ended: Option<u64>,
     origins: BTreeMap<String, Origin>,
     created: u64,
 }
 
 impl Observer {
-    /// An observer that has not looked yet.
     pub fn new(scope: Scope, clock_runs: bool) -> Observer {
         Observer { scope, clock_runs, ..Observer::default() }
     }
 
-    /// Looks at the server and tells what has changed, in order of keys. New keys were created by `by`; gone ones went by `lost`, unless they have ended.
+    /// Takes a snapshot and returns the changes since the last one, with removals first.
+    ///
+    /// New keys are attributed to `client`. Missing keys are reported as `removal` unless they expired.
     pub fn look(
         &mut self,
         connection: &mut Connection,
@@ -136,7 +125,7 @@ impl Observer {
         lost: KeyChange,
     ) -> io::Result<Vec<Change>> {
         let view = self.see(connection)?;
-        let ended = if self.clock_runs { self.ended(&view) } else { BTreeSet::new() };
+        let ended = if self.clock_runs { self.expired_keys(&view) } else { BTreeSet::new() };
         self.ended = view.ended;
         let before = std::mem::replace(&mut self.seen, view.keys);
         let mut changes = Vec::new();
@@ -149,7 +138,7 @@ impl Observer {
             let change = match before.get(key) {
                 Some(old) if old == seen => continue,
                 Some(_) if ended.contains(key) => {
-                    // The key has ended a moment before the world expects it; whoever came then has created it anew.
+                    // The key expired slightly earlier than the simulator expected and has been recreated.
                     self.origins.remove(key);
                     changes.push(Change { key: Arc::from(key.as_str()), change: KeyChange::Expired, record: None });
                     KeyChange::Created
@@ -167,30 +156,30 @@ impl Observer {
         Ok(changes)
     }
 
-    /// Whether the server still shows a key that is over by now.
+    /// Returns whether the last snapshot has a key that should have expired by `at`.
     pub fn has_overdue(&self, at: Instant<'_>) -> bool {
         let now = (self.epoch + at.local().wall).div_euclid(1_000);
         self.seen.values().any(|seen| seen.expires_at.is_some_and(|expiry| expiry < now))
     }
 
-    /// All records as they were last seen, their ends by this clock.
+    /// Returns the records of the last snapshot.
     pub fn records(&self, at: Instant<'_>) -> Records {
         let records = self.seen.iter();
         records.map(|(key, seen)| (key.clone(), self.record(key, seen, at))).collect()
     }
 
-    /// Notes a creation that the stream of a master brings, before the replica is looked at.
+    /// Records the creator of a replicated key. Call this before observing the replica.
     pub fn expect(&mut self, key: &str, by: Option<ClientId>) {
         self.created += 1;
         self.origins.insert(key.into(), Origin { by, created: self.created });
     }
 
-    /// Notes a deletion that the stream of a master brings.
+    /// Records a replicated deletion.
     pub fn forget(&mut self, key: &str) {
         self.origins.remove(key);
     }
 
-    /// Takes over what a synchronisation brings from a master.
+    /// Copies the key origins from the master after a full sync.
     pub fn adopt(&mut self, master: &Observer) {
         self.origins = master.origins.clone();
         self.created = self.created.max(master.created);
@@ -199,24 +188,25 @@ impl Observer {
     fn see(&self, connection: &mut Connection) -> io::Result<View> {
         let mut keys: Vec<&str> = Vec::new();
         if let Scope::Under { keys: known, .. } = &self.scope {
-            // Without any key the script would look at all.
+            // With no arguments, the script would read every key.
             if known.is_empty() {
                 return Ok(View { keys: BTreeMap::new(), ended: None, now: 0 });
             }
             keys.extend(known.iter().map(String::as_str));
         }
-        // A clock that stands still ends no key between two looks, and a question for one would change the stream that replicas get.
+        // On the virtual clock, keys cannot expire between snapshots, and touching them would change the replication
+        // stream.
         let earlier: Vec<&str> =
             if self.clock_runs { self.seen.keys().map(String::as_str).collect() } else { Vec::new() };
         let count = earlier.len().to_string();
         let words = ["EVAL", SCRIPT, &count].into_iter().chain(earlier).chain(keys);
         let reply = connection.call(&Command::new(words), PATIENCE)?;
-        let unexpected = || io::Error::other(format!("the observer did not understand: {reply}"));
+        let unexpected = || io::Error::other(format!("unexpected reply to the snapshot script: {reply}"));
         let Reply::Array(parts) = &reply else { return Err(unexpected()) };
         let [Reply::Integer(now), Reply::Integer(ended), Reply::Array(items)] = parts.as_slice() else {
             return Err(unexpected());
         };
-        let keys = items.iter().map(|item| seen(item).ok_or_else(unexpected));
+        let keys = items.iter().map(|item| parse_key(item).ok_or_else(unexpected));
         let mut keys: BTreeMap<String, Seen> = keys.collect::<io::Result<_>>()?;
         if self.clock_runs {
             for (key, seen) in &mut keys {
@@ -226,10 +216,12 @@ impl Observer {
         Ok(View { keys, ended: u64::try_from(*ended).ok(), now: *now })
     }
 
-    /// The keys of the last look that have ended since: of those whose time has come and that are gone, or another's, as many as the server has counted.
-    /// Those that were to end first have.
-    fn ended(&self, view: &View) -> BTreeSet<String> {
-        // On somebody's server others' keys end, too; there a key whose value is the same has been prolonged.
+    /// Returns the keys that expired since the last snapshot.
+    ///
+    /// The candidates are overdue keys that are missing or replaced. If `expired_keys` grew by n, the n candidates with
+    /// the earliest expiry are chosen.
+    fn expired_keys(&self, view: &View) -> BTreeSet<String> {
+        // An external server's counter includes unrelated keys, so an unchanged value is treated as a renewal.
         let is_other = |old: &Seen, new: &Seen| match self.scope {
             Scope::All => old != new,
             Scope::Under { .. } => old.value != new.value,
@@ -242,7 +234,7 @@ impl Observer {
             .collect();
         gone.sort();
         let count = match (self.ended, view.ended) {
-            // A server that was started again counts anew.
+            // A restart resets the counter.
             (Some(before), Some(now)) => now.checked_sub(before).unwrap_or(now),
             _ => u64::MAX,
         };
@@ -251,7 +243,7 @@ impl Observer {
 
     /// A key as the world knows it, its end by the server's clock in the run.
     fn record(&self, key: &str, seen: &Seen, at: Instant<'_>) -> Record {
-        /// A clock that shows more than this is beyond any run.
+        /// Later expiry times are treated as never.
         const BEYOND: i64 = i64::MAX / 2;
         let gone_at =
             seen.expires_at.map(|expiry| match expiry.checked_add(1).and_then(|millis| millis.checked_mul(1_000)) {
@@ -263,7 +255,7 @@ impl Observer {
     }
 }
 
-fn seen(item: &Reply) -> Option<(String, Seen)> {
+fn parse_key(item: &Reply) -> Option<(String, Seen)> {
     let Reply::Array(fields) = item else { return None };
     let [Reply::Bulk(key), Reply::Bulk(kind), Reply::Integer(last), value] = fields.as_slice() else { return None };
     let value = match (kind.as_slice(), value) {
@@ -301,35 +293,32 @@ mod tests {
     use crate::clock::source::calendar;
     use crate::redis::server::{Persistence, RedisProgram, RedisServer};
 
-    /// Who sends the commands.
     const B: Option<ClientId> = Some(ClientId(1));
 
-    /// A server on a clock that runs, and an observer beside it.
+    /// An observed server on the wall clock.
     struct Watched {
         connection: Connection,
         observer: Observer,
         begun: RealInstant,
         _server: RedisServer,
-        _folder: tempfile::TempDir,
+        _dir: tempfile::TempDir,
     }
 
     impl Watched {
         fn start() -> Watched {
-            let folder = tempfile::tempdir().unwrap();
+            let dir = tempfile::tempdir().unwrap();
             let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
             let server =
-                RedisServer::start(&program, folder.path().join("node"), Persistence::Nothing, Vec::new(), None)
-                    .unwrap();
+                RedisServer::start(&program, dir.path().join("node"), Persistence::Nothing, Vec::new(), None).unwrap();
             let connection = server.connect().unwrap();
             let observer = Observer { epoch: calendar(), ..Observer::new(Scope::All, true) };
-            Watched { connection, observer, begun: RealInstant::now(), _server: server, _folder: folder }
+            Watched { connection, observer, begun: RealInstant::now(), _server: server, _dir: dir }
         }
 
         fn call(&mut self, words: &[&str]) -> Reply {
             self.connection.call(&Command::new(words), PATIENCE).unwrap()
         }
 
-        /// What has changed since the last look, and the client's command in between is what it went by.
         fn look(&mut self) -> Vec<(String, KeyChange)> {
             let now = Time(u64::try_from(self.begun.elapsed().as_micros()).unwrap());
             let clock = LocalClock::default();
@@ -344,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn an_expiry_set_anew_to_the_same_end_has_not_moved() {
+    fn expiry_jitter_is_ignored() {
         let seen =
             |value: &str, expires_at| Seen { value: RecordValue::Text(value.into()), expires_at: Some(expires_at) };
         let mut left_by_one_reader = seen("1", 31_002);
@@ -356,11 +345,12 @@ mod tests {
     }
 
     #[test]
-    fn when_a_key_ends_does_not_depend_on_when_the_answer_came() {
+    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    fn expiry_time_is_independent_of_latency() {
         let mut watched = Watched::start();
         watched.call(&["SET", "lock", "A-1", "PX", "5000"]);
         watched.look();
-        // The run's clock was read long before the server was asked.
+        // Skew the driver's time reading, as a slow round trip would.
         watched.begun += Duration::from_millis(300);
         assert_eq!(watched.look(), []);
         watched.call(&["PEXPIRE", "lock", "5100"]);
@@ -368,7 +358,8 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_ends_after_a_command_and_before_the_look_was_not_deleted_by_it() {
+    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    fn expiry_after_a_command_is_not_a_deletion() {
         let mut watched = Watched::start();
         watched.call(&["SET", "lock", "A-1", "PX", "200"]);
         assert_eq!(watched.look(), [told("lock", KeyChange::Created)]);
@@ -378,19 +369,21 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_a_command_deletes_a_moment_before_its_end_was_deleted() {
+    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    fn deletion_just_before_expiry_is_a_deletion() {
         let mut watched = Watched::start();
         watched.call(&["SET", "lock", "A-1", "PX", "200"]);
         watched.look();
         thread::sleep(Duration::from_millis(185));
         let deleted = watched.call(&["DEL", "lock"]) == Reply::Integer(1);
-        // A machine that overslept has found it gone, and then it had ended.
+        // On a slow machine, the key may have expired before the `DEL`.
         let change = if deleted { KeyChange::Deleted } else { KeyChange::Expired };
         assert_eq!(watched.look(), [told("lock", change)]);
     }
 
     #[test]
-    fn of_two_keys_that_are_gone_the_one_that_was_deleted_is_told_apart_from_the_one_that_ended() {
+    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    fn deletion_and_expiry_in_one_snapshot_are_distinguished() {
         let mut watched = Watched::start();
         watched.call(&["SET", "ends", "A-1", "PX", "200"]);
         watched.call(&["SET", "lock", "A-1", "PX", "215"]);
@@ -401,7 +394,8 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_ended_and_was_set_again_is_another_even_with_the_same_value() {
+    #[ignore = "needs Redis; run by cargo xtask test --all"]
+    fn expired_key_set_to_the_same_value_is_new() {
         let mut watched = Watched::start();
         watched.call(&["SET", "lock", "locked", "PX", "200"]);
         watched.look();
@@ -412,3 +406,4 @@ mod tests {
         assert_eq!(watched.look(), [told("lock", KeyChange::Changed)]);
     }
 }
+//@ SCRIPT SNAPSHOT_SCRIPT, Under Prefix, Seen KeyState, steady ignore_jitter, View Snapshot, view snapshot, View.ended expired_count, Observer.ended expired_count, ended expired, by client, clock_runs is_wall_clock, Observer.seen keys, seen state, look observe, lost removal, expect record_creation, forget record_deletion, adopt copy_origins, see take_snapshot, words args, is_other is_replaced, BEYOND FAR_FUTURE, calendar unix_time, Watched Harness, watched harness, begun start, told entry, left_by_one_reader after_reader_release, last expiry

@@ -1,10 +1,10 @@
-//! Which records are new: a database does not say, so whoever looks at it has to remember.
+//! Assigns ids to database records, so that a recreated record can be distinguished from an updated one.
 
 use std::collections::BTreeMap;
 
 use locklab_core::wire::Records;
 
-/// The records of the last look, each with a number of its own.
+/// The holder and id of each record in the last snapshot.
 #[derive(Debug, Default)]
 pub struct Ledger {
     known: BTreeMap<String, (String, u64)>,
@@ -12,7 +12,7 @@ pub struct Ledger {
 }
 
 impl Ledger {
-    /// The number of a record: a new one where there was none under the key, or one of another `identity` (who holds it).
+    /// Returns the record's id. Assigns a new one if the key is new or its holder has changed.
     pub fn number(&mut self, key: &str, identity: &str) -> u64 {
         match self.known.get(key) {
             Some((known, number)) if known == identity => *number,
@@ -24,7 +24,7 @@ impl Ledger {
         }
     }
 
-    /// Forgets what a look no longer shows.
+    /// Drops the ids of records that no longer exist.
     pub fn keep(&mut self, shown: &Records) {
         self.known.retain(|key, _| shown.contains_key(key));
     }
@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_is_new_when_it_was_away_or_is_another_holders() {
+    fn id_changes_after_removal_or_a_new_holder() {
         let mut ledger = Ledger::default();
         let first = ledger.number("claims/lock", "A-1");
         assert_eq!(ledger.number("claims/lock", "A-1"), first);
@@ -45,3 +45,4 @@ mod tests {
         assert_ne!(ledger.number("claims/lock", "B-1"), taken_over);
     }
 }
+//@ Ledger RecordIds, ledger ids, number id, identity holder, created last_id, keep retain, shown current

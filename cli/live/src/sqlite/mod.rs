@@ -1,7 +1,7 @@
-//! An SQLite database in the run's own folder: embedded, so nothing has to be installed.
+//! Live runs against the bundled SQLite, which needs no installation.
 //!
-//! One statement at a time changes anything, and nobody waits for a row: that is enough for a version column, a conditional UPDATE and a unique key,
-//! which are one statement each.
+//! SQLite serializes writes and has no row locks. That is sufficient for single-statement techniques: version columns,
+//! conditional updates and unique keys.
 
 pub mod statement;
 
@@ -27,15 +27,15 @@ use crate::sql::text_of;
 pub struct Sqlite {
     file: PathBuf,
     connections: BTreeMap<Option<ClientId>, Connection>,
-    /// The tables, each with its primary key's column.
+    /// The name and primary key column of each table.
     tables: Vec<(String, String)>,
     ledger: Ledger,
 }
 
 impl Sqlite {
-    /// An empty database in a folder, with a connection for each client.
-    pub fn start(folder: &Path, clients: usize) -> Result<Sqlite, LiveError> {
-        let file = folder.join("locklab.sqlite");
+    /// Creates an empty database and opens a connection for each client.
+    pub fn start(dir: &Path, clients: usize) -> Result<Sqlite, LiveError> {
+        let file = dir.join("locklab.sqlite");
         let mut server = Sqlite { file, connections: BTreeMap::new(), tables: Vec::new(), ledger: Ledger::default() };
         server.connection(None)?;
         for client in (0..clients).filter_map(|id| u16::try_from(id).ok()) {
@@ -48,11 +48,11 @@ impl Sqlite {
         if !self.connections.contains_key(&client) {
             let connection = Connection::open(&self.file).map_err(broken)?;
             connection.busy_timeout(PATIENCE).map_err(broken)?;
-            // What a process wrote survives its end; only a machine without power would lose it, and none loses it here.
+            // Only power loss would require fsync.
             connection.pragma_update(None, "synchronous", "OFF").map_err(broken)?;
             self.connections.insert(client, connection);
         }
-        self.connections.get(&client).ok_or_else(|| LiveError::Broken("a connection is lost".into()))
+        self.connections.get(&client).ok_or_else(|| LiveError::Internal("missing SQLite connection".into()))
     }
 
     fn rows_of(&mut self, table: &str, primary: &str, records: &mut Records) -> Result<(), LiveError> {
@@ -84,14 +84,14 @@ impl RealService for Sqlite {
         format!("SQLite {}", rusqlite::version())
     }
 
-    /// It is a file, and this process reads and writes it.
+    /// SQLite runs in this process.
     fn process_ids(&self) -> Vec<u32> {
         Vec::new()
     }
 
     fn execute(&mut self, _now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
         let statement = text_of(command);
-        // A lock's table has a column that SQLite has no function for, and that nobody asks here.
+        // SQLite has no `to_timestamp`, and the locks that run on it never read that column.
         let text = statement.replace(" DEFAULT to_timestamp(0)", "");
         if let Ok(Statement::Create { table, columns, primary }) = Statement::parse(&statement) {
             self.tables.push((table.to_string(), columns[primary].name.to_string()));
@@ -103,9 +103,8 @@ impl RealService for Sqlite {
         Ok(Vec::new())
     }
 
-    /// Nothing waits, so nothing ends a wait.
     fn time_out(&mut self, _client: ClientId) -> Result<Reply, LiveError> {
-        Err(LiveError::Broken("no statement waits in SQLite".into()))
+        Err(LiveError::Internal("SQLite statements never block".into()))
     }
 
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError> {
@@ -130,7 +129,7 @@ impl RealService for Sqlite {
         self.connections.clear();
     }
 
-    /// It has its tables even without its data, as in the model.
+    /// As in the model, data loss empties the tables but keeps them.
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         if !data_kept {
             for (table, _) in self.tables.clone() {
@@ -144,11 +143,12 @@ impl RealService for Sqlite {
 impl Drop for Sqlite {
     fn drop(&mut self) {
         self.connections.clear();
-        // The folder goes anyway; an early end leaves no file that somebody could take for a result.
+        // Best effort, because the supervisor also removes the directory.
         let _ = fs::remove_file(&self.file);
     }
 }
 
 fn broken(error: rusqlite::Error) -> LiveError {
-    LiveError::Broken(format!("SQLite: {error}"))
+    LiveError::Internal(format!("SQLite: {error}"))
 }
+//@ ledger record_ids, broken sqlite_error, rows_of read_table

@@ -1,12 +1,12 @@
-//! A statement on an SQLite connection, answered in the shape and with the codes of the model.
+//! Runs SQLite statements and converts the results to the model's replies.
 
 use locklab_core::wire::Reply;
-use rusqlite::Connection;
 use rusqlite::types::ValueRef;
+use rusqlite::{Connection, ffi};
 
-/// What SQLite answers.
+/// Executes a statement. A failure becomes an error reply with a SQLSTATE.
 pub fn answer(sqlite: &Connection, text: &str) -> Reply {
-    run(sqlite, text).unwrap_or_else(|error| Reply::Error(code(&error)))
+    run(sqlite, text).unwrap_or_else(|error| Reply::Error(format_error(&error)))
 }
 
 fn run(sqlite: &Connection, text: &str) -> rusqlite::Result<Reply> {
@@ -24,19 +24,11 @@ fn run(sqlite: &Connection, text: &str) -> rusqlite::Result<Reply> {
     let mut found = Vec::new();
     while let Some(row) = rows.next()? {
         let values = (0..columns).map(|index| row.get_ref(index).map(reply)).collect::<Result<Vec<_>, _>>()?;
-        found.push(match &values[..] {
-            [value] => value.clone(),
-            _ => Reply::Array(values),
-        });
+        found.push(values);
     }
-    Ok(match found.len() {
-        0 => Reply::Nil,
-        1 => found.remove(0),
-        _ => Reply::Array(found),
-    })
+    Ok(crate::sql::rows_to_reply(found))
 }
 
-/// A value as a reply.
 pub fn reply(value: ValueRef<'_>) -> Reply {
     match value {
         ValueRef::Null => Reply::Nil,
@@ -46,10 +38,14 @@ pub fn reply(value: ValueRef<'_>) -> Reply {
     }
 }
 
-/// The SQLSTATE of a constraint that SQLite names.
-fn code(error: &rusqlite::Error) -> String {
-    let text = error.to_string();
-    let known = [("UNIQUE", "23505"), ("CHECK", "23514"), ("NOT NULL", "23502")];
-    let code = known.iter().find(|(constraint, _)| text.starts_with(&format!("{constraint} constraint failed")));
-    format!("{} {text}", code.map_or("XX000", |(_, code)| code))
+/// Formats an error as `SQLSTATE message`, like the model.
+fn format_error(error: &rusqlite::Error) -> String {
+    let sqlstate = match error.sqlite_error().map(|error| error.extended_code) {
+        Some(ffi::SQLITE_CONSTRAINT_UNIQUE | ffi::SQLITE_CONSTRAINT_PRIMARYKEY) => "23505",
+        Some(ffi::SQLITE_CONSTRAINT_CHECK) => "23514",
+        Some(ffi::SQLITE_CONSTRAINT_NOTNULL) => "23502",
+        _ => "XX000",
+    };
+    format!("{sqlstate} {error}")
 }
+//@ answer execute_sql, reply value_to_reply, found result

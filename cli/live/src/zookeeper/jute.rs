@@ -1,86 +1,78 @@
-//! Jute, the form in which ZooKeeper's messages cross the wire: big-endian numbers, and strings and bytes behind their length.
+//! Jute, ZooKeeper's serialization format: big-endian integers and length-prefixed byte strings.
 
 use std::io::{self, ErrorKind};
 
-/// A message that is being written.
+/// Builds a message.
 #[derive(Debug, Default)]
 pub struct Writer {
     bytes: Vec<u8>,
 }
 
 impl Writer {
-    /// A number of 32 bits.
     pub fn int(mut self, number: i32) -> Writer {
         self.bytes.extend_from_slice(&number.to_be_bytes());
         self
     }
 
-    /// A number of 64 bits.
     pub fn long(mut self, number: i64) -> Writer {
         self.bytes.extend_from_slice(&number.to_be_bytes());
         self
     }
 
-    /// Yes or no.
     pub fn bool(mut self, value: bool) -> Writer {
         self.bytes.push(u8::from(value));
         self
     }
 
-    /// Bytes, or a string.
+    /// Appends a length-prefixed string or byte array.
     pub fn buffer(mut self, content: impl AsRef<[u8]>) -> Writer {
         let content = content.as_ref();
-        self = self.int(i32::try_from(content.len()).expect("no content of a run is that long"));
+        self = self.int(i32::try_from(content.len()).expect("buffer lengths fit in i32"));
         self.bytes.extend_from_slice(content);
         self
     }
 
-    /// All of another message, without its length.
+    /// Appends another message without a length prefix.
     pub fn then(mut self, other: &Writer) -> Writer {
         self.bytes.extend_from_slice(&other.bytes);
         self
     }
 
-    /// What is written so far, behind its length.
+    /// Returns the message with its length prefix.
     pub fn frame(self) -> Vec<u8> {
         Writer::default().buffer(self.bytes).bytes
     }
 }
 
-/// A message that is being read.
+/// Reads the fields of a message in order.
 #[derive(Debug)]
 pub struct Reader<'a> {
     bytes: &'a [u8],
 }
 
 impl<'a> Reader<'a> {
-    /// Reads from the beginning.
     pub fn new(bytes: &'a [u8]) -> Reader<'a> {
         Reader { bytes }
     }
 
-    /// A number of 32 bits.
     pub fn int(&mut self) -> io::Result<i32> {
         Ok(i32::from_be_bytes(self.array()?))
     }
 
-    /// A number of 64 bits.
     pub fn long(&mut self) -> io::Result<i64> {
         Ok(i64::from_be_bytes(self.array()?))
     }
 
-    /// Bytes; a length of -1 stands for none.
+    /// Reads a byte array. Null (length -1) is returned as empty.
     pub fn buffer(&mut self) -> io::Result<&'a [u8]> {
         let length = usize::try_from(self.int()?).unwrap_or(0);
         self.take(length)
     }
 
-    /// Bytes that are text.
     pub fn string(&mut self) -> io::Result<String> {
         Ok(String::from_utf8_lossy(self.buffer()?).into_owned())
     }
 
-    /// A list of texts.
     pub fn strings(&mut self) -> io::Result<Vec<String>> {
         let count = self.int()?;
         (0..count).map(|_| self.string()).collect()
@@ -88,11 +80,11 @@ impl<'a> Reader<'a> {
 
     fn array<const N: usize>(&mut self) -> io::Result<[u8; N]> {
         let bytes = self.take(N)?;
-        Ok(bytes.try_into().expect("so many bytes were taken"))
+        Ok(bytes.try_into().expect("take returns N bytes"))
     }
 
     fn take(&mut self, length: usize) -> io::Result<&'a [u8]> {
-        let cut = || io::Error::new(ErrorKind::UnexpectedEof, "a message of ZooKeeper is cut short");
+        let cut = || io::Error::new(ErrorKind::UnexpectedEof, "truncated ZooKeeper message");
         let (taken, rest) = self.bytes.split_at_checked(length).ok_or_else(cut)?;
         self.bytes = rest;
         Ok(taken)
@@ -104,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_again_and_nothing_beyond_its_end() {
+    fn values_round_trip_and_truncation_is_an_error() {
         let frame = Writer::default().int(-2).long(1 << 40).buffer("lock/n-").int(2).buffer("a").buffer("b").frame();
         let (length, message) = frame.split_at(4);
         assert_eq!(length, i32::try_from(message.len()).unwrap().to_be_bytes());
@@ -118,3 +110,4 @@ mod tests {
         assert!(Reader::new(&[0, 0, 0, 9, 1]).buffer().is_err(), "a length beyond the end");
     }
 }
+//@ then append, cut truncated

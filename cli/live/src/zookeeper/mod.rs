@@ -1,8 +1,8 @@
-//! A ZooKeeper of the run's own, spoken to in its own protocol.
+//! Live runs against a local standalone ZooKeeper.
 //!
-//! A path of the model, `lock/A-1-`, is the server's `/lock/A-1-`; the numbers of sessions and transactions are the server's own. Whoever
-//! creates a place creates its parents too, as Curator does, which the records leave out. The server looks for sessions that are over at
-//! each of its ticks, which are short here; so a session ends up to a tick later than the model says.
+//! The model's path `lock/A-1-` maps to `/lock/A-1-`, and the server assigns the session ids and zxids. As in Curator,
+//! parent znodes are created on demand. They are omitted from the records. The server expires sessions once per tick,
+//! so a session can last up to one tick longer than in the model.
 
 mod jute;
 mod program;
@@ -28,46 +28,45 @@ use crate::process::server::ServerProcess;
 pub use program::ZooKeeperProgram;
 use session::{NO_NODE, NODE_EXISTS, Refused, Session, Znode};
 
-/// The server's tick. A session is at least two of them long, and ends at the end of one.
+/// `tickTime`. The minimum session timeout is two ticks.
 const TICK: Span = Span::from_millis(100);
-/// From the end of a session to that of its znodes at the latest: the tick goes on to its end, and then the server writes.
+/// The maximum delay from a session's expiry to the deletion of its znodes.
 const LATE: Span = Span::from_millis(500);
-/// How often the server is looked at while a session may end.
+/// The polling interval while a session is overdue.
 const LOOK: Span = Span::from_millis(10);
-/// How long a server that starts may take to answer: one that is greeted too early never does, and is greeted again.
+/// A starting server never replies to a handshake that arrives too early, so retry after this timeout.
 const GREETING: Duration = Duration::from_millis(250);
-/// The time-out of the driver's own session, in milliseconds: a day.
+/// One day. The driver's session uses this timeout.
 const LONGEST: i32 = 24 * 60 * 60 * 1_000;
 
 /// A running (or crashed) ZooKeeper.
 #[derive(Debug)]
 pub struct ZooKeeper {
     program: ZooKeeperProgram,
-    folder: PathBuf,
+    dir: PathBuf,
     address: SocketAddr,
     process: ServerProcess,
-    /// The driver's own session; `None`: it has none yet.
+    /// The driver's session, opened at launch.
     own: Option<Session>,
     sessions: BTreeMap<i64, Client>,
-    /// Znodes that are there only to have children.
+    /// The parent znodes that were created implicitly.
     parents: BTreeSet<String>,
-    /// Every znode that was there at the last look.
+    /// The last snapshot.
     znodes: BTreeMap<String, Znode>,
-    /// The session of every znode that has ever been seen.
+    /// The most recent owning session of each znode, including deleted ones.
     owners: BTreeMap<String, i64>,
     watches: Vec<Watch>,
 }
 
-/// A client's session.
 #[derive(Debug)]
 struct Client {
     client: Option<ClientId>,
     session: Session,
-    /// When it is over at the soonest; `None`: to be counted from the next look.
+    /// The earliest expiry. `None` from a restart until the next snapshot.
     ends: Option<Time>,
 }
 
-/// A client that waits for the deletion of the znode that a transaction created.
+/// A delete watch on the znode that `czxid` created.
 #[derive(Debug)]
 struct Watch {
     client: ClientId,
@@ -77,8 +76,8 @@ struct Watch {
 }
 
 impl ZooKeeper {
-    /// Starts a ZooKeeper of one member in a folder.
-    pub fn start(folder: &Path) -> Result<ZooKeeper, LiveError> {
+    /// Starts a server that keeps its data in the given directory.
+    pub fn start(dir: &Path) -> Result<ZooKeeper, LiveError> {
         let program = ZooKeeperProgram::find()?;
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, free_port()?));
         let configuration = format!(
@@ -87,19 +86,15 @@ impl ZooKeeper {
             tick = TICK.as_millis(),
             shortest = 2 * TICK.as_millis(),
             port = address.port(),
-            data = folder.join("data").display(),
+            data = dir.join("data").display(),
         );
-        let file = folder.join("zoo.cfg");
-        fs::write(&file, configuration).map_err(LiveError::temporary(
-            "write a server's configuration to",
-            "写服务器的配置",
-            &file,
-        ))?;
+        let file = dir.join("zoo.cfg");
+        fs::write(&file, configuration).map_err(LiveError::temp_file(&file))?;
         let mut zookeeper = ZooKeeper {
             program,
-            folder: folder.to_owned(),
+            dir: dir.to_owned(),
             address,
-            process: ServerProcess::new("ZooKeeper", folder.join("log")),
+            process: ServerProcess::new("ZooKeeper", dir.join("log")),
             own: None,
             sessions: BTreeMap::new(),
             parents: BTreeSet::new(),
@@ -112,9 +107,9 @@ impl ZooKeeper {
     }
 
     fn launch(&mut self) -> Result<(), LiveError> {
-        let mut command = self.program.command(&self.folder.join("zoo.cfg"));
+        let mut command = self.program.command(&self.dir.join("zoo.cfg"));
         let (address, own) = (self.address, &mut self.own);
-        self.process.launch(&mut command, || match own {
+        self.process.launch(&mut command, |_| match own {
             Some(session) => session.connect(GREETING).unwrap_or(false),
             None => {
                 *own = Session::open(address, LONGEST, GREETING).ok();
@@ -124,18 +119,18 @@ impl ZooKeeper {
     }
 
     fn own(&mut self) -> &mut Session {
-        self.own.as_mut().expect("a server that was started has been spoken to")
+        self.own.as_mut().expect("launch opens the control session")
     }
 
     fn connect(&mut self, now: Time, client: Option<ClientId>, timeout: i32) -> Result<Reply, LiveError> {
-        let session = Session::open(self.address, timeout, PATIENCE).map_err(LiveError::unreachable(self.address))?;
+        let session = Session::open(self.address, timeout, PATIENCE).map_err(LiveError::connection(self.address))?;
         let id = session.id();
         let ends = Some(now + length(&session));
         self.sessions.insert(id, Client { client, session, ends });
         Ok(Reply::bulk(id.to_string()))
     }
 
-    /// A command of a session, or of an operator.
+    /// Runs a command in session `id`, or in the driver's session for an operator.
     fn answer(
         &mut self,
         client: Option<ClientId>,
@@ -172,7 +167,7 @@ impl ZooKeeper {
         Ok(reply.map(Outcome::Reply))
     }
 
-    /// Creates what is missing above a path.
+    /// Creates the missing ancestors of a path.
     fn create_parents(&mut self, path: &str) -> Result<(), LiveError> {
         let address = self.address;
         for (end, _) in path.match_indices('/') {
@@ -189,10 +184,10 @@ impl ZooKeeper {
         Ok(())
     }
 
-    /// All znodes below a path, itself left out.
+    /// Adds all descendants of `path` to `found`.
     fn walk(&mut self, path: &str, found: &mut BTreeMap<String, Znode>) -> Result<(), Refused> {
         let below = match self.own().children(&real(path)) {
-            // It has gone meanwhile.
+            // The znode was deleted during the walk.
             Err(Refused::Code(NO_NODE)) => return Ok(()),
             below => below?,
         };
@@ -203,7 +198,7 @@ impl ZooKeeper {
                 continue;
             }
             if let Some(znode) = self.own().read(&real(&child), false)? {
-                // What is ephemeral has no children.
+                // Ephemeral znodes cannot have children.
                 if znode.owner == 0 {
                     self.walk(&child, found)?;
                 }
@@ -215,7 +210,7 @@ impl ZooKeeper {
 }
 
 impl Watch {
-    /// Whether this znode is the one that it waits for, and not another of its name.
+    /// Returns `false` if the znode has been deleted and recreated.
     fn waits_for(&self, znode: &Znode) -> bool {
         znode.czxid == self.czxid
     }
@@ -244,7 +239,7 @@ impl RealService for ZooKeeper {
             known.ends = Some(now + length(&known.session));
         }
         match outcome {
-            Err(Refused::Unreachable(error)) => Err(LiveError::unreachable(self.address)(error)),
+            Err(Refused::Unreachable(error)) => Err(LiveError::connection(self.address)(error)),
             Err(refused) => {
                 Ok(Outcome::Reply(refused.reply(words.iter().find(|word| word.contains('/')).unwrap_or(&""))))
             }
@@ -329,18 +324,18 @@ impl RealService for ZooKeeper {
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         if !data_kept {
             (self.own, self.parents) = (None, BTreeSet::new());
-            let removed = fs::remove_dir_all(self.folder.join("data"));
-            removed.map_err(LiveError::system("remove a server's data", "删除服务器的数据"))?;
+            let removed = fs::remove_dir_all(self.dir.join("data"));
+            removed.map_err(LiveError::temp_file(&self.dir))?;
         }
         self.launch()?;
-        // A leader that begins gives every session its full time.
+        // A restarted server resets every session's timeout.
         self.sessions.values_mut().for_each(|known| known.ends = None);
         Ok(())
     }
 }
 
 impl Refused {
-    /// What a client is told; `path` is what it asked about.
+    /// Converts the failure of a client's request on `path` to the model's error reply.
     fn reply(&self, path: &str) -> Reply {
         Reply::Error(match self {
             Refused::Expired => "SESSIONEXPIRED the session is over".into(),
@@ -351,21 +346,19 @@ impl Refused {
         })
     }
 
-    /// What ends the run, where the driver itself was refused.
+    /// Converts the failure of one of the driver's own requests to a fatal error.
     fn into_error(self, server: SocketAddr) -> LiveError {
         match self {
-            Refused::Unreachable(error) => LiveError::unreachable(server)(error),
+            Refused::Unreachable(error) => LiveError::connection(server)(error),
             refused => LiveError::Refused { server: server.to_string(), reply: refused.reply("").to_string() },
         }
     }
 }
 
-/// How long a session is.
 fn length(session: &Session) -> Span {
     Span::from_millis(u64::try_from(session.timeout()).unwrap_or(0))
 }
 
-/// A path of the model as the server knows it.
 fn real(path: &str) -> String {
     format!("/{path}")
 }
@@ -383,7 +376,7 @@ fn listed(mut names: Vec<String>) -> Reply {
     Reply::Array(names.into_iter().map(Reply::bulk).collect())
 }
 
-/// To the model parents are always there.
+/// Treats a missing parent as empty, because parents are implicit in the model.
 fn no_children(refused: Refused) -> Result<Vec<String>, Refused> {
     if matches!(refused, Refused::Code(NO_NODE)) { Ok(Vec::new()) } else { Err(refused) }
 }
@@ -391,3 +384,4 @@ fn no_children(refused: Refused) -> Result<Vec<String>, Refused> {
 fn number(czxid: u64) -> Reply {
     Reply::Integer(i64::try_from(czxid).unwrap_or(i64::MAX))
 }
+//@ LATE EXPIRY_SLACK, LOOK POLL_INTERVAL, GREETING HANDSHAKE_TIMEOUT, LONGEST MAX_SESSION_TIMEOUT_MS, own control, Client ClientSession, ends expiry, length session_timeout, answer dispatch, words args, word arg, known entry, real absolute_path, created create_reply, listed children_reply, shown exists_reply, no_children ignore_missing, refused error, below children, waits_for matches, named session_id, told fired, heard notified, Refused.reply to_reply, number zxid_reply

@@ -1,4 +1,4 @@
-//! The ZooKeeper of this machine: a Java program without a binary of its own.
+//! Locates ZooKeeper's JARs and builds the Java command line.
 
 use std::env;
 use std::ffi::OsString;
@@ -8,13 +8,12 @@ use std::process::Command;
 use crate::error::LiveError;
 use crate::process::server::on_path;
 
-/// Where Debian puts it.
 const DEBIAN: &str = "/usr/share/java/zookeeper.jar";
 
-/// Where Debian puts a logger that writes to the standard error; ZooKeeper's packages bring it along.
+/// An SLF4J binding that logs to standard error. Debian's ZooKeeper package depends on it.
 const LOGGER: &str = "/usr/share/java/slf4j-simple.jar";
 
-/// ZooKeeper's classes and the Java that runs them.
+/// The installed JVM and ZooKeeper class path.
 #[derive(Clone, Debug)]
 pub struct ZooKeeperProgram {
     java: PathBuf,
@@ -22,12 +21,12 @@ pub struct ZooKeeperProgram {
 }
 
 impl ZooKeeperProgram {
-    /// Looks for java on the PATH, and for ZooKeeper where Debian puts it or below `ZOOKEEPER_HOME`.
+    /// Finds `java` on `PATH`, and ZooKeeper in `$ZOOKEEPER_HOME/lib` or Debian's location.
     pub fn find() -> Result<ZooKeeperProgram, LiveError> {
-        let missing = || LiveError::NotInstalled { what: "ZooKeeper", packages: "--no-install-recommends zookeeper" };
+        let missing = || LiveError::NotInstalled { server: "ZooKeeper", packages: "--no-install-recommends zookeeper" };
         let home = env::var_os("ZOOKEEPER_HOME").map(|home| Path::new(&home).join("lib"));
-        // Java understands `*` as every archive of a folder.
-        let of_home = home.filter(|folder| folder.is_dir()).map(|folder| folder.join("*"));
+        // In a class path, `*` matches every JAR in the directory.
+        let of_home = home.filter(|dir| dir.is_dir()).map(|dir| dir.join("*"));
         let classes = of_home.or_else(|| Some(PathBuf::from(DEBIAN)).filter(|archive| archive.is_file()));
         match (on_path("java"), classes) {
             (Some(java), Some(classes)) => Ok(ZooKeeperProgram { java, classes }),
@@ -35,16 +34,16 @@ impl ZooKeeperProgram {
         }
     }
 
-    /// Its name and version, such as `ZooKeeper 3.8.0`.
+    /// Returns the name and version, such as `ZooKeeper 3.8.0`.
     pub fn version(&self) -> String {
-        let folder = self.classes.parent().unwrap_or(Path::new("/"));
-        let archives = glob::glob(&folder.join("zookeeper-[0-9]*.jar").display().to_string());
+        let dir = self.classes.parent().unwrap_or(Path::new("/"));
+        let archives = glob::glob(&dir.join("zookeeper-[0-9]*.jar").display().to_string());
         let names = archives.into_iter().flatten().flatten();
         let number = names.filter_map(|path| path.file_stem()?.to_str()?.strip_prefix("zookeeper-").map(str::to_owned));
-        format!("ZooKeeper {}", number.max().unwrap_or_else(|| "of unknown version".into()))
+        format!("ZooKeeper {}", number.max().unwrap_or_else(|| "(unknown version)".into()))
     }
 
-    /// ZooKeeper's classes, and behind them what writes a log, if it is there.
+    /// Java ignores the logger entry if the file does not exist.
     fn class_path(&self) -> OsString {
         let mut path = self.classes.clone().into_os_string();
         path.push(":");
@@ -52,10 +51,10 @@ impl ZooKeeperProgram {
         path
     }
 
-    /// The command that runs a server of one member with this configuration.
+    /// Builds the command for a standalone server.
     pub fn command(&self, configuration: &Path) -> Command {
         let mut command = Command::new(&self.java);
-        // Small and quick to start, without a file in the system's temporary folder; what it wrote need not survive the machine.
+        // Favor fast startup, skip fsync and write nothing to `/tmp/hsperfdata_*`.
         command.args(["-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]);
         command.args([
             "-Dzookeeper.admin.enableServer=false",
@@ -70,3 +69,4 @@ impl ZooKeeperProgram {
         command
     }
 }
+//@ DEBIAN DEBIAN_JAR, LOGGER LOGGER_JAR, of_home home_jars

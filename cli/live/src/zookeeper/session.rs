@@ -1,7 +1,7 @@
-//! A session with a real ZooKeeper: what outlives its connection, and the connection.
+//! A minimal ZooKeeper client with one request in flight.
 //!
-//! A client library pings by itself and connects again by itself. In a live run both are up to the scenario's client, so the little of the
-//! protocol that a lock needs is spoken here: one request at a time, nothing unasked.
+//! Client libraries send heartbeats and reconnect in the background. A scenario must control both, so this client does
+//! nothing between requests.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -10,25 +10,23 @@ use std::time::Duration;
 use super::jute::{Reader, Writer};
 use crate::deadline::PATIENCE;
 
-/// The longest message that is read, in bytes.
 const LONGEST: usize = 16 << 20;
-/// Everybody may do everything.
 const ALL: i32 = 31;
 const EPHEMERAL_SEQUENTIAL: i32 = 3;
-/// Requests by their number in the protocol.
+// Request opcodes.
 const DELETE: i32 = 2;
 const GET_DATA: i32 = 4;
 const GET_CHILDREN: i32 = 8;
 const PING: i32 = 11;
 const CREATE: i32 = 15;
 const CLOSE: i32 = -11;
-/// Messages that answer no request carry these numbers instead of one.
+// Reserved xids.
 const EVENT_XID: i32 = -1;
 const PING_XID: i32 = -2;
-/// The event that a watched znode was deleted.
+/// The watch event type for a deletion.
 const NODE_DELETED: i32 = 2;
 
-/// A session.
+/// A session, which can outlive its connection.
 #[derive(Debug)]
 pub struct Session {
     address: SocketAddr,
@@ -37,81 +35,76 @@ pub struct Session {
     timeout: i32,
     stream: Option<TcpStream>,
     xid: i32,
-    /// Deletions of watched znodes that it was told of.
+    /// The paths of delete events that have not been consumed yet.
     deleted: Vec<String>,
 }
 
-/// Why a request was not done.
+/// The reason that a request failed.
 #[derive(Debug)]
 pub enum Refused {
-    /// The session is over.
     Expired,
-    /// The server's reason, by its number.
+    /// A ZooKeeper error code.
     Code(i32),
-    /// The server cannot be spoken to.
     Unreachable(io::Error),
 }
 
-/// There is no such znode.
+// Error codes.
 pub const NO_NODE: i32 = -101;
-/// There is one already.
 pub const NODE_EXISTS: i32 = -110;
 const SESSION_EXPIRED: i32 = -112;
 
-/// A znode as it is shown.
+/// A znode's data and the relevant fields of its `Stat`.
 #[derive(Clone, Debug)]
 pub struct Znode {
     pub data: String,
-    /// The transaction that created it.
+    /// The zxid that created the znode.
     pub czxid: u64,
-    /// The session that it lives and dies with; 0: none.
+    /// The owning session of an ephemeral znode, or 0.
     pub owner: i64,
 }
 
 impl Session {
-    /// Opens a session with a time-out in milliseconds; the server may take so long to answer.
+    /// Opens a session. `timeout` is the requested session timeout in milliseconds.
     pub fn open(address: SocketAddr, timeout: i32, patience: Duration) -> io::Result<Session> {
         let password = vec![0; 16];
         let mut session = Session { address, id: 0, password, timeout, stream: None, xid: 0, deleted: Vec::new() };
         if !session.connect(patience)? {
-            return Err(io::Error::new(ErrorKind::ConnectionRefused, "ZooKeeper opens no session"));
+            return Err(io::Error::new(ErrorKind::ConnectionRefused, "ZooKeeper rejected the session"));
         }
         Ok(session)
     }
 
-    /// Its number.
     pub fn id(&self) -> i64 {
         self.id
     }
 
-    /// Its time-out in milliseconds, as the server granted it.
+    /// Returns the negotiated session timeout in milliseconds.
     pub fn timeout(&self) -> i32 {
         self.timeout
     }
 
-    /// Closes the connection without a word. The session goes on.
+    /// Drops the connection without closing the session.
     pub fn cut(&mut self) {
         self.stream = None;
     }
 
-    /// Keeps it alive.
     pub fn ping(&mut self) -> Result<(), Refused> {
         self.request(PING, Writer::default()).map(drop)
     }
 
-    /// Ends it.
+    /// Closes the session, which deletes its ephemeral znodes.
     pub fn close(&mut self) -> Result<(), Refused> {
         self.request(CLOSE, Writer::default())?;
         self.stream = None;
         Ok(())
     }
 
-    /// Creates a znode that lasts.
+    /// Creates a persistent znode.
     pub fn create(&mut self, path: &str, data: &str) -> Result<(String, Znode), Refused> {
         self.create_as(path, data, 0)
     }
 
-    /// Creates a znode that lives and dies with the session; a number is added to its name.
+    /// Creates an ephemeral sequential znode. The returned path includes the sequence number.
     pub fn create_place(&mut self, path: &str, data: &str) -> Result<(String, Znode), Refused> {
         self.create_as(path, data, EPHEMERAL_SEQUENTIAL)
     }
@@ -130,13 +123,13 @@ impl Session {
         self.request(DELETE, Writer::default().buffer(path).int(-1)).map(drop)
     }
 
-    /// The names of a znode's children.
+    /// Returns the names of a znode's children.
     pub fn children(&mut self, path: &str) -> Result<Vec<String>, Refused> {
         let answer = self.request(GET_CHILDREN, Writer::default().buffer(path).bool(false))?;
         Ok(Reader::new(&answer).strings()?)
     }
 
-    /// A znode; `None`: there is none. One that is there may be watched from then on.
+    /// Reads a znode and optionally sets a watch. Returns `None`, without a watch, if it does not exist.
     pub fn read(&mut self, path: &str, watch: bool) -> Result<Option<Znode>, Refused> {
         let answer = match self.request(GET_DATA, Writer::default().buffer(path).bool(watch)) {
             Err(Refused::Code(NO_NODE)) => return Ok(None),
@@ -147,7 +140,7 @@ impl Session {
         Ok(Some(znode(data, &mut answer)?))
     }
 
-    /// Waits to be told that a watched znode is deleted; false: the watch went with the connection.
+    /// Waits for a watched znode's delete event. Returns `false` if the connection is lost.
     pub fn hears_of_deletion(&mut self, path: &str) -> bool {
         loop {
             if let Some(place) = self.deleted.iter().position(|deleted| deleted == path) {
@@ -162,11 +155,11 @@ impl Session {
         }
     }
 
-    /// Asks, and connects again first if it must; what follows the header of the answer.
+    /// Sends a request, reconnecting if necessary, and returns the response body.
     fn request(&mut self, kind: i32, body: Writer) -> Result<Vec<u8>, Refused> {
         if self.stream.is_some() {
             match self.exchange(kind, &body) {
-                // The server closes the connection of a session that is over; connecting again tells.
+                // The server closes the connection of an expired session. Reconnecting reveals whether it expired.
                 Err(Refused::Unreachable(_)) => self.stream = None,
                 answered => return answered,
             }
@@ -199,7 +192,7 @@ impl Session {
                 continue;
             }
             return match code {
-                // A header has sixteen bytes.
+                // Skip the 16-byte header.
                 0 => Ok(message[16..].to_vec()),
                 SESSION_EXPIRED => Err(Refused::Expired),
                 code => Err(Refused::Code(code)),
@@ -207,7 +200,7 @@ impl Session {
         }
     }
 
-    /// Keeps a message that is an event; false: it is none.
+    /// Returns whether the message is a watch event, and records it if it is a deletion.
     fn note(&mut self, message: &[u8]) -> io::Result<bool> {
         let mut event = Reader::new(message);
         let (xid, _zxid, _code) = (event.int()?, event.long()?, event.int()?);
@@ -221,7 +214,7 @@ impl Session {
         Ok(true)
     }
 
-    /// Opens a connection, and with it the session, or goes on with the session; false: it is over. The server may take so long to answer.
+    /// Connects and creates or resumes the session. Returns `false` if the session has expired.
     pub fn connect(&mut self, patience: Duration) -> io::Result<bool> {
         let mut stream = TcpStream::connect_timeout(&self.address, PATIENCE)?;
         stream.set_nodelay(true)?;
@@ -248,7 +241,7 @@ impl From<io::Error> for Refused {
     }
 }
 
-/// What is known of a znode beside its data.
+/// Parses a `Stat` structure.
 fn znode(data: String, stat: &mut Reader<'_>) -> io::Result<Znode> {
     let czxid = u64::try_from(stat.long()?).unwrap_or(0);
     let (_mzxid, _created, _modified) = (stat.long()?, stat.long()?, stat.long()?);
@@ -260,8 +253,9 @@ fn receive(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
     let mut length = [0; 4];
     stream.read_exact(&mut length)?;
     let length = usize::try_from(i32::from_be_bytes(length)).ok().filter(|length| *length <= LONGEST);
-    let length = length.ok_or_else(|| io::Error::new(ErrorKind::InvalidData, "not a message of ZooKeeper"))?;
+    let length = length.ok_or_else(|| io::Error::new(ErrorKind::InvalidData, "invalid ZooKeeper frame length"))?;
     let mut message = vec![0; length];
     stream.read_exact(&mut message)?;
     Ok(message)
 }
+//@ LONGEST MAX_FRAME_BYTES, ALL ALL_PERMISSIONS, Refused RequestError, Expired SessionExpired, Unreachable Io, patience handshake_timeout, cut disconnect, create_place create_ephemeral_sequential, create_as create_with_flags, answer response, hears_of_deletion await_deletion, place index, note handle_event, request.answered result, answered response_xid, seen last_zxid, znode read_znode

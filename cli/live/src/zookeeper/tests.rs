@@ -1,4 +1,4 @@
-//! The model and a real ZooKeeper are asked the same.
+//! Compares the ZooKeeper model with a real server.
 
 use locklab_core::servers::Service as _;
 use locklab_core::servers::zookeeper::ZooKeeper as Model;
@@ -8,7 +8,7 @@ use super::*;
 
 const A: ClientId = ClientId(0);
 
-/// What was answered, without the numbers of transactions: the driver's own make them other ones.
+/// Formats an outcome without zxids, which differ because the driver also writes to the server.
 fn shape(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Blocked { .. } => "(waits)".into(),
@@ -21,9 +21,10 @@ fn shape(outcome: &Outcome) -> String {
 }
 
 #[test]
-fn a_real_zookeeper_answers_as_the_model_does() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut real = ZooKeeper::start(folder.path()).expect("ZooKeeper is installed: apt-get install zookeeper");
+#[ignore = "needs ZooKeeper; run by cargo xtask test --all"]
+fn model_matches_zookeeper() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut real = ZooKeeper::start(dir.path()).expect("ZooKeeper is installed: apt-get install zookeeper");
     let mut model = Model::default();
     let mut ask = |line: &str, session: &str, id: &str| {
         let command = |id: &str| Command::new(line.replace(session, id).split(' '));
@@ -32,7 +33,7 @@ fn a_real_zookeeper_answers_as_the_model_does() {
     };
     let (said, meant) = ask("connect 10000", "@1", "@1");
     assert_eq!(meant, Outcome::Reply(Reply::bulk("1")));
-    let Outcome::Reply(reply) = said else { panic!("a session is opened at once") };
+    let Outcome::Reply(reply) = said else { panic!("connect must not block") };
     let id = format!("@{}", reply.text().unwrap());
     for line in [
         "ls lock @1",
@@ -59,5 +60,6 @@ fn a_real_zookeeper_answers_as_the_model_does() {
         assert_eq!(shape(&said), shape(&meant), "{line}");
     }
     let records = real.records(Time::START).unwrap();
-    assert_eq!(records.keys().collect::<Vec<_>>(), ["config"], "what was ephemeral has gone with its session");
+    assert_eq!(records.keys().collect::<Vec<_>>(), ["config"], "ephemeral znodes are deleted with their session");
 }
+//@ shape normalize, ask run_both, said actual, meant expected
