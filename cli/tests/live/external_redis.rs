@@ -71,16 +71,20 @@ fn unsafe_run_is_rejected_before_any_write() {
     let url = format!("redis://127.0.0.1:{}", server.port());
     let scenario = |lock: &str, fault: &str| {
         format!(
-            "title = \"t\"\nquestion = \"q\"\n[servers]\nredis = \"single\"\n[lock]\n{lock}\n[resource]\nkind = \"register\"\n\
-             [[client]]\nname = \"A\"\nwork = \"1s\"\n{fault}\n[expect.mine]\nbroken = [\"progress\"]\n"
+            "title = \"t\"\nquestion = \"q\"\n[servers]\nredis = \"single\"\n[lock]\n{lock}\n[resource]\n\
+             kind = \"register\"\n[[client]]\nname = \"A\"\nwork = \"1s\"\n{fault}\n[expect.mine]\n\
+             broken = [\"progress\"]\n"
         )
     };
     let flush = scenario(
-        "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    SET {key} {token} NX -> OK: next, nil: retry\n    SET elsewhere {token}\nrelease:\n    DEL {key}\n\"\"\"",
+        "kind = \"mine\"\nlisting = \"\"\"\n\
+         acquire:\n    SET {key} {token} NX -> OK: next, nil: retry\n    SET elsewhere {token}\n\
+         release:\n    DEL {key}\n\"\"\"",
         "",
     );
     let crash = scenario(
-        "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    SET {key} {token} NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n\"\"\"",
+        "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    SET {key} {token} NX -> OK: next, nil: retry\n\
+         release:\n    DEL {key}\n\"\"\"",
         "[[fault]]\ncrash = \"redis\"\nat = \"A.acquired\"\n",
     );
     for (text, reason) in [(&flush, "\"elsewhere\""), (&crash, "injects server faults")] {
@@ -107,9 +111,11 @@ fn scripts_cannot_escape_the_key_prefix() {
         ("_G.redis.call('DEL', 'foreign')", "_G"),
     ] {
         let text = format!(
-            "title = \"t\"\nquestion = \"q\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"mine\"\nlisting = \"\"\"\nacquire:\n    SET {{key}} {{token}} NX PX \
-             {{ttl_ms}} -> OK: next, nil: retry\nrelease:\n    EVAL @release 1 {{key}}\nscript release:\n    {line}\n    return redis.call('DEL', KEYS[1])\n\"\"\"\n\
-             [resource]\nkind = \"register\"\n[[client]]\nname = \"A\"\nwork = \"10ms\"\n[expect.mine]\nbroken = [\"progress\"]\n"
+            "title = \"t\"\nquestion = \"q\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"mine\"\n\
+             listing = \"\"\"\nacquire:\n    SET {{key}} {{token}} NX PX {{ttl_ms}} -> OK: next, nil: retry\n\
+             release:\n    EVAL @release 1 {{key}}\n\
+             script release:\n    {line}\n    return redis.call('DEL', KEYS[1])\n\"\"\"\n[resource]\n\
+             kind = \"register\"\n[[client]]\nname = \"A\"\nwork = \"10ms\"\n[expect.mine]\nbroken = [\"progress\"]\n"
         );
         let output = locklab_with(&["run", "-", "--redis", &url], &[], text.as_bytes());
         assert_eq!(output.code, Some(2), "{line}: {}{}", output.stdout, output.stderr);

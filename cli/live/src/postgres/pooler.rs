@@ -154,9 +154,10 @@ pub fn busy(client: ClientId) -> String {
 fn settings(server: &Login, port: u16, lifetime: Duration, clients: usize) -> String {
     let Login { address, user, database, .. } = server;
     format!(
-        "[databases]\n{database} = host={host} port={server_port} user={user}\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\n\
-         unix_socket_dir =\nauth_type = any\npool_mode = transaction\nserver_round_robin = 0\ndefault_pool_size = {pool}\n\
-         max_client_conn = {max_clients}\nserver_lifetime = {lifetime}\nserver_idle_timeout = 0\nserver_check_delay = 86400\nlogfile =\npidfile =\n",
+        "[databases]\n{database} = host={host} port={server_port} user={user}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
+         listen_port = {port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\nserver_round_robin = 0\n\
+         default_pool_size = {pool}\nmax_client_conn = {max_clients}\nserver_lifetime = {lifetime}\n\
+         server_idle_timeout = 0\nserver_check_delay = 86400\nlogfile =\npidfile =\n",
         host = address.ip(),
         server_port = address.port(),
         pool = clients + 1,

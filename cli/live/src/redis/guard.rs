@@ -27,15 +27,17 @@ const BUT_LAST: Keys = Keys(1, -2, 1);
 const COMMANDS: [(Keys, &str); 6] = [
     (
         NONE,
-        "DISCARD ECHO EXEC INFO MULTI PING PSUBSCRIBE PUBLISH PUNSUBSCRIBE ROLE SUBSCRIBE TIME UNSUBSCRIBE UNWATCH WAIT WAITAOF",
+        "DISCARD ECHO EXEC INFO MULTI PING PSUBSCRIBE PUBLISH PUNSUBSCRIBE ROLE SUBSCRIBE TIME UNSUBSCRIBE UNWATCH \
+         WAIT WAITAOF",
     ),
     (
         ONE,
-        "APPEND DECR DECRBY EXPIRE EXPIREAT EXPIRETIME GET GETDEL GETEX GETRANGE GETSET HDEL HEXISTS HGET HGETALL HINCRBY HINCRBYFLOAT HKEYS HLEN HMGET \
-         HMSET HSCAN HSET HSETNX HSTRLEN HVALS INCR INCRBY INCRBYFLOAT LINDEX LINSERT LLEN LPOP LPOS LPUSH LPUSHX LRANGE LREM LSET LTRIM PERSIST PEXPIRE \
-         PEXPIREAT PEXPIRETIME PSETEX PTTL RPOP RPUSH RPUSHX SADD SCARD SET SETEX SETNX SETRANGE SISMEMBER SMEMBERS SMISMEMBER SPOP SRANDMEMBER SREM STRLEN \
-         SUBSTR TTL TYPE ZADD ZCARD ZCOUNT ZINCRBY ZPOPMAX ZPOPMIN ZRANGE ZRANGEBYSCORE ZRANK ZREM ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREVRANGE ZREVRANGEBYSCORE \
-         ZREVRANK ZSCORE",
+        "APPEND DECR DECRBY EXPIRE EXPIREAT EXPIRETIME GET GETDEL GETEX GETRANGE GETSET HDEL HEXISTS HGET HGETALL \
+         HINCRBY HINCRBYFLOAT HKEYS HLEN HMGET HMSET HSCAN HSET HSETNX HSTRLEN HVALS INCR INCRBY INCRBYFLOAT LINDEX \
+         LINSERT LLEN LPOP LPOS LPUSH LPUSHX LRANGE LREM LSET LTRIM PERSIST PEXPIRE PEXPIREAT PEXPIRETIME PSETEX \
+         PTTL RPOP RPUSH RPUSHX SADD SCARD SET SETEX SETNX SETRANGE SISMEMBER SMEMBERS SMISMEMBER SPOP SRANDMEMBER \
+         SREM STRLEN SUBSTR TTL TYPE ZADD ZCARD ZCOUNT ZINCRBY ZPOPMAX ZPOPMIN ZRANGE ZRANGEBYSCORE ZRANK ZREM \
+         ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREVRANGE ZREVRANGEBYSCORE ZREVRANK ZSCORE",
     ),
     (TWO, "LMOVE RENAME RENAMENX RPOPLPUSH"),
     (ALL, "DEL EXISTS MGET TOUCH UNLINK WATCH"),
@@ -63,7 +65,8 @@ impl Guard {
         let (open, close) = MARKS;
         let before = format!(
             "local redis,loadstring,load,getfenv,setfenv,_G,debug=(function(real,prefix,known) \
-             local upper,sub,max,tostring,error,setmetatable=string.upper,string.sub,math.max,tostring,error,setmetatable \
+             local upper,sub,max,tostring,error,setmetatable=string.upper,string.sub,math.max,tostring,error,\
+             setmetatable \
              local function stop(what,word) error('{open}'..what..' '..tostring(word)..'{close}',0) end \
              local function guarded(call) return function(name,...) \
              local words,keys={{...}},known[upper(tostring(name))] \
@@ -76,7 +79,8 @@ impl Guard {
              own.call,own.pcall=guarded(real.call),guarded(real.pcall) \
              local function barred(word) return function() stop('command',word) end end \
              local function closed(word) return setmetatable({{}},{{__index=barred(word)}}) end \
-             return own,barred('loadstring'),barred('load'),barred('getfenv'),barred('setfenv'),closed('_G'),closed('debug') end)(redis,'{prefix}',{{{known}}}) "
+             return own,barred('loadstring'),barred('load'),barred('getfenv'),barred('setfenv'),closed('_G'),\
+             closed('debug') end)(redis,'{prefix}',{{{known}}}) "
         );
         Guard { before, names: BTreeMap::new() }
     }

@@ -241,7 +241,7 @@ impl Observer {
         gone.into_iter().take(usize::try_from(count).unwrap_or(usize::MAX)).map(|(_, key)| key.clone()).collect()
     }
 
-    /// A key as the world knows it, its end by the server's clock in the run.
+    /// Converts a key to a record, translating its expiry to simulation time.
     fn record(&self, key: &str, seen: &Seen, at: Instant<'_>) -> Record {
         /// Later expiry times are treated as never.
         const BEYOND: i64 = i64::MAX / 2;

@@ -271,21 +271,21 @@ impl Service for Consul {
     }
 
     fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-let Consul { keys, index, sessions, delays, queries } = self;
-for (key, entry) in keys.iter() {
-// `created` only identifies the record to observers. No reply contains it.
-let Entry { value, session, lock_index, modify_index, created: _, created_by } = entry;
-(key, value, session, created_by, lock_index).hash(hasher);
-modify_index.hash(hasher);
-}
-index.hash(hasher);
-sessions.remember(now.monotonic, hasher);
-for (key, until) in delays.iter() {
-(key, until - now.monotonic).hash(hasher);
-}
-for Query { client, key, index } in queries {
-(client, key, index).hash(hasher);
-}
+        let Consul { keys, index, sessions, delays, queries } = self;
+        for (key, entry) in keys.iter() {
+            // `created` only identifies the record to observers. No reply contains it.
+            let Entry { value, session, lock_index, modify_index, created: _, created_by } = entry;
+            (key, value, session, created_by, lock_index).hash(hasher);
+            modify_index.hash(hasher);
+        }
+        index.hash(hasher);
+        sessions.remember(now.monotonic, hasher);
+        for (key, until) in delays.iter() {
+            (key, until - now.monotonic).hash(hasher);
+        }
+        for Query { client, key, index } in queries {
+            (client, key, index).hash(hasher);
+        }
     }
 }
 //@ BOUNDS TTL_RANGE, words args, word arg, shown get, has_grown has_changed, fresh new_entry, end_overdue expire_sessions, answer_queries complete_queries, answer to_delivery, span parse_duration, place position, delays lock_delays

@@ -35,7 +35,7 @@ pub(super) struct Hold {
     pub transaction: bool,
     /// The client whose statement first acquired the lock.
     pub by: Option<ClientId>,
-/// A server-wide sequence number that identifies this grant.
+    /// A server-wide sequence number that identifies this grant.
     pub number: u64,
     queue: VecDeque<Waiter>,
 }
@@ -168,10 +168,10 @@ impl Locks {
 
     /// Hashes the holders and wait queues.
     pub fn hash_order(&self, out: &mut impl Hasher) {
-// Grant sequence numbers only identify records to observers. No reply depends on them.
-let Locks { held, taken: _ } = self;
-for (what, Hold { holder, depth, transaction, by, number: _, queue }) in held {
-(what, holder, depth, transaction, by, queue).hash(out);
+        // Grant sequence numbers only identify records to observers. No reply depends on them.
+        let Locks { held, taken: _ } = self;
+        for (what, Hold { holder, depth, transaction, by, number: _, queue }) in held {
+            (what, holder, depth, transaction, by, queue).hash(out);
         }
     }
 

@@ -41,17 +41,17 @@
 mod calendar;
 mod datum;
 mod error;
+mod executor;
 mod locks;
 mod records;
-mod state_hash;
 mod run;
 mod service;
 mod session;
 mod settings;
 pub mod sql;
+mod state_hash;
 mod table;
 mod timers;
-mod executor;
 
 #[cfg(test)]
 mod tests;

@@ -6,11 +6,11 @@ use litemap::LiteMap;
 
 use super::SqlError;
 use super::datum::Datum;
+use super::executor::{Step, Turn};
 use super::locks::{Lockable, Scope as LockScope};
 use super::session::{Found, Progress, SessionId};
 use super::sql::{Advisory, AdvisoryCall, AdvisoryKey, Column, Condition, Expression, Locking, Output, Statement};
 use super::table::{Pending, Scope, Table, Values};
-use super::executor::{Step, Turn};
 use crate::wire::Reply;
 
 /// The per-row work of an `UPDATE`, a `DELETE` or a `SELECT ... FOR UPDATE`.
@@ -198,7 +198,8 @@ impl Turn<'_> {
         or_nothing: bool,
         output: &Output,
     ) -> Result<Step, SqlError> {
-        let Found { key, values, .. } = progress.found.first().cloned().expect("the snapshot of an INSERT holds its new row");
+        let Found { key, values, .. } =
+            progress.found.first().cloned().expect("the snapshot of an INSERT holds its new row");
         let known = self.table(table)?;
         let what = Lockable::Row(table.clone(), key.clone());
         let foreign = known.rows.get(&key).and_then(|row| row.pending.as_ref()).is_some_and(|by| by.session != session);

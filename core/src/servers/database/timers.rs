@@ -1,7 +1,7 @@
 //! Server timers: timeouts, deadlock checks, TCP keepalive and the pooler's session lifetime.
 
-use super::session::{Kind, Session, SessionId};
 use super::executor::Turn;
+use super::session::{Kind, Session, SessionId};
 use super::{Access, Database, SqlError};
 use crate::servers::Delivery;
 use crate::time::{LocalTime, Span};

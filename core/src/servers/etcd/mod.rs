@@ -104,10 +104,10 @@ impl Etcd {
 
     /// Returns an error reply if any `put` refers to a lease that does not exist.
     fn refusal(&self, operations: &[Operation<'_>]) -> Option<Reply> {
-let missing = |operation: &Operation<'_>| match operation {
-Operation::Put { lease: Some(lease), .. } => !self.leases.is_on(*lease),
-_ => false,
-};
+        let missing = |operation: &Operation<'_>| match operation {
+            Operation::Put { lease: Some(lease), .. } => !self.leases.is_on(*lease),
+            _ => false,
+        };
         operations.iter().any(missing).then(no_lease)
     }
 
@@ -183,10 +183,10 @@ impl Service for Etcd {
     }
 
     fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-let Etcd { store, leases, watches } = self;
-store.remember(hasher);
-leases.remember(now.monotonic, hasher);
-watches.hash(hasher);
+        let Etcd { store, leases, watches } = self;
+        store.remember(hasher);
+        leases.remember(now.monotonic, hasher);
+        watches.hash(hasher);
     }
 }
 //@ SHORTEST MIN_TTL_SECONDS, LONGEST MAX_TTL_SECONDS, Etcd.refusal check_leases, refusal error, end_leases expire_leases, tell_watchers notify_watchers, DELETED DELETE_EVENT, no_lease lease_not_found, words args, shown records, ends expiry, length ttl

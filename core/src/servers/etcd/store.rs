@@ -98,10 +98,10 @@ impl Store {
 
     /// Revisions are hashed unchanged, because clients and the resource compare them with values that they hold.
     pub fn remember<H: Hasher>(&self, hasher: &mut H) {
-let Store { revision, keys } = self;
-revision.hash(hasher);
-for (key, Entry { value, created, written, lease, created_by }) in keys {
-(key, value, created, written, lease, created_by).hash(hasher);
+        let Store { revision, keys } = self;
+        revision.hash(hasher);
+        for (key, Entry { value, created, written, lease, created_by }) in keys {
+            (key, value, created, written, lease, created_by).hash(hasher);
         }
         hasher.write_u8(0xff);
     }

@@ -165,12 +165,12 @@ impl Service for Kubernetes {
     }
 
     fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-let Kubernetes { leases, version } = self;
-version.hash(hasher);
-// `created` only identifies the record to observers. No reply contains it.
-for (name, Lease { fields, version, created: _, created_by, written }) in leases {
-(name, fields, version, created_by).hash(hasher);
-(now.monotonic - written).hash(hasher);
+        let Kubernetes { leases, version } = self;
+        version.hash(hasher);
+        // `created` only identifies the record to observers. No reply contains it.
+        for (name, Lease { fields, version, created: _, created_by, written }) in leases {
+            (name, fields, version, created_by).hash(hasher);
+            (now.monotonic - written).hash(hasher);
         }
     }
 }

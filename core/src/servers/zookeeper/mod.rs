@@ -225,14 +225,14 @@ impl Service for ZooKeeper {
     }
 
     fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-let ZooKeeper { znodes, children, zxid, sessions, watches } = self;
-zxid.hash(hasher);
-for (path, Znode { data, czxid, owner, created_by }) in znodes.iter() {
-(path, data, czxid, owner, created_by).hash(hasher);
-}
-children.hash(hasher);
-sessions.remember(now.monotonic, hasher);
-watches.hash(hasher);
+        let ZooKeeper { znodes, children, zxid, sessions, watches } = self;
+        zxid.hash(hasher);
+        for (path, Znode { data, czxid, owner, created_by }) in znodes.iter() {
+            (path, data, czxid, owner, created_by).hash(hasher);
+        }
+        children.hash(hasher);
+        sessions.remember(now.monotonic, hasher);
+        watches.hash(hasher);
     }
 }
 //@ children sequence_numbers, words args, answer dispatch, below list_children, end_overdue expire_sessions, tell_watchers notify_watchers, shown records, ends expiry
