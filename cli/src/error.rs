@@ -8,7 +8,8 @@ use locklab_core::i18n::{Language, Text};
 use locklab_core::scenario::FileErrors;
 use locklab_core::tr;
 
-use crate::output::terminal::{ALARM, FAINT, HINT};
+use crate::output::note::labeled;
+use crate::output::terminal::{ALARM, HINT};
 
 /// The exit status of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,11 +86,11 @@ impl Failure {
     fn render(&self, language: Language) -> String {
         match self {
             Failure::Input { message, hint } | Failure::Server { message, hint } => {
-                let mut page = line(language, Kind::Error, message);
-                page.extend(hint.iter().map(|hint| line(language, Kind::Hint, hint)));
+                let mut page = labeled(&tr!("error: ", "错误："), ALARM, message, language);
+                page.extend(hint.iter().map(|hint| labeled(&tr!("hint: ", "提示："), HINT, hint, language)));
                 page
             }
-            Failure::File(errors) => coloured(&harmless(&errors.render(language))),
+            Failure::File(errors) => render_diagnostics(errors, language),
             Failure::Several(failures) => {
                 failures.iter().map(|failure| failure.render(language)).collect::<Vec<_>>().join("\n")
             }
@@ -134,49 +135,11 @@ pub fn harmless(text: &str) -> String {
     text.chars().map(shown).collect()
 }
 
-#[derive(Clone, Copy)]
-enum Kind {
-    Error,
-    Hint,
-}
-
-fn line(language: Language, kind: Kind, text: &Text) -> String {
-    let (word, colon) = match (kind, language) {
-        (Kind::Error, Language::English) => ("error", ": "),
-        (Kind::Hint, Language::English) => ("hint", ": "),
-        (Kind::Error, Language::Chinese) => ("错误", "："),
-        (Kind::Hint, Language::Chinese) => ("提示", "："),
-    };
-    let style = match kind {
-        Kind::Error => ALARM,
-        Kind::Hint => HINT,
-    };
-    format!("{style}{word}{style:#}{colon}{}\n", harmless(text.in_language(language)))
-}
-
-/// The page of a scenario's errors with its marks in colour.
-fn coloured(page: &str) -> String {
-    let mut out = String::new();
-    for line in page.lines() {
-        let (bar, rest) = line.split_at(line.find([':', '：', '|', '=', '>']).unwrap_or(0));
-        let style = match rest.chars().next() {
-            Some(':' | '：') if !bar.starts_with(' ') => ALARM,
-            Some('=') => HINT,
-            Some('|') if rest.trim_start_matches(['|', ' ']).starts_with('^') => {
-                let carets = rest.trim_start_matches(['|', ' ']);
-                let before = &line[..line.len() - carets.len()];
-                out.push_str(&format!("{FAINT}{before}{FAINT:#}{ALARM}{carets}{ALARM:#}\n"));
-                continue;
-            }
-            _ => FAINT,
-        };
-        match rest.chars().next() {
-            Some('|') => out.push_str(&format!("{style}{bar}|{style:#}{}\n", &rest[1..])),
-            Some(_) => out.push_str(&format!("{style}{bar}{style:#}{rest}\n")),
-            None => out.push_str(&format!("{line}\n")),
-        }
-    }
-    out
+/// Renders diagnostics in color, unless they contain characters that need escaping, which would also escape the colors.
+fn render_diagnostics(errors: &FileErrors, language: Language) -> String {
+    let plain = errors.render(language);
+    let escaped = harmless(&plain);
+    format!("{}\n", if escaped == plain { errors.render_styled(language) } else { escaped })
 }
 
 #[cfg(test)]
@@ -189,4 +152,4 @@ mod tests {
         assert_eq!(harmless("锁 é"), "锁 é");
     }
 }
-//@ Ending Exit, ending exit, AsExpected Success, NotAsExpected Failure, Failure CliError, failure error, failures errors, Several Multiple, code exit_code, tell print, page rendered, reason describe_io_error, harmless escape_controls, turns is_bidi_control, is_harmful needs_escape, shown escape, Kind Level, kind level, word label, what_would_move_the_cursor_or_turn_a_line_round_is_shown control_and_bidi_characters_are_escaped
+//@ Ending Exit, ending exit, AsExpected Success, NotAsExpected Failure, Failure CliError, failure error, failures errors, Several Multiple, code exit_code, tell print, page rendered, reason describe_io_error, harmless escape_controls, turns is_bidi_control, is_harmful needs_escape, shown escape, what_would_move_the_cursor_or_turn_a_line_round_is_shown control_and_bidi_characters_are_escaped

@@ -1,16 +1,22 @@
-//! `locklab completions`: what a shell needs to complete a command line.
+//! `locklab completions`: generates a shell completion script.
 
-use clap::CommandFactory;
+use clap::{Args, Command};
 use clap_complete::Shell;
 
-use crate::args::Arguments;
 use crate::error::{Ending, Failure};
 use crate::output::Output;
 
-/// Prints the completions of a shell.
-pub fn completions(shell: Shell) -> Result<Ending, Failure> {
+/// Arguments of `locklab completions`.
+#[derive(Debug, Args)]
+pub struct CompletionsArgs {
+    /// The shell to generate the script for.
+    shell: Shell,
+}
+
+/// Prints the completion script for `command`.
+pub fn completions(args: &CompletionsArgs, mut command: Command) -> Result<Ending, Failure> {
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut Arguments::command(), "locklab", &mut script);
+    clap_complete::generate(args.shell, &mut command, "locklab", &mut script);
     Output::standard().write(&String::from_utf8_lossy(&script))?;
     Ok(Ending::AsExpected)
 }

@@ -1,8 +1,4 @@
-//! `locklab doctor`: what this machine can do live, and what to install.
-
-use std::env;
-use std::fmt::Write as _;
-use std::path::PathBuf;
+//! `locklab doctor`: checks which servers are installed for live runs.
 
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
@@ -10,118 +6,51 @@ use locklab_core::tr;
 use crate::error::{Ending, Failure};
 use crate::live::{self, Checkup, LiveError};
 use crate::output::Output;
-use crate::output::terminal::{ALARM, FAINT, FINE, STRONG};
+use crate::output::document::Document;
+use crate::output::terminal::{ALARM, FAINT, FINE};
 
-/// Looks at this machine and says what it can do.
+/// Prints the status of each server, with an install command for missing ones. Missing servers are not an error.
 pub fn doctor(language: Language) -> Result<Ending, Failure> {
     let Checkup { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer } = live::checkup();
-    let mut page = Page { language, text: String::new() };
-    page.heading(&tr!("Without any server", "不需要任何服务器"));
-    page.good("locklab run", &tr!("simulated runs, judged and drawn", "模拟运行、判定与绘图"));
-    page.heading(&tr!("Live runs (--live)", "真实运行（--live）"));
-    match &redis {
-        Ok((path, version)) => page.good("redis-server", &Text::same(format!("{version}, {}", path.display()))),
-        Err(error) => page.bad("redis-server", &error.message(), "apt-get install redis-server"),
+    let mut doc = Document::new(language);
+
+    doc.heading(&tr!("Simulation", "模拟运行"));
+    status(&mut doc, "locklab run", Ok(tr!("no server required", "无需服务器")), None);
+
+    doc.heading(&tr!("Live runs with Redis (--live)", "Redis 真实运行（--live）"));
+    let redis = redis.map(|(path, version)| Text::same(format!("{version}, {}", path.display())));
+    status(&mut doc, "redis-server", redis, Some("redis-server"));
+    let clock = virtual_clock.map(|()| tr!("supported, with millisecond precision", "支持，精确到毫秒"));
+    status(&mut doc, "--clock virtual", clock, None);
+
+    doc.heading(&tr!("Live runs with other servers (optional)", "其他服务器的真实运行（可选）"));
+    let wall_clock = |version: String| tr!("{version}, wall clock only", "{version}，仅支持真实时钟", version);
+    status(&mut doc, "etcd", etcd.map(wall_clock), None);
+    status(&mut doc, "ZooKeeper", zookeeper.map(wall_clock), None);
+    status(&mut doc, "SQLite", Ok(tr!("{sqlite}, built in", "{sqlite}，已内置", sqlite)), None);
+    status(&mut doc, "PostgreSQL", postgresql.map(|path| Text::same(path.display().to_string())), Some("postgresql"));
+    status(&mut doc, "PgBouncer", pgbouncer.map(Text::same), None);
+    for name in ["Kubernetes", "Consul"] {
+        row(&mut doc, &format!("{FAINT}-{FAINT:#}"), name, &tr!("simulation only", "仅支持模拟"));
     }
-    match &virtual_clock {
-        Ok(()) => page.good(
-            "--clock virtual",
-            &tr!(
-                "a real redis-server follows the virtual clock to the millisecond",
-                "真实的 redis-server 跟随虚拟时钟，精确到毫秒"
-            ),
-        ),
-        Err(error) => page.missing("--clock virtual", &error.message()),
-    }
-    page.heading(&tr!("For some locks", "部分锁需要"));
-    for (title, installed) in [("etcd", &etcd), ("ZooKeeper", &zookeeper)] {
-        match installed {
-            Ok(version) => {
-                let words = tr!("{version}, on the wall clock", "{version}，使用真实时钟", version);
-                page.good(title, &words);
-            }
-            Err(LiveError::NotInstalled { packages, .. }) => {
-                let words = tr!("missing, for locks on {title}", "未安装，基于 {title} 的锁需要它", title);
-                page.bad(title, &words, &format!("apt-get install {packages}"));
-            }
-            Err(error) => page.missing(title, &error.message()),
-        }
-    }
-    page.good(
-        "SQLite",
-        &tr!(
-            "{version}, a part of this program: a version column, a conditional UPDATE, a unique key",
-            "{version}，已内置：版本列、条件 UPDATE、唯一键",
-            version = sqlite
-        ),
-    );
-    match &postgresql {
-        Ok(folder) => page.good("PostgreSQL", &Text::same(folder.display().to_string())),
-        Err(error) => page.bad("PostgreSQL", &error.message(), "apt-get install postgresql"),
-    }
-    match &pgbouncer {
-        Ok(version) => page
-            .good("PgBouncer", &tr!("{version}, in front of a PostgreSQL", "{version}，放在 PostgreSQL 前面", version)),
-        Err(LiveError::NotInstalled { packages, .. }) => {
-            let words = tr!("a connection pooler in front of PostgreSQL", "PostgreSQL 前面的连接池");
-            page.bad("PgBouncer", &words, &format!("apt-get install {packages}"));
-        }
-        Err(error) => page.missing("PgBouncer", &error.message()),
-    }
-    page.simulated_only("Kubernetes, Consul");
-    match sentinel() {
-        Some(path) => page.good("redis-sentinel", &Text::same(path.display().to_string())),
-        None => {
-            let purpose =
-                tr!("missing, for failovers that Sentinel decides", "未安装，由 Sentinel 决定的故障转移需要它");
-            page.bad("redis-sentinel", &purpose, "apt-get install redis-sentinel");
-        }
-    }
-    Output::standard().write(&page.text)?;
+
+    Output::standard().write(&doc.finish())?;
     Ok(Ending::AsExpected)
 }
 
-/// Where Redis' Sentinel is, if it is on the PATH.
-fn sentinel() -> Option<PathBuf> {
-    let folders: Vec<PathBuf> = env::split_paths(&env::var_os("PATH")?).collect();
-    let files = || ["redis-sentinel", "valkey-sentinel"].iter();
-    folders.iter().flat_map(|folder| files().map(|file| folder.join(file))).find(|path| path.is_file())
+/// Adds the result of one probe. `package` is the Debian package to suggest if the error does not name one.
+fn status(doc: &mut Document, name: &str, probe: Result<Text, LiveError>, package: Option<&str>) {
+    let (problem, packages) = match probe {
+        Ok(details) => return row(doc, &format!("{FINE}✓{FINE:#}"), name, &details),
+        Err(LiveError::NotInstalled { packages, .. }) => (tr!("not installed", "未安装"), Some(packages)),
+        Err(error) => (error.message(), package),
+    };
+    row(doc, &format!("{ALARM}✗{ALARM:#}"), name, &problem);
+    if let Some(packages) = packages {
+        row(doc, " ", "", &Text::same(format!("Debian/Ubuntu: apt-get install {packages}")));
+    }
 }
 
-struct Page {
-    language: Language,
-    text: String,
-}
-
-impl Page {
-    fn heading(&mut self, words: &Text) {
-        let gap = if self.text.is_empty() { "" } else { "\n" };
-        let words = words.in_language(self.language);
-        let _ = writeln!(self.text, "{gap}{STRONG}{words}{STRONG:#}");
-    }
-
-    fn good(&mut self, name: &str, words: &Text) {
-        let words = words.in_language(self.language);
-        let _ = writeln!(self.text, "  {FINE}✓{FINE:#} {name:<16} {words}");
-    }
-
-    fn simulated_only(&mut self, names: &str) {
-        let words = tr!("simulated only", "只能模拟");
-        let words = words.in_language(self.language);
-        let _ = writeln!(self.text, "  {FAINT}-{FAINT:#} {names:<16} {words}");
-    }
-
-    fn missing(&mut self, name: &str, words: &Text) {
-        let words = words.in_language(self.language);
-        let _ = writeln!(self.text, "  {ALARM}✗{ALARM:#} {name:<16} {words}");
-    }
-
-    fn bad(&mut self, name: &str, words: &Text, install: &str) {
-        self.missing(name, words);
-        let debian = match self.language {
-            Language::English => "on Debian and Ubuntu",
-            Language::Chinese => "在 Debian 和 Ubuntu 上",
-        };
-        let _ = writeln!(self.text, "    {:<16} {FAINT}{debian}: {install}{FAINT:#}", "");
-    }
+fn row(doc: &mut Document, mark: &str, name: &str, details: &Text) {
+    doc.line(&format!("  {mark} {name:<16} {}", doc.localize(details)));
 }

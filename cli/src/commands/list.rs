@@ -1,65 +1,60 @@
-//! `locklab list`: what there is, by name.
+//! `locklab list`: prints the catalog.
 
-use std::fmt::Write as _;
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use locklab_core::catalog::{Entry, Topic};
+use locklab_core::i18n::{Language, Text};
+use locklab_core::tr;
+use serde_json::{Value, json};
 
-use locklab_core::i18n::Language;
-use serde_json::{Map, Value, json};
-use unicode_width::UnicodeWidthStr;
-
-use crate::args::Topic;
-use crate::catalog::{self, Entry};
 use crate::error::{Ending, Failure};
 use crate::input::options::ListFormat;
 use crate::output::Output;
-use crate::output::terminal::{self, STRONG};
+use crate::output::document::Document;
 
-/// Lists one topic, or all.
-pub fn list(what: Option<Topic>, format: ListFormat, language: Language) -> Result<Ending, Failure> {
-    let topics: Vec<Topic> = catalog::topics().filter(|topic| what.is_none_or(|what| what == *topic)).collect();
-    let text = match format {
-        ListFormat::Text => topics.iter().map(|topic| section(*topic, language)).collect::<Vec<_>>().join("\n"),
-        ListFormat::Json => document(&topics),
+/// Arguments of `locklab list`.
+#[derive(Debug, Args)]
+pub struct ListArgs {
+    /// List only this topic.
+    #[arg(value_parser = topic_parser())]
+    topic: Option<Topic>,
+    /// Output format.
+    #[arg(long, value_enum, default_value_t)]
+    format: ListFormat,
+}
+
+/// Lists the selected topic, or all topics.
+pub fn list(args: &ListArgs, language: Language) -> Result<Ending, Failure> {
+    let topics = if args.topic.is_some() { args.topic.as_slice() } else { &Topic::ALL };
+    let text = match args.format {
+        ListFormat::Text => render_text(topics, language),
+        ListFormat::Json => {
+            let lists: Value = topics.iter().map(|topic| (topic.name(), json!(topic.entries()))).collect();
+            format!("{lists:#}\n")
+        }
     };
     Output::standard().write(&text)?;
     Ok(Ending::AsExpected)
 }
 
-fn section(topic: Topic, language: Language) -> String {
-    let entries = catalog::entries(topic);
-    let names = entries.iter().map(|entry| entry.name.width()).max().unwrap_or(0);
-    let mut text = format!("{STRONG}{}{STRONG:#}\n", catalog::heading(topic).in_language(language));
-    for entry in &entries {
-        let first = format!("  {:<names$}  ", entry.name);
-        let rest = " ".repeat(names + 4);
-        let _ = writeln!(text, "{}", terminal::wrapped(&first, &rest, &said(entry, language)));
-    }
-    text
+fn topic_parser() -> impl TypedValueParser<Value = Topic> {
+    PossibleValuesParser::new(Topic::ALL.map(Topic::name))
+        .map(|name| Topic::ALL.into_iter().find(|topic| topic.name() == name).expect("clap validated the name"))
 }
 
-/// The sentence, and the other names.
-fn said(entry: &Entry, language: Language) -> String {
-    let sentence = entry.summary.in_language(language);
-    if entry.aliases.is_empty() {
-        return sentence.to_owned();
+fn render_text(topics: &[Topic], language: Language) -> String {
+    let mut doc = Document::new(language);
+    for topic in topics {
+        doc.heading(&topic.heading());
+        let entries = topic.entries();
+        let width = entries.iter().map(|entry| entry.name.len()).max().unwrap_or(0);
+        for Entry { name, aliases, mut summary } in entries {
+            if !aliases.is_empty() {
+                let names = Text::list(aliases);
+                summary = tr!("{summary} (aliases: {names})", "{summary}（别名：{names}）", summary, names);
+            }
+            doc.item(&format!("  {name:<width$}  "), &summary);
+        }
     }
-    match language {
-        Language::English => format!("{sentence} (also: {})", entry.aliases.join(", ")),
-        Language::Chinese => format!("{sentence}（也叫 {}）", entry.aliases.join("、")),
-    }
-}
-
-/// `{"locks": [{"name", "aliases", "summary": {"en", "zh"}}], ...}`.
-fn document(topics: &[Topic]) -> String {
-    let lists: Map<String, Value> = topics
-        .iter()
-        .map(|topic| {
-            let name = clap::ValueEnum::to_possible_value(topic).expect("no topic is hidden").get_name().to_owned();
-            (name, catalog::entries(*topic).iter().map(value).collect())
-        })
-        .collect();
-    format!("{}\n", serde_json::to_string_pretty(&lists).expect("names and sentences are always JSON"))
-}
-
-fn value(entry: &Entry) -> Value {
-    json!({ "name": entry.name, "aliases": entry.aliases, "summary": { "en": entry.summary.en, "zh": entry.summary.zh } })
+    doc.finish()
 }

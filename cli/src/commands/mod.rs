@@ -13,4 +13,5 @@ pub mod merge;
 pub mod replay;
 pub mod risk;
 pub mod run;
+pub mod serve;
 pub mod shrink;

@@ -1,13 +1,13 @@
-//! The language of everything that is said.
+//! Selects the output language.
 
 use std::env;
 
 use locklab_core::i18n::Language;
 
-/// What is asked when the command line says nothing, the first that is set and not empty decides.
+/// Environment variables in order of precedence. Empty values are ignored.
 const VARIABLES: [&str; 4] = ["LOCKLAB_LANG", "LC_ALL", "LC_MESSAGES", "LANG"];
 
-/// The language: what was typed, else what the environment says, else English.
+/// Returns the language from `--lang`, falling back to the environment and then to English.
 pub fn language(typed: Option<Language>) -> Language {
     typed.unwrap_or_else(|| {
         let set = VARIABLES.into_iter().filter_map(|name| env::var(name).ok()).find(|value| !value.is_empty());
@@ -15,10 +15,11 @@ pub fn language(typed: Option<Language>) -> Language {
     })
 }
 
-/// The language before the command line is understood: for its help, and for what is wrong with it.
+/// Detects the language before `clap` parses the arguments, so that help and usage errors can be localized.
 pub fn language_at_first() -> Language {
     let arguments: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
     let apart = arguments.windows(2).find(|pair| pair[0] == "--lang").map(|pair| pair[1].as_str());
     let joined = arguments.iter().find_map(|argument| argument.strip_prefix("--lang="));
     language(apart.or(joined).and_then(Language::from_tag))
 }
+//@ language resolve, typed flag, set locale, language_at_first detect, apart separate, arguments args

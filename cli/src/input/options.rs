@@ -1,89 +1,88 @@
-//! What several commands are given alike: the form of a report and its file, real servers, a share of the work, a size.
+//! Options and value parsers that several commands share.
 
 use std::error::Error;
 use std::fmt;
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
+use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
 use locklab_core::explore::PARTS;
-use locklab_core::i18n::Text;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
 use crate::jobs::shard::Shard;
 
-/// How a report is given.
+/// Output options for commands that report runs.
 #[derive(Debug, Args)]
 pub struct OutputArguments {
-    /// The form of the report; otherwise the ending of -o FILE decides, else text.
+    /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
     pub format: Option<Format>,
-    /// Write the report to this file instead of the standard output.
+    /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
-    /// Tell every run in full.
+    /// Show the full report of every run, with property and metric definitions.
     #[arg(short, long)]
     pub verbose: bool,
 }
 
-/// The form of a report.
+/// The output format of a run report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// For people: verdict, timeline, cause.
+    /// Verdict, cause and timeline.
     #[default]
     Text,
-    /// For programs; see docs/json.md.
+    /// Machine-readable results.
     Json,
-    /// For build servers: JUnit's XML, a test case a run.
+    /// JUnit XML, with one test case per run.
     Junit,
-    /// The timeline of one run as a drawing.
+    /// The timeline of one run as an image.
     Svg,
-    /// The timeline of one run as a page of its own, with a cursor.
+    /// The timeline of one run as an interactive, standalone page.
     Html,
-    /// The history of one run as JSON lines; see docs/history.md.
+    /// The events of one run as JSON Lines.
     History,
 }
 
-/// The form of a report that can be drawn as a chart.
+/// The output format of a report that has a chart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum ChartFormat {
-    /// For people.
     #[default]
     Text,
-    /// For programs.
     Json,
-    /// As a drawing.
     Svg,
 }
 
-/// The form of a list.
+/// The output format of a report without graphics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum ListFormat {
-    /// For people.
     #[default]
     Text,
-    /// For programs.
     Json,
 }
 
-/// Whether a run is played on real servers, and which.
+/// Options for running against real servers.
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("live_run").args(["live", "redis", "postgres"]).multiple(true))]
 pub struct LiveArguments {
-    /// Play on real servers, with real processes and real faults.
+    /// Run against real servers, with real client processes and faults.
     #[arg(long)]
     pub live: bool,
-    /// The clock of a live run: the simulator's, exactly, or the wall's, in real seconds.
+    /// The clock for live runs.
     #[arg(long, value_enum, requires = "live_run", value_name = "CLOCK")]
     pub clock: Option<ClockName>,
-    /// Play a live run on the wall clock so many times faster.
+    /// Speed up a wall-clock run by a factor of N.
     #[arg(long, allow_hyphen_values = true, value_name = "N", requires = "live_run", value_parser = clap::value_parser!(u32).range(1..=1_000))]
     pub time_scale: Option<u32>,
-    /// Play on this Redis instead of a server of the run's own: redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]. It is used on the wall
-    /// clock, only under keys of the run's own, which are removed afterwards.
+    /// Use an external Redis: `redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]`.
+    ///
+    /// Implies the wall clock. Locklab uses only temporary keys and deletes them afterwards.
     #[arg(long, value_name = "URL")]
     pub redis: Option<String>,
-    /// Play locks in a database on this PostgreSQL instead of a server of the run's own: postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE].
-    /// It is used on the wall clock, only in a schema of the run's own, which is removed afterwards.
+    /// Use an external PostgreSQL: `postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE]`.
+    ///
+    /// Implies the wall clock. Locklab uses only a temporary schema and drops it afterwards.
     #[arg(long, value_name = "URL")]
     pub postgres: Option<String>,
 }
@@ -91,30 +90,42 @@ pub struct LiveArguments {
 /// The clock of a live run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ClockName {
-    /// Servers' clocks stand still until the run moves them: exact, in milliseconds.
+    /// Locklab controls the servers' time, so runs are fast and deterministic.
     Virtual,
-    /// Real seconds.
+    /// Real time.
     Wall,
 }
 
-/// A rule that a value breaks, told in the reader's language.
+/// A value parser's error, which describes the valid values.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rule(pub Text);
 
 impl fmt::Display for Rule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0.en)
+        f.write_str(self.0.in_language(Language::English))
     }
 }
 
 impl Error for Rule {}
 
-/// A share of a search, which has so many parts: `3/8`.
+/// Returns a parser for integers in `range`. Unlike `clap`'s range parser, it has a localized error.
+pub fn integer_in<T>(range: RangeInclusive<T>) -> impl Fn(&str) -> Result<T, Rule> + Clone
+where
+    T: FromStr + PartialOrd + Clone + fmt::Display,
+{
+    move |text| {
+        text.parse().ok().filter(|value| range.contains(value)).ok_or_else(|| {
+            let (min, max) = (range.start().to_string(), range.end().to_string());
+            Rule(tr!("expected an integer from {min} to {max}", "应为 {min} 到 {max} 之间的整数", min, max))
+        })
+    }
+}
+/// Parses a search shard such as `3/8`. There can be at most [`PARTS`] shards.
 pub fn search_shard(text: &str) -> Result<Shard, Rule> {
     shard_of(text, PARTS)
 }
 
-/// A share of some work: `3/8`.
+/// Parses a shard such as `3/8`. There can be at most 1,000 shards.
 pub fn shard(text: &str) -> Result<Shard, Rule> {
     shard_of(text, 1_000)
 }
@@ -122,8 +133,8 @@ pub fn shard(text: &str) -> Result<Shard, Rule> {
 fn shard_of(text: &str, most: u32) -> Result<Shard, Rule> {
     let wrong = || {
         Rule(tr!(
-            "a shard is I/N, the I-th of N shares, such as 3/8, with N at most {most}",
-            "分份写作 I/N，即 N 份中的第 I 份，如 3/8；N 最多为 {most}",
+            "expected I/N, such as 3/8, with 1 <= I <= N <= {most}",
+            "分片格式为 I/N，如 3/8，且 1 <= I <= N <= {most}",
             most
         ))
     };
@@ -133,15 +144,14 @@ fn shard_of(text: &str, most: u32) -> Result<Shard, Rule> {
     is_one.then_some(Shard { index, of }).ok_or_else(wrong)
 }
 
-/// More than any machine gives to a search: a terabyte.
 const LARGEST_SIZE: usize = 1 << 40;
 
-/// A number of bytes, above 0: `500MB`, `2GB`.
+/// Parses a size from `1KB` to `1024GB` into bytes. Units are powers of 1024.
 pub fn size(text: &str) -> Result<usize, Rule> {
     let wrong = || {
         Rule(tr!(
-            "a size is a whole number with its unit, KB, MB or GB, such as 500MB or 2GB",
-            "大小是整数加单位 KB、MB 或 GB，如 500MB 或 2GB"
+            "expected an integer followed by KB, MB or GB, such as 500MB",
+            "应为整数加单位 KB、MB 或 GB，如 500MB"
         ))
     };
     let digits = text.find(|char: char| !char.is_ascii_digit()).ok_or_else(wrong)?;
@@ -156,6 +166,7 @@ pub fn size(text: &str) -> Result<usize, Rule> {
     match bytes {
         _ if number.is_empty() => Err(wrong()),
         1..=LARGEST_SIZE => Ok(bytes),
-        _ => Err(Rule(tr!("a size is 1KB to 1024GB", "大小为 1KB 到 1024GB"))),
+        _ => Err(Rule(tr!("expected a size from 1KB to 1024GB", "大小应在 1KB 到 1024GB 之间"))),
     }
 }
+//@ OutputArguments OutputArgs, LiveArguments LiveArgs, ListFormat PlainFormat, ClockName ClockKind, Rule InvalidValue, search_shard parse_search_shard, shard parse_shard, shard_of parse_shard_up_to, most max, wrong invalid, of count, is_one is_valid, LARGEST_SIZE MAX_SIZE, size parse_size

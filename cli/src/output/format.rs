@@ -1,4 +1,4 @@
-//! The form of a report: by its name, or by the ending of the file that it is written to.
+//! Selects the output format from `--format` or from the output file's extension.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use locklab_core::tr;
 use crate::error::Failure;
 use crate::jobs::shard::Shard;
 
-/// What the endings of files mean.
+/// File extensions and the formats that they imply.
 const ENDINGS: [(&str, &str); 9] = [
     ("txt", "text"),
     ("json", "json"),
@@ -23,64 +23,56 @@ const ENDINGS: [(&str, &str); 9] = [
     ("jsonl", "history"),
 ];
 
-/// The form that was asked for, else the one that the file's ending means, else the usual one.
+/// Returns the requested format, falling back to the one that the file extension implies and then to the default.
 ///
-/// # Errors
-///
-/// The ending means a form that this report does not have.
-pub fn wanted<Form: ValueEnum + Default>(asked: Option<Form>, file: Option<&Path>) -> Result<Form, Failure> {
+/// Fails if the extension implies a format that the command does not support.
+pub fn wanted<F: ValueEnum + Default>(asked: Option<F>, file: Option<&Path>) -> Result<F, Failure> {
     if let Some(form) = asked {
         return Ok(form);
     }
     let ending = file.and_then(Path::extension).and_then(|ending| ending.to_str()).unwrap_or_default();
     match ENDINGS.iter().find(|(known, _)| ending.eq_ignore_ascii_case(known)) {
         Some((_, name)) => named(name),
-        None => Ok(Form::default()),
+        None => Ok(F::default()),
     }
 }
 
-/// The same for a report that may be made in shards. A shard is written for `locklab merge`, whatever its file is called.
+/// Like [`wanted`], for commands that support `--shard`.
 ///
-/// # Errors
-///
-/// The ending means a form that this report does not have, or a shard was asked for in another form than JSON.
-pub fn of_whole<Form: ValueEnum + Default>(
-    asked: Option<Form>,
+/// A shard is always written as JSON, so the extension is ignored and any other `--format` is an error.
+pub fn of_whole<F: ValueEnum + Default>(
+    asked: Option<F>,
     file: Option<&Path>,
     shard: Option<Shard>,
-) -> Result<Form, Failure> {
+) -> Result<F, Failure> {
     if shard.is_none() {
         return wanted(asked, file);
     }
     match asked.map(name_of) {
-        Some(name) if name != "json" => Err(Failure::input(tr!(
-            "a shard is not told as {name}: it is a part for locklab merge to put together",
-            "分片没有 {name} 格式：它要交给 locklab merge 合并",
-            name
-        ))
-        .hint(tr!("say --format to locklab merge", "请在 locklab merge 时指定 --format"))),
-        _ => Ok(Form::default()),
+        Some(name) if name != "json" => {
+            Err(Failure::input(tr!("a shard cannot be written as {name}", "分片不支持 {name} 格式", name))
+                .hint(tr!("pass --format to locklab merge instead", "请在 locklab merge 时指定 --format")))
+        }
+        _ => Ok(F::default()),
     }
 }
 
-/// The form of this name.
-///
-/// # Errors
-///
-/// This report does not have it.
-pub fn named<Form: ValueEnum>(name: &str) -> Result<Form, Failure> {
-    Form::from_str(name, false).map_err(|_| {
-        let known = Form::value_variants().iter().filter_map(Form::to_possible_value);
+/// Parses a format name. Fails if the command does not support the format.
+pub fn named<F: ValueEnum>(name: &str) -> Result<F, Failure> {
+    F::from_str(name, false).map_err(|_| {
+        let known = F::value_variants().iter().filter_map(F::to_possible_value);
         let known = Text::list(known.map(|value| value_name(&value)));
-        Failure::input(tr!("this is not told as {name}", "这类结果没有 {name} 格式", name)).hint(tr!(
-            "there are {known}: name another file, or say which with --format",
-            "可用的有 {known}：请换一个文件名，或用 --format 指定",
-            known
-        ))
+        Failure::input(tr!("this report does not support the {name} format", "此报告不支持 {name} 格式", name)).hint(
+            tr!(
+                "supported formats: {known}; use --format or change the file extension",
+                "支持的格式：{known}；请使用 --format 或更改文件扩展名",
+                known
+            ),
+        )
     })
 }
 
-/// A form by its name.
+/// Returns the command-line name of a format.
 pub fn name_of(form: impl ValueEnum) -> String {
     form.to_possible_value().map(|value| value_name(&value)).unwrap_or_default()
 }
@@ -108,3 +100,4 @@ mod tests {
         assert_eq!(wanted::<ListFormat>(None, Some(Path::new("a.svg"))).unwrap_err().code(), 2);
     }
 }
+//@ ENDINGS EXTENSIONS, ending extension, wanted resolve, of_whole resolve_sharded, named parse, asked requested, form format, the_ending_decides_unless_the_form_was_named explicit_format_overrides_the_extension, a_form_that_a_report_does_not_have_is_refused unsupported_format_is_rejected

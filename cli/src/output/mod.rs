@@ -1,4 +1,4 @@
-//! Where a report goes: the standard output, or a file that is there as a whole or not at all.
+//! Renders reports and writes them to stdout or to a file.
 
 pub mod analysis;
 pub mod compare;
@@ -26,57 +26,57 @@ use tempfile::NamedTempFile;
 use crate::error::{Failure, reason};
 use crate::input::options::OutputArguments;
 
-/// Where a report goes.
+/// The destination of a report.
 #[derive(Debug)]
 pub enum Output {
-    /// To the standard output, as it is made. `is_open` is false once nobody reads it any more.
+    /// Standard output, flushed after each write.
     Standard {
-        /// Whether somebody reads it.
+        /// False after the reader has closed the pipe.
         is_open: bool,
     },
-    /// To a file of its own name, which takes the place of the wanted one at the end.
+    /// A regular file, which [`Output::finish`] replaces atomically.
     File {
-        /// The wanted file.
+        /// The destination path.
         path: PathBuf,
-        /// What is written meanwhile.
+        /// A temporary file in the same directory.
         draft: NamedTempFile,
     },
-    /// To something that is no file and cannot be replaced, such as a pipe or a device.
+    /// A named pipe or device, which is written directly.
     Device {
-        /// Its name.
+        /// The path, for error messages.
         path: PathBuf,
-        /// Itself.
+        /// The open handle.
         device: fs::File,
     },
 }
 
 impl Output {
-    /// The standard output.
+    /// Returns an output that writes to stdout.
     pub fn standard() -> Output {
         Output::Standard { is_open: true }
     }
 
-    /// Opens what was asked for, so that a missing folder is told before anything is played.
+    /// Opens the destination of `-o`. Call this before starting work, so that an invalid path fails early.
     pub fn new(arguments: &OutputArguments) -> Result<Output, Failure> {
         Output::to(arguments.output.as_deref())
     }
 
-    /// Opens this file; the standard output where there is none, or `-`.
+    /// Opens `path`, or stdout for `None` or `-`. Fails if the path is unwritable or is an input of the command.
     pub fn to(path: Option<&Path>) -> Result<Output, Failure> {
         let Some(path) = path.filter(|path| *path != Path::new("-")) else { return Ok(Output::standard()) };
         if is_read(path, env::args_os().skip(1)) {
             return Err(Failure::input(tr!(
-                "{shown} is what the report is made from, and is not overwritten",
-                "{shown} 是报告的来源，不会被覆盖",
+                "refusing to overwrite the input file {shown}",
+                "拒绝覆盖输入文件 {shown}",
                 shown = path.display().to_string()
             ))
-            .hint(tr!("name another file after -o", "请在 -o 后面写另一个文件名")));
+            .hint(tr!("pass a different path to -o", "请为 -o 指定其他路径")));
         }
         Output::open(path).map_err(|error| unwritable(path, &error))
     }
 
     fn open(path: &Path) -> io::Result<Output> {
-        // A link stays a link: the file that it means is replaced.
+        // Replace the target of a symlink, not the link itself.
         let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
         match fs::metadata(&path) {
             Ok(data) if data.is_dir() => Err(io::Error::from(ErrorKind::IsADirectory)),
@@ -92,7 +92,7 @@ impl Output {
         }
     }
 
-    /// Writes a piece. On the standard output colours stay where they are seen, and a reader who has left is no error.
+    /// Writes text, keeping ANSI styles only on a terminal. A broken pipe on stdout is not an error.
     pub fn write(&mut self, text: &str) -> Result<(), Failure> {
         match self {
             Output::Standard { is_open: false } => Ok(()),
@@ -111,7 +111,7 @@ impl Output {
         }
     }
 
-    /// Puts the whole report where it was wanted.
+    /// Flushes the output and moves the temporary file into place.
     pub fn finish(self) -> Result<(), Failure> {
         match self {
             Output::Standard { .. } => Ok(()),
@@ -124,7 +124,7 @@ impl Output {
     }
 }
 
-/// Whether the wanted file is one that the command reads: every such file is named in its arguments, by itself or by a pattern.
+/// Returns whether any argument other than `-o` refers to `path`, directly or as a glob pattern.
 fn is_read(path: &Path, arguments: impl Iterator<Item = OsString>) -> bool {
     let Ok(wanted) = fs::canonicalize(path) else { return false };
     let mut is_output = false;
@@ -136,14 +136,13 @@ fn is_read(path: &Path, arguments: impl Iterator<Item = OsString>) -> bool {
     })
 }
 
-/// Whether an argument names this file.
 fn names(argument: &str, wanted: &Path) -> bool {
     let is_wanted = |file: &Path| fs::canonicalize(file).is_ok_and(|file| file == wanted);
     is_wanted(Path::new(argument))
         || glob::glob(argument).is_ok_and(|files| files.flatten().any(|file| is_wanted(&file)))
 }
 
-/// A file beside the wanted one, readable by whoever may read new files here.
+/// Creates a temporary file whose permissions follow the umask. The `tempfile` default is 0600.
 #[cfg(unix)]
 fn draft(folder: &Path) -> io::Result<NamedTempFile> {
     use std::os::unix::fs::PermissionsExt;
@@ -156,7 +155,6 @@ fn draft(folder: &Path) -> io::Result<NamedTempFile> {
     tempfile::Builder::new().prefix(".locklab-").tempfile_in(folder)
 }
 
-/// A file has no colours.
 fn plain(mut to: impl Write, text: &str) -> io::Result<()> {
     to.write_all(anstream::adapter::strip_str(text).to_string().as_bytes())
 }
@@ -165,34 +163,35 @@ fn unwritable(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display().to_string();
     let failure = refused(Text::same(shown.as_str()), error);
     match error.kind() {
-        ErrorKind::NotFound => failure.hint(tr!("make its folder first", "请先创建它所在的文件夹")),
+        ErrorKind::NotFound => failure.hint(tr!("create the parent directory first", "请先创建父目录")),
         ErrorKind::IsADirectory => failure.hint(tr!(
-            "name a file in it, such as {shown}/report.txt",
-            "请写文件夹里的一个文件，例如 {shown}/report.txt",
+            "specify a file, such as {shown}/report.txt",
+            "请指定文件，例如 {shown}/report.txt",
             shown
         )),
         ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => {
-            failure.hint(tr!("write to a folder of your own", "请写到自己有权限的文件夹"))
+            failure.hint(tr!("choose a writable directory", "请选择可写的目录"))
         }
         _ => failure,
     }
 }
 
 fn unwritable_standard(error: &io::Error) -> Failure {
-    refused(tr!("the standard output", "标准输出"), error)
+    refused(tr!("stdout", "标准输出"), error)
 }
 
 fn refused(shown: Text, error: &io::Error) -> Failure {
     let failure = Failure::input(tr!(
-        "{shown} cannot be written: {reason}",
+        "cannot write to {shown}: {reason}",
         "无法写入 {shown}：{reason}",
         shown,
         reason = reason(error)
     ));
     match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
-            failure.hint(tr!("make room, or write to another disk", "请腾出空间，或写到别的磁盘"))
+            failure.hint(tr!("free some space or use another disk", "请释放空间或改用其他磁盘"))
         }
         _ => failure,
     }
 }
+//@ Standard Stdout, standard stdout, Output.to create, plain.to writer, draft temp_file, shown label, is_read is_input, wanted target, is_wanted is_target, names refers_to, names_output is_output_path, is_output after_output_flag, plain write_plain, folder directory, data metadata, unwritable file_error, unwritable_standard stdout_error, refused write_error, failure cli_error, arguments args

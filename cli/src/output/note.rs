@@ -1,18 +1,20 @@
-//! What is said beside a report: on the standard error, so that the report stays whole.
+//! Informational messages. They go to stderr, so that stdout contains only the report.
 
 use std::io::Write;
 
+use anstyle::Style;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::tr;
 
+use crate::error::harmless;
 use crate::output::terminal::HINT;
 
-/// Says something that is no error.
-pub fn note(words: &Text, language: Language) {
-    let (word, colon) = match language {
-        Language::English => ("note", ": "),
-        Language::Chinese => ("注意", "："),
-    };
-    let line = format!("{HINT}{word}{HINT:#}{colon}{}\n", words.in_language(language));
-    // Nobody can be told when nobody listens.
-    let _ = anstream::stderr().write_all(line.as_bytes());
+/// Prints `note: ...` to stderr, ignoring write errors.
+pub fn note(message: &Text, language: Language) {
+    let _ = anstream::stderr().write_all(labeled(&tr!("note: ", "注意："), HINT, message, language).as_bytes());
+}
+
+/// Formats a line with a styled label. Control characters in the message are escaped.
+pub fn labeled(label: &Text, style: Style, message: &Text, language: Language) -> String {
+    format!("{style}{}{style:#}{}\n", label.in_language(language), harmless(message.in_language(language)))
 }

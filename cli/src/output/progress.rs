@@ -1,4 +1,4 @@
-//! How far something long has come: one line on the standard error, where that is a terminal.
+//! Progress indicators, shown on stderr if it is a terminal.
 
 use std::fmt::Write;
 use std::io::IsTerminal;
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use locklab_core::i18n::{Language, Text};
 
-/// A line that is drawn over and over, and is gone at the end.
+/// A spinner or progress bar that is cleared on drop.
 #[derive(Debug)]
 pub struct ProgressLine {
     language: Language,
@@ -16,16 +16,16 @@ pub struct ProgressLine {
     last: Duration,
 }
 
-/// How often the words change, at most.
+/// The minimum time between message updates.
 const OFTEN: Duration = Duration::from_millis(250);
 
 impl ProgressLine {
-    /// A line of words, for what may end at any time.
+    /// Creates a spinner for work of unknown size.
     pub fn new(language: Language) -> ProgressLine {
         ProgressLine::drawn(None, "{spinner} {wide_msg}", language)
     }
 
-    /// Words beside the time that has passed, for what takes as long as it takes.
+    /// Creates a spinner with a fixed message and the elapsed time.
     pub fn waiting(words: &Text, language: Language) -> ProgressLine {
         let line = ProgressLine::drawn(None, "{spinner} {elapsed} {wide_msg}", language);
         line.bar.set_message(words.in_language(language).to_owned());
@@ -33,12 +33,12 @@ impl ProgressLine {
         line
     }
 
-    /// A bar with the rate and the remaining time, for so many of something, such as runs.
+    /// Creates a progress bar with rate and ETA for `count` items. `unit` names the items, such as "runs".
     pub fn counting(count: u64, of: &Text, language: Language) -> ProgressLine {
         let of = of.in_language(language);
         let template = match language {
             Language::English => {
-                format!("{{bar:24}} {{human_pos}} of {{human_len}} {of}, {{rate}} a second, {{eta}} left{{wide_msg}}")
+                format!("{{bar:24}} {{human_pos}} of {{human_len}} {of}, {{rate}}/s, {{eta}} left{{wide_msg}}")
             }
             Language::Chinese => {
                 format!("{{bar:24}} {{human_pos}}/{{human_len}} {of}，每秒 {{rate}}，还需 {{eta}}{{wide_msg}}")
@@ -53,25 +53,24 @@ impl ProgressLine {
             false => ProgressDrawTarget::hidden(),
         };
         let rate = |state: &ProgressState, out: &mut dyn Write| {
-            // Nothing to draw on is nobody's loss.
             let _ = write!(out, "{:.0}", state.per_sec());
         };
-        let style = ProgressStyle::with_template(template).expect("the template is sound").with_key("rate", rate);
+        let style = ProgressStyle::with_template(template).expect("the template is valid").with_key("rate", rate);
         let bar = ProgressBar::with_draw_target(count, target).with_style(style);
         ProgressLine { language, bar, start: Instant::now(), last: Duration::ZERO }
     }
 
-    /// How long it has been there.
+    /// Returns the time since creation.
     pub fn elapsed(&self) -> Duration {
         self.start.elapsed()
     }
 
-    /// So many more are done.
+    /// Marks `delta` more items as done.
     pub fn advance(&self, more: u64) {
         self.bar.inc(more);
     }
 
-    /// Shows these words, four times a second at most.
+    /// Updates the message, at most four times per second.
     pub fn show(&mut self, words: impl FnOnce() -> Text) {
         let elapsed = self.elapsed();
         if self.bar.is_hidden() || elapsed < self.last + OFTEN {
@@ -88,3 +87,4 @@ impl Drop for ProgressLine {
         self.bar.finish_and_clear();
     }
 }
+//@ OFTEN UPDATE_INTERVAL, last last_update, waiting with_timer, counting with_total, drawn with_template, words message, of unit, more delta, show set_message

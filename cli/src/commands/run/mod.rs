@@ -13,16 +13,15 @@ use unicode_width::UnicodeWidthStr;
 use self::unavailable::Missed;
 use crate::error::{Ending, Failure, collect_all};
 use crate::input::{self, lock_file};
+use crate::output::Output;
+use crate::output::page::PageServer;
 use crate::output::report::{Batch, Reporter};
-use crate::output::{Output, page};
 use crate::runner::RunMode;
 
 /// Runs each scenario with each selected lock. All inputs are validated before the first run.
 pub fn run(args: &RunArguments, language: Language) -> Result<Ending, Failure> {
     let output = Output::new(&args.output)?;
-    if args.open {
-        page::check()?;
-    }
+    let server = args.open.then(|| PageServer::bind(0)).transpose()?;
     let mode = RunMode::new(&args.live, language)?;
     let (cases, batch) = load_cases(args)?;
     let mut reporter = Reporter::new(output, &args.output, batch, mode.replay_flags(), language)?;
@@ -52,7 +51,7 @@ pub fn run(args: &RunArguments, language: Language) -> Result<Ending, Failure> {
     }
     let exit = reporter.finish()?;
     mode.require_executed_run(executed)?;
-    if args.open { page::open(last_code.as_ref(), language) } else { Ok(exit) }
+    server.map_or(Ok(exit), |server| server.open(last_code.as_ref(), language))
 }
 
 /// A scenario and the locks to run it with.

@@ -1,11 +1,11 @@
-//! The runs of a pass that no server could be had for: the others go on, and these are told at the end.
+//! Collects server errors during a batch, so that one unavailable server does not prevent the other runs.
 
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
 use crate::error::Failure;
 
-/// Runs that could not be played, by what kept them from it.
+/// Server errors, with duplicates merged.
 #[derive(Default)]
 pub struct Missed {
     reasons: Vec<Reason>,
@@ -14,14 +14,14 @@ pub struct Missed {
 struct Reason {
     message: Text,
     hint: Option<Text>,
-    /// The first run that it kept from being played.
+    /// The first run that failed with this error.
     first: String,
-    /// How many others it did.
+    /// The number of further runs with the same error.
     others: usize,
 }
 
 impl Missed {
-    /// Notes that a run was not played for want of a server. Any other failure ends the pass.
+    /// Records a server error for `run`. Any other error is returned, which aborts the batch.
     pub fn note(&mut self, run: String, failure: Failure) -> Result<(), Failure> {
         let Failure::Server { message, hint } = failure else { return Err(failure) };
         match self.reasons.iter_mut().find(|reason| reason.message == message) {
@@ -31,10 +31,10 @@ impl Missed {
         Ok(())
     }
 
-    /// What to tell at the end, if a run was missed; `played` is how many were not.
+    /// Returns the combined error, if any. `executed` is the number of runs that completed.
     pub fn failure(mut self, played: usize) -> Option<Failure> {
         match self.reasons.pop() {
-            // What holds for every run needs no names.
+            // Omit the run names if every run failed for the same reason.
             Some(Reason { message, hint, .. }) if played == 0 && self.reasons.is_empty() => {
                 Some(Failure::Server { message, hint })
             }
@@ -78,9 +78,9 @@ mod tests {
     fn runs_that_miss_the_same_are_told_together() {
         let mut missed = Missed::default();
         for (run, what) in [("a", "no Redis"), ("b", "no etcd"), ("c", "no Redis"), ("d", "no Redis")] {
-            missed.note(run.to_owned(), missing(what)).expect("the pass goes on");
+            missed.note(run.to_owned(), missing(what)).expect("server errors are recorded");
         }
-        let Some(Failure::Several(failures)) = missed.failure(0) else { panic!("two reasons") };
+        let Some(Failure::Several(failures)) = missed.failure(0) else { panic!("expected two errors") };
         let told: Vec<&str> = failures
             .iter()
             .map(|failure| match failure {
@@ -95,7 +95,7 @@ mod tests {
     fn what_every_run_misses_is_told_without_names() {
         let told = |played| {
             let mut missed = Missed::default();
-            missed.note("a".to_owned(), missing("no Redis")).expect("the pass goes on");
+            missed.note("server errors are recorded".to_owned(), missing("no Redis")).expect("the pass goes on");
             match missed.failure(played) {
                 Some(Failure::Server { message, .. }) => message.en,
                 other => panic!("{other:?}"),
@@ -110,3 +110,4 @@ mod tests {
         assert!(Missed::default().failure(0).is_none());
     }
 }
+//@ Missed ServerErrors, Reason ErrorGroup, reasons groups, reason group, note record, Missed.failure into_error, Reason.failure into_error, failure error, played executed, missed errors, missing server_error, what text, told messages, runs_that_miss_the_same_are_told_together identical_errors_are_merged, what_every_run_misses_is_told_without_names run_names_are_omitted_if_all_runs_fail, wrong_input_ends_the_pass input_errors_abort_the_batch

@@ -1,7 +1,7 @@
-//! The command line read, its help and its mistakes told in the reader's language.
+//! Parses the command line, with localized help and usage errors.
 
 mod chinese;
-mod mistake;
+mod errors;
 
 use std::env;
 use std::ffi::OsString;
@@ -13,7 +13,7 @@ use locklab_core::i18n::Language;
 use crate::args::Arguments;
 use crate::error::harmless;
 
-/// Reads the command line; help and version are told here, and so is what is wrong with it.
+/// Parses the arguments. For `--help`, `--version` or a usage error, prints the text and returns the exit code.
 pub fn parse(language: Language) -> Result<Arguments, ExitCode> {
     let command = match language {
         Language::English => Arguments::command(),
@@ -22,11 +22,11 @@ pub fn parse(language: Language) -> Result<Arguments, ExitCode> {
     read(command.clone(), env::args_os()).map_err(|error| {
         let error = told_harmlessly(command, error);
         if error.use_stderr()
-            && let Some(failure) = mistake::failure(&error, language)
+            && let Some(failure) = errors::failure(&error, language)
         {
             return failure.tell(language);
         }
-        // Nobody can be told when nobody listens.
+        // There is nowhere to report a failure to print.
         let _ = error.print();
         ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2))
     })
@@ -36,7 +36,7 @@ fn read(command: Command, arguments: impl Iterator<Item = OsString>) -> Result<A
     command.try_get_matches_from(arguments).and_then(|matches| Arguments::from_arg_matches(&matches))
 }
 
-/// The same mistake without what would colour a terminal or move its cursor: `clap` repeats what was typed.
+/// Recreates the error from escaped arguments, because `clap` echoes them and they may contain control characters.
 fn told_harmlessly(command: Command, error: clap::Error) -> clap::Error {
     let arguments: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
     if arguments.iter().all(|argument| harmless(argument) == *argument) {
@@ -44,3 +44,4 @@ fn told_harmlessly(command: Command, error: clap::Error) -> clap::Error {
     }
     read(command, arguments.iter().map(|argument| harmless(argument).into())).err().unwrap_or(error)
 }
+//@ read try_parse, told_harmlessly sanitize_error, failure localized, arguments args

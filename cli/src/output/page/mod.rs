@@ -1,73 +1,100 @@
-//! `locklab serve` and `--open`: the page in this machine's browser.
+//! The local web server behind `locklab serve` and `locklab run --open`.
+//!
+//! The files in `web/dist` are embedded at compile time. A binary built without them supports every other command.
 
-pub mod server;
+mod routes;
 
+use std::io;
+use std::net::{Ipv4Addr, TcpListener};
 use std::process::{Command, Stdio};
 
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::Language;
 use locklab_core::replay::Address;
 use locklab_core::tr;
+use rust_embed::Embed;
 
-use crate::error::{Ending, Failure};
-use crate::output::Output;
+use self::routes::FileLookup;
+use crate::error::{Ending, Failure, reason};
 use crate::output::note::note;
-use crate::output::page::server::{PageServer, ServeError};
 
-/// Programs that open an address in the reader's browser, on the systems that have them.
-const OPENERS: [&[&str]; 3] = [&["xdg-open"], &["open"], &["cmd", "/C", "start", ""]];
+/// Commands that open a URL on Linux, macOS and Windows.
+const OPENERS: [(&str, &[&str]); 3] = [("xdg-open", &[]), ("open", &[]), ("cmd", &["/C", "start", ""])];
 
-/// Serves the page until the process is stopped. Its address is the first line of the output, for people and programs.
-pub fn serve(port: u16) -> Result<Ending, Failure> {
-    let server = PageServer::bind(port)?;
-    Output::standard().write(&format!("{}\n", server.url()))?;
-    server.serve()
+#[derive(Embed)]
+#[folder = "../web/dist"]
+#[allow_missing = true]
+struct Assets;
+
+/// An HTTP server that is bound to a loopback port.
+pub struct PageServer {
+    listener: TcpListener,
+    port: u16,
+    files: FileLookup,
 }
 
-/// Says in time that there is no page to open.
-pub fn check() -> Result<(), Failure> {
-    PageServer::bind(0)?;
-    Ok(())
-}
+impl PageServer {
+    /// Binds to `port`, or to a free port if it is 0. Fails if the port is unavailable or the page was not embedded.
+    pub fn bind(port: u16) -> Result<PageServer, Failure> {
+        PageServer::with_files(port, |path| Assets::get(path).map(|file| file.data))
+    }
 
-/// Opens a run in the page and serves it until the process is stopped.
-pub fn open(run: Option<&Address>, language: Language) -> Result<Ending, Failure> {
-    let server = PageServer::bind(0)?;
-    let fragment = run.map(|address| format!("#{address}")).unwrap_or_default();
-    let url = format!("{}{fragment}", server.url());
-    note(&tr!("the page is at {url}; stop with Ctrl-C", "页面地址：{url}；按 Ctrl-C 停止", url), language);
-    // Where there is no browser the address has been told all the same.
-    let _ = OPENERS.iter().any(|opener| launch(opener, &url));
-    server.serve()
-}
+    fn with_files(port: u16, files: FileLookup) -> Result<PageServer, Failure> {
+        files("index.html").ok_or_else(page_missing)?;
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(|error| cannot_listen(port, &error))?;
+        let address = listener.local_addr().map_err(|error| cannot_listen(port, &error))?;
+        Ok(PageServer { listener, port: address.port(), files })
+    }
 
-/// Starts a program with the page's address, and answers whether it could be started.
-fn launch(opener: &[&str], url: &str) -> bool {
-    let [program, arguments @ ..] = opener else { return false };
-    let mut command = Command::new(program);
-    command.args(arguments).arg(url).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    command.spawn().is_ok()
-}
+    /// Returns the URL of the page.
+    pub fn url(&self) -> String {
+        format!("http://127.0.0.1:{}/", self.port)
+    }
 
-impl From<ServeError> for Failure {
-    fn from(error: ServeError) -> Failure {
-        let message = match &error {
-            ServeError::NoPage => {
-                tr!("this program was built without the page", "编译这个程序时还没有构建页面")
+    /// Serves requests until the process is terminated.
+    pub fn serve(self) -> Result<Ending, Failure> {
+        let PageServer { listener, port, files } = self;
+        let server = async {
+            listener.set_nonblocking(true)?;
+            axum::serve(tokio::net::TcpListener::from_std(listener)?, routes::router(port, files)).await
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        runtime.and_then(|runtime| runtime.block_on(server)).map_err(|error| cannot_listen(port, &error))?;
+        Ok(Ending::AsExpected)
+    }
+
+    /// Opens the page in the default browser, showing the run for `code`, and serves it.
+    pub fn open(self, code: Option<&Address>, language: Language) -> Result<Ending, Failure> {
+        let url = code.map_or_else(|| self.url(), |code| format!("{}#{code}", self.url()));
+        note(&tr!("serving {url} (press Ctrl-C to stop)", "网页地址：{url}（按 Ctrl-C 停止）", url), language);
+        // If no opener is installed, the user can still copy the URL.
+        for (program, args) in OPENERS {
+            let mut command = Command::new(program);
+            command.args(args).arg(&url).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+            if command.spawn().is_ok() {
+                break;
             }
-            ServeError::Port { port, source } => tr!(
-                "cannot listen on port {port}: {reason}",
-                "无法监听端口 {port}：{reason}",
-                port = port.to_string(),
-                reason = source.to_string()
-            ),
-        };
-        let hint = match &error {
-            ServeError::NoPage => Text::same("cargo xtask web && cargo run --release -- serve"),
-            ServeError::Port { .. } => tr!(
-                "choose another port with --port; 0 takes any that is free",
-                "请用 --port 换一个端口；0 表示任选一个空闲端口"
-            ),
-        };
-        Failure::Server { message, hint: Some(hint) }
+        }
+        self.serve()
     }
 }
+
+fn page_missing() -> Failure {
+    Failure::Server {
+        message: tr!("this binary was built without the web UI", "此程序在构建时未包含网页界面"),
+        hint: Some(tr!(
+            "run `cargo xtask serve` in the Locklab repository to build and serve it",
+            "在 Locklab 仓库中运行 `cargo xtask serve` 即可构建并启动"
+        )),
+    }
+}
+
+fn cannot_listen(port: u16, error: &io::Error) -> Failure {
+    let (port, cause) = (port.to_string(), reason(error));
+    Failure::Server {
+        message: tr!("cannot listen on port {port}: {cause}", "无法监听端口 {port}：{cause}", port, cause),
+        hint: Some(tr!("use --port 0 to select a free port", "可用 --port 0 自动选择空闲端口")),
+    }
+}
+
+#[cfg(test)]
+mod tests;

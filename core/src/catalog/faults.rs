@@ -1,115 +1,115 @@
-//! What a fault in a scenario can be, in words and by example.
+//! Descriptions and examples of the fault types.
 
-use locklab_core::i18n::Text;
+use crate::i18n::Text;
 
-/// A kind of fault.
+/// The documentation of a fault type.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultInfo {
-    /// The key that names it in a `[[fault]]`.
+    /// The key that selects this type in a `[[fault]]` table.
     pub key: &'static str,
     en: &'static str,
     zh: &'static str,
-    /// A `[[fault]]` of this kind, as a scenario writes it.
+    /// The body of an example `[[fault]]` table.
     pub example: &'static str,
 }
 
 impl FaultInfo {
-    /// One sentence.
+    /// Returns a short description.
     pub fn summary(&self) -> Text {
         Text::new(self.en, self.zh)
     }
 }
 
-/// A kind of fault by its key.
+/// Looks up a fault type by its key.
 pub fn fault(key: &str) -> Option<&'static FaultInfo> {
     ALL.iter().find(|fault| fault.key == key)
 }
 
-/// Every kind of fault.
+/// All fault types.
 pub const ALL: &[FaultInfo] = &[
     FaultInfo {
         key: "pause",
-        en: "A client stands still: its whole process (garbage collection, a stopped virtual machine), or only its task while its timers go on.",
-        zh: "客户端停顿：整个进程停住（垃圾回收、虚拟机挂起），或只停业务线程而定时器继续。",
+        en: "Pauses a client's whole process (as in a GC or VM pause), or only its task while its timers keep running.",
+        zh: "暂停客户端的整个进程（如垃圾回收、虚拟机挂起），或只暂停业务线程而定时器继续运行。",
         example: "pause = \"A\"\nat    = \"A.acquired + 2s\"\nfor   = \"15s\"",
     },
     FaultInfo {
         key: "crash",
-        en: "A client or a server dies, and perhaps starts again, a server with its data or without.",
-        zh: "客户端或服务器崩溃，之后可能重启；服务器重启后数据可能还在，也可能没有了。",
+        en: "Crashes a client or server and optionally restarts it. A server may lose its data.",
+        zh: "使客户端或服务器崩溃，并可选择重启。服务器可能丢失数据。",
         example: "crash         = \"A\"\nat            = \"A.acquired\"\nrestart_after = \"5s\"",
     },
     FaultInfo {
         key: "failover",
-        en: "The master dies and a replica takes over.",
+        en: "Crashes the master and promotes a replica.",
         zh: "主节点宕机，副本接管。",
         example: "failover = \"replica-1\"\nat       = \"A.acquired\"\nafter    = \"1s\"",
     },
     FaultInfo {
         key: "promote",
-        en: "A replica becomes the master while the old master lives on.",
-        zh: "副本被提升为主节点，而旧主仍然活着。",
+        en: "Promotes a replica while the old master keeps running.",
+        zh: "副本被提升为主节点，而旧主节点仍在运行。",
         example: "promote = \"replica-1\"\nat      = \"A.acquired\"",
     },
     FaultInfo {
         key: "partition",
-        en: "Two machines cannot reach each other.",
-        zh: "两台机器之间网络不通。",
+        en: "Blocks network traffic between two machines.",
+        zh: "两台机器之间发生网络分区。",
         example: "partition = \"redis\"\nfrom      = \"A\"\nat        = \"A.acquired\"\nfor       = \"20s\"",
     },
     FaultInfo {
         key: "lose",
-        en: "One message is lost: a request, or its reply after the server has done what it asks.",
+        en: "Drops one request, or drops the reply after the server has executed the request.",
         zh: "丢失一条消息：请求丢失，或服务器执行之后回复丢失。",
         example: "lose = \"reply\"\nat   = \"A.acquire-executed\"",
     },
     FaultInfo {
         key: "delay",
-        en: "One message arrives late.",
+        en: "Delays one message.",
         zh: "一条消息延迟到达。",
         example: "delay = \"request\"\nat    = \"A.write-sent\"\nby    = \"12s\"",
     },
     FaultInfo {
         key: "duplicate",
-        en: "One message arrives twice.",
+        en: "Delivers one message twice.",
         zh: "一条消息重复到达。",
         example: "duplicate = \"request\"\nat        = \"A.write-sent\"",
     },
     FaultInfo {
         key: "clock",
-        en: "A machine's wall clock jumps, or runs too fast or too slow.",
-        zh: "某台机器的时钟跳变，或走得过快、过慢。",
+        en: "Makes a machine's wall clock jump or drift.",
+        zh: "某台机器的时钟跳变或漂移。",
         example: "clock = \"redis\"\nstep  = \"+8s\"\nat    = \"A.acquired\"",
     },
     FaultInfo {
         key: "slow",
-        en: "A server takes long for each command.",
+        en: "Increases the time that a server takes for each command.",
         zh: "服务器执行每条命令都变慢。",
         example: "slow = \"redis\"\nby   = \"2s\"\nat   = \"A.acquired\"\nfor  = \"10s\"",
     },
     FaultInfo {
         key: "evict",
-        en: "A server that is short of memory throws a key away.",
+        en: "Evicts a key, as a server does under memory pressure.",
         zh: "服务器内存不足，淘汰了一个键。",
         example: "evict = \"lock\"\nat    = \"A.acquired\"",
     },
     FaultInfo {
         key: "flush_scripts",
-        en: "A server forgets its scripts.",
+        en: "Clears a server's script cache.",
         zh: "服务器的脚本缓存被清空。",
         example: "flush_scripts = \"redis\"\nat            = \"A.acquired\"",
     },
     FaultInfo {
         key: "operator",
-        en: "Somebody runs a command by hand.",
-        zh: "有人手工执行了一条命令。",
+        en: "Runs a command on a server, as an operator would.",
+        zh: "运维人员手动执行一条命令。",
         example: "operator = \"DEL lock\"\nat       = \"A.acquired\"",
     },
 ];
 
 #[cfg(test)]
 mod tests {
-    use locklab_core::scenario::{Scenario, fault_keys};
+    use crate::scenario::{Scenario, fault_keys};
 
     use super::ALL;
 
@@ -130,3 +130,4 @@ mod tests {
         }
     }
 }
+//@ opening preamble, every_kind_of_fault_is_explained every_fault_type_is_documented, every_example_can_be_put_into_a_scenario every_example_parses

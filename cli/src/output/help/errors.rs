@@ -1,47 +1,43 @@
-//! What is wrong with a command line. What a value must be is told in both languages; everything else says `clap` in English, and we in Chinese.
+//! Localizes usage errors. English output uses `clap`'s messages, except for invalid values.
 
 use std::error::Error as _;
 
 use clap::Error;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use locklab_core::check::UnknownName;
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::{Language, Text, did_you_mean};
 use locklab_core::time::SpanError;
 use locklab_core::tr;
 
 use crate::error::Failure;
 use crate::input::options::Rule;
 
-/// The mistake, where `clap` does not tell it well enough in this language.
+/// Returns a localized error, or `None` if `clap`'s output should be printed unchanged.
 pub fn failure(error: &Error, language: Language) -> Option<Failure> {
-    // Whoever types nothing wants to know what can be typed.
     if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         return None;
     }
     match language {
         Language::English => rule(error).map(|rule| {
             let (argument, value) = (of(error, ContextKind::InvalidArg), of(error, ContextKind::InvalidValue));
-            let message = tr!("{argument} has no value \"{value}\"", "", argument, value);
-            Failure::input(message).hint(rule)
+            Failure::input(Text::same(format!("invalid value \"{value}\" for {argument}"))).hint(rule)
         }),
         Language::Chinese => Some(Failure::input(Text::same(message(error))).hint(hint(error))),
     }
 }
 
-/// The mistake in Chinese.
 fn message(error: &Error) -> String {
     let argument = of(error, ContextKind::InvalidArg);
     let value = of(error, ContextKind::InvalidValue);
     match error.kind() {
         ErrorKind::InvalidValue if value.is_empty() => format!("{argument} 需要一个值"),
-        ErrorKind::InvalidValue => format!("{argument} 的值 \"{value}\" 无效"),
-        ErrorKind::ValueValidation => format!("{argument} 的值 \"{value}\" 不合要求"),
-        ErrorKind::UnknownArgument => format!("没有参数 {argument}"),
-        ErrorKind::InvalidSubcommand => format!("没有命令 {}", of(error, ContextKind::InvalidSubcommand)),
+        ErrorKind::InvalidValue | ErrorKind::ValueValidation => format!("{argument} 的值 \"{value}\" 无效"),
+        ErrorKind::UnknownArgument => format!("未知参数 {argument}"),
+        ErrorKind::InvalidSubcommand => format!("未知命令 {}", of(error, ContextKind::InvalidSubcommand)),
         ErrorKind::MissingRequiredArgument => format!("缺少参数 {argument}"),
-        ErrorKind::MissingSubcommand => "没有写要做什么".to_owned(),
+        ErrorKind::MissingSubcommand => "缺少子命令".to_owned(),
         ErrorKind::ArgumentConflict => format!("{argument} 不能与 {} 同时使用", of(error, ContextKind::PriorArg)),
-        ErrorKind::TooManyValues => format!("{argument} 不带值，这里却写了 \"{value}\""),
+        ErrorKind::TooManyValues => format!("{argument} 不接受值，但收到了 \"{value}\""),
         ErrorKind::InvalidUtf8 => "参数不是 UTF-8 文本".to_owned(),
         _ => error.to_string().trim_start_matches("error: ").trim_end().to_owned(),
     }
@@ -52,13 +48,13 @@ fn hint(error: &Error) -> Text {
     let near = near.into_iter().map(|kind| of(error, kind)).find(|near| !near.is_empty());
     let valid = of(error, ContextKind::ValidValue);
     match near {
-        Some(near) => Text::same(format!("是不是想写 {near}？")),
-        None if !valid.is_empty() => Text::same(format!("可用的有：{valid}")),
+        Some(near) => did_you_mean(&near),
+        None if !valid.is_empty() => Text::same(format!("可选值：{valid}")),
         None => rule(error).unwrap_or_else(|| Text::same("查看用法：locklab --help")),
     }
 }
 
-/// What a value must be, as far as whoever read it has said so.
+/// Returns the value parser's description of valid input, if it has one.
 fn rule(error: &Error) -> Option<Text> {
     let source = error.source()?;
     if let Some(Rule(rule)) = source.downcast_ref() {
@@ -76,20 +72,10 @@ fn rule(error: &Error) -> Option<Text> {
         };
         return Some(Text::new(error.to_string(), zh));
     }
-    let said = source.to_string();
-    let range = said.split_once(" is not in ").and_then(|(_, range)| range.split_once("..="));
-    match range {
-        Some((least, most)) => {
-            Some(tr!("a whole number from {least} to {most}", "应是 {least} 到 {most} 之间的整数", least, most))
-        }
-        None if source.is::<std::num::ParseIntError>() => {
-            Some(tr!("a whole number, not too large and not below 0", "应是整数，不能太大，也不能是负数"))
-        }
-        None => None,
-    }
+    source.is::<std::num::ParseIntError>().then(|| tr!("expected an unsigned 64-bit integer", "应为 64 位无符号整数"))
 }
 
-/// What `clap` knows of a mistake; empty where it knows nothing.
+/// Returns a field of the error's context, or an empty string if it is absent.
 fn of(error: &Error, kind: ContextKind) -> String {
     match error.get(kind) {
         Some(ContextValue::String(text)) => text.clone(),
@@ -98,3 +84,4 @@ fn of(error: &Error, kind: ContextKind) -> String {
         None => String::new(),
     }
 }
+//@ failure localize, message chinese_message, hint chinese_hint, near suggestion, rule constraint, of context

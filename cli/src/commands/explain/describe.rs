@@ -1,0 +1,162 @@
+//! Renders the description of each kind of item.
+
+use std::path::Path;
+
+use locklab_core::catalog::{Entry, FaultInfo, GuardInfo, Topic};
+use locklab_core::check::Property;
+use locklab_core::compare::Threat;
+use locklab_core::explain::mixed_units;
+use locklab_core::i18n::{Language, Text};
+use locklab_core::locks::{self, Difference, Kind, Preset};
+use locklab_core::replay::Change;
+use locklab_core::scenario::{Scenario, library};
+use locklab_core::tr;
+
+use super::markdown;
+use crate::error::Failure;
+use crate::input::{self, lock_file};
+use crate::output::document::Document;
+use crate::output::terminal::FAINT;
+
+pub fn lock(doc: &mut Document, lock: &Kind) {
+    title(doc, &lock.name, &lock.summary);
+    if let Some(preset) = locks::preset(&lock.name) {
+        preset_differences(doc, preset);
+    }
+    markdown::append(doc, &lock.explanation);
+    code_section(doc, &tr!("Code", "代码"), &lock.code);
+    if !lock.parameters.is_empty() {
+        doc.heading(&tr!("Parameters", "参数"));
+    }
+    for parameter in &lock.parameters {
+        let (summary, range) = (&parameter.summary, parameter.range.describe());
+        bullet(doc, parameter.name, &tr!("{summary} ({range})", "{summary}（{range}）", summary, range));
+    }
+    related_scenarios(doc, |scenario| scenario.expectations.iter().any(|expected| expected.lock == lock.name));
+}
+
+pub fn guard(doc: &mut Document, info: &GuardInfo) {
+    title(doc, info.name, &info.summary());
+    markdown::append(doc, &info.explanation());
+    related_scenarios(doc, |scenario| match info.guard {
+        Some(guard) => scenario.resource.guard == Some(guard),
+        None => scenario.clients.iter().flat_map(|client| &client.steps).any(|step| step.to_string() == info.name),
+    });
+}
+
+pub fn property(doc: &mut Document, property: Property) {
+    let id = property.name();
+    doc.heading(&Text::new(id, format!("{id} ({})", property.title().in_language(Language::Chinese))));
+    doc.paragraph(&property.sentence());
+    related_scenarios(doc, |scenario| scenario.expectations.iter().any(|expected| expected.broken.contains(&property)));
+}
+
+/// Describes a fault, followed by the failure mode of the same name if there is one.
+pub fn fault(doc: &mut Document, fault: &FaultInfo) {
+    title(doc, fault.key, &fault.summary());
+    code_section(doc, &tr!("Example", "示例"), &format!("[[fault]]\n{}", fault.example));
+    if let Ok(mode) = fault.key.parse() {
+        failure_mode(doc, mode);
+    }
+}
+
+pub fn failure_mode(doc: &mut Document, mode: Threat) {
+    let (id, label) = (mode.name(), mode.title());
+    doc.heading(&tr!("{id} (failure mode: {label})", "{id}（故障模式：{label}）", id, label));
+    doc.paragraph(&mode.sentence());
+    doc.code(&format!("locklab compare --against {id}"));
+}
+
+pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Result<(), Failure> {
+    let scenario = Scenario::parse(built_in.name, built_in.text).map_err(Failure::File)?;
+    title(doc, built_in.name, &scenario.title);
+    doc.paragraph(&scenario.question);
+    code_section(doc, &tr!("Source", "源文件"), built_in.text);
+    code_section(doc, &tr!("Run it", "运行"), &format!("locklab run {}", built_in.name));
+    Ok(())
+}
+
+pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), Failure> {
+    let source = input::read(Path::new(path))?;
+    let scenario = Scenario::parse(&source.name, &source.text).map_err(Failure::File)?;
+    title(doc, &scenario.name, &scenario.title);
+    doc.paragraph(&scenario.question);
+    if let Some(definition) = &scenario.lock.listing {
+        code_section(doc, &tr!("Lock definition: {name}", "锁定义：{name}", name = &*scenario.lock.kind), definition);
+    }
+    next_steps(doc, path);
+    Ok(())
+}
+
+/// Shows a lock definition and the commands that it sends in a fault-free run.
+pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), Failure> {
+    let lock = lock_file::read(path)?;
+    title(doc, &lock.name, &lock.summary);
+    code_section(doc, &tr!("Code", "代码"), &lock.code);
+    // Long enough to show a renewal at half the TTL, but short enough to finish without one.
+    let work = Change { key: "A.work".to_owned(), value: "5500ms".to_owned() };
+    let loaded = lock_file::trial_scenario(&lock)?.with_overrides([work], &lock)?;
+    if let Some(run) = loaded.run(&lock, loaded.choices(None))?.checked() {
+        doc.heading(&tr!("Timeline with one client and no faults", "单个客户端、无故障时的时间线"));
+        doc.timeline(run);
+        if let Some(warning) = mixed_units(&run.history) {
+            doc.heading(&tr!("Possible unit mismatch", "时间单位可能有误"));
+            doc.paragraph(&warning);
+        }
+    }
+    next_steps(doc, &format!("expiry/gc-pause --lock {path}"));
+    Ok(())
+}
+
+pub fn entry(doc: &mut Document, topic: Topic, entry: &Entry) {
+    title(doc, &entry.name, &entry.summary);
+    doc.line(&format!("{FAINT}{}{FAINT:#}", doc.localize(&topic.heading())));
+}
+
+/// Lists how a library preset differs from its base lock.
+fn preset_differences(doc: &mut Document, preset: &Preset) {
+    let base = preset.stands_on;
+    let differences = preset.differences();
+    doc.heading(&match (preset.has_code_of_its_own(), differences.is_empty()) {
+        (true, _) => tr!("Based on {base}, with different commands", "基于 {base}，但命令不同", base),
+        (false, false) => tr!("Differences from {base}", "与 {base} 的区别", base),
+        (false, true) => tr!("Identical to {base}", "与 {base} 相同", base),
+    });
+    for Difference { name, value, summary } in differences {
+        bullet(doc, &format!("{name} = {value}"), &summary);
+    }
+}
+
+fn related_scenarios(doc: &mut Document, is_related: impl Fn(&Scenario) -> bool) {
+    let scenarios = library::all().iter().filter_map(|built_in| Scenario::parse(built_in.name, built_in.text).ok());
+    let related: Vec<Scenario> = scenarios.filter(is_related).collect();
+    if !related.is_empty() {
+        doc.heading(&tr!("Related scenarios (locklab run NAME)", "相关场景（locklab run 名称）"));
+    }
+    for scenario in related {
+        bullet(doc, &scenario.name, &scenario.title);
+    }
+}
+
+fn next_steps(doc: &mut Document, args: &str) {
+    code_section(doc, &tr!("Run it", "运行"), &format!("locklab run {args}"));
+    code_section(doc, &tr!("Search for a counterexample", "搜索反例"), &format!("locklab explore {args}"));
+}
+
+fn title(doc: &mut Document, name: &str, summary: &Text) {
+    doc.heading(&Text::same(name));
+    doc.paragraph(summary);
+}
+
+fn code_section(doc: &mut Document, heading: &Text, code: &str) {
+    doc.heading(heading);
+    doc.code(code);
+}
+
+fn bullet(doc: &mut Document, term: &str, details: &Text) {
+    if doc.localize(details).is_empty() {
+        doc.item("- ", &Text::same(term));
+    } else {
+        doc.item("- ", &tr!("{term}: {details}", "{term}：{details}", term, details));
+    }
+}

@@ -1,0 +1,87 @@
+//! `locklab explain`: describes a catalog entry, a lock file or a scenario file.
+
+mod describe;
+mod markdown;
+
+use std::path::Path;
+
+use clap::Args;
+use locklab_core::catalog::{self, GuardInfo, Topic};
+use locklab_core::check::Property;
+use locklab_core::compare::Threat;
+use locklab_core::i18n::{Language, did_you_mean};
+use locklab_core::locks::{self, Kind};
+use locklab_core::scenario::library;
+use locklab_core::tr;
+
+use crate::error::{Ending, Failure};
+use crate::input::lock_file;
+use crate::output::Output;
+use crate::output::document::Document;
+
+/// Arguments of `locklab explain`.
+#[derive(Debug, Args)]
+pub struct ExplainArgs {
+    /// A name from `locklab list`, a lock definition (.lock) or a scenario file (.toml).
+    name: String,
+}
+
+/// Looks up the name and prints its description.
+pub fn explain(args: &ExplainArgs, language: Language) -> Result<Ending, Failure> {
+    let mut doc = Document::new(language);
+    describe_name(&mut doc, &args.name)?;
+    Output::standard().write(&doc.finish())?;
+    Ok(Ending::AsExpected)
+}
+
+fn describe_name(doc: &mut Document, name: &str) -> Result<(), Failure> {
+    if let Ok(lock) = locks::find(name) {
+        describe::lock(doc, lock);
+    } else if let Some(guard) = catalog::guard(&name.to_lowercase()) {
+        describe::guard(doc, guard);
+    } else if let Some((lock, guard)) = find_lock_and_guard(name) {
+        describe::lock(doc, lock);
+        describe::guard(doc, guard);
+    } else if let Some(property) = find_property(name) {
+        describe::property(doc, property);
+    } else if let Some(fault) = catalog::fault(name) {
+        describe::fault(doc, fault);
+    } else if let Ok(mode) = name.parse::<Threat>() {
+        describe::failure_mode(doc, mode);
+    } else if let Some(scenario) = library::find(name) {
+        describe::built_in_scenario(doc, scenario)?;
+    } else if Path::new(name).extension().is_some_and(|extension| extension == "toml") {
+        describe::custom_scenario(doc, name)?;
+    } else if lock_file::is_file(name) {
+        describe::custom_lock(doc, name)?;
+    } else {
+        let matches: Vec<_> = Topic::ALL.into_iter().filter_map(|topic| Some((topic, topic.find(name)?))).collect();
+        if matches.is_empty() {
+            return Err(unknown_name(name));
+        }
+        matches.iter().for_each(|(topic, entry)| describe::entry(doc, *topic, entry));
+    }
+    Ok(())
+}
+
+/// Parses a combination as `locklab compare` writes it, such as `fenced+fencing`.
+fn find_lock_and_guard(name: &str) -> Option<(&'static Kind, &'static GuardInfo)> {
+    let (lock, guard) = name.split_once('+')?;
+    Some((locks::find(lock).ok()?, catalog::guard(guard)?))
+}
+
+/// Finds a property by its id, its display name or the name of its violation.
+fn find_property(name: &str) -> Option<Property> {
+    let has_name = |property: &Property| {
+        let names = [property.title(), property.violation()];
+        names.iter().any(|text| Language::ALL.iter().any(|&language| text.in_language(language) == name))
+    };
+    name.parse().ok().or_else(|| Property::ALL.into_iter().find(has_name))
+}
+
+fn unknown_name(name: &str) -> Failure {
+    Failure::input(tr!("unknown name \"{name}\"", "未知的名称 \"{name}\"", name)).hint(match catalog::suggest(name) {
+        Some(suggestion) => did_you_mean(&suggestion),
+        None => tr!("to see all names: locklab list", "查看所有名称：locklab list"),
+    })
+}

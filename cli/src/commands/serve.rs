@@ -1,0 +1,23 @@
+//! `locklab serve`: serves the web UI on localhost.
+
+use clap::Args;
+
+use crate::error::{Ending, Failure};
+use crate::input::options::integer_in;
+use crate::output::Output;
+use crate::output::page::PageServer;
+
+/// Arguments of `locklab serve`.
+#[derive(Debug, Args)]
+pub struct ServeArgs {
+    /// The port on 127.0.0.1; 0 selects a free port.
+    #[arg(long, allow_hyphen_values = true, default_value_t = 8087, value_parser = integer_in(0..=u16::MAX))]
+    port: u16,
+}
+
+/// Prints the URL as the first line of stdout, then serves until the process is terminated.
+pub fn serve(args: &ServeArgs) -> Result<Ending, Failure> {
+    let server = PageServer::bind(args.port)?;
+    Output::standard().write(&format!("{}\n", server.url()))?;
+    server.serve()
+}

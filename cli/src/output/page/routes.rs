@@ -1,0 +1,69 @@
+//! Request handling: static files, the `Host` check and security headers.
+
+use std::borrow::Cow;
+
+use axum::Router;
+use axum::extract::{Request, State};
+use axum::http::{StatusCode, Uri, header};
+use axum::middleware::{self, Next};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+
+/// Returns the contents of a file, given its path relative to the site root.
+pub type FileLookup = fn(&str) -> Option<Cow<'static, [u8]>>;
+
+/// Restricts the page to loading its own files and compiling its own WebAssembly.
+const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
+    img-src 'self' data: blob:; connect-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; \
+    frame-ancestors 'none'";
+
+const HEADERS: [(&str, &str); 5] = [
+    ("content-security-policy", CONTENT_SECURITY_POLICY),
+    ("cross-origin-resource-policy", "same-origin"),
+    ("referrer-policy", "no-referrer"),
+    ("x-content-type-options", "nosniff"),
+    // A later build may serve different files at the same URLs.
+    ("cache-control", "no-cache"),
+];
+
+/// Creates a router that serves `files` for GET and HEAD requests to `port` on localhost.
+pub fn router(port: u16, files: FileLookup) -> Router {
+    Router::new()
+        .fallback_service(get(static_file).with_state(files))
+        .layer(middleware::from_fn_with_state(port, check_host))
+        .layer(middleware::map_response(async |response: Response| (HEADERS, response)))
+}
+
+/// Prevents DNS rebinding: another site can point its domain at 127.0.0.1, but cannot forge the `Host` header.
+async fn check_host(State(port): State<u16>, request: Request, next: Next) -> Response {
+    match request.headers().get(header::HOST).and_then(|host| host.to_str().ok()?.rsplit_once(':')) {
+        Some(("127.0.0.1" | "localhost", host_port)) if host_port.parse() == Ok(port) => next.run(request).await,
+        _ => (StatusCode::MISDIRECTED_REQUEST, "the host must be 127.0.0.1 or localhost\n").into_response(),
+    }
+}
+
+async fn static_file(State(files): State<FileLookup>, uri: Uri) -> Response {
+    let path = match uri.path().trim_start_matches('/') {
+        "" => "index.html",
+        path => path,
+    };
+    match files(path) {
+        Some(body) => ([(header::CONTENT_TYPE, content_type(path))], body).into_response(),
+        None => (StatusCode::NOT_FOUND, "not found\n").into_response(),
+    }
+}
+
+fn content_type(path: &str) -> &'static str {
+    match path.rsplit_once('.').map(|(_, extension)| extension) {
+        Some("html") => "text/html; charset=utf-8",
+        Some("css") => "text/css; charset=utf-8",
+        Some("js") => "text/javascript; charset=utf-8",
+        Some("json") => "application/json",
+        Some("wasm") => "application/wasm",
+        Some("svg") => "image/svg+xml",
+        Some("png") => "image/png",
+        Some("md") => "text/markdown; charset=utf-8",
+        Some("txt" | "toml" | "timeline") => "text/plain; charset=utf-8",
+        _ => "application/octet-stream",
+    }
+}

@@ -1,0 +1,153 @@
+//! An index of the names that scenarios and commands accept, with a short description of each.
+
+mod faults;
+pub use faults::{FaultInfo, fault};
+
+mod guards;
+pub use guards::{GuardInfo, guard};
+
+mod milestones;
+
+use serde::Serialize;
+
+use crate::check::{Property, TOTALS, happenings};
+use crate::compare::Threat;
+use crate::i18n::{Language, Text, nearest};
+use crate::scenario::{Scenario, library};
+use crate::{locks, tr};
+
+/// A section of the catalog.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Topic {
+    /// Built-in locks.
+    Locks,
+    /// Checks that the resource applies to writes.
+    Guards,
+    /// Built-in scenarios.
+    Scenarios,
+    /// Faults that a scenario can inject.
+    Faults,
+    /// Failure modes that `compare` tests.
+    FailureModes,
+    /// Properties that the checker evaluates.
+    Properties,
+    /// Events that can trigger a fault.
+    Milestones,
+    /// Events that an expectation can require.
+    Events,
+    /// Metrics of a run, called `totals` in TOML and JSON.
+    Metrics,
+}
+
+impl Topic {
+    /// All topics, in display order.
+    pub const ALL: [Topic; 9] = [
+        Topic::Locks,
+        Topic::Guards,
+        Topic::Scenarios,
+        Topic::Faults,
+        Topic::FailureModes,
+        Topic::Properties,
+        Topic::Milestones,
+        Topic::Events,
+        Topic::Metrics,
+    ];
+
+    /// Returns the id used on the command line and in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Topic::Locks => "locks",
+            Topic::Guards => "guards",
+            Topic::Scenarios => "scenarios",
+            Topic::Faults => "faults",
+            Topic::FailureModes => "failure-modes",
+            Topic::Properties => "properties",
+            Topic::Milestones => "milestones",
+            Topic::Events => "events",
+            Topic::Metrics => "totals",
+        }
+    }
+
+    /// Returns the section heading, with a usage example where helpful.
+    pub fn heading(self) -> Text {
+        let (title, usage) = match self {
+            Topic::Locks => return tr!("Locks", "锁"),
+            Topic::Guards => return tr!("Resource guards", "资源防护机制"),
+            Topic::Scenarios => return tr!("Scenarios", "场景"),
+            Topic::Properties => return tr!("Properties", "性质"),
+            Topic::Faults => (tr!("Faults", "故障"), "[[fault]] pause = \"A\""),
+            Topic::FailureModes => (tr!("Failure modes", "故障模式"), "locklab compare --against pause"),
+            Topic::Milestones => (tr!("Milestones", "里程碑"), "[[fault]] at = \"A.acquired\""),
+            Topic::Events => (tr!("Events", "事件"), "[expect] happens = [\"A.write-refused\"]"),
+            Topic::Metrics => (tr!("Metrics", "指标"), "[expect] totals = { overlap = \"2s\" }"),
+        };
+        tr!("{title} (usage: {usage})", "{title}（用法：{usage}）", title, usage)
+    }
+
+    /// Returns the entries in suggested reading order.
+    pub fn entries(self) -> Vec<Entry> {
+        match self {
+            Topic::Locks => locks::kinds()
+                .iter()
+                .map(|lock| Entry { aliases: lock.aliases, ..Entry::new(&lock.name, lock.summary.clone()) })
+                .collect(),
+            Topic::Guards => guards::ALL
+                .iter()
+                .map(|guard| Entry { aliases: guard.aliases, ..Entry::new(guard.name, guard.summary()) })
+                .collect(),
+            Topic::Scenarios => library::all().iter().map(scenario_entry).collect(),
+            Topic::Faults => faults::ALL.iter().map(|fault| Entry::new(fault.key, fault.summary())).collect(),
+            Topic::FailureModes => Threat::ALL.iter().map(|mode| Entry::new(mode.name(), mode.sentence())).collect(),
+            Topic::Properties => Property::ALL.into_iter().map(property_entry).collect(),
+            Topic::Milestones => milestones::all().map(|(name, summary)| Entry::new(name, summary)).collect(),
+            Topic::Events => happenings().map(|(name, summary)| Entry::new(name, summary)).collect(),
+            Topic::Metrics => TOTALS.iter().map(|metric| Entry::new(metric.name, metric.meaning())).collect(),
+        }
+    }
+
+    /// Looks up an entry by its canonical name.
+    pub fn find(self, name: &str) -> Option<Entry> {
+        self.entries().into_iter().find(|entry| entry.name == name)
+    }
+}
+
+/// A name and its description.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Entry {
+    /// The canonical name.
+    pub name: String,
+    /// Other accepted names.
+    pub aliases: &'static [&'static str],
+    /// A one-sentence description.
+    pub summary: Text,
+}
+
+impl Entry {
+    fn new(name: &str, summary: Text) -> Entry {
+        Entry { name: name.to_owned(), aliases: &[], summary }
+    }
+}
+
+/// Suggests a correction for an unknown name. A match that differs only in case takes precedence.
+pub fn suggest(name: &str) -> Option<String> {
+    let entries: Vec<Entry> = Topic::ALL.into_iter().flat_map(Topic::entries).collect();
+    let names = entries.iter().flat_map(|entry| entry.aliases.iter().copied().chain([entry.name.as_str()]));
+    let lowercase = name.to_lowercase();
+    let exact = names.clone().find(|candidate| *candidate == lowercase);
+    exact.or_else(|| library::nearest(name)).or_else(|| nearest(&lowercase, names)).map(str::to_owned)
+}
+
+/// The Chinese summary starts with the display name, because Chinese reports use that in place of the id.
+fn property_entry(property: Property) -> Entry {
+    let (title, definition) = (property.title(), property.sentence());
+    let summary = Text::from_fn(|language| match language {
+        Language::English => definition.in_language(language).to_owned(),
+        Language::Chinese => format!("{}：{}", title.in_language(language), definition.in_language(language)),
+    });
+    Entry::new(property.name(), summary)
+}
+
+fn scenario_entry(built_in: &library::BuiltIn) -> Entry {
+    let scenario = Scenario::parse(built_in.name, built_in.text).expect("built-in scenarios are valid");
+    Entry::new(built_in.name, scenario.title)
+}
