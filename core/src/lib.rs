@@ -6,6 +6,7 @@
 //! Applications should start with [`api`]. `ARCHITECTURE.md` describes how the modules depend on each other.
 
 pub mod api;
+pub mod catalog;
 pub mod check;
 pub mod choices;
 pub mod compare;

@@ -177,7 +177,7 @@ fn unwritable(path: &Path, error: &io::Error) -> Failure {
 }
 
 fn unwritable_standard(error: &io::Error) -> Failure {
-    refused(tr!("stdout", "标准输出"), error)
+    refused(Text::same("stdout"), error)
 }
 
 fn refused(shown: Text, error: &io::Error) -> Failure {

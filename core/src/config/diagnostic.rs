@@ -48,8 +48,17 @@ pub struct FileErrors {
 impl FileErrors {
     /// Renders the errors in the style of rustc, without color or a trailing newline.
     pub fn render(&self, language: Language) -> String {
+        self.render_with(&Renderer::plain(), language)
+    }
+
+    /// Renders the errors with ANSI colors.
+    pub fn render_styled(&self, language: Language) -> String {
+        self.render_with(&Renderer::styled(), language)
+    }
+
+    fn render_with(&self, renderer: &Renderer, language: Language) -> String {
         let mut blocks: Vec<String> =
-            self.problems.iter().map(|problem| problem.render(&self.name, language)).collect();
+            self.problems.iter().map(|problem| problem.render(renderer, &self.name, language)).collect();
         if self.more > 0 {
             let note = tr!("... and {count} more", "……另有 {count} 处", count = self.more.to_string());
             blocks.push(note.in_language(language).to_owned());
@@ -67,7 +76,7 @@ impl fmt::Display for FileErrors {
 impl std::error::Error for FileErrors {}
 
 impl Problem {
-    fn render(&self, path: &str, language: Language) -> String {
+    fn render(&self, renderer: &Renderer, path: &str, language: Language) -> String {
         let (error, allowed, hint) = match language {
             Language::English => ("error", "allowed", "hint"),
             Language::Chinese => ("错误", "允许", "提示"),
@@ -85,7 +94,7 @@ impl Problem {
             .element(Origin::path(path).line(self.line).char_column(self.column))
             .element(snippet)
             .elements(notes);
-        Renderer::plain().term_width(4 * WIDTH).render(&[report])
+        renderer.clone().term_width(4 * WIDTH).render(&[report])
     }
 }
 

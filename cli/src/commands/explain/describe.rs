@@ -30,7 +30,7 @@ pub fn lock(doc: &mut Document, lock: &Kind) {
     }
     for parameter in &lock.parameters {
         let (summary, range) = (&parameter.summary, parameter.range.describe());
-        bullet(doc, parameter.name, &tr!("{summary} ({range})", "{summary}（{range}）", summary, range));
+        bullet(doc, &parameter.name, &tr!("{summary} ({range})", "{summary}（{range}）", summary, range));
     }
     related_scenarios(doc, |scenario| scenario.expectations.iter().any(|expected| expected.lock == lock.name));
 }
