@@ -40,6 +40,9 @@ pub enum Command {
     /// Recommend a lock, or an alternative, for your use case.
     Advise(advise::AdviseArguments),
     /// Search event orders and fault timings for a counterexample (bounded model checking).
+    ///
+    /// The verdict applies only within the printed bounds: the clients, the fault budget, and a finite set of fault
+    /// start and end times.
     Explore(explore::ExploreArguments),
     /// Combine the shards of an explore, risk or compare job.
     Merge(merge::MergeArguments),

@@ -73,7 +73,8 @@ pub struct LiveArguments {
     #[arg(long, value_enum, requires = "live_run", value_name = "CLOCK")]
     pub clock: Option<ClockName>,
     /// Speed up a wall-clock run by a factor of N.
-    #[arg(long, allow_hyphen_values = true, value_name = "N", requires = "live_run", value_parser = clap::value_parser!(u32).range(1..=1_000))]
+    #[arg(long, allow_hyphen_values = true, value_name = "N", requires = "live_run")]
+    #[arg(value_parser = integer_in::<u32>(1..=1_000))]
     pub time_scale: Option<u32>,
     /// Use an external Redis: `redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]`.
     ///

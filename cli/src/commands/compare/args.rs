@@ -1,4 +1,4 @@
-//! What can be typed after `locklab compare`.
+//! Arguments of `locklab compare`.
 
 use std::path::PathBuf;
 
@@ -8,32 +8,36 @@ use crate::input::options::shard;
 use crate::jobs::shard::Shard;
 use crate::output::compare::CompareFormat;
 
-/// `locklab compare`.
+/// Options for a comparison.
 #[derive(Debug, Args)]
 pub struct CompareArguments {
-    /// A scenario: its locks side by side, with its own faults. Otherwise: every mechanism against every fault.
+    /// Compare locks in this scenario instead of against the standard failure modes.
     #[arg(value_name = "FILE")]
     pub file: Option<PathBuf>,
     /// Compare all locks under all failure modes, instead of the summary.
     #[arg(long, conflicts_with = "file")]
     pub all: bool,
-    /// Only these locks, such as token-lua,fenced+fencing; after + what the resource contributes: nothing, fencing, version, unique-key,
-    /// atomic or script. Also the file of a listing of your own, mine.lock.
+    /// Lock names or .lock files to compare, such as token-lua,fenced+fencing.
+    ///
+    /// A suffix after + selects the resource guard: nothing, fencing, version, unique-key, atomic or script.
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
     pub locks: Vec<String>,
-    /// Change a value of the scenario, such as ttl=5s or A.work=12s; may be repeated.
+    /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
     #[arg(long = "set", value_name = "KEY=VALUE", requires = "file")]
     pub settings: Vec<String>,
-    /// Only against these, such as pause,failover; their names: locklab list threats.
+    /// Failure modes to test, such as pause,failover (see `locklab list failure-modes`).
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
     pub against: Vec<String>,
-    /// Play the I-th of N shares of the cells only, and write what `locklab merge` puts together.
-    #[arg(long, allow_hyphen_values = true, value_name = "I/N", value_parser = shard, conflicts_with_all = ["file", "format"])]
+    /// Run only shard I of N; combine the results with `locklab merge`.
+    #[arg(long, allow_hyphen_values = true, value_name = "I/N")]
+    #[arg(value_parser = shard, conflicts_with_all = ["file", "format"])]
     pub shard: Option<Shard>,
-    /// The form; otherwise the ending of -o FILE decides, else text.
+    /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
     pub format: Option<CompareFormat>,
-    /// Write to this file instead of the standard output.
+    /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
+
+//@ CompareArguments CompareArgs, settings overrides

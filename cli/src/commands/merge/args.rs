@@ -4,33 +4,32 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
-/// `locklab merge`.
+/// Options for merging shards.
 #[derive(Debug, Args)]
 pub struct MergeArguments {
-    /// What the shards have written, in any order, all of one search, one sample or one comparison.
+    /// The shard files of one job, in any order.
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// How to report: as the command reports whose shards they are; otherwise the ending of -o FILE decides, else text.
+    /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
     pub format: Option<MergeFormat>,
-    /// Write the report to this file instead of the standard output.
+    /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
 
-/// The form of a report of what shards have found.
+/// The output format of a merged report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum MergeFormat {
-    /// For people.
     Text,
-    /// For programs.
     Json,
-    /// A risk's curve as a drawing.
+    /// Only for risk.
     Svg,
-    /// A comparison as a page of its own.
+    /// Only for compare.
     Html,
-    /// A comparison, a line a cell.
+    /// Only for compare.
     Csv,
-    /// A comparison as a table in Markdown.
+    /// Only for compare.
     Md,
 }
+//@ MergeArguments MergeArgs

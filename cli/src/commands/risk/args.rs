@@ -4,43 +4,45 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::input::options::{ChartFormat, shard};
+use crate::input::options::{ChartFormat, integer_in, shard};
 use crate::jobs::shard::Shard;
 
-/// `locklab risk`.
+/// Options for a risk estimate.
 #[derive(Debug, Args)]
 pub struct RiskArguments {
-    /// A scenario file, the name of a built-in scenario such as expiry/gc-pause, or - for the standard input.
+    /// A scenario file, a built-in scenario such as expiry/gc-pause, or - for stdin.
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// The model: how often what strikes, as a TOML file; see docs/risk.md.
+    /// A TOML file with fault rates.
     #[arg(long, value_name = "FILE")]
     pub model: PathBuf,
-    /// The lock: its name, or the file of a listing of your own. Otherwise: the one that the scenario is about.
+    /// A lock name or .lock file [default: the scenario's lock].
     #[arg(long, value_name = "NAME")]
     pub lock: Option<String>,
-    /// How many runs; a quarter as many again for each point of the curve against the ttl.
-    #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1_000..=10_000_000_000))]
+    /// Number of sampled runs; each point of the TTL curve adds N/4 more.
+    #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 100_000)]
+    #[arg(value_parser = integer_in::<u64>(1_000..=10_000_000_000))]
     pub runs: u64,
-    /// The seed of all chances: the same seed gives the same figures, on any number of threads.
+    /// Random seed; the same seed gives the same estimate.
     #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// The property in question; may be repeated. Otherwise: mutual-exclusion, no-overrun, no-stale-write and no-lost-update.
+    /// A property to check (repeatable) [default: mutual-exclusion, no-overrun, no-stale-write, no-lost-update].
     #[arg(long = "property", value_name = "NAME")]
     pub properties: Vec<String>,
-    /// Change a value of the scenario, such as ttl=5s or A.work=12s; may be repeated.
+    /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub settings: Vec<String>,
-    /// How many threads; otherwise one for each core.
-    #[arg(long, allow_hyphen_values = true, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
+    /// Number of threads; does not affect the result [default: one per CPU].
+    #[arg(long, allow_hyphen_values = true, value_name = "N", value_parser = integer_in::<u16>(1..=1_024))]
     pub threads: Option<u16>,
-    /// Play the I-th of N shares of the runs only, and write what `locklab merge` puts together.
+    /// Run only shard I of N; combine the results with `locklab merge`.
     #[arg(long, allow_hyphen_values = true, value_name = "I/N", value_parser = shard, conflicts_with = "format")]
     pub shard: Option<Shard>,
-    /// How to report: text, json or svg; otherwise the ending of -o FILE decides, else text.
+    /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
     pub format: Option<ChartFormat>,
-    /// Write the report to this file instead of the standard output.
+    /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
+//@ RiskArguments RiskArgs, settings overrides

@@ -4,33 +4,33 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::input::options::{LiveArguments, OutputArguments};
+use crate::input::options::{LiveArguments, OutputArguments, integer_in};
 
-/// `locklab run`.
+/// Options for a batch of runs.
 #[derive(Debug, Args)]
 pub struct RunArguments {
-    /// Scenario files, names of built-in scenarios such as expiry/gc-pause, or - for the standard input.
+    /// Scenario files, built-in scenarios such as expiry/gc-pause, or - for stdin.
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// The lock to play: its name, or the file of a listing of your own, mine.lock; may be repeated. Otherwise: every lock of which the scenario expects something.
+    /// A lock name or .lock file (repeatable) [default: the scenario's locks].
     #[arg(long = "lock", value_name = "NAME")]
     pub locks: Vec<String>,
-    /// Change a value of the scenario, such as ttl=5s or A.work=12s; may be repeated. Nothing is expected then.
+    /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable); disables `[expect]`.
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub settings: Vec<String>,
-    /// Draw delays, order and chance from this seed; otherwise every delay is the shortest, and nothing is left to chance.
+    /// Randomize delays and other choices with this seed [default: the scenario's seed, or no randomness].
     #[arg(long, allow_hyphen_values = true, value_name = "N")]
     pub seed: Option<u64>,
-    /// Play each so many times; with --seed, each time with the next seed.
-    #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    /// Repeat each run N times, incrementing --seed each time.
+    #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = integer_in::<u32>(1..=1_000_000))]
     pub runs: u32,
-    /// Whether on real servers, and which.
     #[command(flatten)]
     pub live: LiveArguments,
-    /// Open the run in the page, which is served until the program is stopped.
+    /// Open the last run in the web UI, and serve it until interrupted.
     #[arg(long)]
     pub open: bool,
-    /// How to report.
     #[command(flatten)]
     pub output: OutputArguments,
 }
+//@ RunArguments RunArgs, settings overrides

@@ -4,25 +4,26 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-/// `locklab shrink`.
+/// Options for shrinking a run.
 #[derive(Debug, Args)]
 pub struct ShrinkArguments {
-    /// A scenario file or a built-in scenario's name, the address of a run (L1-...), or a recorded history of a built-in scenario.
+    /// A scenario file, a built-in scenario, a replay code (L1-...), or a history of a built-in scenario.
     #[arg(value_name = "RUN")]
     pub run: PathBuf,
-    /// The lock of a scenario: its name, or the file of a listing of your own. Otherwise: the one that the scenario is about.
+    /// A lock name or .lock file [default: the scenario's lock].
     #[arg(long, value_name = "NAME")]
     pub lock: Option<String>,
-    /// The property that must stay broken. Otherwise: the first that the run breaks.
+    /// The property that must remain violated [default: the first violated property].
     #[arg(long, value_name = "NAME")]
     pub property: Option<String>,
-    /// Change a value of the scenario, such as ttl=5s or A.work=12s; may be repeated.
+    /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub settings: Vec<String>,
-    /// The seed of the run, where it had one.
+    /// Random seed of the original run.
     #[arg(long, allow_hyphen_values = true, value_name = "N")]
     pub seed: Option<u64>,
-    /// Write the smallest run's scenario to this file instead of telling about it.
+    /// Write the minimal scenario to this file instead of printing a report.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
+//@ ShrinkArguments ShrinkArgs, settings overrides

@@ -1,4 +1,4 @@
-//! Whatever is wrong is told with a hint and the right exit code; nothing panics, nothing hangs.
+//! Invalid input produces a helpful error and the right exit code, without panicking or hanging.
 
 use std::fs;
 use std::process::Stdio;
@@ -7,13 +7,13 @@ use expect_test::{Expect, expect};
 
 use super::{GC_PAUSE, Said, command, locklab, locklab_with, workspace};
 
-/// Bad input ends with 2, says nothing on the standard output, and says this.
-fn refused(said: &Said, expected: Expect) {
-    expected.assert_eq(&said.err);
-    assert_eq!((said.code, said.out.as_str()), (Some(2), ""));
+/// Asserts exit code 2, empty stdout and the expected stderr.
+fn refused(result: &Said, expected: Expect) {
+    expected.assert_eq(&result.err);
+    assert_eq!((result.code, result.out.as_str()), (Some(2), ""));
 }
 
-/// The scenario of the README with one piece changed, on the standard input.
+/// Runs the GC pause scenario from stdin after replacing `from` with `to`.
 fn with(piece: &str, other: &str) -> Said {
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
     assert!(text.contains(piece), "{piece} is not in the scenario");
@@ -21,7 +21,7 @@ fn with(piece: &str, other: &str) -> Said {
 }
 
 #[test]
-fn malformed_toml_is_shown_at_its_place() {
+fn malformed_toml_is_reported_with_its_location() {
     refused(
         &locklab_with(&["run", "-"], &[], b"title = \"a\n"),
         expect![[r#"
@@ -35,59 +35,59 @@ fn malformed_toml_is_shown_at_its_place() {
 }
 
 #[test]
-fn what_is_wrong_at_one_place_is_told_once() {
-    let said = locklab_with(&["run", "-"], &[], format!("a={}", "[".repeat(10_000)).as_bytes());
-    assert_eq!(said.code, Some(2));
-    assert_eq!(said.err.matches("unclosed array").count(), 1, "{}", said.err);
+fn duplicate_diagnostics_are_merged() {
+    let result = locklab_with(&["run", "-"], &[], format!("a={}", "[".repeat(10_000)).as_bytes());
+    assert_eq!(result.code, Some(2));
+    assert_eq!(result.err.matches("unclosed array").count(), 1, "{}", result.err);
 }
 
 #[test]
-fn an_unknown_name_is_told_with_what_is_allowed_and_the_nearest() {
-    let said = with("kind = \"token-lua\"", "kind = \"tokn-lua\"");
-    assert_eq!((said.code, said.out.as_str()), (Some(2), ""));
-    let lines: Vec<&str> = said.err.lines().collect();
+fn unknown_lock_kind_lists_allowed_values_and_a_suggestion() {
+    let result = with("kind = \"token-lua\"", "kind = \"tokn-lua\"");
+    assert_eq!((result.code, result.out.as_str()), (Some(2), ""));
+    let lines: Vec<&str> = result.err.lines().collect();
     assert_eq!(lines[0], "error: \"tokn-lua\" is not a lock");
-    assert!(lines[5].starts_with("  = allowed: token-lua, "), "{}", said.err);
+    assert!(lines[5].starts_with("  = allowed: token-lua, "), "{}", result.err);
     assert_eq!(lines[6], "  = hint: did you mean \"token-lua\"?");
-    let said = with("kind = \"token-lua\"", "kind = \"our-own-way\"");
-    assert!(said.err.contains("= hint: a lock of your own stands in the scenario"), "{}", said.err);
+    let result = with("kind = \"token-lua\"", "kind = \"our-own-way\"");
+    assert!(result.err.contains("= hint: a lock of your own stands in the scenario"), "{}", result.err);
 }
 
 #[test]
-fn an_unknown_key_is_told_with_the_nearest() {
-    let said = with("ttl  = ", "tll  = ");
-    assert_eq!((said.code, said.out.as_str()), (Some(2), ""));
-    assert!(said.err.ends_with("= hint: did you mean \"ttl\"?\n"), "{}", said.err);
+fn unknown_key_gets_a_suggestion() {
+    let result = with("ttl  = ", "tll  = ");
+    assert_eq!((result.code, result.out.as_str()), (Some(2), ""));
+    assert!(result.err.ends_with("= hint: did you mean \"ttl\"?\n"), "{}", result.err);
 }
 
 #[test]
-fn absurd_numbers_are_refused() {
+fn invalid_durations_are_rejected() {
     for number in ["0s", "-3s", "1e30s", "1000000000000000000000000000000s", "10"] {
-        let said = with("ttl  = \"10s\"", &format!("ttl  = \"{number}\""));
-        assert_eq!(said.code, Some(2), "{number}: {}", said.out);
-        assert!(said.err.contains(" --> -:"), "{}", said.err);
-        assert!(said.err.contains("= allowed: "), "{}", said.err);
+        let result = with("ttl  = \"10s\"", &format!("ttl  = \"{number}\""));
+        assert_eq!(result.code, Some(2), "{number}: {}", result.out);
+        assert!(result.err.contains(" --> -:"), "{}", result.err);
+        assert!(result.err.contains("= allowed: "), "{}", result.err);
     }
 }
 
 #[test]
-fn a_million_clients_are_too_many() {
-    let said = with("name = \"A\"", "name = \"A\"\ncount = 1000000");
-    assert_eq!(said.code, Some(2), "{}", said.out);
-    assert!(said.err.starts_with("error: "), "{}", said.err);
+fn excessive_client_count_is_rejected() {
+    let result = with("name = \"A\"", "name = \"A\"\ncount = 1000000");
+    assert_eq!(result.code, Some(2), "{}", result.out);
+    assert!(result.err.starts_with("error: "), "{}", result.err);
 }
 
 #[test]
-fn a_fault_that_contradicts_another_is_refused() {
+fn conflicting_faults_are_rejected() {
     let twice =
         "[[fault]]\ncrash = \"A\"\nat = \"1s\"\n[[fault]]\npause = \"A\"\nat = \"2s\"\nfor = \"1s\"\n[[fault]]\npause";
-    let said = with("[[fault]]\npause", twice);
-    assert_eq!(said.code, Some(2), "{}", said.out);
-    assert!(said.err.contains("error: "), "{}", said.err);
+    let result = with("[[fault]]\npause", twice);
+    assert_eq!(result.code, Some(2), "{}", result.out);
+    assert!(result.err.contains("error: "), "{}", result.err);
 }
 
 #[test]
-fn a_typo_in_a_listing_is_shown_in_its_line() {
+fn typo_in_a_lock_definition_is_reported_with_its_location() {
     let listing = "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    STE {key} {token} NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n\"\"\"";
     refused(
         &with("kind = \"token-lua\"", listing),
@@ -102,7 +102,7 @@ fn a_typo_in_a_listing_is_shown_in_its_line() {
     );
 }
 
-/// A lock whose script does this; nobody is expected to get it.
+/// Runs a lock with `body` as its acquire script. The scenario expects the acquire to fail.
 fn scripted(body: &str) -> Said {
     let listing = format!(
         "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    EVAL @take 1 {{key}} {{token}} -> 1: next, *: retry\nrelease:\n    \
@@ -115,20 +115,20 @@ fn scripted(body: &str) -> Said {
 }
 
 #[test]
-fn a_lua_error_and_a_memory_hog_are_error_replies() {
+fn lua_errors_and_excessive_allocations_become_error_replies() {
     for (body, reply) in [
         ("return nosuch.thing", "ERR user_script:1: Script attempted to"),
         ("error('no')", "ERR user_script:1: no"),
         ("return string.rep('x', 1e9)", "ERR "),
     ] {
-        let said = scripted(body);
-        assert_eq!((said.code, said.err.as_str()), (Some(0), ""), "{body}: {}", said.out);
-        assert!(said.out.contains(&format!("A: EVAL @take 1 lock A-1 → {reply}")), "{body}: {}", said.out);
+        let result = scripted(body);
+        assert_eq!((result.code, result.err.as_str()), (Some(0), ""), "{body}: {}", result.out);
+        assert!(result.out.contains(&format!("A: EVAL @take 1 lock A-1 → {reply}")), "{body}: {}", result.out);
     }
 }
 
 #[test]
-fn a_script_that_never_ends_is_refused() {
+fn nonterminating_script_is_rejected() {
     refused(
         &scripted("while true do end"),
         expect![[r#"
@@ -139,7 +139,7 @@ fn a_script_that_never_ends_is_refused() {
 }
 
 #[test]
-fn a_script_that_is_no_lua_is_shown_in_its_line() {
+fn lua_syntax_error_is_reported_with_its_location() {
     refused(
         &scripted("retrun 1"),
         expect![[r#"
@@ -153,7 +153,7 @@ fn a_script_that_is_no_lua_is_shown_in_its_line() {
 }
 
 #[test]
-fn bytes_that_are_no_text_are_refused() {
+fn invalid_utf8_is_rejected() {
     refused(
         &locklab_with(&["run", "-"], &[], &[b'a', 0xff, 0, 0x1b]),
         expect![[r#"
@@ -168,7 +168,7 @@ fn bytes_that_are_no_text_are_refused() {
 }
 
 #[test]
-fn a_missing_file_a_folder_and_a_pattern_without_files_are_all_told() {
+fn every_invalid_scenario_argument_is_reported() {
     refused(
         &locklab(&["run", "nope.toml", "gc-pause", "scenarios/expiry", "nope/**/*.toml", "scenarios/no*.toml"]),
         expect![[r#"
@@ -178,27 +178,27 @@ fn a_missing_file_a_folder_and_a_pattern_without_files_are_all_told() {
         error: there is no file gc-pause, and no built-in scenario of that name
         hint: did you mean "expiry/gc-pause"?
 
-        error: scenarios/expiry is a folder, not a scenario
+        error: scenarios/expiry is a dir, not a scenario
         hint: to run every scenario in it: locklab run scenarios/expiry/**/*.toml
 
         error: no file matches nope/**/*.toml
         hint: built-in scenarios: locklab list scenarios
 
         error: no file matches scenarios/no*.toml
-        hint: scenarios/ is a folder of Locklab's sources, and this is another place. Everywhere, built-in scenarios go by name, such as expiry/gc-pause: locklab list scenarios
+        hint: scenarios/ is a dir of Locklab's sources, and this is another place. Everywhere, built-in scenarios go by name, such as expiry/gc-pause: locklab list scenarios
     "#]],
     );
 }
 
 #[test]
-fn an_unknown_lock_is_told_with_the_nearest() {
-    let said = locklab(&["run", GC_PAUSE, "--lock", "token-lau"]);
-    assert_eq!(said.code, Some(2));
-    assert!(said.err.contains("hint: did you mean \"token-lua\"?"), "{}", said.err);
+fn unknown_lock_argument_gets_a_suggestion() {
+    let result = locklab(&["run", GC_PAUSE, "--lock", "token-lau"]);
+    assert_eq!(result.code, Some(2));
+    assert!(result.err.contains("hint: did you mean \"token-lua\"?"), "{}", result.err);
 }
 
 #[test]
-fn a_setting_that_names_nothing_is_told() {
+fn invalid_override_is_rejected() {
     refused(
         &locklab(&["run", GC_PAUSE, "--set", "tll"]),
         expect![[r#"
@@ -206,13 +206,13 @@ fn a_setting_that_names_nothing_is_told() {
         hint: for example --set ttl=5s
     "#]],
     );
-    let said = locklab(&["run", GC_PAUSE, "--set", "C.work=3s"]);
-    assert_eq!(said.code, Some(2));
-    assert!(said.err.contains("hint: "), "{}", said.err);
+    let result = locklab(&["run", GC_PAUSE, "--set", "C.work=3s"]);
+    assert_eq!(result.code, Some(2));
+    assert!(result.err.contains("hint: "), "{}", result.err);
 }
 
 #[test]
-fn a_form_for_one_run_refuses_several() {
+fn single_run_format_rejects_multiple_runs() {
     refused(
         &locklab(&["run", GC_PAUSE, "--format", "svg"]),
         expect![[r#"
@@ -223,18 +223,18 @@ fn a_form_for_one_run_refuses_several() {
 }
 
 #[test]
-fn an_output_that_cannot_be_written_is_told() {
+fn unwritable_output_path_is_reported() {
     refused(
         &locklab(&["run", GC_PAUSE, "-o", "nope/report.txt"]),
         expect![[r#"
-        error: nope/report.txt cannot be written: there is no such file or folder
-        hint: make its folder first
+        error: nope/report.txt cannot be written: there is no such file or dir
+        hint: make its dir first
     "#]],
     );
     refused(
         &locklab(&["run", GC_PAUSE, "-o", "scenarios"]),
         expect![[r#"
-        error: scenarios cannot be written: it is a folder
+        error: scenarios cannot be written: it is a dir
         hint: name a file in it, such as scenarios/report.txt
     "#]],
     );
@@ -242,32 +242,32 @@ fn an_output_that_cannot_be_written_is_told() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_report_never_takes_the_place_of_what_it_is_made_from() {
-    let folder = tempfile::tempdir().unwrap();
+fn output_never_overwrites_an_input_file() {
+    let dir = tempfile::tempdir().unwrap();
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
-    let (scenario, link) = (folder.path().join("mine.toml"), folder.path().join("link"));
+    let (scenario, link) = (dir.path().join("mine.toml"), dir.path().join("link"));
     fs::write(&scenario, &text).unwrap();
     std::os::unix::fs::symlink(&scenario, &link).unwrap();
     let (scenario, link) = (scenario.to_str().unwrap(), link.to_str().unwrap());
-    let pattern = folder.path().join("*.toml");
+    let pattern = dir.path().join("*.toml");
     for (input, output) in
         [(scenario, ["-o", scenario]), (scenario, ["--output", link]), (pattern.to_str().unwrap(), ["-o", scenario])]
     {
-        let said = locklab(&[&["run", input][..], &output].concat());
-        assert_eq!(said.code, Some(2), "{}{}", said.out, said.err);
-        assert!(said.err.contains("is what the report is made from"), "{}", said.err);
+        let result = locklab(&[&["run", input][..], &output].concat());
+        assert_eq!(result.code, Some(2), "{}{}", result.out, result.err);
+        assert!(result.err.contains("refusing to overwrite the input file"), "{}", result.err);
         assert_eq!(fs::read_to_string(scenario).unwrap(), text);
     }
-    // The same file again is an older report.
-    let report = folder.path().join("report.txt");
+    // Overwriting an earlier report is allowed.
+    let report = dir.path().join("report.txt");
     for _ in 0..2 {
         assert_eq!(locklab(&["run", scenario, "-o", report.to_str().unwrap()]).code, Some(0));
     }
-    assert!(locklab(&["run", scenario, "-o", "-"]).out.contains("Play it again"));
+    assert!(locklab(&["run", scenario, "-o", "-"]).out.contains("locklab replay"));
 }
 
 #[test]
-fn a_full_disk_is_told() {
+fn full_disk_is_reported() {
     refused(
         &locklab(&["run", GC_PAUSE, "-o", "/dev/full"]),
         expect![[r#"
@@ -279,22 +279,20 @@ fn a_full_disk_is_told() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_standard_output_that_cannot_be_written_is_named() {
-    for (language, words) in
-        [("en", "error: the standard output cannot be written: "), ("zh", "错误：无法写入 标准输出：")]
-    {
+fn unwritable_stdout_is_reported() {
+    for (language, words) in [("en", "error: cannot write to stdout: "), ("zh", "错误：无法写入 stdout：")] {
         let full = fs::OpenOptions::new().write(true).open("/dev/full").unwrap();
         let output = command(&["list", "--lang", language]).stdout(full).output().unwrap();
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{said}");
-        assert!(said.starts_with(words), "{said}");
+        let result = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert_eq!(output.status.code(), Some(2), "{result}");
+        assert!(result.starts_with(words), "{result}");
     }
 }
 
 #[test]
-fn what_would_move_the_cursor_is_shown_wherever_it_is_repeated() {
+fn control_characters_in_input_are_escaped() {
     let harmful = "a\u{1b}[31mb\r\u{202e}c";
-    for arguments in [
+    for args in [
         &["explain", harmful][..],
         &["run", harmful],
         &["run", GC_PAUSE, "--lock", harmful],
@@ -306,58 +304,58 @@ fn what_would_move_the_cursor_is_shown_wherever_it_is_repeated() {
         &[harmful],
     ] {
         for language in ["en", "zh"] {
-            let said = locklab(&[arguments, &["--lang", language]].concat());
-            assert_eq!(said.code, Some(2), "{arguments:?}");
-            assert!(!said.err.contains(['\u{1b}', '\r', '\u{202e}']), "{:?}", said.err);
+            let result = locklab(&[args, &["--lang", language]].concat());
+            assert_eq!(result.code, Some(2), "{args:?}");
+            assert!(!result.err.contains(['\u{1b}', '\r', '\u{202e}']), "{:?}", result.err);
         }
     }
-    let said = with("title    = { en = \"", "title    = { en = \"\\u001b[31m");
-    assert!(!said.out.contains('\u{1b}') && !said.err.contains('\u{1b}'), "{:?}{:?}", said.out, said.err);
+    let result = with("title    = { en = \"", "title    = { en = \"\\u001b[31m");
+    assert!(!result.out.contains('\u{1b}') && !result.err.contains('\u{1b}'), "{:?}{:?}", result.out, result.err);
 }
 
 #[test]
-fn the_rule_that_a_value_breaks_is_told_in_chinese_too() {
-    for (arguments, rule) in [
-        (&["explore", GC_PAUSE, "--shard", "-1/3"][..], "提示：分份写作 I/N"),
-        (&["risk", GC_PAUSE, "--model", "m.toml", "--shard", "4/3"], "N 最多为 1,000"),
+fn value_constraints_are_described_in_chinese() {
+    for (args, rule) in [
+        (&["explore", GC_PAUSE, "--shard", "-1/3"][..], "提示：分片格式为 I/N"),
+        (&["risk", GC_PAUSE, "--model", "m.toml", "--shard", "4/3"], "N <= 1,000"),
         (&["explore", GC_PAUSE, "--budget", "10"], "提示：时间以单位结尾"),
         (&["explore", GC_PAUSE, "--budget", "-1s"], "提示：时间以数字开头"),
-        (&["explore", GC_PAUSE, "--memory", "1"], "提示：大小是整数加单位"),
-        (&["run", GC_PAUSE, "--runs", "0"], "提示：应是 1 到 1000000 之间的整数"),
-        (&["explore", GC_PAUSE, "--swarm", "0"], "提示：应是 1 到 1000000000 之间的整数"),
-        (&["run", GC_PAUSE, "--seed", "-1"], "提示：应是整数"),
-        (&["run", GC_PAUSE, "--live=yes"], "--live 不带值，这里却写了 \"yes\""),
-        (&["advise", "--work", "long"], "提示：请写一个时间"),
+        (&["explore", GC_PAUSE, "--memory", "1"], "提示：应为整数加单位"),
+        (&["run", GC_PAUSE, "--runs", "0"], "提示：应为 1 到 1000000 之间的整数"),
+        (&["explore", GC_PAUSE, "--swarm", "0"], "提示：应为 1 到 1000000000 之间的整数"),
+        (&["run", GC_PAUSE, "--seed", "-1"], "提示：应为 64 位无符号整数"),
+        (&["run", GC_PAUSE, "--live=yes"], "--live 不接受值，但收到了 \"yes\""),
+        (&["advise", "--work", "long"], "提示：应为时长"),
         (&["advise", "--task", "foo"], "提示：可用的有：update、once、counter、several 和 job"),
         (&["advise", "--servers", "reids"], "提示：是不是想写 \"redis\"？"),
     ] {
-        let said = locklab(&[arguments, &["--lang", "zh"]].concat());
-        assert_eq!((said.code, said.out.as_str()), (Some(2), ""), "{arguments:?}");
-        assert!(said.err.contains(rule), "{arguments:?}: {}", said.err);
+        let result = locklab(&[args, &["--lang", "zh"]].concat());
+        assert_eq!((result.code, result.out.as_str()), (Some(2), ""), "{args:?}");
+        assert!(result.err.contains(rule), "{args:?}: {}", result.err);
     }
 }
 
 #[test]
-fn the_rule_that_a_value_breaks_is_told_in_plain_words() {
-    for (arguments, rule) in [
-        (&["run", GC_PAUSE, "--runs", "0"][..], "a whole number from 1 to 1000000"),
-        (&["run", GC_PAUSE, "--seed", "-1"], "a whole number, not too large and not below 0"),
-        (&["serve", "--port", "99999"], "a whole number from 0 to 65535"),
-        (&["explore", GC_PAUSE, "--divide-after", "0"], "a whole number from 1 to 1000000000"),
-        (&["explore", GC_PAUSE, "--memory", "MB"], "a size is a whole number with its unit"),
-        (&["explore", GC_PAUSE, "--memory", "0MB"], "a size is 1KB to 1024GB"),
-        (&["explore", GC_PAUSE, "--memory", "99999999999GB"], "a size is 1KB to 1024GB"),
+fn value_constraints_are_described_in_english() {
+    for (args, rule) in [
+        (&["run", GC_PAUSE, "--runs", "0"][..], "expected an integer from 1 to 1000000"),
+        (&["run", GC_PAUSE, "--seed", "-1"], "expected an unsigned 64-bit integer"),
+        (&["serve", "--port", "99999"], "expected an integer from 0 to 65535"),
+        (&["explore", GC_PAUSE, "--divide-after", "0"], "expected an integer from 1 to 1000000000"),
+        (&["explore", GC_PAUSE, "--memory", "MB"], "expected an integer followed by KB, MB or GB"),
+        (&["explore", GC_PAUSE, "--memory", "0MB"], "expected a size from 1KB to 1024GB"),
+        (&["explore", GC_PAUSE, "--memory", "99999999999GB"], "expected a size from 1KB to 1024GB"),
     ] {
-        let said = locklab(arguments);
-        let (option, value) = (arguments[arguments.len() - 2], arguments[arguments.len() - 1]);
-        assert_eq!((said.code, said.out.as_str()), (Some(2), ""), "{arguments:?}");
-        assert!(said.err.starts_with(&format!("error: {option} <")), "{}", said.err);
-        assert!(said.err.contains(&format!("> has no value \"{value}\"\nhint: {rule}")), "{}", said.err);
+        let result = locklab(args);
+        let (option, value) = (args[args.len() - 2], args[args.len() - 1]);
+        assert_eq!((result.code, result.out.as_str()), (Some(2), ""), "{args:?}");
+        assert!(result.err.starts_with(&format!("error: invalid value \"{value}\" for {option} <")), "{}", result.err);
+        assert!(result.err.contains(&format!(">\nhint: {rule}")), "{}", result.err);
     }
 }
 
 #[test]
-fn an_answer_of_advise_that_is_none_is_told_with_what_is_allowed() {
+fn invalid_advise_option_lists_allowed_values() {
     refused(
         &locklab(&["advise", "--task", "foo"]),
         expect![[r#"
@@ -375,20 +373,20 @@ fn an_answer_of_advise_that_is_none_is_told_with_what_is_allowed() {
 }
 
 #[test]
-fn the_ending_of_a_file_that_means_another_form_is_refused() {
-    for (arguments, known) in [
+fn unsupported_output_extension_is_rejected() {
+    for (args, known) in [
         (&["explore", GC_PAUSE, "-o", "x.svg"][..], "text, json"),
         (&["compare", "--locks", "none", "--against", "pause", "-o", "x.svg"], "text, html, json, csv, md"),
         (&["run", GC_PAUSE, "--lock", "none", "-o", "x.csv"], "text, json, junit, svg, html, history"),
     ] {
-        let said = locklab(arguments);
-        assert_eq!(said.code, Some(2), "{}", said.err);
-        assert!(said.err.contains(&format!("hint: there are {known}: ")), "{}", said.err);
+        let result = locklab(args);
+        assert_eq!(result.code, Some(2), "{}", result.err);
+        assert!(result.err.contains(&format!("hint: supported formats: {known}; ")), "{}", result.err);
     }
 }
 
 #[test]
-fn an_address_that_is_none_is_told() {
+fn invalid_replay_code_is_rejected() {
     refused(
         &locklab(&["replay", "expiry/gc-pause"]),
         expect![[r#"
@@ -399,22 +397,22 @@ fn an_address_that_is_none_is_told() {
 }
 
 #[test]
-fn a_history_that_is_none_is_told() {
-    let said = locklab_with(&["check-history", "-"], &[], b"{\"version\":1}\n");
-    assert_eq!(said.code, Some(2));
-    assert!(said.err.starts_with("error: - is no history: line 1: "), "{}", said.err);
+fn invalid_history_is_rejected() {
+    let result = locklab_with(&["check-history", "-"], &[], b"{\"version\":1}\n");
+    assert_eq!(result.code, Some(2));
+    assert!(result.err.starts_with("error: invalid history in -: line 1: "), "{}", result.err);
     let chinese = [("LANG", "zh_CN.UTF-8")];
-    let said = locklab_with(&["check-history", "-"], &chinese, b"{\"version\":99}\n");
-    assert!(said.err.starts_with("错误：- 不是历史记录：第 1 行：版本 99 比本程序能读的"), "{}", said.err);
-    let said = locklab_with(&["check-history", "-"], &chinese, b"ab\xff\n");
-    assert!(said.err.starts_with("错误：- 不是历史记录：从第 3 个字节起不是 UTF-8 文本"), "{}", said.err);
+    let result = locklab_with(&["check-history", "-"], &chinese, b"{\"version\":99}\n");
+    assert!(result.err.starts_with("错误：- 不是有效的历史记录：第 1 行：版本 99 比本程序能读的"), "{}", result.err);
+    let result = locklab_with(&["check-history", "-"], &chinese, b"ab\xff\n");
+    assert!(result.err.starts_with("错误：- 不是有效的历史记录：第 3 个字节不是有效的 UTF-8"), "{}", result.err);
 }
 
 #[test]
-fn errors_speak_chinese_too() {
-    let said = locklab_with(&["run", "nope.toml"], &[("LANG", "zh_CN.UTF-8")], b"");
+fn errors_follow_the_locale() {
+    let result = locklab_with(&["run", "nope.toml"], &[("LANG", "zh_CN.UTF-8")], b"");
     refused(
-        &said,
+        &result,
         expect![[r#"
         错误：没有文件 nope.toml，也没有这个名字的内置场景
         提示：查看内置场景：locklab list scenarios
@@ -423,7 +421,7 @@ fn errors_speak_chinese_too() {
 }
 
 #[test]
-fn a_reader_who_leaves_early_is_no_error() {
+fn broken_pipe_is_not_an_error() {
     let mut child = command(&["run", GC_PAUSE, "-v"]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     drop(child.stdout.take());
     let output = child.wait_with_output().unwrap();
@@ -431,27 +429,28 @@ fn a_reader_who_leaves_early_is_no_error() {
 }
 
 #[test]
-fn a_redis_that_cannot_be_reached_ends_with_3() {
-    let said = locklab(&["run", GC_PAUSE, "--redis", "redis://127.0.0.1:1"]);
-    assert_eq!((said.code, said.out.as_str()), (Some(3), ""));
-    assert!(said.err.starts_with("error: cannot reach the server redis://127.0.0.1:1: "), "{}", said.err);
-    assert!(said.err.contains("\nhint: "), "{}", said.err);
+fn unreachable_redis_exits_with_3() {
+    let result = locklab(&["run", GC_PAUSE, "--redis", "redis://127.0.0.1:1"]);
+    assert_eq!((result.code, result.out.as_str()), (Some(3), ""));
+    assert!(result.err.starts_with("error: cannot reach the server redis://127.0.0.1:1: "), "{}", result.err);
+    assert!(result.err.contains("\nhint: "), "{}", result.err);
 }
 
 #[test]
-fn an_address_of_a_redis_that_is_none_is_bad_input() {
+fn invalid_live_options_exit_with_2() {
     assert_eq!(locklab(&["run", GC_PAUSE, "--redis", "localhost"]).code, Some(2));
     assert_eq!(locklab(&["run", GC_PAUSE, "--live", "--clock", "virtual", "--time-scale", "2"]).code, Some(2));
 }
 
 #[test]
-fn a_slip_on_the_command_line_is_told_in_chinese_too() {
-    let said = locklab(&["run", GC_PAUSE, "--fromat", "json", "--lang", "zh"]);
+fn usage_errors_are_translated() {
+    let result = locklab(&["run", GC_PAUSE, "--fromat", "json", "--lang", "zh"]);
     refused(
-        &said,
+        &result,
         expect![[r#"
         错误：没有参数 --fromat
         提示：是不是想写 --format？
     "#]],
     );
 }
+//@ refused assert_rejected, with run_edited, piece from, other to, scripted run_script, listing definition, opening edited, twice conflicting, words prefix, harmful hostile

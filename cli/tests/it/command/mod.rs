@@ -1,11 +1,11 @@
-//! The program as its users meet it: what is typed, what comes out, the exit code.
+//! End-to-end tests of the `locklab` binary. They do not require any server.
 
 mod bad_input;
+mod catalog;
 mod compare;
+mod custom_lock;
 mod envelope;
 mod explore;
-mod names;
-mod own;
 mod readme;
 mod replay;
 mod report;
@@ -17,9 +17,9 @@ use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// What a command said.
+/// The captured result of a command.
 pub struct Said {
-    /// The exit code; `None`: a signal ended it.
+    /// The exit code, or `None` if a signal terminated the process.
     pub code: Option<i32>,
     /// The standard output.
     pub out: String,
@@ -27,50 +27,51 @@ pub struct Said {
     pub err: String,
 }
 
-/// The address of the run that a report tells.
-pub fn address(said: &Said) -> String {
-    let (_, address) = said.out.split_once("locklab replay ").expect("a report tells its address");
-    address.split_whitespace().next().expect("an address is not empty").to_owned()
+/// Extracts the first replay code from a report.
+pub fn address(result: &Said) -> String {
+    let (_, address) = result.out.split_once("locklab replay ").expect("the report has a replay command");
+    address.split_whitespace().next().expect("the command has a code").to_owned()
 }
 
-/// Runs `locklab` in the workspace's folder, in English, without a terminal.
-pub fn locklab(arguments: &[&str]) -> Said {
-    locklab_with(arguments, &[], b"")
+/// Runs `locklab` in the workspace root, in English, without a terminal.
+pub fn locklab(args: &[&str]) -> Said {
+    locklab_with(args, &[], b"")
 }
 
-/// Runs `locklab` with more environment, and something on its standard input.
-pub fn locklab_with(arguments: &[&str], environment: &[(&str, &str)], input: &[u8]) -> Said {
-    let mut child = command(arguments)
+/// Runs `locklab` with extra environment variables and `input` on stdin.
+pub fn locklab_with(args: &[&str], environment: &[(&str, &str)], input: &[u8]) -> Said {
+    let mut child = command(args)
         .envs(environment.iter().copied())
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
         .expect("locklab starts");
-    // A program that does not read its input may be gone before all of it is written.
-    let _ = child.stdin.take().expect("it is piped").write_all(input);
-    let output = child.wait_with_output().expect("locklab ends");
+    // The process may exit without reading its input.
+    let _ = child.stdin.take().expect("stdin is piped").write_all(input);
+    let output = child.wait_with_output().expect("locklab exits");
     Said {
         code: output.status.code(),
-        out: String::from_utf8(output.stdout).expect("a report is text"),
-        err: String::from_utf8(output.stderr).expect("an error is text"),
+        out: String::from_utf8(output.stdout).expect("stdout is UTF-8"),
+        err: String::from_utf8(output.stderr).expect("stderr is UTF-8"),
     }
 }
 
-/// `locklab` with a clean environment, not started yet.
-pub fn command(arguments: &[&str]) -> Command {
+/// Builds a `locklab` command without locale and color variables.
+pub fn command(args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_locklab"));
-    command.args(arguments).current_dir(workspace());
+    command.args(args).current_dir(workspace());
     for variable in ["LOCKLAB_LANG", "LC_ALL", "LC_MESSAGES", "LANG", "NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE"] {
         command.env_remove(variable);
     }
     command
 }
 
-/// The root of the workspace.
+/// Returns the workspace root.
 pub fn workspace() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package lies in the workspace")
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package is in the workspace")
 }
 
-/// The scenario of the README.
+/// The scenario that the README demonstrates.
 pub const GC_PAUSE: &str = "scenarios/expiry/gc-pause.toml";
+//@ Said CommandOutput, out stdout, err stderr, address replay_code

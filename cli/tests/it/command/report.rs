@@ -1,4 +1,4 @@
-//! What `locklab run` reports, in every form.
+//! Tests of `locklab run` in every output format.
 
 use std::fs;
 
@@ -8,34 +8,34 @@ use serde_json::Value;
 use super::{GC_PAUSE, locklab, locklab_with, workspace};
 
 #[test]
-fn the_first_command_of_the_readme_tells_the_story() {
-    let said = locklab(&["run", GC_PAUSE]);
-    assert_eq!((said.code, said.err.as_str()), (Some(0), ""));
-    expect_file!["gc-pause.en.txt"].assert_eq(&said.out);
+fn english_report_matches_the_snapshot() {
+    let result = locklab(&["run", GC_PAUSE]);
+    assert_eq!((result.code, result.err.as_str()), (Some(0), ""));
+    expect_file!["gc-pause.en.txt"].assert_eq(&result.out);
 }
 
 #[test]
-fn the_same_story_in_chinese() {
-    let said = locklab_with(&["run", GC_PAUSE], &[("LOCKLAB_LANG", "zh")], b"");
-    assert_eq!((said.code, said.err.as_str()), (Some(0), ""));
-    expect_file!["gc-pause.zh.txt"].assert_eq(&said.out);
+fn chinese_report_matches_the_snapshot() {
+    let result = locklab_with(&["run", GC_PAUSE], &[("LOCKLAB_LANG", "zh")], b"");
+    assert_eq!((result.code, result.err.as_str()), (Some(0), ""));
+    expect_file!["gc-pause.zh.txt"].assert_eq(&result.out);
 }
 
-/// The verdicts of the only run of a JSON report.
+/// Returns the (property, verdict) pairs of the first run in a JSON report.
 fn verdicts(report: &Value) -> Vec<(String, String)> {
     let word = |value: &Value| value.as_str().unwrap().to_owned();
     let verdicts = report["runs"][0]["verdicts"].as_array().unwrap();
     verdicts.iter().map(|verdict| (word(&verdict["property"]), word(&verdict["verdict"]))).collect()
 }
 
-fn json(arguments: &[&str]) -> Value {
-    let said = locklab(arguments);
-    assert_eq!((said.code, said.err.as_str()), (Some(0), ""));
-    serde_json::from_str(&said.out).unwrap()
+fn json(args: &[&str]) -> Value {
+    let result = locklab(args);
+    assert_eq!((result.code, result.err.as_str()), (Some(0), ""));
+    serde_json::from_str(&result.out).unwrap()
 }
 
 #[test]
-fn json_shows_what_a_pause_breaks() {
+fn json_lists_the_violations_caused_by_a_pause() {
     let report = json(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "json"]);
     let broken: Vec<String> =
         verdicts(&report).into_iter().filter(|(_, verdict)| verdict == "broken").map(|(name, _)| name).collect();
@@ -48,7 +48,7 @@ fn json_shows_what_a_pause_breaks() {
 }
 
 #[test]
-fn json_shows_that_fencing_refuses_the_late_write() {
+fn json_shows_that_fencing_rejects_the_stale_write() {
     let report = json(&["run", GC_PAUSE, "--lock", "fenced", "--format", "json"]);
     let run = &report["runs"][0];
     assert_eq!(run["totals"]["overlap"].as_u64(), Some(2_000_000));
@@ -57,109 +57,120 @@ fn json_shows_that_fencing_refuses_the_late_write() {
 }
 
 #[test]
-fn a_late_write_made_from_the_newest_version_is_told_and_does_no_harm() {
+fn stale_write_based_on_the_latest_value_does_not_corrupt_data() {
     let late =
         ["run", GC_PAUSE, "--lock", "token-lua", "--set", "resource.guard=version", "--set", "A.when_rejected=retry"];
-    let said = locklab(&late).out;
-    let words = said.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(words.contains("unharmed: 1 write refused, 1 late write accepted, made from the newest version"), "{said}");
-    assert!(words.contains("no-stale-write Once the resource"), "{said}");
+    let result = locklab(&late).out;
+    let words = result.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(
+        words.contains("data safe: 1 write rejected, 1 stale write accepted but based on the latest value"),
+        "{result}"
+    );
+    assert!(words.contains("Violation: stale write [no-stale-write]"), "{result}");
 }
 
 #[test]
-fn a_changed_scenario_is_judged_against_nothing() {
+fn overrides_disable_the_expectation() {
     let report = json(&["run", GC_PAUSE, "--lock", "token-lua", "--set", "ttl=60s", "--format", "json"]);
     assert_eq!(report["runs"][0]["expected"], Value::Null);
     assert!(verdicts(&report).iter().all(|(_, verdict)| verdict != "broken"));
 }
 
 #[test]
-fn a_run_that_is_not_as_expected_ends_with_1_and_says_how_it_differs() {
+fn unmet_expectation_exits_with_1_and_lists_the_mismatch() {
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
     let text = text.replacen("broken = [\"mutual-exclusion\", ", "broken = [", 1);
-    let said = locklab_with(&["run", "-", "--lock", "token-lua"], &[], text.as_bytes());
-    assert_eq!(said.code, Some(1), "{}", said.err);
-    assert!(said.out.starts_with("BROKEN, not as expected\n"), "{}", said.out);
-    assert!(said.out.contains("differs  mutual-exclusion is broken, and was expected to hold\n"), "{}", said.out);
-    let said = locklab_with(&["run", "-", "--lock", "token-lua", "--format", "junit"], &[], text.as_bytes());
+    let result = locklab_with(&["run", "-", "--lock", "token-lua"], &[], text.as_bytes());
+    assert_eq!(result.code, Some(1), "{}", result.err);
+    assert!(
+        result.out.starts_with("Data corrupted: 1 stale write accepted, 1 update lost (not as expected)\n"),
+        "{}",
+        result.out
+    );
+    assert!(result.out.contains("Mismatch:  mutual-exclusion is broken, and was expected to hold\n"), "{}", result.out);
+    let result = locklab_with(&["run", "-", "--lock", "token-lua", "--format", "junit"], &[], text.as_bytes());
     let failure = "<failure message=\"mutual-exclusion is broken, and was expected to hold\">At 0s A acquired the lock";
-    assert!(said.out.contains(failure), "a build server shows how and why: {}", said.out);
+    assert!(result.out.contains(failure), "missing mismatch or cause: {}", result.out);
 }
 
 #[test]
-fn a_run_without_its_fault_says_so_in_every_form() {
+fn ineffective_fault_is_reported_in_every_format() {
     let played = |more: &[&str]| {
-        let arguments = ["run", GC_PAUSE, "--lock", "token-lua", "--set", "fault.1.at=\"A.renewed\""];
-        locklab(&[&arguments[..], more].concat()).out
+        let args = ["run", GC_PAUSE, "--lock", "token-lua", "--set", "fault.1.at=\"A.renewed\""];
+        locklab(&[&args[..], more].concat()).out
     };
     let text = played(&[]);
-    assert!(text.starts_with("HELD without fault 1\n"), "{text}");
-    assert!(text.contains("\nunstruck fault 1 never struck: \"A.renewed\" never came\n"), "{text}");
+    assert!(text.starts_with("No violations (fault 1 had no effect)\n"), "{text}");
+    assert!(text.contains("\nWarning:   fault 1 was not injected: \"A.renewed\" was never reached\n"), "{text}");
     assert!(played(&["--lang", "zh"]).contains("故障 1 未注入"));
-    assert!(played(&["--format", "junit"]).contains("<system-out>HELD without fault 1\n"));
+    assert!(played(&["--format", "junit"]).contains("<system-out>No violations (fault 1 had no effect)\n"));
     let json: Value = serde_json::from_str(&played(&["--format", "json"])).unwrap();
-    assert_eq!(json["runs"][0]["unstruck"][0]["fault"], 1);
+    assert_eq!(json["runs"][0]["ineffective_faults"][0]["fault"], 1);
 }
 
 #[test]
-fn every_run_of_many_has_its_line_and_its_test_case() {
-    let said = locklab(&["run", GC_PAUSE, "expiry/gc-pause", "--runs", "2"]);
-    assert_eq!(said.code, Some(0));
-    assert_eq!(said.out.lines().filter(|line| line.starts_with("✓ expiry/gc-pause")).count(), 8, "{}", said.out);
-    assert!(said.out.contains("\n8 runs of 2 scenarios: nothing against expectation ("), "{}", said.out);
-    let said = locklab(&["run", GC_PAUSE, "--format", "junit"]);
-    assert_eq!(said.out.matches("<testcase classname=\"expiry/gc-pause\"").count(), 2);
-    assert!(said.out.contains("tests=\"2\" failures=\"0\""), "{}", said.out);
+fn batch_has_one_line_and_one_test_case_per_run() {
+    let result = locklab(&["run", GC_PAUSE, "expiry/gc-pause", "--runs", "2"]);
+    assert_eq!(result.code, Some(0));
+    assert_eq!(result.out.lines().filter(|line| line.starts_with("✓ expiry/gc-pause")).count(), 8, "{}", result.out);
+    assert!(result.out.contains("\n8 passed, 0 failed (2 scenarios; use -v for details)"), "{}", result.out);
+    let result = locklab(&["run", GC_PAUSE, "--format", "junit"]);
+    assert_eq!(result.out.matches(" classname=\"expiry/gc-pause\"").count(), 2);
+    assert!(result.out.contains("tests=\"2\" skipped=\"0\" failures=\"0\""), "{}", result.out);
 }
 
 #[test]
-fn the_same_run_has_the_same_bytes() {
-    let arguments = ["run", GC_PAUSE, "--lock", "fenced", "--seed", "7", "--format", "history"];
-    assert_eq!(locklab(&arguments).out, locklab(&arguments).out);
+fn history_output_is_deterministic() {
+    let args = ["run", GC_PAUSE, "--lock", "fenced", "--seed", "7", "--format", "history"];
+    assert_eq!(locklab(&args).out, locklab(&args).out);
 }
 
 #[test]
-fn a_recorded_history_is_judged_like_the_run_that_made_it() {
+fn check_history_matches_the_original_run() {
     let history = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "history"]).out;
-    let said = locklab_with(&["check-history", "-"], &[], history.as_bytes());
-    assert_eq!(said.code, Some(0), "{}", said.err);
+    let result = locklab_with(&["check-history", "-"], &[], history.as_bytes());
+    assert_eq!(result.code, Some(0), "{}", result.err);
     let run = locklab(&["run", GC_PAUSE, "--lock", "token-lua"]).out;
-    let timeline = |text: &str| text[text.find("time ").unwrap()..text.find("\nWhy").unwrap()].to_owned();
-    assert_eq!(timeline(&said.out), timeline(&run));
+    let timeline = |text: &str| text[text.find("\nTimeline").unwrap()..text.find("\nMetrics").unwrap()].to_owned();
+    assert_eq!(timeline(&result.out), timeline(&run));
 }
 
 #[test]
-fn a_file_is_written_as_a_whole_in_the_form_that_its_ending_means() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("timeline.svg");
-    let said = locklab(&["run", GC_PAUSE, "--lock", "fenced", "-o", file.to_str().unwrap()]);
-    assert_eq!((said.code, said.out.as_str(), said.err.as_str()), (Some(0), "", ""));
+fn output_extension_selects_the_format() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("timeline.svg");
+    let result = locklab(&["run", GC_PAUSE, "--lock", "fenced", "-o", file.to_str().unwrap()]);
+    assert_eq!((result.code, result.out.as_str(), result.err.as_str()), (Some(0), "", ""));
     assert!(fs::read_to_string(&file).unwrap().starts_with("<svg "));
-    let left: Vec<_> = fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+    let left: Vec<_> = fs::read_dir(dir.path()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     assert_eq!(left, ["timeline.svg"]);
 }
 
 #[test]
-fn a_page_of_its_own_is_one_file() {
-    let said = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "html"]);
-    assert_eq!((said.code, said.err.as_str()), (Some(0), ""));
-    assert!(said.out.starts_with("<!DOCTYPE html>") || said.out.starts_with("<!doctype html>"), "{}", &said.out[..80]);
-    assert!(said.out.contains("<svg "));
+fn html_report_is_self_contained() {
+    let result = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "html"]);
+    assert_eq!((result.code, result.err.as_str()), (Some(0), ""));
+    assert!(
+        result.out.starts_with("<!DOCTYPE html>") || result.out.starts_with("<!doctype html>"),
+        "{}",
+        &result.out[..80]
+    );
+    assert!(result.out.contains("<svg "));
 }
 
 #[test]
-fn a_report_that_fails_leaves_the_old_file_as_it_was() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("report.json");
+fn failed_command_preserves_the_existing_output_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("report.json");
     fs::write(&file, "old").unwrap();
-    let said = locklab(&["run", GC_PAUSE, "nope", "-o", file.to_str().unwrap()]);
-    assert_eq!(said.code, Some(2));
+    let result = locklab(&["run", GC_PAUSE, "nope", "-o", file.to_str().unwrap()]);
+    assert_eq!(result.code, Some(2));
     assert_eq!(fs::read_to_string(&file).unwrap(), "old");
-    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
+    assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
 }
 
 #[test]
-fn colours_are_for_terminals() {
+fn colors_are_disabled_without_a_terminal() {
     assert!(!locklab(&["run", GC_PAUSE]).out.contains('\u{1b}'));
     assert!(locklab_with(&["run", GC_PAUSE], &[("CLICOLOR_FORCE", "1")], b"").out.contains('\u{1b}'));
     let both = [("CLICOLOR_FORCE", "1"), ("NO_COLOR", "1")];
@@ -167,10 +178,47 @@ fn colours_are_for_terminals() {
 }
 
 #[test]
-fn the_command_line_decides_the_language_before_the_environment() {
+fn lang_flag_overrides_the_environment() {
     let environment = [("LOCKLAB_LANG", "zh")];
-    let said = locklab_with(&["run", GC_PAUSE, "--lang", "en"], &environment, b"");
-    assert!(said.out.starts_with("BROKEN, as expected\n"));
-    let said = locklab_with(&["run", GC_PAUSE], &environment, b"");
-    assert!(said.out.starts_with("被破坏，符合预期\n"));
+    let result = locklab_with(&["run", GC_PAUSE, "--lang", "en"], &environment, b"");
+    assert!(result.out.starts_with("Data corrupted: 1 stale write accepted, 1 update lost (as expected)\n"));
+    let result = locklab_with(&["run", GC_PAUSE], &environment, b"");
+    assert!(result.out.starts_with("数据已损坏：接受了 1 次过期写入，丢失了 1 次更新（符合预期）\n"));
 }
+
+#[test]
+fn report_leads_with_one_of_three_conclusions() {
+    let report = |extra: &[&str]| locklab(&[&["run", GC_PAUSE], extra].concat()).out;
+    assert!(report(&["--lock", "fenced"]).starts_with("Lock property violated, data safe: 1 stale write rejected"));
+    assert!(report(&["--set", "ttl=60s"]).starts_with("No violations\n"));
+    let text = report(&[]);
+    let sections = ["Data corrupted", "\nViolation:", "\nCause\n", "\nTimeline\n", "\nMetrics\n", "\nKey point\n"];
+    assert!(sections.map(|section| text.find(section).expect(section)).is_sorted(), "{text}");
+}
+
+#[test]
+fn metric_definitions_require_verbose() {
+    let fields = |args: &[&str]| {
+        let text = locklab(args).out;
+        text.lines().find(|line| line.starts_with("  lost_updates")).unwrap().split_whitespace().count()
+    };
+    assert_eq!(fields(&["run", GC_PAUSE]), 2);
+    assert!(fields(&["run", GC_PAUSE, "-v"]) > 2);
+}
+
+#[test]
+fn without_expectations_any_violation_fails_the_run() {
+    let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
+    let (scenario, _) = text.split_once("\n[expect").unwrap();
+    for (extra, code) in [(&[][..], 1), (&["--lock", "fenced"], 1), (&["--set", "ttl=60s", "--runs", "2"], 0)] {
+        let run = |format| locklab_with(&[&["run", "-", "--format", format], extra].concat(), &[], scenario.as_bytes());
+        let result = run("text");
+        assert_eq!((result.code, result.err.as_str()), (Some(code), ""), "{extra:?}");
+        assert!(!result.out.contains("expect"), "{}", result.out);
+        assert_eq!(run("junit").out.contains("<failure "), code == 1);
+        let report: Value = serde_json::from_str(&run("json").out).unwrap();
+        assert_eq!(report["runs"][0]["passed"], code == 0);
+        assert_eq!(report["runs"][0]["expected"], Value::Null);
+    }
+}
+//@ word string, broken violated, late args, words unwrapped, played run, more extra_args, left remaining
