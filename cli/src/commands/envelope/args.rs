@@ -34,7 +34,7 @@ pub struct EnvelopeArguments {
     /// Number of values of the second parameter.
     #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 9)]
     #[arg(value_parser = integer_in::<u64>(2..=100))]
-    pub lines: u64,
+    pub rows: u64,
     /// A property to check (repeatable) [default: mutual-exclusion, no-overrun, no-stale-write, no-lost-update].
     #[arg(long = "property", value_name = "NAME")]
     pub properties: Vec<String>,
@@ -42,11 +42,11 @@ pub struct EnvelopeArguments {
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub settings: Vec<String>,
     /// Fault budget per run, such as pause=1,crash=1 [default: the scenario's fault counts].
-    #[arg(long, value_name = "KIND=N,...", conflicts_with = "own_moments")]
+    #[arg(long, value_name = "KIND=N,...", conflicts_with = "scripted_faults")]
     pub faults: Option<String>,
     /// Keep the scenario's fault timings and search only event orders.
     #[arg(long)]
-    pub own_moments: bool,
+    pub scripted_faults: bool,
     /// Total time limit.
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", default_value = "120s")]
     pub budget: Span,

@@ -35,10 +35,10 @@ fn request(args: &EnvelopeArguments, spec: RunSpec) -> Result<EnvelopeRequest, a
         from: parse(&args.from)?,
         to: parse(&args.to)?,
         step: parse(&args.step)?,
-        against: args.against.as_deref().map(|text| parse_second_axis(text, args.lines)).transpose()?,
+        against: args.against.as_deref().map(|text| parse_second_axis(text, args.rows)).transpose()?,
         faults: match fault_budget(args.faults.as_deref())? {
             Some(budget) => EnvelopeFaults::Budget(budget),
-            None if args.own_moments => EnvelopeFaults::Scripted,
+            None if args.scripted_faults => EnvelopeFaults::Scripted,
             None => EnvelopeFaults::Default,
         },
         properties: api::parse_properties(&args.properties)?,

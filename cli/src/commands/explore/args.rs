@@ -44,7 +44,7 @@ pub struct ExploreArguments {
     /// Split the search among threads and shards after this many states.
     #[arg(long, allow_hyphen_values = true, value_name = "STATES", default_value_t = 65_536)]
     #[arg(value_parser = integer_in::<u64>(1..=1_000_000_000))]
-    pub divide_after: u64,
+    pub split_after: u64,
     /// Run only shard I of N (at most 16); combine the results with `locklab merge`.
     #[arg(long, allow_hyphen_values = true, value_name = "I/N", value_parser = search_shard, conflicts_with = "swarm")]
     pub shard: Option<Shard>,

@@ -57,7 +57,7 @@ fn requests(args: &ExploreArguments, language: Language) -> Result<Vec<ExploreRe
         spec: RunSpec { overrides: api::parse_overrides(&args.settings)?, ..RunSpec::new(scenario) },
         faults: fault_budget(args.faults.as_deref())?,
         properties: api::parse_properties(&args.properties)?,
-        split_after: args.divide_after,
+        split_after: args.split_after,
     };
     template.reject_fault_overrides()?;
     let mut requests = Vec::new();

@@ -65,10 +65,10 @@ fn rule(error: &Error) -> Option<Text> {
     }
     if let Some(error) = source.downcast_ref::<SpanError>() {
         let zh = match error {
-            SpanError::NoNumber => "时间以数字开头，如 10s",
-            SpanError::NoUnit => "时间以单位结尾：us、ms、s、m、h 或 d",
-            SpanError::TooFine => "时间的最小单位是微秒",
-            SpanError::TooLong => "时间最长为 100000d",
+            SpanError::NoNumber => "时长必须以数字开头，如 10s",
+            SpanError::NoUnit => "时长必须以单位结尾：us、ms、s、m、h 或 d",
+            SpanError::TooFine => "时长的最小单位是微秒",
+            SpanError::TooLong => "时长不能超过 100000d",
         };
         return Some(Text::new(error.to_string(), zh));
     }

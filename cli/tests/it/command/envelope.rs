@@ -8,7 +8,7 @@ const AROUND: [&str; 10] = [
     GC_PAUSE,
     "--vary",
     "pause",
-    "--own-moments",
+    "--scripted-faults",
     "--property",
     "no-overrun",
     "--from=7900ms",
@@ -35,7 +35,7 @@ fn the_edge_of_a_pause_is_told_to_the_millisecond_and_plays_again() {
 
 #[test]
 fn a_map_has_a_line_for_each_value_of_the_second_figure() {
-    let said = envelope(&["--against", "ttl=10s..10200ms", "--lines", "3", "--format", "json"]);
+    let said = envelope(&["--against", "ttl=10s..10200ms", "--rows", "3", "--format", "json"]);
     let document: serde_json::Value = serde_json::from_str(&said.out).expect("it is JSON");
     let lines = document["lines"].as_array().expect("lines");
     let edges: Vec<(u64, u64)> = lines
@@ -67,7 +67,7 @@ fn what_cannot_be_varied_is_told_with_a_hint() {
         (&["--vary", "drift", "--to", "3s"], "200000ppm"),
         (&["--vary", "pause", "--from", "3s", "--to", "1s"], "the range is empty"),
         (&["--vary", "pause", "--step", "0s"], "with this --step there are more than 10,000 points"),
-        (&["--vary", "clock-step", "--own-moments"], "--own-moments"),
+        (&["--vary", "clock-step", "--scripted-faults"], "--scripted-faults"),
         (&["--vary", "pause", "--against", "pause"], "the same"),
         (&["--vary", "puase"], "did you mean \"pause\"?"),
         (&["--vary", "pause", "--faults", "none"], "write pause=1 behind --faults"),

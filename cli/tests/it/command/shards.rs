@@ -25,7 +25,7 @@ impl Work {
     /// A small space, divided so early that it has parts.
     fn explore() -> Work {
         let lease = ["--set", "ttl=1s", "--set", "A.work=300ms", "--set", "B.work=200ms"];
-        Work::new(&[&["explore", GC_PAUSE, "--lock", "token-lua", "--divide-after", "300"][..], &lease].concat(), 1)
+        Work::new(&[&["explore", GC_PAUSE, "--lock", "token-lua", "--split-after", "300"][..], &lease].concat(), 1)
     }
 
     fn risk() -> Work {
