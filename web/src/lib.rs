@@ -1,20 +1,21 @@
-//! The page of Locklab: choose a scenario and a lock, step through what happens, read why.
+//! The Locklab web UI: select a scenario and a lock, step through the run and read its explanation.
 //!
-//! State changes in a pure reducer ([`State`]), drawing is a pure function of the core's timeline scene, and components stay
-//! thin: both halves are tested natively. Only [`browser`] touches the window, the address bar and what the browser keeps.
+//! All state changes go through a pure reducer ([`State`]), and components are functions of that state, so both are
+//! tested natively. Long computations run as [`worker`] jobs. Browser APIs are wrapped in [`browser`].
 
 pub mod browser;
 mod components;
-pub mod worker;
-mod state;
 mod messages;
+mod state;
+pub mod worker;
 
 pub use components::{App, AppProperties};
 pub use locklab_core::view::svg::Theme;
+pub use messages::{Messages, messages, theme, topic};
 pub use state::{
-    Action, Amount, Apart, Asked, BOUND, Blow, Branches, Brought, Chase, Class, Comparison, Cursor, Draft, Entry,
-    Finding, Findings, Game, Hold, Hunt, Knob, LARGEST_FILE, Look, MODELS, MOST_BESIDE, Move, Open, Overall, Par,
-    Piece, Played, Reading, Run, Seek, Sheet, Source, Speed, Spot, Spotted, Stage, State, Struck, Study, Survey, TRACK,
-    Trouble, Try, Turn, Turned, View, Weigh, Window,
+    Action, AnalysisAction, AnalysisKind, AnalysisState, Comparison, Cursor, Draft, DragHandle, FaultEdit, FaultTiming,
+    Game, GameAction, ImportAction, JobStatus, LaneFault, LessonAction, LessonsState, LoadedRun, MAX_COMPARED,
+    MAX_FILE_BYTES, MAX_STEPS, MODELS, MatrixAction, MatrixState, Move, Parameter, ParameterValue, PendingImport, Run,
+    RunDiff, RunSource, SearchAction, SearchState, Selection, Speed, Stage, State, TRACK_LENGTH, Target, UndoTree,
+    View, Viewport, ViewportAction,
 };
-pub use messages::{Words, theme, topic, words};

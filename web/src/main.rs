@@ -1,23 +1,23 @@
-//! The page's entry: reads what the browser knows of its reader and hands the document to the app. In a worker it waits for an errand instead.
+//! The wasm entry point. It mounts the app on the UI thread, or waits for a job in a web worker.
 
-use locklab_web::{Action, App, AppProperties, Branches, State, View, browser};
+use locklab_web::browser::{location, storage, timeline, worker};
+use locklab_web::{Action, App, AppProperties, State, UndoTree, View};
 
 fn main() {
-    if browser::worker::serve() {
+    if worker::serve() {
         return;
     }
-    let state = State::first(browser::preferred_language());
-    let view = if browser::wants_embed() { View::Embed } else { View::Run };
-    let state = State { view, theme: browser::preferred_theme(), width: browser::likely_width(), ..state };
-    let mut state = state;
-    state.game.remember(&browser::kept_game());
-    let state = match browser::address() {
-        Some(address) => {
-            let opened = state.after(Action::Open(address));
-            // Nothing was there before what a link opens.
-            State { branches: Branches::of(opened.played.piece.clone()), ..opened }
-        }
-        None => state,
+    let mut state = State {
+        view: if location::is_embed() { View::Embed } else { View::Run },
+        theme: storage::preferred_theme(),
+        width: timeline::estimate_width(),
+        ..State::first(storage::preferred_language())
     };
+    state.game.restore_scores(storage::load_scores());
+    if let Some(route) = location::route() {
+        state = state.after(Action::Navigate(route));
+        // Undo must not lead from a linked run to the default scenario.
+        state.undo_tree = UndoTree::new(state.loaded.source.clone());
+    }
     yew::Renderer::<App>::with_props(AppProperties { state }).render();
 }

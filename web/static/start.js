@@ -1,9 +1,6 @@
-// Loads the compiled page. In a file of its own, because the content security policy allows no script inside the HTML.
+// Loads the wasm module. This is a separate file because the content security policy forbids inline scripts.
 import start from "./locklab.js";
 
-// On the way while the module is compiled; it waits for them.
-globalThis.scenarios = fetch("./scenarios.txt");
-
 await start();
-// A browser that keeps nothing still shows the page.
+// Offline support is optional, so registration errors are ignored.
 navigator.serviceWorker?.register("./sw.js").catch(() => {});

@@ -1,15 +1,15 @@
-//! How a reader sees the page.
+//! Browser settings that affect the page's appearance.
 
 use locklab_core::i18n::Language;
 
-/// The size, colours and language of a reader's browser.
+/// The window size, color scheme and language to emulate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Look {
+pub struct Appearance {
     /// The size of the window.
     pub size: Size,
-    /// The colours that the reader prefers.
+    /// The preferred color scheme.
     pub scheme: Scheme,
-    /// The language that the reader's browser asks for.
+    /// The browser language.
     pub language: Language,
 }
 
@@ -19,13 +19,13 @@ pub enum Size {
     /// 1280 x 900.
     #[default]
     Desktop,
-    /// 390 x 844, a phone held upright.
+    /// 390 x 844, in portrait orientation.
     Phone,
-    /// 1920 x 1080, on the wall of a classroom.
+    /// 1920 x 1080.
     Projector,
 }
 
-/// The colours that a reader prefers.
+/// A color scheme.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Scheme {
     /// Dark on light.
@@ -35,17 +35,21 @@ pub enum Scheme {
     Dark,
 }
 
-impl Look {
-    /// Every look of a reader at home: a desk's and a phone's size in each scheme and each language.
-    pub fn all() -> impl Iterator<Item = Look> {
+impl Appearance {
+    /// Returns every combination of desktop or phone size, color scheme and language.
+    pub fn all() -> impl Iterator<Item = Appearance> {
         [Size::Desktop, Size::Phone].into_iter().flat_map(|size| {
             [Scheme::Light, Scheme::Dark].into_iter().flat_map(move |scheme| {
-                [Language::English, Language::Chinese].into_iter().map(move |language| Look { size, scheme, language })
+                [Language::English, Language::Chinese].into_iter().map(move |language| Appearance {
+                    size,
+                    scheme,
+                    language,
+                })
             })
         })
     }
 
-    /// A name for files: `phone-dark-zh`.
+    /// Returns a name for use in file names, such as `phone-dark-zh`.
     pub fn name(self) -> String {
         let size = match self.size {
             Size::Desktop => "desktop",
@@ -57,7 +61,7 @@ impl Look {
 }
 
 impl Size {
-    /// Width and height.
+    /// Returns the width and height.
     pub fn pixels(self) -> (u32, u32) {
         match self {
             Size::Desktop => (1280, 900),
@@ -68,7 +72,7 @@ impl Size {
 }
 
 impl Scheme {
-    /// The value of `prefers-color-scheme`.
+    /// Returns the value of `prefers-color-scheme`.
     pub fn name(self) -> &'static str {
         match self {
             Scheme::Light => "light",
@@ -77,7 +81,7 @@ impl Scheme {
     }
 }
 
-/// What a browser asks for whose reader speaks this language.
+/// Returns the `Accept-Language` tag for a language.
 pub fn locale(language: Language) -> &'static str {
     match language {
         Language::English => "en-US",

@@ -1,4 +1,4 @@
-//! A headless Chromium of one test.
+//! A headless Chromium session.
 
 use std::process::{Command, Stdio};
 
@@ -7,10 +7,10 @@ use serde_json::json;
 use tempfile::TempDir;
 use thirtyfour::{ChromiumLikeCapabilities, DesiredCapabilities, LoggingPrefsLogLevel, WebDriver};
 
-use crate::appearance::{Look, locale};
+use crate::appearance::{Appearance, locale};
 use crate::process::Process;
 
-/// What a browser needs to run without a screen, as root, and without asking anything of the network for itself.
+/// Flags for running without a display, as root and without background network traffic.
 const FLAGS: [&str; 11] = [
     "--headless",
     "--no-sandbox",
@@ -25,10 +25,9 @@ const FLAGS: [&str; 11] = [
     "--hide-scrollbars",
 ];
 
-/// A browser with an empty profile of its own, driven through a driver of its own.
+/// A browser with a fresh profile and a dedicated chromedriver process.
 ///
-/// The order of the fields is the order in which they go: the session closes the browser while its driver still runs, and
-/// the profile is removed when nobody writes to it any more.
+/// Field order is drop order: the session must close before the driver exits, and the profile is deleted last.
 #[derive(Debug)]
 pub struct Browser {
     driver: WebDriver,
@@ -36,14 +35,17 @@ pub struct Browser {
     _profile: TempDir,
 }
 
-/// Starts a browser of this look, lets a test act in it, and ends it.
+/// Runs `test` in a new browser and then closes the browser.
 ///
-/// A test that panics ends its browser too, while it unwinds. The request that does so may wait for a connection that belongs
-/// to the runtime: hence a worker beside the thread that runs the test.
-pub fn browse(look: Look, test: impl AsyncFnOnce(&Browser) -> anyhow::Result<()>) -> anyhow::Result<()> {
+/// If the test panics, closing the session blocks on a connection owned by the runtime. The runtime therefore needs a
+/// worker thread in addition to the test thread.
+pub fn with_browser(
+    appearance: Appearance,
+    test: impl AsyncFnOnce(&Browser) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
     runtime.block_on(async {
-        let browser = Browser::start(look).await?;
+        let browser = Browser::start(appearance).await?;
         let outcome = test(&browser).await;
         browser.driver.clone().quit().await?;
         outcome
@@ -51,72 +53,71 @@ pub fn browse(look: Look, test: impl AsyncFnOnce(&Browser) -> anyhow::Result<()>
 }
 
 impl Browser {
-    async fn start(look: Look) -> anyhow::Result<Browser> {
+    async fn start(appearance: Appearance) -> anyhow::Result<Browser> {
         let profile = tempfile::Builder::new().prefix("locklab-browser-").tempdir()?;
         let (process, port) = start_driver()?;
-        let driver = WebDriver::new(format!("http://127.0.0.1:{port}"), capabilities(look, &profile)?).await?;
+        let driver = WebDriver::new(format!("http://127.0.0.1:{port}"), capabilities(appearance, &profile)?).await?;
         let browser = Browser { driver, _driver_process: process, _profile: profile };
-        browser.take_on(look).await?;
+        browser.emulate(appearance).await?;
         Ok(browser)
     }
 
-    /// Its driver: everything that a reader does and sees.
+    /// Returns the WebDriver session.
     pub fn driver(&self) -> &WebDriver {
         &self.driver
     }
 
-    /// Changes size, colours and language. The page hears of the first two at once, of the language when it loads.
-    pub async fn take_on(&self, look: Look) -> anyhow::Result<()> {
+    /// Changes the window size and color scheme immediately, and the language from the next page load.
+    pub async fn emulate(&self, appearance: Appearance) -> anyhow::Result<()> {
         let cdp = self.driver.cdp();
-        let (width, height) = look.size.pixels();
+        let (width, height) = appearance.size.pixels();
         let metrics = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
         cdp.send_raw("Emulation.setDeviceMetricsOverride", metrics).await?;
-        let scheme = json!({ "features": [{ "name": "prefers-color-scheme", "value": look.scheme.name() }] });
+        let scheme = json!({ "features": [{ "name": "prefers-color-scheme", "value": appearance.scheme.name() }] });
         cdp.send_raw("Emulation.setEmulatedMedia", scheme).await?;
         let agent = self.driver.execute("return navigator.userAgent", vec![]).await?;
-        let language = json!({ "userAgent": agent.json(), "acceptLanguage": locale(look.language) });
+        let language = json!({ "userAgent": agent.json(), "acceptLanguage": locale(appearance.language) });
         cdp.send_raw("Emulation.setUserAgentOverride", language).await?;
         Ok(())
     }
 
-    /// Makes the window so many pixels wide, and as high as a phone.
-    pub async fn narrow(&self, width: u32) -> anyhow::Result<()> {
+    /// Sets the window width in CSS pixels, with the height of a phone.
+    pub async fn set_width(&self, width: u32) -> anyhow::Result<()> {
         self.resize(width, 740).await
     }
 
-    /// Makes the window so many pixels wide and high.
+    /// Sets the window size in CSS pixels.
     pub async fn resize(&self, width: u32, height: u32) -> anyhow::Result<()> {
         let metrics = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
         self.driver.cdp().send_raw("Emulation.setDeviceMetricsOverride", metrics).await?;
         Ok(())
     }
 
-    /// Draws a finger over the page, from one place to another, in pixels of the window.
+    /// Performs a touch swipe. Coordinates are CSS pixels relative to the window.
     pub async fn swipe(&self, from: (i64, i64), by: (i64, i64)) -> anyhow::Result<()> {
         let cdp = self.driver.cdp();
         let touch = async |kind: &str, points: serde_json::Value| {
             cdp.send_raw("Input.dispatchTouchEvent", json!({ "type": kind, "touchPoints": points })).await
         };
         for step in 0..=10 {
-            let place = json!([{ "x": from.0 + by.0 * step / 10, "y": from.1 + by.1 * step / 10 }]);
-            touch(if step == 0 { "touchStart" } else { "touchMove" }, place).await?;
+            let points = json!([{ "x": from.0 + by.0 * step / 10, "y": from.1 + by.1 * step / 10 }]);
+            touch(if step == 0 { "touchStart" } else { "touchMove" }, points).await?;
         }
         touch("touchEnd", json!([])).await?;
         Ok(())
     }
 
-    /// What the browser has had to complain about since the last call: errors of scripts, refused loads, warnings.
-    pub async fn complaints(&self) -> anyhow::Result<Vec<String>> {
+    /// Returns the console errors and warnings logged since the last call.
+    pub async fn console_errors(&self) -> anyhow::Result<Vec<String>> {
         let entries = self.driver.browser_log().await?;
-        let complaints = entries.into_iter().filter(|entry| ["SEVERE", "WARNING"].contains(&entry.level.as_str()));
-        Ok(complaints.map(|entry| format!("{}: {}", entry.level, entry.message)).collect())
+        let console_errors = entries.into_iter().filter(|entry| ["SEVERE", "WARNING"].contains(&entry.level.as_str()));
+        Ok(console_errors.map(|entry| format!("{}: {}", entry.level, entry.message)).collect())
     }
 }
 
-/// Starts chromium's driver and gives the port on which it listens.
+/// Starts chromedriver and returns its port.
 ///
-/// It takes a port that is free for IPv6 and then the same one for IPv4, which another test may have got in between. It ends
-/// then, and is started again.
+/// chromedriver picks a free IPv6 port and exits if the same IPv4 port is taken, so that failure is retried.
 fn start_driver() -> anyhow::Result<(Process, u16)> {
     let start = || {
         let mut command = Command::new("chromedriver");
@@ -128,19 +129,22 @@ fn start_driver() -> anyhow::Result<(Process, u16)> {
     for _ in 0..4 {
         match start() {
             Err(error) if error.to_string().contains("port not available") => {}
-            started => return started.context("chromium's driver"),
+            started => return started.context("failed to start chromedriver"),
         }
     }
-    start().context("chromium's driver")
+    start().context("failed to start chromedriver")
 }
 
-fn capabilities(look: Look, profile: &TempDir) -> anyhow::Result<impl Into<thirtyfour::Capabilities> + use<>> {
+fn capabilities(
+    appearance: Appearance,
+    profile: &TempDir,
+) -> anyhow::Result<impl Into<thirtyfour::Capabilities> + use<>> {
     let mut capabilities = DesiredCapabilities::chrome();
     for flag in FLAGS {
         capabilities.add_arg(flag)?;
     }
     capabilities.add_arg(&format!("--user-data-dir={}", profile.path().display()))?;
-    capabilities.add_arg(&format!("--lang={}", locale(look.language)))?;
+    capabilities.add_arg(&format!("--lang={}", locale(appearance.language)))?;
     capabilities.set_browser_log_level(LoggingPrefsLogLevel::All)?;
     Ok(capabilities)
 }

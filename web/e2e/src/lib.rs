@@ -1,18 +1,17 @@
-//! What drives the page in a real browser: a headless Chromium through its driver, against `locklab serve`.
+//! A harness for testing the web UI in headless Chromium against `locklab serve`.
 //!
-//! Every test has a browser, a profile and a server of its own, on ports that nobody else has, and all of them end with it.
-//! A test reads: [`visit`] the page in some [`Look`], act as a reader would, look.
+//! [`visit`] gives each test a separate browser, profile and server on free ports, and stops them when the test ends.
 #![cfg(feature = "browser")]
 
-mod browser;
 mod appearance;
+mod browser;
 mod page;
 mod process;
 mod server;
 
-pub use browser::{Browser, browse};
+pub use appearance::{Appearance, Scheme, Size};
+pub use browser::{Browser, with_browser};
 pub use locklab_core::i18n::Language;
-pub use appearance::{Look, Scheme, Size};
 pub use page::{Page, visit};
-pub use server::{FolderServer, PageServer};
+pub use server::{PageServer, StaticServer};
 pub use thirtyfour::{By, WebElement, extensions::query::ElementQueryable};

@@ -1,4 +1,4 @@
-//! The page, open in a browser.
+//! Helpers for interacting with the page.
 
 use std::fs;
 use std::ops::Deref;
@@ -9,83 +9,88 @@ use thirtyfour::error::{WebDriverErrorInner, WebDriverResult};
 use thirtyfour::extensions::query::ElementQueryable;
 use thirtyfour::{By, WebDriver, WebElement};
 
-use crate::browser::{Browser, browse};
-use crate::appearance::Look;
+use crate::appearance::Appearance;
+use crate::browser::{Browser, with_browser};
 use crate::server::PageServer;
 
-/// The page, open in a browser, served by `locklab serve`. It lends the browser's driver.
+/// The page open in a browser. Dereferences to the [`WebDriver`].
 #[derive(Debug)]
 pub struct Page<'a> {
     browser: &'a Browser,
     server: &'a PageServer,
 }
 
-/// Opens the page in a new browser of this look, and lets a test act on it.
-pub fn visit(look: Look, test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
+/// Starts a server and a browser, opens the page and runs `test`.
+pub fn visit(appearance: Appearance, test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let server = PageServer::start()?;
-    browse(look, async |browser| {
+    with_browser(appearance, async |browser| {
         let page = Page { server: &server, browser };
-        page.go("").await?;
+        page.open("").await?;
         test(&page).await
     })
 }
 
 impl Page<'_> {
-    /// Loads the page anew with something after its address.
-    pub async fn go(&self, rest: &str) -> anyhow::Result<()> {
-        self.goto(format!("{}{rest}", self.server.url())).await?;
-        wait_until_drawn(self).await
+    /// Opens the page with `suffix` appended to its URL and waits for the first render.
+    pub async fn open(&self, suffix: &str) -> anyhow::Result<()> {
+        self.goto(format!("{}{suffix}", self.server.url())).await?;
+        wait_for_render(self).await
     }
 
-    /// Its browser.
+    /// Returns the browser.
     pub fn browser(&self) -> &Browser {
         self.browser
     }
 
-    /// The first element that a CSS selector finds; waits for it to be there.
+    /// Waits for an element that matches a CSS selector.
     pub async fn element(&self, selector: &str) -> anyhow::Result<WebElement> {
-        self.query(By::Css(selector)).first().await.with_context(|| format!("there is no {selector}"))
+        self.query(By::Css(selector)).first().await.with_context(|| format!("no element matches {selector}"))
     }
 
-    /// The text of the first element that a CSS selector finds; waits for it to be there.
+    /// Waits for an element and returns its text.
     pub async fn text_of(&self, selector: &str) -> anyhow::Result<String> {
-        self.on(selector, async |element| element.text().await).await
+        self.with_element(selector, async |element| element.text().await).await
     }
 
-    /// Clicks on the first element that a CSS selector finds; waits for it to be there.
+    /// Waits for an element and clicks it.
     pub async fn click(&self, selector: &str) -> anyhow::Result<()> {
-        self.on(selector, async |element| element.click().await).await
+        self.with_element(selector, async |element| element.click().await).await
     }
 
-    /// Does something with the first element that a CSS selector finds. The page may have drawn it anew since it was found: then it is looked for again.
-    async fn on<T>(&self, selector: &str, act: impl AsyncFn(WebElement) -> WebDriverResult<T>) -> anyhow::Result<T> {
+    /// Applies `action` to an element, retrying if a render has replaced the element.
+    async fn with_element<T>(
+        &self,
+        selector: &str,
+        action: impl AsyncFn(WebElement) -> WebDriverResult<T>,
+    ) -> anyhow::Result<T> {
         loop {
-            match act(self.element(selector).await?).await {
+            match action(self.element(selector).await?).await {
                 Err(error) if matches!(*error, WebDriverErrorInner::StaleElementReference(_)) => {}
                 done => return Ok(done?),
             }
         }
     }
 
-    /// Saves what the reader sees as `target/pictures/NAME.png`, for people to look at.
-    pub async fn picture(&self, name: &str) -> anyhow::Result<PathBuf> {
+    /// Saves a screenshot to `target/pictures/NAME.png` for manual review.
+    pub async fn save_screenshot(&self, name: &str) -> anyhow::Result<PathBuf> {
         let program = std::env::current_exe()?;
-        let folder = program.ancestors().nth(3).context("the test is not in cargo's folder")?.join("pictures");
+        let folder =
+            program.ancestors().nth(3).context("the test binary is not in the target directory")?.join("pictures");
         fs::create_dir_all(&folder)?;
         let file = folder.join(format!("{name}.png"));
         fs::write(&file, self.screenshot_as_png().await?)?;
         Ok(file)
     }
 
-    /// An error if the browser has had to complain about anything.
-    pub async fn ensure_no_complaints(&self) -> anyhow::Result<()> {
-        let complaints = self.browser.complaints().await?;
-        ensure!(complaints.is_empty(), "the browser complains:\n{}", complaints.join("\n"));
+    /// Fails if the console has errors or warnings.
+    pub async fn ensure_clean_console(&self) -> anyhow::Result<()> {
+        let console_errors = self.browser.console_errors().await?;
+        ensure!(console_errors.is_empty(), "browser console errors:\n{}", console_errors.join("\n"));
         Ok(())
     }
 
-    /// An error if the page is wider than its window, so that a reader would have to scroll sideways.
-    pub async fn ensure_it_fits(&self) -> anyhow::Result<()> {
+    /// Fails if the page overflows horizontally.
+    pub async fn ensure_no_overflow(&self) -> anyhow::Result<()> {
         let script = "return document.documentElement.scrollWidth - document.documentElement.clientWidth";
         let excess: i64 = self.execute(script, vec![]).await?.convert()?;
         ensure!(excess <= 0, "the page is {excess} pixels wider than its window");
@@ -93,7 +98,6 @@ impl Page<'_> {
     }
 }
 
-/// A page lends the driver of its browser.
 impl Deref for Page<'_> {
     type Target = WebDriver;
 
@@ -102,8 +106,7 @@ impl Deref for Page<'_> {
     }
 }
 
-/// The name of the program stands on the page as soon as its first drawing is done.
-async fn wait_until_drawn(driver: &WebDriver) -> anyhow::Result<()> {
-    driver.query(By::Css("h1")).first().await.context("the page is not drawn")?;
+async fn wait_for_render(driver: &WebDriver) -> anyhow::Result<()> {
+    driver.query(By::Css("h1")).first().await.context("the page did not render")?;
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! A process that ends with the test that started it.
+//! Child processes scoped to a test.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -6,17 +6,18 @@ use std::thread;
 
 use anyhow::{Context, bail};
 
-/// A running program that is killed when this value goes.
+/// A child process that is killed on drop.
 #[derive(Debug)]
 pub struct Process {
     child: Child,
 }
 
 impl Process {
-    /// Starts a program and waits for a line of its output from which `read` gets what it looks for: an address, say.
+    /// Spawns `command` and reads its stdout until `parse` returns a value, such as a port number.
     ///
-    /// Fails with the last line that the program wrote where it ends before that.
-    pub fn start<T>(mut command: Command, read: impl Fn(&str) -> Option<T>) -> anyhow::Result<(Process, T)> {
+    /// # Errors
+    /// Fails if the process cannot start or exits first. The error includes its last line of output.
+    pub fn start<T>(mut command: Command, parse: impl Fn(&str) -> Option<T>) -> anyhow::Result<(Process, T)> {
         let name = command.get_program().to_string_lossy().into_owned();
         let spawned = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn();
         let mut process = Process { child: spawned.with_context(|| format!("cannot start {name}"))? };
@@ -24,8 +25,8 @@ impl Process {
         let mut lines = BufReader::new(output).lines();
         let mut last = String::new();
         while let Some(line) = lines.next().transpose()? {
-            if let Some(found) = read(&line) {
-                // A program that may not write any more would stop at a full pipe.
+            if let Some(found) = parse(&line) {
+                // Keep draining stdout so that the child does not block on a full pipe.
                 thread::spawn(move || lines.for_each(drop));
                 return Ok((process, found));
             }
@@ -37,7 +38,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // It may have ended by itself: that is as good.
+        // The child may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -1,37 +1,63 @@
-//! The address bar, and the links that are made of it.
+//! The page URL and session history.
 
+use gloo::events::EventListener;
+use gloo::utils::{history, window};
 use locklab_core::i18n::Language;
+use wasm_bindgen::JsValue;
+use web_sys::HashChangeEvent;
 
-use super::window;
+use super::{dom, listen};
 
-/// What the address bar says: a run or a view.
-pub fn address() -> Option<String> {
-    let hash = window()?.location().hash().ok()?;
-    let address = hash.trim_start_matches('#');
-    (!address.is_empty()).then(|| address.to_owned())
+/// Returns the full URL.
+pub fn url() -> String {
+    window().location().href().unwrap_or_default()
 }
 
-/// Writes a run or a view into the address bar, in place of the one before, and notes that the reader has been there.
-pub fn write_address(address: &str) {
-    let Some(history) = window().and_then(|window| window.history().ok()) else { return };
-    let _ = history.replace_state_with_url(&wasm_bindgen::JsValue::TRUE, "", Some(&format!("#{address}")));
+/// Returns the URL of the embedded view of the current run.
+pub fn embed_url(language: Language) -> String {
+    let location = window().location();
+    let [origin, path, hash] = [location.origin(), location.pathname(), location.hash()].map(Result::unwrap_or_default);
+    format!("{origin}{path}?lang={}&embed{hash}", language.tag())
 }
 
-/// Whether the reader has been before at what the address bar says, and has come back by a step of the browser.
-pub(super) fn has_been_there() -> bool {
-    let state = window().and_then(|window| window.history().ok()?.state().ok());
-    state.is_some_and(|state| state.is_truthy())
+/// Returns the URL fragment, unless it is empty.
+pub fn route() -> Option<String> {
+    fragment(&url())
 }
 
-/// The link to what is in the address bar.
-pub fn link() -> String {
-    window().and_then(|window| window.location().href().ok()).unwrap_or_default()
+/// Replaces the URL fragment and marks the current history entry as visited.
+pub fn replace_route(route: &str) {
+    let _ = history().replace_state_with_url(&JsValue::TRUE, "", Some(&format!("#{route}")));
 }
 
-/// The link to the timeline alone of the run that is in the address bar, in the language of the article that shows it.
-pub fn embed_link(language: Language) -> String {
-    let Some(location) = window().map(|window| window.location()) else { return String::new() };
-    let part = |part: Result<String, wasm_bindgen::JsValue>| part.unwrap_or_default();
-    let (origin, path, run) = (part(location.origin()), part(location.pathname()), part(location.hash()));
-    format!("{origin}{path}?lang={}&embed{run}", language.tag())
+/// Calls `handler` with the new fragment when the user navigates.
+pub fn on_navigate(handler: impl Fn(String) + 'static) -> EventListener {
+    listen(&window(), "hashchange", move |event: &HashChangeEvent| {
+        // Use the event's URL: a debounced `replace_route` may have overwritten the location.
+        let Some(route) = fragment(&event.new_url()) else { return };
+        handler(route);
+        // The browser restores the scroll position of visited entries. New ones start at the top.
+        if !history().state().is_ok_and(|visited| visited.is_truthy()) {
+            dom::scroll_to("html");
+        }
+    })
+}
+
+/// Returns whether the query string contains `embed`.
+pub fn is_embed() -> bool {
+    query_parameters().iter().any(|parameter| parameter == "embed")
+}
+
+pub(super) fn requested_language() -> Option<Language> {
+    query_parameters().iter().find_map(|parameter| Language::from_tag(parameter.strip_prefix("lang=")?))
+}
+
+fn fragment(url: &str) -> Option<String> {
+    let (_, fragment) = url.split_once('#')?;
+    (!fragment.is_empty()).then(|| fragment.to_owned())
+}
+
+fn query_parameters() -> Vec<String> {
+    let query = window().location().search().unwrap_or_default();
+    query.trim_start_matches('?').split('&').map(str::to_owned).collect()
 }

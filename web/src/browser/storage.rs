@@ -1,84 +1,95 @@
-//! What the browser keeps for the next visit, and tells its other windows.
+//! Preferences, game scores and the presenter's position, in local storage.
 
+use std::collections::BTreeMap;
+
+use gloo::events::EventListener;
+use gloo::storage::{LocalStorage, Storage};
+use gloo::utils::window;
 use locklab_core::i18n::Language;
 use locklab_core::view::svg::Theme;
-use wasm_bindgen::JsCast;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use web_sys::StorageEvent;
 
-use super::{Ongoing, asked, listen, window};
+use super::{listen, location};
+use crate::state::Stage;
 
-/// The name under which the reader's choice of language is kept.
-pub(super) const LANGUAGE_KEY: &str = "locklab.language";
+const LANGUAGE_KEY: &str = "locklab.language";
+const THEME_KEY: &str = "locklab.theme";
+const SCORES_KEY: &str = "locklab.scores";
+const LESSON_KEY: &str = "locklab.lesson";
 
-/// The name under which the reader's choice of colours is kept.
-pub(super) const THEME_KEY: &str = "locklab.theme";
-
-/// The name under which the reader's solved levels are kept.
-const GAME_KEY: &str = "locklab.game";
-
-/// The name under which the class tells its teacher's notes where it is.
-const CLASS_KEY: &str = "locklab.class";
-
-/// The language to start with: what the address asks for (`?lang=zh`), else what the reader chose last time, else the
-/// first of the browser's own that the page speaks, else English.
+/// Returns the initial language. In order of precedence: `?lang=`, the saved choice, the browser's languages, English.
 pub fn preferred_language() -> Language {
-    asked_language().or_else(|| Language::from_tag(&kept(LANGUAGE_KEY)?)).or_else(own_language).unwrap_or_default()
+    location::requested_language()
+        .or_else(|| load(LANGUAGE_KEY))
+        .or_else(|| window().navigator().languages().iter().find_map(|tag| Language::from_tag(&tag.as_string()?)))
+        .unwrap_or_default()
 }
 
-/// The colours that the reader chose last time, else the system's.
+/// Saves the language for the next visit.
+pub fn save_language(language: Language) {
+    save(LANGUAGE_KEY, language);
+}
+
+/// Returns the saved theme, or the system theme by default.
 pub fn preferred_theme() -> Theme {
-    match kept(THEME_KEY).as_deref() {
+    match load::<String>(THEME_KEY).as_deref() {
         Some("light") => Theme::Light,
         Some("dark") => Theme::Dark,
         _ => Theme::Auto,
     }
 }
 
-/// The solved levels that the browser has kept.
-pub fn kept_game() -> String {
-    kept(GAME_KEY).unwrap_or_default()
+/// Saves the theme for the next visit.
+pub fn save_theme(theme: Theme) {
+    let name = match theme {
+        Theme::Auto => "auto",
+        Theme::Light => "light",
+        Theme::Dark => "dark",
+    };
+    save(THEME_KEY, name);
 }
 
-/// Keeps the solved levels for the next visit.
-pub fn keep_game(solved: &str) {
-    if !solved.is_empty() {
-        keep(GAME_KEY, solved);
+/// Returns the saved game scores by level name.
+pub fn load_scores() -> BTreeMap<String, usize> {
+    load(SCORES_KEY).unwrap_or_default()
+}
+
+/// Saves the game scores, if there are any.
+pub fn save_scores(scores: &BTreeMap<String, usize>) {
+    if !scores.is_empty() {
+        save(SCORES_KEY, scores);
     }
 }
 
-/// Tells the teacher's notes, in another window of this browser, where the class is.
-pub fn tell_notes(whereabouts: &str) {
-    keep(CLASS_KEY, whereabouts);
+/// Publishes the current lesson and stage to the browser's other windows.
+pub fn publish_lesson_position(position: (usize, Stage)) {
+    save(LESSON_KEY, position);
 }
 
-/// Hears where the class in another window of this browser is.
-pub fn hear_class(heard: impl Fn(String) + 'static) -> Ongoing {
-    listen("storage", move |event| {
-        let told = event.dyn_ref::<StorageEvent>().filter(|told| told.key().as_deref() == Some(CLASS_KEY));
-        told.and_then(StorageEvent::new_value).into_iter().for_each(&heard);
+/// Calls `handler` when another window publishes its lesson and stage.
+pub fn on_lesson_position(handler: impl Fn(usize, Stage) + 'static) -> EventListener {
+    listen(&window(), "storage", move |event: &StorageEvent| {
+        if event.key().as_deref() == Some(LESSON_KEY)
+            && let Some((lesson, stage)) = load(LESSON_KEY)
+        {
+            handler(lesson, stage);
+        }
     })
 }
 
-fn asked_language() -> Option<Language> {
-    asked().iter().find_map(|asked| Language::from_tag(asked.strip_prefix("lang=")?))
+fn load<T: DeserializeOwned>(key: &str) -> Option<T> {
+    is_available().then(|| LocalStorage::get(key).ok())?
 }
 
-fn own_language() -> Option<Language> {
-    let languages = window()?.navigator().languages();
-    languages.iter().find_map(|tag| Language::from_tag(&tag.as_string()?))
-}
-
-/// Access itself may be refused, not only reading.
-fn storage() -> Option<web_sys::Storage> {
-    window()?.local_storage().ok()?
-}
-
-fn kept(key: &str) -> Option<String> {
-    storage()?.get_item(key).ok()?
-}
-
-pub(super) fn keep(key: &str, value: &str) {
-    if let Some(storage) = storage() {
-        let _ = storage.set_item(key, value);
+fn save(key: &str, value: impl Serialize) {
+    if is_available() {
+        let _ = LocalStorage::set(key, value);
     }
+}
+
+/// gloo throws if access to storage is denied, as it can be in a third-party iframe.
+fn is_available() -> bool {
+    matches!(window().local_storage(), Ok(Some(_)))
 }

@@ -1,120 +1,107 @@
-//! The worker beside the page: the same script and the same module, which finds that it has no window.
+//! Starts and terminates web workers. A worker loads the same wasm module as the page and runs one [`Job`].
+//!
+//! `gloo-worker` is not used because cancelling a busy worker requires `Worker::terminate`.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use locklab_core::tr;
+use gloo::events::EventListener;
 use wasm_bindgen::JsCast;
-use wasm_bindgen::closure::Closure;
-use web_sys::{DedicatedWorkerGlobalScope, Event, MessageEvent, Worker, WorkerOptions};
+use web_sys::{DedicatedWorkerGlobalScope, MessageEvent, Worker, WorkerOptions};
 
-use super::Ongoing;
-use crate::worker::{Errand, Report};
+use super::listen;
+use crate::worker::{self, Job, JobError, Message};
 
-/// The script that loads the module, here as in the page.
 const SCRIPT: &str = "./start.js";
 
-/// What a worker says first. What is said to it before is lost: it hears nothing until its module is loaded.
+/// A worker's first message. Jobs posted earlier would be lost, because the module has no listener yet.
 const READY: &str = "ready";
 
-/// Where this is a worker and no page, waits for an errand and does it; else false.
-pub fn serve() -> bool {
-    let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return false };
-    let page = scope.clone();
-    let heard = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
-        let errand = event.data().as_string().and_then(|text| Errand::parse(&text));
-        if let Some(errand) = errand {
-            errand.run(js_sys::Date::now, |report| drop(page.post_message(&report.to_text().into())));
-        }
-    });
-    scope.set_onmessage(Some(heard.as_ref().unchecked_ref()));
-    heard.forget();
-    let _ = scope.post_message(&READY.into());
-    true
+thread_local! {
+    static PRELOADED: RefCell<Option<WorkerHandle>> = const { RefCell::new(None) };
 }
 
-/// A worker without an errand.
-struct Idle {
+/// A worker that is terminated when dropped.
+pub struct WorkerHandle {
     worker: Worker,
-    module: Rc<Cell<Module>>,
-    _heard: Heard,
+    status: Rc<Cell<Status>>,
+    listeners: [EventListener; 2],
 }
 
-/// What has become of a worker's module.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Module {
+enum Status {
     Loading,
     Ready,
     Failed,
 }
 
-type Heard = Closure<dyn Fn(Event)>;
-
-thread_local! {
-    /// The one that has been started ahead.
-    static AHEAD: RefCell<Option<Idle>> = const { RefCell::new(None) };
-}
-
-impl Idle {
-    fn start() -> Option<Idle> {
+impl WorkerHandle {
+    fn start() -> Option<WorkerHandle> {
         let options = WorkerOptions::new();
         let _ = js_sys::Reflect::set(&options, &"type".into(), &"module".into());
         let worker = Worker::new_with_options(SCRIPT, &options).ok()?;
-        let module = Rc::new(Cell::new(Module::Loading));
-        let becomes = module.clone();
-        let heard = hear(&worker, move |said| becomes.set(said.map_or(Module::Failed, |_| Module::Ready)));
-        Some(Idle { worker, module, _heard: heard })
+        let status = Rc::new(Cell::new(Status::Loading));
+        let listeners = subscribe(&worker, {
+            let status = status.clone();
+            move |data| status.set(if data.is_some() { Status::Ready } else { Status::Failed })
+        });
+        Some(WorkerHandle { worker, status, listeners })
     }
 }
 
-/// Starts a worker ahead of its errand: to load the module takes longer than many a search.
-pub fn prepare() {
-    AHEAD.with_borrow_mut(|ahead| {
-        if ahead.is_none() {
-            *ahead = Idle::start();
-        }
-    });
-}
-
-/// Has an errand done in a worker of its own, which ends when this is dropped, wherever it is.
-pub fn send(errand: Errand, told: impl Fn(Report) + 'static) -> Ongoing {
-    let ahead = AHEAD.take().filter(|idle| idle.module.get() != Module::Failed);
-    let Some(Idle { worker, module, .. }) = ahead.or_else(Idle::start) else {
-        told(ended());
-        return Ongoing(None);
-    };
-    let begin = {
-        let worker = worker.clone();
-        move || drop(worker.post_message(&errand.to_text().into()))
-    };
-    if module.get() == Module::Ready {
-        begin();
+impl Drop for WorkerHandle {
+    fn drop(&mut self) {
+        self.worker.terminate();
     }
-    let heard = hear(&worker, move |said| match said.as_deref() {
-        Some(READY) => begin(),
-        Some(said) => Report::parse(said).into_iter().for_each(&told),
-        None => told(ended()),
-    });
-    Ongoing(Some(Box::new(move || {
-        worker.terminate();
-        drop(heard);
-    })))
 }
 
-/// Hears what a worker says, and nothing where it has failed.
-fn hear(worker: &Worker, heard: impl Fn(Option<String>) + 'static) -> Heard {
-    let heard = Heard::new(move |event: Event| {
-        heard(event.dyn_ref::<MessageEvent>().map(|message| message.data().as_string().unwrap_or_default()));
+/// Starts listening for jobs if called in a worker. Returns `false` on the UI thread.
+pub fn serve() -> bool {
+    let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return false };
+    let sender = scope.clone();
+    let listener = listen(&scope, "message", move |event: &MessageEvent| {
+        let job = event.data().as_string().unwrap_or_default();
+        worker::execute(&job, || js_sys::Date::now() as u64, |message| drop(sender.post_message(&message.into())));
     });
-    worker.set_onmessage(Some(heard.as_ref().unchecked_ref()));
-    worker.set_onerror(Some(heard.as_ref().unchecked_ref()));
-    heard
+    listener.forget();
+    let _ = scope.post_message(&READY.into());
+    true
 }
 
-/// The browser would not start the worker, or has ended it.
-fn ended() -> Report {
-    Report::Failed(tr!(
-        "the browser ended the work: too little memory, perhaps",
-        "浏览器终止了这项工作，可能是内存不足"
-    ))
+/// Starts a worker for the next job. Loading the module takes longer than many searches.
+pub fn preload() {
+    PRELOADED.set(PRELOADED.take().or_else(WorkerHandle::start));
+}
+
+/// Runs `job` in a new worker. Dropping the handle cancels it.
+///
+/// If the worker cannot start or crashes, `on_message` receives [`Message::Failed`].
+pub fn spawn(job: &Job, on_message: impl Fn(Message) + 'static) -> Option<WorkerHandle> {
+    let preloaded = PRELOADED.take().filter(|handle| handle.status.get() != Status::Failed);
+    let Some(mut handle) = preloaded.or_else(WorkerHandle::start) else {
+        on_message(JobError::Terminated.into());
+        return None;
+    };
+    let (worker, json) = (handle.worker.clone(), serde_json::to_string(job).expect("jobs are serializable"));
+    let post_job = move || drop(worker.post_message(&json.as_str().into()));
+    if handle.status.get() == Status::Ready {
+        post_job();
+    }
+    handle.listeners = subscribe(&handle.worker, move |data| match data.as_deref() {
+        Some(READY) => post_job(),
+        Some(json) => on_message(serde_json::from_str(json).unwrap_or_else(|error| JobError::Protocol(error).into())),
+        None => on_message(JobError::Terminated.into()),
+    });
+    Some(handle)
+}
+
+/// Calls `handler` with the text of each message, or with `None` on an error.
+fn subscribe(worker: &Worker, handler: impl Fn(Option<String>) + 'static) -> [EventListener; 2] {
+    let handler = Rc::new(handler);
+    ["message", "error"].map(|name| {
+        let handler = handler.clone();
+        EventListener::new(worker, name, move |event| {
+            handler(event.dyn_ref::<MessageEvent>().and_then(|message| message.data().as_string()));
+        })
+    })
 }

@@ -1,4 +1,4 @@
-//! The whole page: the header, and the view that the reader is at.
+//! The root component.
 
 use yew::{Html, Properties, component, html, use_callback, use_reducer};
 
@@ -8,19 +8,19 @@ use super::search::SearchView;
 use super::{embed, game, lessons, matrix, run};
 use crate::state::{State, View};
 
-/// What the page starts with.
+/// Properties of [`App`].
 #[derive(PartialEq, Properties)]
 pub struct AppProperties {
-    /// The state before the reader's first action.
+    /// The initial state.
     pub state: State,
 }
 
-/// The whole page: it owns the state, its parts draw it and send back actions.
+/// Owns the state and renders the header and the active view.
 #[component]
 pub fn App(properties: &AppProperties) -> Html {
     let first = properties.state.clone();
     let state = use_reducer(move || first);
-    // One callback for good: a part of the page whose properties are the same is not rendered again.
+    // A stable callback lets Yew skip components whose other properties are unchanged.
     let dispatch = {
         let dispatcher = state.dispatcher();
         use_callback((), move |action, ()| dispatcher.dispatch(action))
@@ -43,3 +43,4 @@ pub fn App(properties: &AppProperties) -> Html {
         </>
     }
 }
+//@ first initial

@@ -1,8 +1,8 @@
-//! A client's name in its colour.
+//! Client name badges.
 
 use yew::{Html, html};
 
-/// A client's name in its colour, as in the drawing.
+/// Renders a client's name in its timeline color.
 pub fn chip(index: usize, name: &str) -> Html {
     html! { <span class={format!("chip client-{}", index % 6)}>{ name.to_owned() }</span> }
 }

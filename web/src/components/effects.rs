@@ -1,252 +1,244 @@
-//! The page's effects on the world around it, in one place: document, address bar, keys, size, time.
+//! The app's side effects: document settings, routing, storage, worker jobs, playback and keyboard shortcuts.
 
+use gloo::file::File;
+use gloo::file::futures::read_as_text;
+use gloo::timers::callback::{Interval, Timeout};
 use locklab_core::i18n::Language;
 use locklab_core::lesson::COURSE;
-use yew::{Callback, UseReducerHandle, hook, use_effect_with};
+use wasm_bindgen_futures::spawn_local;
+use yew::{Callback, hook, use_effect_with};
 
-use crate::browser;
-use crate::worker::Errand;
+use crate::browser::{dom, files, input, location, storage, worker};
 use crate::state::{
-    Action, Asked, Brought, LARGEST_FILE, Look, Move, Seek, Stage, State, Study, Try, Turned, View, Weigh,
+    Action, AnalysisAction, AnalysisKind, GameAction, ImportAction, LessonAction, MAX_FILE_BYTES, MatrixAction, Move,
+    SearchAction, Stage, State, View, ViewportAction,
 };
+use crate::worker::{Job, Message};
 
-/// How often a moving cursor moves, in milliseconds.
-const FRAME: u32 = 40;
+const FRAME_MILLIS: u32 = 40;
+const REDUCED_MOTION_FRAME_MILLIS: u32 = 1_200;
+const IMPORT_TIMEOUT_MILLIS: u32 = 8_000;
+const URL_DEBOUNCE_MILLIS: u32 = 250;
 
-/// How often it jumps for readers who asked for little motion.
-const JUMP: u32 = 1_200;
-
-/// How long a worker may take to read a file, in milliseconds.
-const LONGEST_READ: u32 = 8_000;
-
-/// How long what the address bar says must have stood before it is written, in milliseconds.
-const REST: u32 = 250;
-
-/// Keeps the browser in step with the state, and the state with the browser.
+/// Synchronizes the browser with the state and subscribes to global events.
 #[hook]
-pub fn use_effects(state: &UseReducerHandle<State>, dispatch: &Callback<Action>) {
-    use_effect_with((state.language, state.title()), |(language, title)| browser::announce(*language, title));
-    use_effect_with(state.theme, |theme| browser::paint(*theme));
-    use_effect_with(state.class.large, |_| browser::tell_of_resize());
-    // Whoever has chosen a scenario or a lesson sees it from its beginning, and a class what its teacher's remote has brought.
-    // Back at the list, the lesson that was left is in sight.
-    use_effect_with((state.choosing, state.class.lesson), {
-        let left = state.class.left.and_then(|left| COURSE.get(left));
-        move |(_, lesson)| match left.filter(|_| lesson.is_none()) {
-            Some(stem) => browser::show(&format!(".course a[href$='{stem}']")),
-            None => browser::show("html"),
+pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
+    use_effect_with((state.language, state.title()), |(language, title)| dom::set_title(*language, title));
+    use_effect_with(state.language, |language| storage::save_language(*language));
+    use_effect_with(state.theme, |theme| {
+        dom::set_theme(*theme);
+        storage::save_theme(*theme);
+    });
+    use_effect_with(state.game.solved.clone(), storage::save_scores);
+    use_scrolling(state);
+    use_routing(state, dispatch);
+    use_lessons(state, dispatch);
+    use_jobs(state, dispatch);
+    use_import(state, dispatch);
+    use_subscription(state.playing, dispatch, |playing, dispatch| {
+        let millis = if dom::prefers_reduced_motion() { REDUCED_MOTION_FRAME_MILLIS } else { FRAME_MILLIS };
+        playing.then(|| Interval::new(millis, move || dispatch.emit(Action::Tick(millis))))
+    });
+    use_subscription(state.view, dispatch, |&view, dispatch| {
+        input::on_shortcut(move |key| handle_key(key, view, &dispatch))
+    });
+}
+
+/// Keeps the listener, timer or worker returned by `subscribe` alive until `key` changes.
+#[hook]
+fn use_subscription<K, G, F>(key: K, dispatch: &Callback<Action>, subscribe: F)
+where
+    K: PartialEq + 'static,
+    G: 'static,
+    F: FnOnce(&K, Callback<Action>) -> G + 'static,
+{
+    let dispatch = dispatch.clone();
+    use_effect_with(key, move |key| {
+        let guard = subscribe(key, dispatch);
+        move || drop(guard)
+    });
+}
+
+#[hook]
+fn use_scrolling(state: &State) {
+    use_effect_with(state.lessons.large, |_| dom::dispatch_resize());
+    // Scenarios and lessons open at the top. The lesson list opens at the previous lesson.
+    let previous = state.lessons.left.and_then(|index| COURSE.get(index));
+    use_effect_with((state.choosing, state.lessons.lesson), move |(_, lesson)| match (previous, lesson) {
+        (Some(stem), None) => dom::scroll_to(&format!(".course a[href$='{stem}']")),
+        _ => dom::scroll_to("html"),
+    });
+    use_effect_with((state.lessons.lesson, state.lessons.stage, state.lessons.notes), |(_, stage, notes)| {
+        if let Some(selector) = stop_of(*stage) {
+            dom::scroll_to(if *notes { NOTES_STOP } else { selector });
         }
     });
-    use_effect_with((state.class.lesson, state.class.stage, state.class.notes), |(_, stage, notes)| {
-        let stop = stop_of(*stage).map(|stop| if *notes { NOTES_STOP } else { stop });
-        stop.into_iter().for_each(browser::show);
-    });
-    use_effect_with(state.class.whereabouts(), |whereabouts| {
-        whereabouts.iter().for_each(|whereabouts| browser::tell_notes(whereabouts));
-    });
-    use_effect_with((), {
-        let dispatch = dispatch.clone();
-        move |()| {
-            let heard =
-                browser::hear_class(move |whereabouts| dispatch.emit(Action::Study(Study::Follow(whereabouts))));
-            move || drop(heard)
+}
+
+#[hook]
+fn use_routing(state: &State, dispatch: &Callback<Action>) {
+    // URL updates are slow and rate-limited. Write a new view or run at once, but debounce cursor and slider moves.
+    let route = state.place();
+    use_effect_with((state.view, state.undo_tree.here()), move |_| {
+        if let Some(route) = route {
+            location::replace_route(&route);
         }
     });
-    // Another view or piece is written at once. Writing takes a browser longer than playing a run, and it lets a page write only so often: a cursor that
-    // moves on and a slider that is turned on are written once they rest.
-    use_effect_with((state.view, state.branches.here()), {
-        let place = state.place();
-        move |_| place.iter().for_each(|place| browser::write_address(place))
+    use_subscription(state.place(), dispatch, |route, _| {
+        route.clone().map(|route| Timeout::new(URL_DEBOUNCE_MILLIS, move || location::replace_route(&route)))
     });
-    use_effect_with(state.place(), |place| {
-        let place = place.clone();
-        let written = browser::soon(REST, move || place.iter().for_each(|place| browser::write_address(place)));
-        move || drop(written)
+    use_subscription((), dispatch, |(), dispatch| {
+        location::on_navigate(move |route| dispatch.emit(Action::Navigate(route)))
     });
-    let wanted = if state.view == View::Lessons { state.class.wanted(state.language) } else { Vec::new() };
-    use_effect_with((wanted, state.language), {
-        let dispatch = dispatch.clone();
-        move |(wanted, language)| {
-            for lesson in wanted.iter().copied() {
-                let (dispatch, language) = (dispatch.clone(), *language);
-                browser::fetch(&lesson_file(lesson, language), move |text| {
-                    dispatch.emit(Action::Study(Study::Arrived { lesson, language, text }));
-                });
-            }
+}
+
+#[hook]
+fn use_lessons(state: &State, dispatch: &Callback<Action>) {
+    use_effect_with(state.lessons.position(), |position| {
+        if let Some(position) = position {
+            storage::publish_lesson_position(*position);
         }
     });
-    // Whoever looks at the search will begin one, and another after it.
-    use_effect_with(state.view == View::Search && state.quarry().is_none(), |is_near| {
-        if *is_near {
-            browser::worker::prepare();
-        }
+    use_subscription((), dispatch, |(), dispatch| {
+        storage::on_lesson_position(move |lesson, stage| {
+            dispatch.emit(Action::Lesson(LessonAction::Follow(lesson, stage)))
+        })
     });
-    // A search that is no longer wanted ends with its worker.
-    use_effect_with(state.quarry(), {
-        let dispatch = dispatch.clone();
-        move |quarry| {
-            let tell = move |report| dispatch.emit(Action::Seek(Seek::Heard(report)));
-            let working = quarry.clone().map(|quarry| browser::worker::send(Errand::Search(quarry), tell));
-            move || drop(working)
-        }
-    });
-    use_survey(state, dispatch, Asked::Edge);
-    use_survey(state, dispatch, Asked::Odds);
-    use_effect_with(state.wants_cells(), {
-        let (dispatch, sheet) = (dispatch.clone(), state.sheet.clone());
-        move |wanted| {
-            let tell = move |report| dispatch.emit(Action::Sheet(Turned::Heard(report)));
-            let working = wanted.as_ref().map(|_| browser::worker::send(Errand::Compare(sheet.missing()), tell));
-            move || drop(working)
-        }
-    });
-    // A file that is read too slowly is not read at all: the page never waits.
-    use_effect_with(state.reading.clone(), {
-        let dispatch = dispatch.clone();
-        move |reading| {
-            let (told, late) = (dispatch.clone(), dispatch.clone());
-            let going = reading.clone().map(|reading| {
-                let tell = move |report| told.emit(Action::Bring(Brought::Heard(report)));
-                let reading = browser::worker::send(Errand::Read(reading.text.clone()), tell);
-                (reading, browser::soon(LONGEST_READ, move || late.emit(Action::Bring(Brought::TooLong))))
-            });
-            move || drop(going)
-        }
-    });
-    use_effect_with((), {
-        let dispatch = dispatch.clone();
-        move |()| {
-            let dropped = browser::hear_drops(move |files| bring(&files, &dispatch));
-            move || drop(dropped)
-        }
-    });
-    let unsearched = if state.view == View::Game { state.game.unsearched() } else { None };
-    use_effect_with(unsearched, {
-        let dispatch = dispatch.clone();
-        move |unsearched| {
-            let tell = move |report| dispatch.emit(Action::Try(Try::Heard(report)));
-            let searching = unsearched.map(|level| browser::worker::send(Errand::Level(level), tell));
-            move || drop(searching)
-        }
-    });
-    use_effect_with(state.game.kept(), |kept| browser::keep_game(kept));
-    use_effect_with(state.playing, {
-        let dispatch = dispatch.clone();
-        move |playing| {
-            let moving = playing.then(|| match browser::prefers_stillness() {
-                true => browser::every(JUMP, move || dispatch.emit(Action::Pass(JUMP))),
-                false => browser::every(FRAME, move || dispatch.emit(Action::Pass(FRAME))),
-            });
-            move || drop(moving)
-        }
-    });
-    use_effect_with(state.view, {
-        let dispatch = dispatch.clone();
-        move |view| {
-            let view = *view;
-            let keys = browser::hear_keys(move |key| {
-                if view == View::Lessons && key.starts_with("Page") {
-                    // What a remote does next is meant for the run, not for a button that was pressed before.
-                    browser::release_focus();
-                    // A class sees the whole question before it sees the answer.
-                    if key == "PageDown" && browser::bring(QUESTION) {
-                        return true;
-                    }
+    let missing = if state.view == View::Lessons { state.lessons.wanted(state.language) } else { Vec::new() };
+    use_subscription((missing, state.language), dispatch, |(missing, language), dispatch| {
+        for &lesson in missing {
+            let (dispatch, language) = (dispatch.clone(), *language);
+            spawn_local(async move {
+                if let Some(text) = files::fetch_text(&lesson_file(lesson, language)).await {
+                    dispatch.emit(Action::Lesson(LessonAction::Fetched { lesson, language, text }));
                 }
-                action_of(key, view).map(|action| dispatch.emit(action)).is_some()
             });
-            move || drop(keys)
-        }
-    });
-    use_effect_with((), {
-        let dispatch = dispatch.clone();
-        move |()| {
-            let opened = browser::hear_visits(move |address| dispatch.emit(Action::Open(address)));
-            move || drop(opened)
         }
     });
 }
 
-/// Has a worker look for the answer to a longer question, for as long as it is wanted.
 #[hook]
-fn use_survey(state: &UseReducerHandle<State>, dispatch: &Callback<Action>, asked: Asked) {
-    let dispatch = dispatch.clone();
-    use_effect_with(state.survey_errand(asked), move |errand| {
-        let tell = move |report| dispatch.emit(Action::Weigh(Weigh::Heard(asked, report)));
-        let working = errand.clone().map(|errand| browser::worker::send(errand, tell));
-        move || drop(working)
+fn use_jobs(state: &State, dispatch: &Callback<Action>) {
+    let search_job = state.search_job();
+    use_effect_with(state.view == View::Search && search_job.is_none(), |is_idle| {
+        if *is_idle {
+            worker::preload();
+        }
+    });
+    use_job(search_job, dispatch, |message| Action::Search(SearchAction::Worker(message)));
+    use_job(state.analysis_job(AnalysisKind::Envelope), dispatch, |message| {
+        Action::Analysis(AnalysisAction::Worker(AnalysisKind::Envelope, message))
+    });
+    use_job(state.analysis_job(AnalysisKind::Risk), dispatch, |message| {
+        Action::Analysis(AnalysisAction::Worker(AnalysisKind::Risk, message))
+    });
+    let level = state.game.unsearched().filter(|_| state.view == View::Game);
+    use_job(level.map(Job::SolveLevel), dispatch, |message| Action::Game(GameAction::Worker(message)));
+    // Keyed by the filter: the job itself changes with every result, which would restart the worker.
+    let matrix = state.matrix.clone();
+    use_subscription(state.matrix_job_key(), dispatch, move |key, dispatch| {
+        key.as_ref()?;
+        worker::spawn(&matrix.job(), move |message| dispatch.emit(Action::Matrix(MatrixAction::Worker(message))))
     });
 }
 
-/// Reads a file that the reader has chosen or dropped.
-pub fn bring(files: &web_sys::FileList, dispatch: &Callback<Action>) {
-    let dispatch = dispatch.clone();
-    browser::read_file(files, LARGEST_FILE, move |name, text| {
-        dispatch.emit(Action::Bring(match text {
-            Some(text) => Brought::File { name, text },
-            None => Brought::Refused { name },
-        }));
+/// Runs `job` in a worker, and cancels it when the job changes or becomes `None`.
+#[hook]
+fn use_job(job: Option<Job>, dispatch: &Callback<Action>, to_action: fn(Message) -> Action) {
+    use_subscription(job, dispatch, move |job, dispatch| {
+        worker::spawn(job.as_ref()?, move |message| dispatch.emit(to_action(message)))
     });
 }
 
-/// Where the text of a lesson lies beside the page.
+#[hook]
+fn use_import(state: &State, dispatch: &Callback<Action>) {
+    use_subscription((), dispatch, |(), dispatch| files::on_drop(move |file| import_file(file, &dispatch)));
+    use_subscription(state.import.clone(), dispatch, |import, dispatch| {
+        let job = Job::ValidateHistory(import.as_ref()?.text.clone());
+        let on_message = dispatch.reform(|message| Action::Import(ImportAction::Worker(message)));
+        let timeout =
+            Timeout::new(IMPORT_TIMEOUT_MILLIS, move || dispatch.emit(Action::Import(ImportAction::TimedOut)));
+        Some((worker::spawn(&job, move |message| on_message.emit(message)), timeout))
+    });
+}
+
+/// Reads a selected or dropped file and dispatches its contents.
+pub fn import_file(file: File, dispatch: &Callback<Action>) {
+    let (name, dispatch) = (file.name(), dispatch.clone());
+    spawn_local(async move {
+        if file.size() > MAX_FILE_BYTES as u64 {
+            dispatch.emit(Action::Import(ImportAction::TooLarge { name }));
+        } else if let Ok(text) = read_as_text(&file).await {
+            dispatch.emit(Action::Import(ImportAction::File { name, text }));
+        }
+    });
+}
+
 fn lesson_file(lesson: usize, language: Language) -> String {
     format!("./lesson-{}-{}.md", language.tag(), COURSE[lesson])
 }
 
-/// Where a question is that can still be answered.
-const QUESTION: &str = ".guess:has(input:enabled)";
+/// Selects a question whose answer has not been revealed.
+const QUESTION: &str = ".quiz:has(input:enabled)";
 
-/// What the teacher's notes say of the stage.
+/// Selects the current section of the teacher's notes.
 const NOTES_STOP: &str = "[aria-current=step]";
 
-/// Where on the page a stage of a lesson is seen; `None`: wherever the class is.
+/// Returns the selector to scroll to at a lesson stage, if any.
 fn stop_of(stage: Stage) -> Option<&'static str> {
     match stage {
-        Stage::Asked => None,
-        Stage::Marked => Some(".guess"),
-        Stage::Revealed | Stage::Changed => Some(".stages"),
-        Stage::Explained => Some(".seen"),
-        Stage::Concluded => Some(".take-home"),
+        Stage::Question => None,
+        Stage::Answer => Some(".quiz"),
+        Stage::Run | Stage::Variation => Some(".stages"),
+        Stage::Explanation => Some(".commentary"),
+        Stage::KeyPoints => Some(".key-points"),
     }
 }
 
-/// What a key means in a view, as its name is in the browser.
-fn action_of(key: &str, view: View) -> Option<Action> {
-    match view {
-        View::Run | View::Embed => step_by(key),
+/// Dispatches the action bound to `key`. Returns whether the key was handled.
+fn handle_key(key: &str, view: View, dispatch: &Callback<Action>) -> bool {
+    if view == View::Lessons && key.starts_with("Page") {
+        // A following Space should start playback, not press the previously focused button.
+        dom::blur();
+        // Show the whole question before revealing the answer.
+        if key == "PageDown" && dom::reveal_bottom(QUESTION) {
+            return true;
+        }
+    }
+    let action = match view {
+        View::Run | View::Embed | View::Game => step_by(key),
         View::Search | View::Matrix => None,
-        View::Game => step_by(key),
         View::Lessons => through_lesson(key).or_else(|| step_by(key)),
-    }
+    };
+    action.map(|action| dispatch.emit(action)).is_some()
 }
 
-/// The keys of a presenter's remote.
+/// Maps the keys sent by a presentation remote.
 fn through_lesson(key: &str) -> Option<Action> {
     match key {
-        "PageDown" => Some(Action::Study(Study::On)),
-        "PageUp" => Some(Action::Study(Study::Back)),
+        "PageDown" => Some(Action::Lesson(LessonAction::Next)),
+        "PageUp" => Some(Action::Lesson(LessonAction::Previous)),
         _ => None,
     }
 }
 
-/// The keys that move the cursor and the view.
 fn step_by(key: &str) -> Option<Action> {
     Some(match key {
-        "ArrowLeft" => Action::Go(Move::Back),
-        "ArrowRight" => Action::Go(Move::Next),
-        "Home" => Action::Go(Move::First),
-        "End" => Action::Go(Move::Last),
-        " " => Action::Play,
-        "+" | "=" => Action::Look(Look::Nearer),
-        "-" => Action::Look(Look::Farther),
-        "0" => Action::Look(Look::Whole),
-        "Shift+ArrowLeft" => Action::Look(Look::Aside(-25)),
-        "Shift+ArrowRight" => Action::Look(Look::Aside(25)),
+        "ArrowLeft" => Action::MoveCursor(Move::Back),
+        "ArrowRight" => Action::MoveCursor(Move::Next),
+        "Home" => Action::MoveCursor(Move::First),
+        "End" => Action::MoveCursor(Move::Last),
+        " " => Action::TogglePlayback,
+        "+" | "=" => Action::Viewport(ViewportAction::ZoomIn),
+        "-" => Action::Viewport(ViewportAction::ZoomOut),
+        "0" => Action::Viewport(ViewportAction::ResetZoom),
+        "Shift+ArrowLeft" => Action::Viewport(ViewportAction::PanPercent(-25)),
+        "Shift+ArrowRight" => Action::Viewport(ViewportAction::PanPercent(25)),
         "p" => Action::PinStep,
-        "Escape" => Action::Leave,
+        "Escape" => Action::Escape,
         "Ctrl+z" => Action::Undo,
         "Ctrl+Shift+z" | "Ctrl+y" => Action::Redo,
         _ => return None,
     })
 }
+//@ lesson_file lesson_url, QUESTION OPEN_QUESTION, NOTES_STOP CURRENT_NOTES_SECTION, stop_of scroll_target, through_lesson lesson_shortcut, step_by timeline_shortcut

@@ -1,43 +1,27 @@
-//! The signs on the controls, drawn: fonts differ in what they have.
+//! Inline SVG icons, which do not depend on the installed fonts.
 
 use yew::{Html, html};
 
-/// A sign.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Icon {
-    /// To the first step.
     First,
-    /// To the step before.
     Back,
-    /// Move.
     Play,
-    /// Stop moving.
     Pause,
-    /// To the next step.
     Next,
-    /// To the last step.
     Last,
-    /// Nearer.
-    Nearer,
-    /// Farther away.
-    Farther,
-    /// Everything.
-    Whole,
-    /// Take back.
+    ZoomIn,
+    ZoomOut,
+    ResetZoom,
     Undo,
-    /// Make again.
     Redo,
-    /// Another branch of what was done.
     Branch,
-    /// Colours: the system's.
     Auto,
-    /// Dark on light.
     Light,
-    /// Light on dark.
     Dark,
 }
 
-/// A sign as a drawing in the colour of the text around it.
+/// Renders an icon in the current text color.
 pub fn icon(icon: Icon) -> Html {
     let path = match icon {
         Icon::First => "M3 3v10M13 3 6 8l7 5z",
@@ -46,18 +30,18 @@ pub fn icon(icon: Icon) -> Html {
         Icon::Pause => "M5 3v10M11 3v10",
         Icon::Next => "M5 3l6 5-6 5",
         Icon::Last => "M13 3v10M3 3l7 5-7 5z",
-        Icon::Nearer => "M8 3v10M3 8h10",
-        Icon::Farther => "M3 8h10",
+        Icon::ZoomIn => "M8 3v10M3 8h10",
+        Icon::ZoomOut => "M3 8h10",
         Icon::Undo => "M6 2 2.5 5.5 6 9M2.5 5.5H10a3.75 3.75 0 0 1 0 7.5H6",
         Icon::Redo => "M10 2l3.5 3.5L10 9M13.5 5.5H6A3.75 3.75 0 0 0 6 13h4",
         Icon::Branch => "M4 14V2M4 9c0-2.5 8-1.5 8-6M9.5 5 12 2.5 14.5 5",
-        // Half of it is filled, by lines side by side.
+        // Adjacent strokes fill the right half.
         Icon::Auto => "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2v12M9.5 2.5v11M11 3.5v9M12.5 5v6",
         Icon::Light => {
             "M8 5a3 3 0 1 0 0 6 3 3 0 0 0 0-6M8 1v1.25M8 13.75V15M1 8h1.25M13.75 8H15M3 3l1 1M12 12l1 1M13 3l-1 1M4 12l-1 1"
         }
         Icon::Dark => "M13.5 9.75A6 6 0 1 1 6.25 2.5a5 5 0 0 0 7.25 7.25z",
-        Icon::Whole => "M2 4v8M14 4v8M4.5 8h7M6.5 6l-2 2 2 2M9.5 6l2 2-2 2",
+        Icon::ResetZoom => "M2 4v8M14 4v8M4.5 8h7M6.5 6l-2 2 2 2M9.5 6l2 2-2 2",
     };
     let is_filled = matches!(icon, Icon::First | Icon::Play | Icon::Last);
     html! {

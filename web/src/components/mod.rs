@@ -1,8 +1,7 @@
-//! The components: each draws a part of the state and says what its reader asked for.
+//! Yew components, which render the state and dispatch actions.
 //!
-//! A view of the page has a module of its own (`run`, …), which [`app`] puts under the header; what several views use stands
-//! beside them. What changes with nearly every action is a function of the state; a component pays where it keeps something, or
-//! need not be drawn anew: each adds to what a reader loads.
+//! Each view has a module, and shared widgets are next to them. A widget is a component if it has local state or
+//! benefits from skipping renders; otherwise it is a plain function.
 
 mod app;
 mod chip;

@@ -1,4 +1,4 @@
-//! The controls of the cursor: buttons, a slider under the plot, the instant, and what happens there.
+//! Playback controls: buttons, the time slider and a description of the current step.
 
 use std::rc::Rc;
 
@@ -9,40 +9,39 @@ use yew::{Callback, Event, Html, InputEvent, Properties, classes, component, htm
 
 use super::icon::{Icon, icon};
 use crate::browser;
-use crate::state::{Action, Cursor, Look, Move, Played, Speed, TRACK, Window};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, Cursor, LoadedRun, Move, Speed, TRACK_LENGTH, Viewport, ViewportAction};
 
 #[derive(PartialEq, Properties)]
 pub struct PlayerProperties {
     pub language: Language,
     pub playing: bool,
     pub speed: Speed,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
-    /// When the common time axis of several drawings ends; `None`: there is one drawing, with an axis of its own.
+    /// The end of the shared time axis when runs are compared.
     #[prop_or_default]
     pub until: Option<Time>,
-    /// The part of the axis that is shown.
     #[prop_or_default]
-    pub window: Window,
+    pub viewport: Viewport,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn Player(properties: &PlayerProperties) -> Html {
-    let PlayerProperties { language, playing, speed, played, cursor, until, window, dispatch } = properties;
-    let Ok(run) = played.run() else { return Html::default() };
-    let words = words(*language);
+    let PlayerProperties { language, playing, speed, loaded, cursor, until, viewport, dispatch } = properties;
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let messages = messages(*language);
     let step = run.steps.get(cursor.step);
     let told = step.map(|step| step.words.in_language(*language)).unwrap_or_default();
     let at = cursor.at.localize(*language);
-    // The slider lies under the plot: it counts as the axis there does.
-    let (most, value) = until.map_or((u64::from(TRACK), cursor.x as u64), |until| (until.0, cursor.at.0));
+    // The slider must use the same scale as the axis above it.
+    let (most, value) = until.map_or((u64::from(TRACK_LENGTH), cursor.x as u64), |until| (until.0, cursor.at.0));
     let is_shared = until.is_some();
     let scrub = dispatch.reform(move |event: InputEvent| {
         let slider = event.target().and_then(|target| target.dyn_into::<web_sys::HtmlInputElement>().ok());
         let value = slider.map_or(0, |slider| slider.value_as_number() as u64);
-        Action::Go(if is_shared { Move::At(Time(value)) } else { Move::Scrub(value as i64) })
+        Action::MoveCursor(if is_shared { Move::At(Time(value)) } else { Move::Scrub(value as i64) })
     });
     let go = |label: &'static str, sign: Icon, class: &'static str, action: Action, disabled: bool| {
         html! {
@@ -55,43 +54,44 @@ pub fn Player(properties: &PlayerProperties) -> Html {
     let hurry = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
-            let asked = browser::value_of(&event);
+            let asked = browser::input::value(&event);
             let speed = Speed::ALL.into_iter().find(|speed| asked.as_deref() == Some(speed.sign()));
-            speed.into_iter().for_each(|speed| dispatch.emit(Action::Hurry(speed)));
+            speed.into_iter().for_each(|speed| dispatch.emit(Action::SetSpeed(speed)));
         })
     };
     html! {
-        <div class="player" role="group" aria-label={words.controls}>
-            <input type="range" class="instant" min="0" max={most.to_string()} step="1" value={value.to_string()}
-                aria-label={words.instant} aria-valuetext={format!("{at}: {told}")} oninput={scrub} />
+        <div class="player" role="group" aria-label={messages.controls}>
+            <input type="range" class="time-slider" min="0" max={most.to_string()} step="1" value={value.to_string()}
+                aria-label={messages.time} aria-valuetext={format!("{at}: {told}")} oninput={scrub} />
             <div class="controls">
-                { go(words.first, Icon::First, "first", Action::Go(Move::First), false) }
-                { go(words.back, Icon::Back, "back", Action::Go(Move::Back), false) }
+                { go(messages.first, Icon::First, "first", Action::MoveCursor(Move::First), false) }
+                { go(messages.back, Icon::Back, "back", Action::MoveCursor(Move::Back), false) }
                 { if *playing {
-                    go(words.pause, Icon::Pause, "play", Action::Play, false)
+                    go(messages.pause, Icon::Pause, "play", Action::TogglePlayback, false)
                 } else {
-                    go(words.play, Icon::Play, "play", Action::Play, false)
+                    go(messages.play, Icon::Play, "play", Action::TogglePlayback, false)
                 } }
-                { go(words.next, Icon::Next, "next", Action::Go(Move::Next), false) }
-                { go(words.last, Icon::Last, "last", Action::Go(Move::Last), false) }
-                <select key={speed.sign()} class="speed" aria-label={words.speed} title={words.speed} onchange={hurry}>
+                { go(messages.next, Icon::Next, "next", Action::MoveCursor(Move::Next), false) }
+                { go(messages.last, Icon::Last, "last", Action::MoveCursor(Move::Last), false) }
+                <select key={speed.sign()} class="speed" aria-label={messages.speed} title={messages.speed} onchange={hurry}>
                     { for Speed::ALL.into_iter().map(|each| html! {
                         <option value={each.sign()} selected={each == *speed}>{ each.sign() }</option>
                     }) }
                 </select>
                 <output class="at">{ at.clone() }</output>
-                <span class="quiet count">{ format!("{} / {}", cursor.step + 1, run.steps.len()) }</span>
-                <span class="quiet keys">{ words.keys }</span>
-                <span class="zoom" role="group" aria-label={words.zoom}>
-                    { go(words.farther, Icon::Farther, "farther", Action::Look(Look::Farther), window.is_whole()) }
-                    { go(words.nearer, Icon::Nearer, "nearer", Action::Look(Look::Nearer), false) }
-                    { go(words.whole, Icon::Whole, "whole", Action::Look(Look::Whole), window.is_whole()) }
+                <span class="muted count">{ format!("{} / {}", cursor.step + 1, run.steps.len()) }</span>
+                <span class="muted keys">{ messages.keys }</span>
+                <span class="zoom" role="group" aria-label={messages.zoom}>
+                    { go(messages.zoom_out, Icon::ZoomOut, "zoom-out", Action::Viewport(ViewportAction::ZoomOut), viewport.is_whole()) }
+                    { go(messages.zoom_in, Icon::ZoomIn, "zoom-in", Action::Viewport(ViewportAction::ZoomIn), false) }
+                    { go(messages.zoom_reset, Icon::ResetZoom, "zoom-reset", Action::Viewport(ViewportAction::ResetZoom), viewport.is_whole()) }
                 </span>
             </div>
-            <p class={classes!("told", step.is_some_and(|step| step.is_violation).then_some("is-broken"))}
+            <p class={classes!("step-description", step.is_some_and(|step| step.is_violation).then_some("is-violated"))}
                 aria-live={if *playing { "off" } else { "polite" }}>
                 { told }
             </p>
         </div>
     }
 }
+//@ told description, most max, go button, sign glyph, hurry on_speed_change, asked label, each option, scrub on_scrub

@@ -1,72 +1,103 @@
-//! Paragraphs with words in code and words with weight: what the lessons' Markdown has.
+//! Renders lesson Markdown as virtual DOM nodes. Raw HTML is displayed as text, and links as their labels.
 
+use pulldown_cmark::{Event, OffsetIter, Parser, Tag};
 use yew::{Html, html};
 
-/// A text of paragraphs that are set apart by empty lines.
-pub fn prose(text: &str) -> Html {
-    html! { <div class="prose">{ for text.split("\n\n").filter(|part| !part.trim().is_empty()).map(paragraph) }</div> }
-}
-
-/// One line of it, such as a point of a list.
-pub fn inline(text: &str) -> Html {
-    // Between backquotes stands code; what stands outside may have weight.
-    let parts = text.split('`').enumerate().map(|(place, part)| match place % 2 {
-        1 => html! { <code>{ part.to_owned() }</code> },
-        _ => weighted(part),
-    });
-    html! { <>{ for parts }</> }
-}
-
-fn paragraph(text: &str) -> Html {
-    let joined = text.lines().collect::<Vec<_>>();
-    html! { <p>{ inline(&unwrapped(&joined)) }</p> }
-}
-
-/// The lines of a paragraph as one: set apart by a space, except between Chinese characters.
-fn unwrapped(lines: &[&str]) -> String {
-    lines.iter().fold(String::new(), |mut text, line| {
-        let is_latin = |character: char| character.is_ascii();
-        let joint = text.chars().next_back().is_some_and(is_latin) || line.chars().next().is_some_and(is_latin);
-        if !text.is_empty() && joint {
-            text.push(' ');
-        }
-        text.push_str(line.trim());
-        text
-    })
-}
-
-/// The units that a number keeps on its line.
 const UNITS: [&str; 5] = ["s", "ms", "µs", "min", "h"];
 
-/// A text in which no line ends between a number and its unit.
+/// Renders block-level Markdown.
+pub fn prose(source: &str) -> Html {
+    html! { <div class="prose">{ render(source) }</div> }
+}
+
+/// Renders inline Markdown without an enclosing paragraph.
+pub fn inline(source: &str) -> Html {
+    // Headings only have inline content, so a quiz answer such as "2." is not parsed as a list.
+    render(&format!("# {}", source.replace('\n', " ")))
+}
+
+/// Replaces the space between a number and its time unit with a non-breaking space.
 pub fn typeset(text: &str) -> String {
     let is_unit = |word: &str| UNITS.contains(&word.trim_end_matches(|last: char| last.is_ascii_punctuation()));
-    let mut words = text.split(' ');
-    let first = words.next().unwrap_or_default().to_owned();
-    words.fold(first, |mut set, word| {
-        let belongs = set.ends_with(|last: char| last.is_ascii_digit()) && is_unit(word);
-        set.push(if belongs { '\u{a0}' } else { ' ' });
-        set + word
+    let mut parts = text.split(' ');
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |mut output, word| {
+        let keep_together = output.ends_with(|last: char| last.is_ascii_digit()) && is_unit(word);
+        output.push(if keep_together { '\u{a0}' } else { ' ' });
+        output + word
     })
 }
 
-fn weighted(text: &str) -> Html {
-    let text = typeset(text);
-    let parts = text.split('*').enumerate().map(|(place, part)| match place % 2 {
-        1 => html! { <em>{ part.to_owned() }</em> },
-        _ => html! { <>{ part.to_owned() }</> },
-    });
-    html! { <>{ for parts }</> }
+fn render(source: &str) -> Html {
+    render_children(&mut Parser::new(source).into_offset_iter(), source)
+}
+
+/// Consumes events up to the end of the enclosing element.
+fn render_children(events: &mut OffsetIter<'_>, source: &str) -> Html {
+    let mut nodes = Vec::new();
+    let mut text = String::new();
+    while let Some((event, range)) = events.next() {
+        let node = match event {
+            Event::End(_) => break,
+            Event::Start(tag) => element(&tag, render_children(events, source)),
+            Event::Code(code) => html! { <code>{ code.to_string() }</code> },
+            Event::HardBreak => html! { <br /> },
+            Event::Text(part) | Event::Html(part) | Event::InlineHtml(part) => {
+                text.push_str(&part);
+                continue;
+            }
+            Event::SoftBreak if needs_space(&source[..range.start], &source[range.end..]) => {
+                text.push(' ');
+                continue;
+            }
+            _ => continue,
+        };
+        nodes.extend([Html::from(typeset(&text)), node]);
+        text.clear();
+    }
+    nodes.push(typeset(&text).into());
+    nodes.into_iter().collect()
+}
+
+fn element(tag: &Tag<'_>, children: Html) -> Html {
+    match tag {
+        Tag::Paragraph => html! { <p>{ children }</p> },
+        Tag::Emphasis => html! { <em>{ children }</em> },
+        Tag::Strong => html! { <strong>{ children }</strong> },
+        Tag::CodeBlock(_) => html! { <pre>{ children }</pre> },
+        Tag::List(Some(start)) => html! { <ol start={start.to_string()}>{ children }</ol> },
+        Tag::List(None) => html! { <ul>{ children }</ul> },
+        Tag::Item => html! { <li>{ children }</li> },
+        _ => children,
+    }
+}
+
+/// Wrapped lines are joined with a space, except between two Chinese characters.
+fn needs_space(before: &str, after: &str) -> bool {
+    let is_ascii = |character: char| character.is_ascii();
+    before.ends_with(is_ascii) || after.trim_start().starts_with(is_ascii)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::typeset;
+    use yew::{LocalServerRenderer, component};
+
+    use super::*;
 
     #[test]
-    fn a_number_keeps_its_unit() {
+    fn numbers_and_units_stay_on_one_line() {
         assert_eq!(typeset("A works for 2 s, at 11 s? 5 ms"), "A works for 2\u{a0}s, at 11\u{a0}s? 5\u{a0}ms");
         assert_eq!(typeset(" 3 steps of 5 nodes "), " 3 steps of 5 nodes ");
         assert_eq!(typeset("租约 10 秒"), "租约 10 秒");
+    }
+
+    #[tokio::test]
+    async fn renders_markdown_and_escapes_raw_html() {
+        #[component]
+        fn Sample() -> Html {
+            html! { <>{ render("*a* `b`\n<i>[c](javascript:x)\n\n租\n约") }{ inline("2.") }</> }
+        }
+        let html = LocalServerRenderer::<Sample>::new().hydratable(false).render().await;
+        assert_eq!(html, "<p><em>a</em> <code>b</code> &lt;i&gt;c</p><p>租约</p>2.");
     }
 }

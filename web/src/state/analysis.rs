@@ -1,169 +1,146 @@
-//! The longer questions about the lock of the run that is shown: where it begins to break, and how likely it breaks.
+//! State of the envelope and risk panels. Each has its own worker, so they can run concurrently.
 
 use std::rc::Rc;
 
+use locklab_core::api::envelope::{EnvelopeFaults, EnvelopeReport, EnvelopeRequest, SecondAxis};
+use locklab_core::api::explore::ExploreRequest;
+use locklab_core::api::risk::{RiskReport, RiskRequest};
 use locklab_core::explore::envelope::Axis;
-use locklab_core::i18n::Text;
 
-use super::State;
-use crate::worker::{Course, Edges, Errand, Odds, Report, Wager};
+use super::{JobStatus, State};
+use crate::worker::{Job, Message, Progress};
 
-/// The models that the page brings, by name: what strikes a service, how often, for how long.
+/// The names and TOML sources of the built-in risk models.
 pub const MODELS: [(&str, &str); 2] = [
     ("java-service", include_str!("../../../docs/models/java-service.toml")),
     ("go-service", include_str!("../../../docs/models/go-service.toml")),
 ];
 
-/// What is asked, and what has come of it.
+/// Smaller than the CLI's default because a worker has only one thread.
+const RISK_RUNS: u64 = 20_000;
+
+/// The settings and status of both analyses.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Survey {
-    /// The run whose scenario and lock are asked about, by its address.
-    run: String,
-    /// The figure along which the edge is looked for.
+pub struct AnalysisState {
+    /// Identifies the run that the results belong to.
+    replay_code: Option<String>,
+    /// The parameter that the envelope varies.
     pub axis: Axis,
-    /// A second one, for a map.
+    /// The second parameter of a two-dimensional envelope.
     pub against: Option<Axis>,
-    /// The model, as a file tells it.
+    /// The TOML source of the risk model.
     pub model: String,
-    /// Where it begins to break, as far as that is known.
-    pub edges: Finding<Edges>,
-    /// How likely it breaks, as far as that is known.
-    pub odds: Finding<Odds>,
+    /// The progress or result of the envelope.
+    pub envelope: JobStatus<EnvelopeReport>,
+    /// The progress or result of the risk estimate.
+    pub risk: JobStatus<RiskReport>,
 }
 
-/// One of the two questions.
+/// Selects one of the analyses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Asked {
-    /// Where does it begin to break?
-    Edge,
-    /// How likely is it?
-    Odds,
+pub enum AnalysisKind {
+    /// The parameter values at which violations begin.
+    Envelope,
+    /// The probability of a violation.
+    Risk,
 }
 
-/// What has come of a question. Each has a worker of its own: one answer waits for no other.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub enum Finding<A> {
-    /// Nothing was asked since something was changed.
-    #[default]
-    None,
-    /// So many points or runs are done, and so many wait at least.
-    Going(u64, u64),
-    /// The answer.
-    Found(Rc<A>),
-    /// It could not be done.
-    Failed(Text),
-}
-
-/// What a reader can do with these questions.
+/// An action in the envelope or risk panel. Changing a setting clears that panel's result.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Weigh {
-    /// Vary this figure.
-    Vary(Axis),
-    /// And this one, for a map.
-    Against(Option<Axis>),
-    /// Take this model.
-    Model(String),
-    /// Ask.
-    Ask(Asked),
-    /// End it.
-    Stop(Asked),
-    /// The worker has told something.
-    Heard(Asked, Report),
+pub enum AnalysisAction {
+    /// Selects the parameter to vary.
+    SetAxis(Axis),
+    /// Selects or removes the second parameter.
+    SetSecondAxis(Option<Axis>),
+    /// Replaces the risk model.
+    SetModel(String),
+    /// Starts an analysis.
+    Start(AnalysisKind),
+    /// Cancels an analysis.
+    Cancel(AnalysisKind),
+    /// Handles a message from a worker.
+    Worker(AnalysisKind, Message),
 }
 
-impl Survey {
-    /// Whether a worker looks for the answer to this question.
-    pub fn is_going(&self, asked: Asked) -> bool {
-        match asked {
-            Asked::Edge => self.edges.is_going(),
-            Asked::Odds => self.odds.is_going(),
+impl AnalysisState {
+    /// Returns whether the given analysis is running.
+    pub fn is_running(&self, kind: AnalysisKind) -> bool {
+        match kind {
+            AnalysisKind::Envelope => self.envelope.is_running(),
+            AnalysisKind::Risk => self.risk.is_running(),
         }
     }
-}
 
-impl<A> Finding<A> {
-    /// Whether a worker looks for the answer.
-    fn is_going(&self) -> bool {
-        matches!(self, Finding::Going(..))
+    fn update(&mut self, action: AnalysisAction) {
+        use AnalysisKind::{Envelope, Risk};
+        match action {
+            AnalysisAction::SetAxis(axis) => self.set_axes(axis, self.against),
+            AnalysisAction::SetSecondAxis(against) => self.set_axes(self.axis, against),
+            AnalysisAction::SetModel(model) => {
+                self.model = model;
+                self.risk = JobStatus::Idle;
+            }
+            AnalysisAction::Start(Envelope) => self.envelope = JobStatus::Running(Progress::default()),
+            AnalysisAction::Start(Risk) => self.risk = JobStatus::Running(Progress::default()),
+            AnalysisAction::Cancel(Envelope) => self.envelope = JobStatus::Idle,
+            AnalysisAction::Cancel(Risk) => self.risk = JobStatus::Idle,
+            AnalysisAction::Worker(Envelope, message) => self.envelope.update(message, |message| match message {
+                Message::Envelope(report) => Some(report),
+                _ => None,
+            }),
+            AnalysisAction::Worker(Risk, message) => self.risk.update(message, |message| match message {
+                Message::Risk(report) => Some(report),
+                _ => None,
+            }),
+        }
     }
 
-    /// After a report of its worker, of which `answer` takes the answer. What a worker still says that was ended changes nothing.
-    fn after(self, report: Report, answer: impl FnOnce(Report) -> Option<A>) -> Finding<A> {
-        if !self.is_going() {
-            return self;
-        }
-        match report {
-            Report::Part { done, waiting } => Finding::Going(done, waiting),
-            Report::Failed(why) => Finding::Failed(why),
-            other => answer(other).map_or(self, |found| Finding::Found(Rc::new(found))),
-        }
+    fn set_axes(&mut self, axis: Axis, against: Option<Axis>) {
+        self.axis = axis;
+        self.against = against.filter(|other| *other != axis);
+        self.envelope = JobStatus::Idle;
     }
 }
 
 impl State {
-    /// The questions about the run that is shown: those that were asked, or none.
-    pub fn survey(&self) -> Survey {
-        let run = self.played.address().unwrap_or_default();
-        let kept = self.survey.as_deref().cloned();
-        match kept {
-            Some(survey) if survey.run == run => survey,
-            // Another run: the figures that were chosen stay.
-            Some(survey) => Survey { run, edges: Finding::None, odds: Finding::None, ..survey },
-            None => Survey {
-                run,
-                axis: Axis::Pause,
-                against: None,
-                model: MODELS[0].1.to_owned(),
-                edges: Finding::None,
-                odds: Finding::None,
-            },
-        }
+    /// Returns the analyses of the current run. Settings carry over from the previous run, but results do not.
+    pub fn analysis(&self) -> AnalysisState {
+        let replay_code = self.loaded.replay_code();
+        let (axis, against, model) = match self.analysis.as_deref() {
+            Some(analysis) if analysis.replay_code == replay_code => return analysis.clone(),
+            Some(previous) => (previous.axis, previous.against, previous.model.clone()),
+            None => (Axis::Pause, None, MODELS[0].1.to_owned()),
+        };
+        AnalysisState { replay_code, axis, against, model, envelope: JobStatus::Idle, risk: JobStatus::Idle }
     }
 
-    /// What a worker has to do for one of them.
-    pub fn survey_errand(&self, asked: Asked) -> Option<Errand> {
-        let survey = self.survey.as_ref()?;
-        let run = survey.run.clone();
-        if !survey.is_going(asked) || self.played.address().as_ref() != Some(&run) {
-            return None;
-        }
-        let hunt = self.hunt();
-        let property = hunt.property;
-        Some(match asked {
-            Asked::Edge => {
-                let (axis, against) = (survey.axis, survey.against);
-                Errand::Edge(Course { run, faults: hunt.faults, property, axis, against })
+    /// Returns the job that should be running for an analysis, if any. It uses the settings of the search form.
+    pub fn analysis_job(&self, kind: AnalysisKind) -> Option<Job> {
+        let analysis = Some(self.analysis()).filter(|analysis| analysis.is_running(kind))?;
+        let ExploreRequest { spec, faults, properties, .. } = self.search_request().ok()?;
+        Some(match kind {
+            AnalysisKind::Envelope => {
+                let mut budget = faults.unwrap_or_default();
+                // Varying a fault's duration implies at least one such fault.
+                if let Some(class) = analysis.axis.class() {
+                    budget = budget.with(class, budget.of(class).max(1));
+                }
+                Job::Envelope(EnvelopeRequest {
+                    against: analysis.against.map(SecondAxis::new),
+                    faults: EnvelopeFaults::Budget(budget),
+                    properties,
+                    ..EnvelopeRequest::new(spec, analysis.axis)
+                })
             }
-            Asked::Odds => Errand::Odds(Wager { run, property, model: survey.model.clone() }),
+            AnalysisKind::Risk => {
+                Job::Risk(RiskRequest { properties, runs: RISK_RUNS, ..RiskRequest::new(spec, analysis.model) })
+            }
         })
     }
 
-    /// The state after something about them.
-    pub(super) fn weighed(self, weigh: Weigh) -> State {
-        let survey = self.survey();
-        let survey = match weigh {
-            Weigh::Vary(axis) => {
-                let against = survey.against.filter(|other| *other != axis);
-                Survey { axis, against, edges: Finding::None, ..survey }
-            }
-            Weigh::Against(against) => {
-                let against = against.filter(|other| *other != survey.axis);
-                Survey { against, edges: Finding::None, ..survey }
-            }
-            Weigh::Model(model) => Survey { model, odds: Finding::None, ..survey },
-            Weigh::Ask(Asked::Edge) => Survey { edges: Finding::Going(0, 0), ..survey },
-            Weigh::Ask(Asked::Odds) => Survey { odds: Finding::Going(0, 0), ..survey },
-            Weigh::Stop(Asked::Edge) => Survey { edges: Finding::None, ..survey },
-            Weigh::Stop(Asked::Odds) => Survey { odds: Finding::None, ..survey },
-            Weigh::Heard(Asked::Edge, report) => {
-                let edges = |report| if let Report::Edges(edges) = report { Some(edges) } else { None };
-                Survey { edges: survey.edges.clone().after(report, edges), ..survey }
-            }
-            Weigh::Heard(Asked::Odds, report) => {
-                let odds = |report| if let Report::Odds(odds) = report { Some(odds) } else { None };
-                Survey { odds: survey.odds.clone().after(report, odds), ..survey }
-            }
-        };
-        State { survey: Some(Rc::new(survey)), ..self }
+    pub(super) fn apply_analysis_action(self, action: AnalysisAction) -> State {
+        let mut analysis = self.analysis();
+        analysis.update(action);
+        State { analysis: Some(Rc::new(analysis)), ..self }
     }
 }

@@ -1,110 +1,110 @@
-//! Where in a run a reader is, and how to get elsewhere.
+//! The playback cursor and its movements.
 
 use locklab_core::time::{Span, Time};
 use locklab_core::view::Step;
 
 use super::fault::grain;
-use super::{Played, Run};
+use super::{LoadedRun, Run};
 
-/// The length of the track that a cursor moves on, in units of its own: finer than any screen, however near a reader looks.
-pub const TRACK: u32 = 1 << 24;
+/// Length of the time axis in track units, a coordinate system that is finer than a pixel at every zoom level.
+pub const TRACK_LENGTH: u32 = 1 << 24;
 
-/// How long a step is shown while the cursor moves by itself, in milliseconds.
+/// Average playback time per step at normal speed.
 const PACE: u64 = 900;
 
-/// The shortest and the longest time in which a whole run passes by, in milliseconds.
+/// Minimum and maximum playback time of a whole run at normal speed.
 const PASSAGE: (u64, u64) = (8_000, 60_000);
 
-/// A place in a run.
+/// A position in a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cursor {
-    /// The step that was told last.
+    /// Index of the most recent step.
     pub step: usize,
-    /// How many events have happened.
+    /// Number of history events up to this position.
     pub events: usize,
-    /// The instant.
+    /// The time in the run.
     pub at: Time,
-    /// Where that is on the track, 0 to [`TRACK`].
+    /// The position in track units, from 0 to [`TRACK_LENGTH`].
     pub x: i64,
 }
 
-/// A way to another place.
+/// A cursor movement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Move {
     /// To the first step.
     First,
-    /// To the step before; to the beginning of this one, when the cursor has left it behind.
+    /// To the previous step, or to the start of the current step if the cursor is past it.
     Back,
     /// To the next step.
     Next,
     /// To the last step.
     Last,
-    /// To a step.
+    /// To the step with this index.
     To(usize),
-    /// To a place on the track.
+    /// To a position in track units.
     Scrub(i64),
-    /// To an instant.
+    /// To a time in the run.
     At(Time),
-    /// On, as far as the cursor moves by itself in this time.
-    On {
-        /// Milliseconds.
+    /// Forward by an amount of playback time.
+    Advance {
+        /// Playback time at normal speed, in milliseconds.
         millis: u32,
     },
 }
 
-/// How fast the cursor moves by itself.
+/// The playback speed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Speed {
     /// A quarter as fast.
     Quarter,
     /// Half as fast.
     Half,
-    /// So that every step can be read.
+    /// Slow enough to read each step.
     #[default]
-    Plain,
+    Normal,
     /// Twice as fast.
     Double,
     /// Four times as fast.
-    Fourfold,
+    Quadruple,
 }
 
 impl Speed {
-    /// Every speed, the slowest first.
-    pub const ALL: [Speed; 5] = [Speed::Quarter, Speed::Half, Speed::Plain, Speed::Double, Speed::Fourfold];
+    /// All speeds, slowest first.
+    pub const ALL: [Speed; 5] = [Speed::Quarter, Speed::Half, Speed::Normal, Speed::Double, Speed::Quadruple];
 
-    /// How it is written: `¼×`, `2×`.
+    /// Returns the label, such as `¼×` or `2×`.
     pub fn sign(self) -> &'static str {
         match self {
             Speed::Quarter => "¼×",
             Speed::Half => "½×",
-            Speed::Plain => "1×",
+            Speed::Normal => "1×",
             Speed::Double => "2×",
-            Speed::Fourfold => "4×",
+            Speed::Quadruple => "4×",
         }
     }
 
-    /// How much of the usual time passes in so many milliseconds.
+    /// Converts elapsed milliseconds to playback time at normal speed.
     pub fn passed(self, millis: u32) -> u32 {
         match self {
             Speed::Quarter => millis / 4,
             Speed::Half => millis / 2,
-            Speed::Plain => millis,
+            Speed::Normal => millis,
             Speed::Double => millis.saturating_mul(2),
-            Speed::Fourfold => millis.saturating_mul(4),
+            Speed::Quadruple => millis.saturating_mul(4),
         }
     }
 }
 
 impl Cursor {
-    /// Where a promise is broken first; the beginning where none is.
-    pub fn where_it_breaks(played: &Played) -> Cursor {
-        let Ok(run) = played.run() else { return Cursor::default() };
+    /// Returns the position of the first violation, or the start of a run without violations.
+    pub fn where_it_breaks(loaded: &LoadedRun) -> Cursor {
+        let Ok(run) = loaded.run() else { return Cursor::default() };
         at_step(run, run.steps.iter().position(|step| step.is_violation).unwrap_or(0))
     }
 
-    /// The place to which a move leads.
-    pub fn moved(&self, played: &Played, to: Move) -> Cursor {
-        let Ok(run) = played.run() else { return Cursor::default() };
+    /// Returns the cursor after a movement, clamped to the run.
+    pub fn moved(&self, loaded: &LoadedRun, to: Move) -> Cursor {
+        let Ok(run) = loaded.run() else { return Cursor::default() };
         let last = run.steps.len().saturating_sub(1);
         let has_left = run.steps.get(self.step).is_some_and(|step| self.at > step.at.at);
         match to {
@@ -116,18 +116,15 @@ impl Cursor {
             Move::To(step) => at_step(run, step.min(last)),
             Move::Scrub(x) => at_place(run, x),
             Move::At(at) => at_instant(run, at),
-            Move::On { millis } => at_place(run, self.x + pace(run, millis)),
+            Move::Advance { millis } => at_place(run, self.x + pace(run, millis)),
         }
     }
 
-    /// Whether nothing comes after it.
-    pub fn is_at_end(&self, played: &Played) -> bool {
-        played.run().is_ok_and(|run| self.step + 1 >= run.steps.len())
+    /// Returns whether the cursor has reached the last step.
+    pub fn is_at_end(&self, loaded: &LoadedRun) -> bool {
+        loaded.run().is_ok_and(|run| self.step + 1 >= run.steps.len())
     }
-}
-
-impl Cursor {
-    /// A track is coarser than time: what happened by the instant is counted by the instant itself.
+    /// Recounts the events by timestamp, because track units are coarser than microseconds.
     fn after_all_of_its_instant(self, run: &Run) -> Cursor {
         let passed = run.scene.times.partition_point(|time| *time <= self.at);
         let step = run.steps.partition_point(|step| step.at.at <= self.at).saturating_sub(1);
@@ -141,13 +138,13 @@ fn at_step(run: &Run, index: usize) -> Cursor {
 }
 
 fn at_place(run: &Run, x: i64) -> Cursor {
-    let x = x.clamp(0, i64::from(TRACK));
+    let x = x.clamp(0, i64::from(TRACK_LENGTH));
     let passed = run.track.event_at(x).map_or(0, |event| event as usize + 1);
     let step = run.steps.partition_point(|step| (step.at.event as usize) < passed).saturating_sub(1);
     let events = run.steps.get(step).map_or(passed, |step| step.events.max(passed));
-    // Pixels are coarser than instants: the instant never lies before what has happened by then.
+    // Rounding must not move the time before the last event that the cursor has passed.
     let happened = events.checked_sub(1).and_then(|last| run.scene.times.get(last)).copied().unwrap_or_default();
-    // Between two events an instant is a round one, as a person would name it.
+    // Between events, show a round time.
     let grain = grain(Span(run.scene.end.0 / 500));
     Cursor { step, events, at: Time(run.track.time_at(x).0 / grain * grain).max(happened), x }
 }
@@ -157,8 +154,9 @@ fn at_instant(run: &Run, at: Time) -> Cursor {
     Cursor { at, ..at_place(run, run.track.x_of_time(at)) }.after_all_of_its_instant(run)
 }
 
-/// How far the cursor moves in a time, at least one unit.
+/// Returns the track units covered in `millis` of playback, at least one.
 fn pace(run: &Run, millis: u32) -> i64 {
     let passage = (run.steps.len() as u64 * PACE).clamp(PASSAGE.0, PASSAGE.1);
-    (u64::from(millis) * u64::from(TRACK) / passage).max(1) as i64
+    (u64::from(millis) * u64::from(TRACK_LENGTH) / passage).max(1) as i64
 }
+//@ PACE STEP_MILLIS, PASSAGE PLAYBACK_MILLIS, sign label, Speed.passed scale, passed event_count, where_it_breaks at_first_violation, Cursor.moved apply, has_left is_past_step, after_all_of_its_instant include_simultaneous_events, at_place at_position, happened last_event_time, grain precision, at_instant at_time, pace playback_distance, passage total_millis

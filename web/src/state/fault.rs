@@ -1,5 +1,6 @@
-//! The faults of a scenario on its drawing: which element is whose, and what it means to drag, to pull, to add or to delete one.
+//! Editing faults on the timeline: maps timeline elements to scenario faults, and edits to scenario changes.
 
+use locklab_core::api::Error;
 use locklab_core::history::{FaultEvent, Machine, What};
 use locklab_core::i18n::Text;
 use locklab_core::replay::Change;
@@ -8,82 +9,82 @@ use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 use locklab_core::view::{BarKind, Element, Whose};
 
-use super::{Piece, Played, Run, Trouble};
+use super::{LoadedRun, Run, RunSource};
 
-/// A fault where it struck, or where it is told that it did not.
+/// The timing of a scenario fault in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Struck {
-    /// Its number in the scenario, from 1.
+pub struct FaultTiming {
+    /// The fault's 1-based number in the scenario.
     pub number: usize,
-    /// When it struck; of one whose moment never came, the end of the run.
+    /// The injection time, or the end of the run if the fault never triggered.
     pub at: Time,
-    /// Whether its moment came.
+    /// Whether the fault's trigger occurred.
     pub came: bool,
-    /// When it was over, where that can be changed.
+    /// The end time, if the fault has an editable duration.
     pub until: Option<Time>,
 }
 
-/// One that can be dragged or pulled: by what a reader has taken hold of it.
+/// The part of a fault that is being dragged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hold {
-    /// The fault as a whole.
-    All,
-    /// Its end.
+pub enum DragHandle {
+    /// The whole fault: dragging moves it.
+    Body,
+    /// The end: dragging changes the duration.
     End,
 }
 
-/// What is done to a fault.
+/// A change to a fault's timing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Turn {
-    /// It strikes at another instant.
-    At(Time),
-    /// It lasts until another instant.
-    Until(Time),
+pub enum FaultEdit {
+    /// Moves the fault to this start time.
+    MoveTo(Time),
+    /// Changes the duration so that the fault ends at this time.
+    ResizeTo(Time),
 }
 
-/// What can be put on a lane.
+/// A kind of fault that the user can add on a timeline lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Blow {
-    /// A client stops.
+pub enum LaneFault {
+    /// A client is paused.
     Pause,
-    /// A client or a server dies.
+    /// A client or server crashes.
     Crash,
     /// A clock jumps forward.
-    Jump,
+    ClockJump,
 }
 
-impl Blow {
-    /// What may strike on somebody's lane.
-    pub fn of(whose: Whose) -> &'static [Blow] {
+impl LaneFault {
+    /// Returns the faults that apply to a lane's owner.
+    pub fn for_lane(whose: Whose) -> &'static [LaneFault] {
         match whose {
-            Whose::Client(_) => &[Blow::Pause, Blow::Crash, Blow::Jump],
-            Whose::Node(_) => &[Blow::Crash, Blow::Jump],
+            Whose::Client(_) => &[LaneFault::Pause, LaneFault::Crash, LaneFault::ClockJump],
+            Whose::Node(_) => &[LaneFault::Crash, LaneFault::ClockJump],
             Whose::Faults | Whose::Lock(_) | Whose::Resource => &[],
         }
     }
 
-    /// Its name in the page's structure.
+    /// Returns the identifier used in `data-` attributes.
     pub fn tag(self) -> &'static str {
         match self {
-            Blow::Pause => "pause",
-            Blow::Crash => "crash",
-            Blow::Jump => "jump",
+            LaneFault::Pause => "pause",
+            LaneFault::Crash => "crash",
+            LaneFault::ClockJump => "jump",
         }
     }
 
-    /// Its words.
+    /// Returns the button label.
     pub fn name(self) -> Text {
         match self {
-            Blow::Pause => tr!("Pause", "停顿"),
-            Blow::Crash => tr!("Crash", "崩溃"),
-            Blow::Jump => tr!("Clock jump", "时钟跳变"),
+            LaneFault::Pause => tr!("Pause", "暂停"),
+            LaneFault::Crash => tr!("Crash", "崩溃"),
+            LaneFault::ClockJump => tr!("Clock jump", "时钟跳变"),
         }
     }
 }
 
-impl Played {
-    /// Each fault, by the event with which it struck or that tells that it did nothing.
-    pub fn struck(&self) -> Vec<(u32, Struck)> {
+impl LoadedRun {
+    /// Returns each fault's timing, with the index of the event that injected it or reported it as ineffective.
+    pub fn struck(&self) -> Vec<(u32, FaultTiming)> {
         let Ok(run) = self.run() else { return Vec::new() };
         let faults = &self.scenario.faults;
         let mut free: Vec<bool> = vec![true; faults.len()];
@@ -92,7 +93,7 @@ impl Played {
             let What::Unstruck { fault, came, .. } = at.what else { continue };
             let Some(free) = free.get_mut(fault as usize - 1) else { continue };
             *free = false;
-            struck.push((event, Struck { number: fault as usize, at: at.at, came, until: None }));
+            struck.push((event, FaultTiming { number: fault as usize, at: at.at, came, until: None }));
         }
         for (event, at) in (0..).zip(&run.history.events) {
             let What::Fault(what) = &at.what else { continue };
@@ -103,15 +104,15 @@ impl Played {
             let Some(index) = fitting.iter().find(|index| exact(index)).or(fitting.first()) else { continue };
             free[*index] = false;
             let until = length_of(&faults[*index].kind).map(|(_, length)| at.at + length);
-            struck.push((event, Struck { number: index + 1, at: at.at, came: true, until }));
+            struck.push((event, FaultTiming { number: index + 1, at: at.at, came: true, until }));
         }
         struck
     }
 
-    /// The fault that an element of the drawing shows; `None`: none.
-    pub fn fault_of(&self, element: Element) -> Option<Struck> {
+    /// Returns the fault that a timeline element represents, if any.
+    pub fn fault_of(&self, element: Element) -> Option<FaultTiming> {
         let run = self.run().ok()?;
-        // A clock is off from the event after the one that set it wrong.
+        // A bar may start one event after its fault, as the clock skew bar does.
         let (at, later) = match element {
             Element::Mark(index) => (run.scene.marks.get(index as usize)?.at, 0),
             Element::Bar(index) => {
@@ -129,45 +130,45 @@ impl Played {
         near.min_by_key(|(event, _)| distance(*event)).map(|(_, struck)| struck)
     }
 
-    /// The change that a turn of a fault makes; `None`: it has no such end.
-    pub fn turned(&self, number: usize, turn: Turn) -> Option<Change> {
+    /// Converts an edit to a parameter override. Returns `None` if the fault does not exist or cannot be resized.
+    pub fn turned(&self, number: usize, turn: FaultEdit) -> Option<Change> {
         let fault = self.scenario.faults.get(number.checked_sub(1)?)?;
         let run = self.run().ok()?;
         let struck = self.struck().into_iter().map(|(_, struck)| struck).find(|struck| struck.number == number);
         let key = |name: &str| format!("fault.{number}.{name}");
         match turn {
-            Turn::At(at) => {
+            FaultEdit::MoveTo(at) => {
                 let moment = moved(&fault.at, struck.filter(|struck| struck.came).map(|struck| struck.at), at);
                 let value = scenario::written_moment(&moment, &run.history.header);
                 Some(Change { key: key("at"), value: format!("\"{value}\"") })
             }
-            Turn::Until(until) => {
+            FaultEdit::ResizeTo(until) => {
                 let (name, _) = length_of(&fault.kind)?;
-                // A fault that is over at once cannot be pulled any more.
+                // A zero-length bar could not be dragged again.
                 let length = until.since(struck?.at).max(Span::from_millis(1));
                 Some(Change { key: key(name), value: format!("\"{length}\"") })
             }
         }
     }
 
-    /// The piece with one more fault, at an instant.
-    pub(super) fn with_blow(&self, blow: Blow, whose: Whose, at: Time) -> Result<Piece, Trouble> {
-        let Some(name) = self.name_of(whose) else { return Ok(self.piece.clone()) };
+    /// Returns the run's spec with a fault added at `at`.
+    pub(super) fn with_blow(&self, kind: LaneFault, whose: Whose, at: Time) -> Result<RunSource, Error> {
+        let Some(name) = self.name_of(whose) else { return Ok(self.source.clone()) };
         let (at, tenth) = (Span(at.0).to_string(), nice(Span(self.end().0 / 8)).to_string());
-        let keys = match blow {
-            Blow::Pause => vec![("pause", &*name), ("at", &at), ("for", &tenth)],
-            Blow::Crash => vec![("crash", &*name), ("at", &at)],
-            Blow::Jump => vec![("clock", &*name), ("at", &at), ("step", "+5s")],
+        let keys = match kind {
+            LaneFault::Pause => vec![("pause", &*name), ("at", &at), ("for", &tenth)],
+            LaneFault::Crash => vec![("crash", &*name), ("at", &at)],
+            LaneFault::ClockJump => vec![("clock", &*name), ("at", &at), ("step", "+5s")],
         };
         self.retold(scenario::with_fault(&self.text, &keys))
     }
 
-    /// The piece without a fault.
-    pub(super) fn without_fault(&self, number: usize) -> Result<Piece, Trouble> {
+    /// Returns the run's spec with a fault removed.
+    pub(super) fn without_fault(&self, number: usize) -> Result<RunSource, Error> {
         self.retold(scenario::without_fault(&self.text, number))
     }
 
-    /// The name by which a scenario's text calls a client or a server.
+    /// Returns the name of a client or server in the scenario.
     pub fn name_of(&self, whose: Whose) -> Option<String> {
         let header = &self.run().ok()?.history.header;
         match whose {
@@ -177,13 +178,13 @@ impl Played {
         }
     }
 
-    /// An instant as a person would name it: to a hundredth of the run or so.
+    /// Rounds a time to the nearest multiple of the snap interval.
     pub fn rounded(&self, at: Time) -> Time {
         let grain = self.grain().0;
         Time((at.0 + grain / 2) / grain * grain)
     }
 
-    /// The span by which an instant is moved: a round one, a hundredth of the run or so.
+    /// Returns the interval that edited times snap to: a power of ten near 1% of the run's duration.
     pub fn grain(&self) -> Span {
         Span(grain(Span(self.end().0 / 50)).max(1))
     }
@@ -192,14 +193,14 @@ impl Played {
         self.run().map_or(Time::START, |run: &std::rc::Rc<Run>| run.scene.end)
     }
 
-    fn retold<E>(&self, text: Result<String, E>) -> Result<Piece, Trouble> {
-        // What is played has been parsed, unless there is nothing to be played.
-        let Some(text) = text.ok().filter(|_| !self.is_recorded()) else { return Ok(self.piece.clone()) };
-        self.piece.with_text(&text, &self.scenario)
+    fn retold<E>(&self, text: Result<String, E>) -> Result<RunSource, Error> {
+        // Only an imported history lacks valid scenario text.
+        let Some(text) = text.ok().filter(|_| !self.is_imported()) else { return Ok(self.source.clone()) };
+        self.source.with_text(&text, &self.scenario)
     }
 }
 
-/// Whether a fault of a scenario can have made this event.
+/// Returns whether a scenario fault could have produced `event`.
 fn is_made_by(kind: &FaultKind, event: &FaultEvent) -> bool {
     match (kind, event) {
         (FaultKind::Pause { client, length, .. }, FaultEvent::Paused { client: struck, length: lasting, .. }) => {
@@ -222,7 +223,7 @@ fn is_made_by(kind: &FaultKind, event: &FaultEvent) -> bool {
     }
 }
 
-/// The key of a fault's length, and the length; `None`: it has none.
+/// Returns the TOML key and value of a fault's duration, if it has one.
 fn length_of(kind: &FaultKind) -> Option<(&'static str, Span)> {
     match kind {
         FaultKind::Pause { length, .. } | FaultKind::Cut { length, .. } | FaultKind::Slow { length, .. } => {
@@ -235,7 +236,7 @@ fn length_of(kind: &FaultKind) -> Option<(&'static str, Span)> {
     }
 }
 
-/// A moment, moved by as much as its instant is. Where it would be before what it waits for, it is an instant of its own.
+/// Shifts a trigger's offset so that it fires at `to`. Falls back to an absolute time if the offset would be negative.
 fn moved(moment: &Moment, from: Option<Time>, to: Time) -> Moment {
     let waited_for = from.and_then(|from| from.0.checked_sub(moment.plus.0));
     match waited_for.and_then(|begin| to.0.checked_sub(begin)) {
@@ -244,14 +245,15 @@ fn moved(moment: &Moment, from: Option<Time>, to: Time) -> Moment {
     }
 }
 
-/// A round span that is not longer: one, two or five and noughts.
+/// Rounds down to 1, 2 or 5 times a power of ten, with a minimum of 1 ms.
 fn nice(span: Span) -> Span {
     let power = grain(span).max(1);
     let first = [5, 2, 1].into_iter().find(|first| first * power <= span.0).unwrap_or(1);
     Span((first * power).max(1_000))
 }
 
-/// The greatest power of ten that is not longer.
+/// Rounds down to a power of ten, in microseconds.
 pub(super) fn grain(span: Span) -> u64 {
     span.0.checked_ilog10().map_or(1, |power| 10_u64.pow(power))
 }
+//@ came triggered, LoadedRun.struck fault_timings, is_made_by.struck target, struck timing, struck.struck timings, free unmatched, fits is_match, fitting candidates, what fault_event, later tolerance, turned fault_override, turn edit, with_blow with_fault, whose owner, tenth duration, rounded snap, LoadedRun.grain snap_interval, rounded.grain interval, grain floor_power_of_ten, retold with_edited_text, is_made_by matches_event, lasting duration, jumped offset, length_of duration_field, moved shift_trigger, waited_for trigger_time, nice round_duration

@@ -1,63 +1,63 @@
-//! A scenario's text in colours. What is wrong is told by the parser; this only tells words apart, so it never fails.
+//! Syntax highlighting for scenario TOML. Accepts any input; validation is left to the parser.
 
 use super::highlight_lock::listing_words;
 
-/// What a piece of a scenario's text is.
+/// The highlighting category of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Word {
-    /// After a `#`.
+pub enum TokenKind {
+    /// A `#` comment.
     Comment,
-    /// A table's name in brackets.
+    /// A table header.
     Header,
-    /// What stands before `=`.
+    /// A key.
     Key,
-    /// In quotes.
+    /// A string.
     Quoted,
     /// A number, `true` or `false`.
     Value,
-    /// Signs and spaces.
+    /// Punctuation and whitespace.
     Plain,
 }
 
-/// The text in pieces, in order; together they are the text.
-pub fn words_of(text: &str) -> Vec<(Word, &str)> {
-    let mut words = Vec::new();
+/// Splits TOML into tokens whose concatenation is the input.
+pub fn words_of(text: &str) -> Vec<(TokenKind, &str)> {
+    let mut tokens = Vec::new();
     let mut rest = text;
     let mut at_start = true;
     let mut is_listing = false;
     while !rest.is_empty() {
         let (word, length) = next(rest, at_start);
-        let (piece, after) = rest.split_at(length);
+        let (token, after) = rest.split_at(length);
         at_start = match word {
-            Word::Plain if piece.contains('\n') => true,
-            Word::Plain => at_start && piece.trim().is_empty(),
+            TokenKind::Plain if token.contains('\n') => true,
+            TokenKind::Plain => at_start && token.trim().is_empty(),
             _ => false,
         };
         match word {
-            Word::Quoted if is_listing && piece.contains('\n') => words.extend(listing_words(piece)),
-            _ => words.push((word, piece)),
+            TokenKind::Quoted if is_listing && token.contains('\n') => tokens.extend(listing_words(token)),
+            _ => tokens.push((word, token)),
         }
-        is_listing = if word == Word::Key { piece == "listing" } else { is_listing };
+        is_listing = if word == TokenKind::Key { token == "listing" } else { is_listing };
         rest = after;
     }
-    words
+    tokens
 }
 
-/// The word with which a text begins, and its length in bytes. `at_start`: nothing but spaces stands before it on its line.
-fn next(text: &str, at_start: bool) -> (Word, usize) {
+/// Returns the kind and byte length of the first token. `at_line_start` means that only indentation precedes it.
+fn next(text: &str, at_start: bool) -> (TokenKind, usize) {
     let first = text.chars().next().unwrap_or_default();
     let while_it = |holds: fn(char) -> bool| text.find(|char| !holds(char)).unwrap_or(text.len());
     match first {
-        '#' => (Word::Comment, text.find('\n').unwrap_or(text.len())),
-        '[' if at_start => (Word::Header, text.find(['\n', '#']).unwrap_or(text.len())),
-        '"' | '\'' => (Word::Quoted, quoted(text, first)),
+        '#' => (TokenKind::Comment, text.find('\n').unwrap_or(text.len())),
+        '[' if at_start => (TokenKind::Header, text.find(['\n', '#']).unwrap_or(text.len())),
+        '"' | '\'' => (TokenKind::Quoted, quoted(text, first)),
         char if is_bare(char) => {
             let length = while_it(is_bare);
             let is_key = text[length..].trim_start_matches([' ', '\t']).starts_with(['=', '.']);
-            (if is_key { Word::Key } else { Word::Value }, length)
+            (if is_key { TokenKind::Key } else { TokenKind::Value }, length)
         }
-        '\n' => (Word::Plain, 1),
-        _ => (Word::Plain, while_it(|char| !is_bare(char) && !"#\"'\n[".contains(char)).max(first.len_utf8())),
+        '\n' => (TokenKind::Plain, 1),
+        _ => (TokenKind::Plain, while_it(|char| !is_bare(char) && !"#\"'\n[".contains(char)).max(first.len_utf8())),
     }
 }
 
@@ -65,7 +65,8 @@ fn is_bare(char: char) -> bool {
     char.is_ascii_alphanumeric() || char == '_' || char == '-'
 }
 
-/// The length of a text in quotes; what is never closed goes on to the end of its line, or of the text where it may have many.
+/// Returns the byte length of a string. An unterminated string extends to the end of the line, or of the input if it is
+/// a multi-line string.
 fn quoted(text: &str, quote: char) -> usize {
     let triple: String = [quote; 3].iter().collect();
     if let Some(inside) = text.strip_prefix(&*triple) {
@@ -93,21 +94,22 @@ mod tests {
     #[test]
     fn keys_headers_values_and_comments_are_told_apart() {
         let text = "[[fault]] # why\npause = \"A # not\" \nfor.x = 15\nlisting = '''\n[no header]\n'''\n";
-        let told: Vec<(Word, &str)> = words_of(text).into_iter().filter(|(word, _)| *word != Word::Plain).collect();
+        let told: Vec<(TokenKind, &str)> =
+            words_of(text).into_iter().filter(|(word, _)| *word != TokenKind::Plain).collect();
         assert_eq!(
             told,
             [
-                (Word::Header, "[[fault]] "),
-                (Word::Comment, "# why"),
-                (Word::Key, "pause"),
-                (Word::Quoted, "\"A # not\""),
-                (Word::Key, "for"),
-                (Word::Key, "x"),
-                (Word::Value, "15"),
-                (Word::Key, "listing"),
-                (Word::Quoted, "'''\n"),
-                (Word::Quoted, "[no header]\n"),
-                (Word::Quoted, "'''"),
+                (TokenKind::Header, "[[fault]] "),
+                (TokenKind::Comment, "# why"),
+                (TokenKind::Key, "pause"),
+                (TokenKind::Quoted, "\"A # not\""),
+                (TokenKind::Key, "for"),
+                (TokenKind::Key, "x"),
+                (TokenKind::Value, "15"),
+                (TokenKind::Key, "listing"),
+                (TokenKind::Quoted, "'''\n"),
+                (TokenKind::Quoted, "[no header]\n"),
+                (TokenKind::Quoted, "'''"),
             ]
         );
     }
@@ -115,18 +117,19 @@ mod tests {
     #[test]
     fn every_scenario_stays_the_same_text() {
         for scenario in library::all() {
-            let words = words_of(scenario.text);
-            assert_eq!(words.iter().map(|(_, piece)| *piece).collect::<String>(), scenario.text);
-            assert!(words.iter().any(|(word, _)| *word == Word::Key), "{}", scenario.name);
+            let tokens = words_of(scenario.text);
+            assert_eq!(tokens.iter().map(|(_, token)| *token).collect::<String>(), scenario.text);
+            assert!(tokens.iter().any(|(word, _)| *word == TokenKind::Key), "{}", scenario.name);
         }
     }
 
     proptest! {
         #[test]
         fn any_text_stays_the_same(text in "[a-z\\[\\]\"'#=.\\\\ \n锁]{0,80}") {
-            let words = words_of(&text);
-            prop_assert!(words.iter().all(|(_, piece)| !piece.is_empty()));
-            prop_assert_eq!(words.iter().map(|(_, piece)| *piece).collect::<String>(), text);
+            let tokens = words_of(&text);
+            prop_assert!(tokens.iter().all(|(_, token)| !token.is_empty()));
+            prop_assert_eq!(tokens.iter().map(|(_, token)| *token).collect::<String>(), text);
         }
     }
 }
+//@ words_of tokenize, word kind, next next_token, at_start at_line_start, is_listing is_lock_definition, while_it prefix_len, holds predicate, quoted string_len, inside body, told actual, keys_headers_values_and_comments_are_told_apart classifies_keys_headers_values_and_comments, every_scenario_stays_the_same_text tokens_reproduce_every_built_in_scenario, any_text_stays_the_same tokens_reproduce_any_input

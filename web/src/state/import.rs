@@ -1,106 +1,82 @@
-//! A file that a reader brings: a history, judged and drawn as it is, or a scenario, played.
+//! File import. A history is checked and displayed as recorded; a scenario is run.
 
 use std::rc::Rc;
 
+use locklab_core::api::Error;
 use locklab_core::history::History;
-use locklab_core::i18n::Text;
-use locklab_core::tr;
 
-use super::{Piece, Source, State, Trouble, View};
-use crate::worker::Report;
+use super::{RunSource, State, View, messages};
+use crate::worker::Message;
 
-/// The largest file that the page reads, in bytes.
-pub const LARGEST_FILE: usize = 16 << 20;
+/// Maximum size of an imported file.
+pub const MAX_FILE_BYTES: usize = 16 << 20;
 
-/// A history that a worker is reading, to see whether it is one and whether it can be judged in a short time.
+/// A history file that a worker is validating.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Reading {
-    /// The file's name.
+pub struct PendingImport {
+    /// The file name.
     pub name: String,
-    /// Its text.
+    /// The file contents.
     pub text: String,
 }
 
-/// What comes of a file.
+/// A step in importing a file.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Brought {
-    /// The reader has chosen or dropped it.
+pub enum ImportAction {
+    /// The user selected or dropped a file.
     File {
-        /// Its name.
+        /// The file name. Names that end in `.toml` are scenarios; all others are histories.
         name: String,
-        /// Its text.
+        /// The file contents.
         text: String,
     },
-    /// It is not even read.
-    Refused {
-        /// Its name.
+    /// The file exceeds [`MAX_FILE_BYTES`].
+    TooLarge {
+        /// The file name.
         name: String,
     },
-    /// The worker has told something.
-    Heard(Report),
-    /// The worker has told nothing for too long.
-    TooLong,
+    /// The worker sent a message.
+    Worker(Message),
+    /// The worker did not respond in time.
+    TimedOut,
 }
 
 impl State {
-    /// The state after something about a file.
-    pub(super) fn brought(self, brought: Brought) -> State {
+    pub(super) fn brought(self, brought: ImportAction) -> State {
         match brought {
-            Brought::File { name, text } => match name.strip_suffix(".toml") {
+            ImportAction::File { name, text } => match name.strip_suffix(".toml") {
                 Some(stem) => {
-                    let source = Source::Own { name: stem.to_owned(), text };
-                    State { view: View::Run, reading: None, ..self }.with(Piece::of(source))
+                    State { view: View::Run, import: None, ..self }.with(Ok(RunSource::from_text(stem, &text)))
                 }
-                None => State { view: View::Run, reading: Some(Rc::new(Reading { name, text })), ..self },
+                None => State { view: View::Run, import: Some(Rc::new(PendingImport { name, text })), ..self },
             },
-            Brought::Refused { name } => self.unreadable(&name, &too_large()),
-            Brought::Heard(report) => self.heard_of_file(report),
-            Brought::TooLong => match self.reading.clone() {
-                Some(reading) => self.unreadable(&reading.name, &too_long()),
+            ImportAction::TooLarge { name } => self.unreadable(&name, messages::file_too_large()),
+            ImportAction::Worker(report) => self.heard_of_file(report),
+            ImportAction::TimedOut => match self.import.clone() {
+                Some(import) => self.unreadable(&import.name, messages::import_timed_out()),
                 None => self,
             },
         }
     }
 
-    fn heard_of_file(self, report: Report) -> State {
-        let Some(reading) = self.reading.clone() else { return self };
+    fn heard_of_file(self, report: Message) -> State {
+        let Some(import) = self.import.clone() else { return self };
         match report {
-            // The worker has read it and judged it: it can be read and judged.
-            Report::Readable => match History::from_lines(&reading.text) {
+            // The worker processed the file in time, so it is safe to parse on the UI thread.
+            Message::HistoryValid => match History::from_lines(&import.text) {
                 Ok(history) => {
-                    let (lock, name) = (history.header.lock.clone(), reading.name.clone());
-                    let source = Source::Recorded { name, history: Rc::new(history) };
-                    let piece = Piece { source, lock, changes: Vec::new(), choices: None };
-                    State { reading: None, choosing: false, ..self }.with(Ok(piece))
+                    let source = RunSource::Imported { name: import.name.clone(), history: Rc::new(history) };
+                    State { import: None, choosing: false, ..self }.with(Ok(source))
                 }
-                Err(error) => self.unreadable(&reading.name, &error.message()),
+                Err(error) => self.unreadable(&import.name, Error::new(error.message())),
             },
-            Report::Failed(why) => self.unreadable(&reading.name, &why),
+            Message::Failed(why) => self.unreadable(&import.name, why),
             _ => self,
         }
     }
 
-    fn unreadable(self, name: &str, why: &Text) -> State {
-        let message = tr!("{name} cannot be shown: {why}", "无法显示 {name}：{why}", name, why);
-        let hint = tr!(
-            "a history is what \"Save as JSON\" or locklab run --format history writes",
-            "历史记录由“另存为 JSON”或 locklab run --format history 写出"
-        );
-        State { reading: None, trouble: Some(Trouble::Said { message, hint: Some(hint) }), ..self }
+    fn unreadable(self, name: &str, why: Error) -> State {
+        State { import: None, error: Some(messages::import_failed(name, why)), ..self }
     }
 }
-
-fn too_large() -> Text {
-    tr!(
-        "it is larger than the {most} MB that the page reads",
-        "超过网页能读取的 {most} MB",
-        most = (LARGEST_FILE >> 20) as u64
-    )
-}
-
-fn too_long() -> Text {
-    tr!(
-        "it takes too long to read and to judge here; the command line does: locklab check-history",
-        "在网页里读取和判定用时过长；请用命令行：locklab check-history"
-    )
-}
+//@ State.brought apply_import_action, brought action, heard_of_file finish_import, report message, why reason, unreadable fail_import

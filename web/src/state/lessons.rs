@@ -1,177 +1,172 @@
-//! The course: which lesson is open, and how far its class has come.
+//! State of the lessons view: the open lesson and its current stage.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use locklab_core::api::{Error, RunSpec, ScenarioSource};
 use locklab_core::i18n::Language;
 use locklab_core::lesson::{COURSE, Lesson, Scene};
-use locklab_core::scenario::library;
+use serde::{Deserialize, Serialize};
 
-use super::{Piece, Played, Source, State, Trouble, View};
+use super::{LoadedRun, RunSource, State, View, messages};
 
-/// A class that takes the course.
+/// The user's position in the course, and the lessons loaded so far.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Class {
-    /// The lesson that is open, by its place in the course; `None`: the list of them.
+pub struct LessonsState {
+    /// Index of the open lesson in [`COURSE`], or `None` for the lesson list.
     pub lesson: Option<usize>,
-    /// The lesson that was open before the list: there the class finds itself again.
+    /// The previously open lesson, which the list scrolls to.
     pub left: Option<usize>,
-    /// How far it has come.
+    /// The current stage of the open lesson.
     pub stage: Stage,
-    /// The answer that was picked.
+    /// Index of the selected answer.
     pub picked: Option<usize>,
     /// Whether the teacher's notes are shown in place of the lesson.
     pub notes: bool,
-    /// Whether the letters are large, for a projector.
+    /// Whether to use large text, for a projector.
     pub large: bool,
-    /// The lessons that have been loaded.
-    loaded: BTreeMap<(usize, Language), Rc<Loaded>>,
+    content: BTreeMap<(usize, Language), Rc<LessonContent>>,
 }
 
-/// How far a lesson has come.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+/// A stage of a lesson. Each stage reveals more of it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Stage {
-    /// The class guesses.
+    /// The question is open for answers.
     #[default]
-    Asked,
-    /// The answers are marked.
-    Marked,
+    Question,
+    /// The answers are marked as correct or incorrect.
+    Answer,
     /// The run is shown.
-    Revealed,
-    /// What is to be seen in it, and why it came to that.
-    Explained,
-    /// The run with one thing changed is shown.
-    Changed,
-    /// What to take home.
-    Concluded,
+    Run,
+    /// The run is explained.
+    Explanation,
+    /// A variation of the run is shown.
+    Variation,
+    /// The key points are shown.
+    KeyPoints,
 }
 
 impl Stage {
-    /// Every stage, in order: the stops of a presenter's remote.
+    /// All stages, in presentation order.
     const ALL: [Stage; 6] =
-        [Stage::Asked, Stage::Marked, Stage::Revealed, Stage::Explained, Stage::Changed, Stage::Concluded];
+        [Stage::Question, Stage::Answer, Stage::Run, Stage::Explanation, Stage::Variation, Stage::KeyPoints];
 }
 
-/// A lesson, and what the run says of its answers.
+/// A parsed lesson with its answer key.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Loaded {
+pub struct LessonContent {
     /// The lesson.
     pub lesson: Lesson,
-    /// Whether each answer is right.
+    /// Whether each answer is correct.
     pub right: Vec<bool>,
 }
 
-/// What a class can do.
+/// An action in the lessons view.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Study {
-    /// The text of a lesson has arrived.
-    Arrived {
-        /// Which lesson.
+pub enum LessonAction {
+    /// A lesson file has been fetched.
+    Fetched {
+        /// Index in [`COURSE`].
         lesson: usize,
-        /// In which language.
+        /// The language of the file.
         language: Language,
-        /// Its text.
+        /// The Markdown source.
         text: String,
     },
-    /// Pick an answer.
-    Pick(usize),
-    /// On to the next stage, and after the last to the next lesson.
-    On,
-    /// Back to the stage before, and from the first to the lesson before.
-    Back,
-    /// To a stage.
-    To(Stage),
-    /// The notes turn to where the class is, as [`Class::whereabouts`] told it.
-    Follow(String),
-    /// Large letters, or ordinary ones.
-    Enlarge,
+    /// Selects an answer.
+    SelectAnswer(usize),
+    /// Advances to the next stage, or from the last stage to the next lesson.
+    Next,
+    /// Returns to the previous stage, or from the first stage to the previous lesson.
+    Previous,
+    /// Jumps to a stage.
+    GoTo(Stage),
+    /// Moves the teacher's notes to the lesson and stage presented in another window.
+    Follow(usize, Stage),
+    /// Toggles large text.
+    ToggleLargeText,
 }
 
-impl Class {
-    /// The open lesson in a language, if it has been loaded.
-    pub fn open(&self, language: Language) -> Option<&Rc<Loaded>> {
-        self.loaded.get(&(self.lesson?, language))
+impl LessonsState {
+    /// Returns the open lesson, if it has been loaded.
+    pub fn open(&self, language: Language) -> Option<&Rc<LessonContent>> {
+        self.content.get(&(self.lesson?, language))
     }
 
-    /// A lesson by its place in the course, if it has been loaded.
-    pub fn loaded(&self, lesson: usize, language: Language) -> Option<&Rc<Loaded>> {
-        self.loaded.get(&(lesson, language))
+    /// Returns the lesson at the given index, if it has been loaded.
+    pub fn content(&self, lesson: usize, language: Language) -> Option<&Rc<LessonContent>> {
+        self.content.get(&(lesson, language))
     }
 
-    /// The lessons whose text is needed and not here: the open one, or for the list all of them.
+    /// Returns the lessons that still need to be fetched for the current view.
     pub fn wanted(&self, language: Language) -> Vec<usize> {
         let shown = match self.lesson {
             Some(lesson) => lesson..lesson + 1,
             None => 0..COURSE.len(),
         };
-        shown.filter(|lesson| !self.loaded.contains_key(&(*lesson, language))).collect()
+        shown.filter(|lesson| !self.content.contains_key(&(*lesson, language))).collect()
     }
 
-    /// Where the class is, for the teacher's notes in another window: the lesson and the stage. The notes themselves tell nothing.
-    pub fn whereabouts(&self) -> Option<String> {
-        let lesson = self.lesson.filter(|_| !self.notes)?;
-        Some(format!("{lesson} {}", self.stage as usize))
+    /// Returns the lesson and stage being presented, or `None` in the lesson list and the teacher's notes.
+    pub fn position(&self) -> Option<(usize, Stage)> {
+        self.lesson.filter(|_| !self.notes).map(|lesson| (lesson, self.stage))
     }
 
-    fn followed(self, whereabouts: &str) -> Class {
-        let place =
-            whereabouts.split_once(' ').and_then(|(lesson, stage)| Some((lesson.parse().ok()?, stage.parse().ok()?)));
-        let place = place.and_then(|(lesson, stage): (usize, usize)| Some((lesson, *Stage::ALL.get(stage)?)));
-        match place.filter(|(lesson, _)| self.notes && *lesson < COURSE.len()) {
-            Some((lesson, stage)) => Class { lesson: Some(lesson), stage, ..self },
-            None => self,
-        }
-    }
-
-    /// What the address bar says after `lessons`.
+    /// Returns the part of the URL fragment after `lessons`.
     pub(super) fn place(&self) -> String {
         let notes = if self.notes { "/notes" } else { "" };
         self.lesson.and_then(|lesson| COURSE.get(lesson)).map_or(String::new(), |stem| format!("/{stem}{notes}"))
     }
 
-    /// Opens what the address bar says after `lessons`.
-    pub(super) fn visited(self, place: &str) -> Class {
+    pub(super) fn visited(self, place: &str) -> LessonsState {
         let (stem, rest) = place.split_once('/').unwrap_or((place, ""));
         let lesson = COURSE.iter().position(|known| *known == stem);
         if lesson == self.lesson && !self.notes && rest.is_empty() {
             return self;
         }
-        Class { lesson, left: self.lesson, notes: rest == "notes", stage: Stage::Asked, picked: None, ..self }
+        LessonsState { lesson, left: self.lesson, notes: rest == "notes", stage: Stage::Question, picked: None, ..self }
     }
 }
 
 impl State {
-    /// The state after something that a class did.
-    pub(super) fn studied(mut self, study: Study) -> State {
+    pub(super) fn studied(mut self, study: LessonAction) -> State {
         match study {
-            Study::Arrived { lesson, language, text } => {
+            LessonAction::Fetched { lesson, language, text } => {
                 match Lesson::parse(&text, language) {
                     Ok(parsed) => {
                         let right = right_of(&parsed);
-                        self.class.loaded.insert((lesson, language), Rc::new(Loaded { lesson: parsed, right }));
+                        self.lessons
+                            .content
+                            .insert((lesson, language), Rc::new(LessonContent { lesson: parsed, right }));
                     }
-                    Err(wrong) => self.trouble = Some(Trouble::unreadable(&wrong.to_string())),
+                    Err(wrong) => self.error = Some(messages::invalid_lesson(&wrong.to_string())),
                 }
                 self
             }
-            Study::Pick(answer) if self.class.stage == Stage::Asked => {
-                self.class.picked = Some(answer);
+            LessonAction::SelectAnswer(answer) if self.lessons.stage == Stage::Question => {
+                self.lessons.picked = Some(answer);
                 self
             }
-            Study::Pick(_) => self,
-            Study::Enlarge => {
-                self.class.large ^= true;
+            LessonAction::SelectAnswer(_) => self,
+            LessonAction::ToggleLargeText => {
+                self.lessons.large ^= true;
                 self
             }
-            Study::On => self.on(),
-            Study::Back => self.back(),
-            Study::To(stage) => self.at_stage(stage),
-            Study::Follow(whereabouts) => State { class: self.class.clone().followed(&whereabouts), ..self },
+            LessonAction::Next => self.on(),
+            LessonAction::Previous => self.back(),
+            LessonAction::GoTo(stage) => self.at_stage(stage),
+            LessonAction::Follow(lesson, stage) => {
+                if self.lessons.notes && lesson < COURSE.len() {
+                    self.lessons.lesson = Some(lesson);
+                    self.lessons.stage = stage;
+                }
+                self
+            }
         }
     }
 
     fn on(self) -> State {
-        match (self.class.lesson, Stage::ALL.get(self.class.stage as usize + 1)) {
+        match (self.lessons.lesson, Stage::ALL.get(self.lessons.stage as usize + 1)) {
             (None, _) => self.in_lesson(0),
             (Some(_), Some(next)) => self.at_stage(*next),
             (Some(lesson), None) if lesson + 1 < COURSE.len() => self.in_lesson(lesson + 1),
@@ -180,48 +175,49 @@ impl State {
     }
 
     fn back(self) -> State {
-        match (self.class.lesson, (self.class.stage as usize).checked_sub(1)) {
+        match (self.lessons.lesson, (self.lessons.stage as usize).checked_sub(1)) {
             (_, Some(before)) => self.at_stage(Stage::ALL[before]),
-            // It is where its class left it, if it has been here.
-            (Some(lesson), None) if lesson > 0 => self.in_lesson(lesson - 1).at_stage(Stage::Concluded),
+            (Some(lesson), None) if lesson > 0 => self.in_lesson(lesson - 1).at_stage(Stage::KeyPoints),
             _ => self,
         }
     }
 
     fn in_lesson(mut self, lesson: usize) -> State {
-        self.class = Class { lesson: Some(lesson), stage: Stage::Asked, picked: None, notes: false, ..self.class };
+        self.lessons =
+            LessonsState { lesson: Some(lesson), stage: Stage::Question, picked: None, notes: false, ..self.lessons };
         self
     }
 
-    /// Shows the run of a stage.
+    /// Moves to `stage` and loads its run.
     fn at_stage(mut self, stage: Stage) -> State {
-        let Some(loaded) = self.class.open(self.language).cloned() else { return self };
-        self.class.stage = stage;
-        self.beside.clear();
+        let Some(content) = self.lessons.open(self.language).cloned() else { return self };
+        self.lessons.stage = stage;
+        self.compared.clear();
         match stage {
-            Stage::Asked => self,
-            Stage::Marked | Stage::Revealed | Stage::Explained => self.with(piece_of(&loaded.lesson.reveal)),
-            Stage::Changed | Stage::Concluded => self.with(piece_of(&loaded.lesson.change)),
+            Stage::Question => self,
+            Stage::Answer | Stage::Run | Stage::Explanation => self.with(piece_of(&content.lesson.reveal)),
+            Stage::Variation | Stage::KeyPoints => self.with(piece_of(&content.lesson.change)),
         }
     }
 
-    /// Shows what the address bar says after `lessons`.
+    /// Opens the route `lessons/{path}`.
     pub(super) fn in_class(self, place: &str) -> State {
-        State { view: View::Lessons, playing: false, class: self.class.clone().visited(place), ..self }
+        State { view: View::Lessons, playing: false, lessons: self.lessons.clone().visited(place), ..self }
     }
 }
 
-/// Whether each answer of a lesson is right: its run says so.
+/// Checks each answer against the lesson's run.
 fn right_of(lesson: &Lesson) -> Vec<bool> {
-    let played = piece_of(&lesson.reveal).and_then(|piece| Played::of(&piece));
-    let run = played.as_ref().ok().and_then(|played| played.run().ok());
+    let loaded = piece_of(&lesson.reveal).and_then(|source| LoadedRun::new(&source));
+    let run = loaded.as_ref().ok().and_then(|loaded| loaded.run().ok());
     let is_right = |answer: &locklab_core::lesson::Answer| {
         run.is_some_and(|run| answer.claim.is_true(&run.history, &run.report).unwrap_or(false))
     };
     lesson.answers.iter().map(is_right).collect()
 }
 
-fn piece_of(scene: &Scene) -> Result<Piece, Trouble> {
-    let scenario = library::find(&scene.scenario).ok_or_else(|| Trouble::no_scenario(&scene.scenario))?;
-    Ok(Piece { lock: scene.lock.clone(), ..Piece::of(Source::BuiltIn(scenario))? })
+fn piece_of(scene: &Scene) -> Result<RunSource, Error> {
+    let spec = RunSpec::new(ScenarioSource::built_in(&scene.scenario)?);
+    Ok(RunSource::Simulated(spec).with_lock(&scene.lock))
 }
+//@ left previous, picked selected_answer, right correct, open current, wanted missing, LessonsState.place route, place path, visited navigate, studied apply_lesson_action, study action, wrong error, on next_stage, back previous_stage, in_lesson open_lesson, at_stage set_stage, in_class navigate_to_lessons, right_of answer_key, is_right is_correct, piece_of scene_spec

@@ -1,125 +1,97 @@
-//! The matrix in the page: every mechanism against every threat, as far as it has been played.
+//! State of the comparison matrix, which fills in as a worker evaluates its cells.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use locklab_core::compare::{Found, Mechanism, Threat, mechanisms};
-use locklab_core::i18n::Text;
+use locklab_core::api::{Error};
+use locklab_core::api::compare::CompareCell;
+use locklab_core::compare::{Mechanism, Threat, mechanisms};
+use locklab_core::i18n::Language;
 
-use super::search::opened;
-use super::{Played, State, View};
-use crate::worker::{CellName, PlayedCell, Report};
+use super::{State, View};
+use crate::worker::{CellKey, Job, Message};
 
-/// The matrix.
+/// The evaluated cells, the row filter and the expanded cell.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Sheet {
-    /// The cells that have been played.
-    entries: Rc<BTreeMap<CellName, Rc<Entry>>>,
-    /// What the names of the rows that are shown have in common.
+pub struct MatrixState {
+    entries: Rc<BTreeMap<CellKey, Rc<CompareCell>>>,
+    /// A case-insensitive substring that a row's name or title must contain.
     pub filter: String,
-    /// The cell that is explained.
-    pub open: Option<Open>,
-    /// Why it does not go on.
-    pub failed: Option<Text>,
+    /// The cell whose details are shown.
+    pub open: Option<CellKey>,
+    /// The error that stopped the evaluation.
+    pub error: Option<Error>,
 }
 
-/// A cell that has been played.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
-    /// What came of it.
-    pub found: Found,
-    /// The witness, by the address of its run.
-    pub run: Option<String>,
-}
-
-/// A cell that is explained.
+/// An action in the matrix view.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Open {
-    /// Which.
-    pub cell: CellName,
-    /// Its witness, played.
-    pub played: Option<Rc<Played>>,
-}
-
-/// What a reader can do with the matrix.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Turned {
-    /// Show the rows whose names have this in common.
+pub enum MatrixAction {
+    /// Sets the row filter.
     Filter(String),
-    /// Explain a cell, or none.
-    Open(Option<CellName>),
-    /// The worker has told something.
-    Heard(Report),
+    /// Shows a cell's details. `None` or the currently open cell closes them.
+    ToggleDetails(Option<CellKey>),
+    /// Handles a message from the worker.
+    Worker(Message),
 }
 
-impl Sheet {
-    /// The rows that are shown.
+impl MatrixState {
+    /// Returns the rows that match the filter.
     pub fn rows(&self) -> Vec<Mechanism> {
-        mechanisms().into_iter().filter(|row| self.shows(row)).collect()
+        mechanisms().into_iter().filter(|row| self.matches(row)).collect()
     }
 
-    fn shows(&self, row: &Mechanism) -> bool {
-        let wanted = self.filter.trim().to_ascii_lowercase();
-        let title = row.title();
-        [row.name(), title.en, title.zh].iter().any(|name| name.to_ascii_lowercase().contains(&wanted))
-    }
-
-    /// A row's cells, as far as they have been played.
-    pub fn entries(&self, row: &Mechanism) -> Vec<Option<Rc<Entry>>> {
+    /// Returns a row's cells, with `None` for those not yet evaluated.
+    pub fn entries(&self, row: &Mechanism) -> Vec<Option<Rc<CompareCell>>> {
         let name = row.name();
-        Threat::ALL.iter().map(|threat| self.entries.get(&(name.clone(), *threat)).cloned()).collect()
+        Threat::ALL.iter().map(|against| self.entry(&(name.clone(), *against)).cloned()).collect()
     }
 
-    /// A cell, if it has been played.
-    pub fn entry(&self, cell: &CellName) -> Option<&Rc<Entry>> {
-        self.entries.get(cell)
+    /// Returns a cell if it has been evaluated.
+    pub fn entry(&self, key: &CellKey) -> Option<&Rc<CompareCell>> {
+        self.entries.get(key)
     }
 
-    /// How many cells have been played, and how many there are.
+    /// Returns the number of evaluated cells and the total.
     pub fn progress(&self) -> (usize, usize) {
         (self.entries.len(), mechanisms().len() * Threat::ALL.len())
     }
 
-    /// The cells that are still to be played: those that are shown first.
-    pub fn missing(&self) -> Vec<CellName> {
-        let (shown, hidden): (Vec<_>, Vec<_>) = mechanisms().into_iter().partition(|row| self.shows(row));
-        let cells = shown.iter().chain(&hidden).flat_map(|row| Threat::ALL.map(|threat| (row.name(), threat)));
-        cells.filter(|cell| !self.entries.contains_key(cell)).collect()
+    /// Returns the cells that remain to be evaluated, visible rows first.
+    pub fn missing(&self) -> Vec<CellKey> {
+        let (visible, hidden): (Vec<_>, Vec<_>) = mechanisms().into_iter().partition(|row| self.matches(row));
+        let keys = visible.iter().chain(&hidden).flat_map(|row| Threat::ALL.map(|against| (row.name(), against)));
+        keys.filter(|key| !self.entries.contains_key(key)).collect()
     }
 
-    fn after(mut self, turned: Turned) -> Sheet {
-        match turned {
-            Turned::Filter(filter) => Sheet { filter, ..self },
-            Turned::Open(cell) => {
-                let open = cell.filter(|cell| self.open.as_ref().is_none_or(|open| open.cell != *cell));
-                self.open = open.map(|cell| {
-                    let run = self.entries.get(&cell).and_then(|entry| entry.run.clone());
-                    Open { cell, played: run.and_then(|run| opened(&run)) }
-                });
-                self
-            }
-            Turned::Heard(Report::Cells(cells)) => {
-                let played =
-                    cells.into_iter().map(|PlayedCell { cell, found, run }| (cell, Rc::new(Entry { found, run })));
-                Rc::make_mut(&mut self.entries).extend(played);
-                self
-            }
-            Turned::Heard(Report::Failed(why)) => Sheet { failed: Some(why), ..self },
-            Turned::Heard(_) => self,
-        }
+    /// Returns the job that evaluates the remaining cells.
+    pub fn job(&self) -> Job {
+        Job::Compare(self.missing())
+    }
+
+    fn matches(&self, row: &Mechanism) -> bool {
+        let query = self.filter.trim().to_ascii_lowercase();
+        let contains = |text: &str| text.to_ascii_lowercase().contains(&query);
+        let title = row.title();
+        contains(&row.name()) || Language::ALL.into_iter().any(|language| contains(title.in_language(language)))
     }
 }
 
 impl State {
-    /// The state after something about the matrix.
-    pub(super) fn compared_all(self, turned: Turned) -> State {
-        State { sheet: self.sheet.clone().after(turned), ..self }
+    /// Returns the filter if a matrix job should be running. A new filter restarts the job with new priorities.
+    pub fn matrix_job_key(&self) -> Option<String> {
+        let (done, total) = self.matrix.progress();
+        (self.view == View::Matrix && self.matrix.error.is_none() && done < total).then(|| self.matrix.filter.clone())
     }
 
-    /// What the rows that are played next have in common; `None`: nothing is to be played now.
-    pub fn wants_cells(&self) -> Option<String> {
-        let (played, all) = self.sheet.progress();
-        let wants = self.view == View::Matrix && self.sheet.failed.is_none() && played < all;
-        wants.then(|| self.sheet.filter.clone())
+    pub(super) fn apply_matrix_action(mut self, action: MatrixAction) -> State {
+        let matrix = &mut self.matrix;
+        match action {
+            MatrixAction::Filter(filter) => matrix.filter = filter,
+            MatrixAction::ToggleDetails(key) => matrix.open = if matrix.open == key { None } else { key },
+            MatrixAction::Worker(Message::Cells(cells)) => Rc::make_mut(&mut matrix.entries).extend(cells),
+            MatrixAction::Worker(Message::Failed(error)) => matrix.error = Some(error),
+            MatrixAction::Worker(_) => {}
+        }
+        self
     }
 }

@@ -1,470 +1,466 @@
-//! The page's state and the one function that changes it.
+//! The application state and its reducer, [`State::apply`].
 
-mod undo;
-mod changes;
-mod lessons;
+mod analysis;
 mod comparison;
 mod cursor;
 mod fault;
 mod game;
-mod search;
-mod parameter;
-mod highlight_lock;
-mod spec;
-mod run;
-mod import;
-mod matrix;
-mod analysis;
 mod highlight;
+mod highlight_lock;
+mod import;
+mod job;
+mod lessons;
+mod matrix;
+mod messages;
+mod parameter;
+mod run;
+mod search;
+mod source;
+mod undo;
 mod view;
 mod viewport;
 
-pub use undo::Branches;
-pub use lessons::{Class, Loaded, Stage, Study};
-pub use comparison::{Apart, Comparison};
-pub use cursor::{Cursor, Move, Speed, TRACK};
-pub use fault::{Blow, Hold, Struck, Turn};
-pub use game::{Game, Par, Try};
-pub use search::{Chase, Findings, Hunt, Overall, Seek};
-pub use parameter::{Amount, Knob};
-pub use spec::{Piece, Source};
-pub use run::{BOUND, Played, Run, Trouble};
-pub use import::{Brought, LARGEST_FILE, Reading};
-pub use matrix::{Entry, Open, Sheet, Turned};
-pub use analysis::{Asked, Finding, MODELS, Survey, Weigh};
-pub use highlight::{Word, words_of};
+pub use analysis::{AnalysisAction, AnalysisKind, AnalysisState, MODELS};
+pub use comparison::{Comparison, RunDiff};
+pub use cursor::{Cursor, Move, Speed, TRACK_LENGTH};
+pub use fault::{DragHandle, FaultEdit, FaultTiming, LaneFault};
+pub use game::{Game, GameAction};
+pub use highlight::{TokenKind, words_of};
+pub use import::{ImportAction, MAX_FILE_BYTES, PendingImport};
+pub use job::JobStatus;
+pub use lessons::{LessonAction, LessonContent, LessonsState, Stage};
+pub use matrix::{MatrixAction, MatrixState};
+pub use parameter::{Parameter, ParameterValue};
+pub use run::{LoadedRun, MAX_STEPS, Run};
+pub use search::{SearchAction, SearchState};
+pub use source::RunSource;
+pub use undo::UndoTree;
 pub use view::View;
-pub use viewport::{Look, Window};
+pub use viewport::{Viewport, ViewportAction};
 
 use std::rc::Rc;
 
+use locklab_core::api::{Error, ReplayWarning};
 use locklab_core::i18n::Language;
 use locklab_core::replay::Change;
-use locklab_core::scenario::library;
 use locklab_core::time::Time;
 use locklab_core::view::svg::Theme;
 use locklab_core::view::{Element, Whose};
 use yew::Reducible;
 
-/// How many runs are shown beside the main one at most.
-pub const MOST_BESIDE: usize = 3;
+/// Maximum number of runs compared with the primary run.
+pub const MAX_COMPARED: usize = 3;
 
-/// What the page shows, apart from what can be computed from it.
+/// The complete UI state. Everything on the page is derived from it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct State {
-    /// The language of every word on the page.
+    /// The UI language.
     pub language: Language,
-    /// The colours.
+    /// The color theme.
     pub theme: Theme,
-    /// The width of the drawing in pixels.
+    /// The timeline width in pixels.
     pub width: u32,
-    /// Which view of the page is shown.
+    /// The active view.
     pub view: View,
-    /// The run that is shown.
-    pub played: Rc<Played>,
-    /// What was played before, and what was left by going back.
-    pub branches: Branches,
-    /// The same scenario with other locks, to compare with; at most [`MOST_BESIDE`].
-    pub beside: Vec<Rc<Played>>,
-    /// Where in the run the reader is.
+    /// The primary run.
+    pub loaded: Rc<LoadedRun>,
+    /// The undo history.
+    pub undo_tree: UndoTree,
+    /// Runs of the same scenario with other locks, at most [`MAX_COMPARED`].
+    pub compared: Vec<Rc<LoadedRun>>,
+    /// The playback position.
     pub cursor: Cursor,
-    /// Which part of the axis is shown.
-    pub window: Window,
-    /// What the reader points at.
-    pub hovered: Option<Spot>,
-    /// What stays explained until the reader closes it.
-    pub pinned: Option<Spot>,
-    /// The search that was asked for last.
-    pub hunt: Option<Rc<Hunt>>,
-    /// The longer questions about a run.
-    pub survey: Option<Rc<Survey>>,
-    /// The matrix of mechanisms and faults.
-    pub sheet: Sheet,
-    /// The game that is played.
+    /// The visible part of the time axis.
+    pub viewport: Viewport,
+    /// The timeline element under the pointer.
+    pub hovered: Option<Selection>,
+    /// The element or lane whose tooltip is pinned open.
+    pub pinned: Option<Selection>,
+    /// The most recently configured search.
+    pub search: Option<Rc<SearchState>>,
+    /// The most recently configured envelope and risk analyses.
+    pub analysis: Option<Rc<AnalysisState>>,
+    /// State of the comparison matrix.
+    pub matrix: MatrixState,
+    /// State of the game.
     pub game: Game,
-    /// The class that takes the course.
-    pub class: Class,
-    /// The file that is being read.
-    pub reading: Option<Rc<Reading>>,
-    /// Whether the cursor moves by itself.
+    /// State of the lessons.
+    pub lessons: LessonsState,
+    /// The history file being validated.
+    pub import: Option<Rc<PendingImport>>,
+    /// Whether playback is running.
     pub playing: bool,
     /// Whether the cursor has been moved since the run was opened.
     pub is_walked: bool,
-    /// How fast it does.
+    /// The playback speed.
     pub speed: Speed,
-    /// Whether the list of scenarios is open.
+    /// Whether the scenario picker is open.
     pub choosing: bool,
-    /// What the reader has written; `None`: the text is the run's.
+    /// The editor's contents, or `None` if it shows the run's scenario unedited.
     pub draft: Option<Draft>,
-    /// Why what the reader asked for is not shown.
-    pub trouble: Option<Trouble>,
+    /// The error or warning to display.
+    pub error: Option<Error>,
 }
 
-/// A scenario's text as the reader has written it so far.
+/// Scenario text that the user is editing.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Draft {
-    /// The text.
+    /// The TOML source.
     pub text: String,
-    /// What is wrong with it; the run that is shown is then the one before.
-    pub trouble: Option<Trouble>,
+    /// The validation error. While it is set, the last valid run stays on screen.
+    pub error: Option<Error>,
 }
 
-/// A place of a drawing at which a reader points.
+/// A hovered or clicked point on a timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Spot {
-    /// Which of several drawings.
-    pub place: usize,
-    /// What is drawn there.
-    pub what: Spotted,
-    /// Where on the track.
+pub struct Selection {
+    /// Index of the timeline. The primary run is 0.
+    pub index: usize,
+    /// The element or lane at this point.
+    pub what: Target,
+    /// The horizontal position in track units.
     pub x: i64,
-    /// How far from the drawing's top edge, in pixels.
+    /// The distance from the top of the timeline, in pixels.
     pub y: i64,
 }
 
-impl Spot {
-    /// What is drawn there, if it is not just a lane.
+impl Selection {
+    /// Returns the selected element, or `None` for an empty part of a lane.
     pub fn element(&self) -> Option<Element> {
         self.what.element()
     }
 }
 
-impl Spotted {
-    /// What is drawn, if it is not just a lane.
+impl Target {
+    /// Returns the element, or `None` for an empty part of a lane.
     pub fn element(self) -> Option<Element> {
         match self {
-            Spotted::Element(element) => Some(element),
-            Spotted::Lane(_) => None,
+            Target::Element(element) => Some(element),
+            Target::Lane(_) => None,
         }
     }
 }
 
-/// What a reader points at.
+/// The part of a timeline under the pointer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Spotted {
-    /// Something that is drawn.
+pub enum Target {
+    /// A bar, marker or message.
     Element(Element),
-    /// Nothing but the lane of someone.
+    /// An empty part of a lane.
     Lane(Whose),
 }
 
-/// What a reader can ask for.
+/// An input to the reducer.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
-    /// Show the page in this language.
-    Speak(Language),
-    /// Show it in these colours.
-    Paint(Theme),
-    /// Draw so wide.
-    Fit(u32),
-    /// Open or close the list of scenarios.
-    Browse,
-    /// Play a built-in scenario with the lock that it is about.
-    Choose(&'static str),
-    /// Play the scenario with this lock.
-    Lock(String),
-    /// Show the scenario with this lock beside, or no longer.
-    Beside(String),
-    /// Play it with this parameter changed.
-    Change(Change),
-    /// Play this text in place of the scenario's.
-    Edit(String),
-    /// Move a fault of this number, or its end.
-    Turn(usize, Turn),
-    /// Put a fault on somebody's lane, at an instant.
-    Strike(Blow, Whose, Time),
-    /// Take the fault of this number away.
-    Spare(usize),
-    /// Take all changes back, also those of the text.
-    Restore,
-    /// Take the last change back.
+    /// Sets the UI language.
+    SetLanguage(Language),
+    /// Sets the color theme.
+    SetTheme(Theme),
+    /// Sets the timeline width in pixels.
+    Resize(u32),
+    /// Opens or closes the scenario picker.
+    TogglePicker,
+    /// Runs a built-in scenario with its default lock.
+    SelectScenario(&'static str),
+    /// Runs the current scenario with this lock.
+    SelectLock(String),
+    /// Adds a lock to the side-by-side comparison, or removes it.
+    ToggleComparison(String),
+    /// Overrides a scenario parameter.
+    Override(Change),
+    /// Replaces the scenario text.
+    EditText(String),
+    /// Moves or resizes the fault with this 1-based number.
+    EditFault(usize, FaultEdit),
+    /// Adds a fault on a lane at the given time.
+    AddFault(LaneFault, Whose, Time),
+    /// Removes the fault with this 1-based number.
+    RemoveFault(usize),
+    /// Discards all overrides and text edits.
+    Reset,
+    /// Undoes the last change.
     Undo,
-    /// Make the change again that was taken back.
+    /// Reapplies the last undone change.
     Redo,
-    /// Make another change in place of the last one: one that was made before it was taken back.
-    Branch,
-    /// Show what the address bar says: a run, or another view.
-    Open(String),
-    /// Go to another place of the run.
-    Go(Move),
-    /// Look at another part of the axis.
-    Look(Look),
-    /// Explain what the pointer is over.
-    Hover(Option<Spot>),
-    /// Keep something explained, or nothing; what is explained already no longer.
-    Pin(Option<Spot>),
-    /// Close the list of scenarios if it is open, else what stays explained.
-    Leave,
-    /// Start or stop moving by itself.
-    Play,
-    /// Move on by itself, this many milliseconds.
-    Pass(u32),
-    /// Move by itself as fast as this.
-    Hurry(Speed),
-    /// Search for the simplest way to break the lock.
-    Seek(Seek),
-    /// Ask where it begins to break, or how likely it breaks.
-    Weigh(Weigh),
-    /// Look at the matrix of mechanisms and faults.
-    Sheet(Turned),
-    /// Try to break a lock.
-    Try(Try),
-    /// Take the course.
-    Study(Study),
-    /// Show a file.
-    Bring(Brought),
-    /// Keep explained what draws the step at the cursor.
+    /// Switches to the next branch of the undo tree.
+    SwitchBranch,
+    /// Navigates to a URL fragment: a replay code or the route of a view.
+    Navigate(String),
+    /// Moves the cursor.
+    MoveCursor(Move),
+    /// Zooms or pans the timeline.
+    Viewport(ViewportAction),
+    /// Shows or hides the hover tooltip.
+    Hover(Option<Selection>),
+    /// Pins a tooltip. `None` or the currently pinned target unpins it.
+    Pin(Option<Selection>),
+    /// Closes the scenario picker if it is open, otherwise the pinned tooltip.
+    Escape,
+    /// Starts or pauses playback.
+    TogglePlayback,
+    /// Advances playback by this many milliseconds of real time.
+    Tick(u32),
+    /// Sets the playback speed.
+    SetSpeed(Speed),
+    /// Updates the search.
+    Search(SearchAction),
+    /// Updates the envelope or risk analysis.
+    Analysis(AnalysisAction),
+    /// Updates the comparison matrix.
+    Matrix(MatrixAction),
+    /// Updates the game.
+    Game(GameAction),
+    /// Updates the lessons.
+    Lesson(LessonAction),
+    /// Updates the file import.
+    Import(ImportAction),
+    /// Pins the tooltip of the step at the cursor.
     PinStep,
-    /// The reader has read of the trouble.
-    Dismiss,
+    /// Dismisses the error notice.
+    DismissError,
 }
 
 impl State {
-    /// The page as a reader meets it first.
+    /// Creates the initial state, which shows the GC pause scenario.
     pub fn first(language: Language) -> State {
-        let first = library::find("expiry/gc-pause").or(library::all().first()).expect("there are scenarios");
-        let piece = Piece::of(Source::BuiltIn(first)).expect("a test plays every built-in scenario");
-        let played = Rc::new(Played::of(&piece).expect("a test plays every built-in scenario"));
-        State {
+        let loaded = RunSource::built_in("expiry/gc-pause").and_then(|source| LoadedRun::new(&source));
+let loaded = Rc::new(loaded.expect("built-in scenarios are valid"));
+State {
             language,
             theme: Theme::Auto,
             width: 1_200,
             view: View::Run,
-            cursor: Cursor::where_it_breaks(&played),
-            branches: Branches::of(played.piece.clone()),
-            played,
-            beside: Vec::new(),
-            window: Window::default(),
+            cursor: Cursor::where_it_breaks(&loaded),
+            undo_tree: UndoTree::new(loaded.source.clone()),
+            loaded,
+            compared: Vec::new(),
+            viewport: Viewport::default(),
             hovered: None,
             pinned: None,
-            hunt: None,
-            survey: None,
-            sheet: Sheet::default(),
+            search: None,
+            analysis: None,
+            matrix: MatrixState::default(),
             game: Game::default(),
-            class: Class::default(),
-            reading: None,
+            lessons: LessonsState::default(),
+            import: None,
             playing: false,
             is_walked: false,
             speed: Speed::default(),
             choosing: false,
             draft: None,
-            trouble: None,
+            error: None,
         }
     }
 
-    /// The state after one action. It has no other effect.
+    /// Returns the state after `action`. Has no side effects.
     pub fn after(&self, action: Action) -> State {
         let state = self.clone();
         match action {
-            Action::Speak(language) => State { language, ..state },
-            Action::Paint(theme) => State { theme, ..state },
-            Action::Fit(width) => State { width, ..state },
-            Action::Browse => State { choosing: !self.choosing, ..state },
-            Action::Choose(name) => match library::find(name) {
-                Some(scenario) => State { choosing: false, ..state }.with(Piece::of(Source::BuiltIn(scenario))),
-                None => state,
-            },
-            Action::Lock(lock) => {
-                State { draft: self.draft.clone(), ..state.with(Ok(Piece { lock, ..self.played.piece.clone() })) }
+            Action::SetLanguage(language) => State { language, ..state },
+            Action::SetTheme(theme) => State { theme, ..state },
+            Action::Resize(width) => State { width, ..state },
+            Action::TogglePicker => State { choosing: !self.choosing, ..state },
+            Action::SelectScenario(name) => State { choosing: false, ..state }.with(RunSource::built_in(name)),
+            Action::SelectLock(lock) => {
+                State { draft: self.draft.clone(), ..state.with(Ok(self.loaded.source.with_lock(&lock))) }
             }
-            Action::Beside(lock) => state.compared(&lock),
-            Action::Change(change) => state.turned(change),
-            Action::Turn(number, turn) => match self.played.turned(number, turn) {
+            Action::ToggleComparison(lock) => state.toggle_comparison(&lock),
+            Action::Override(change) => state.turned(change),
+            Action::EditFault(number, turn) => match self.loaded.turned(number, turn) {
                 Some(change) => state.turned(change),
                 None => state,
             },
-            Action::Strike(blow, whose, at) => state.with(self.mended().and(self.played.with_blow(blow, whose, at))),
-            Action::Spare(number) => state.with(self.mended().and(self.played.without_fault(number))),
-            Action::Undo => state.walked(Branches::back),
-            Action::Redo => state.walked(Branches::forth),
-            Action::Branch => state.walked(Branches::aside),
-            Action::Edit(text) => state.edited(text),
-            Action::Restore => state.with(Ok(self.played.piece.restored())),
-            Action::Open(place) => state.visited(&place),
-            Action::Go(to) => state.gone(to),
-            Action::Look(look) => State { window: self.window.after(look, self.cursor_on_axis()), ..state },
+            Action::AddFault(kind, whose, at) => state.with(self.mended().and(self.loaded.with_blow(kind, whose, at))),
+            Action::RemoveFault(number) => state.with(self.mended().and(self.loaded.without_fault(number))),
+            Action::Undo => state.walked(UndoTree::back),
+            Action::Redo => state.walked(UndoTree::forth),
+            Action::SwitchBranch => state.walked(UndoTree::aside),
+            Action::EditText(text) => state.edited(text),
+            Action::Reset => state.with(Ok(self.loaded.source.reset())),
+            Action::Navigate(route) => state.visited(&route),
+            Action::MoveCursor(to) => state.gone(to),
+            Action::Viewport(look) => State { viewport: self.viewport.after(look, self.cursor_on_axis()), ..state },
             Action::Hover(hovered) => State { hovered, ..state },
-            Action::Pin(spot) => state.pinned(spot),
-            Action::Leave if self.choosing => State { choosing: false, ..state },
-            Action::Leave => state.pinned(None),
-            Action::Play => self.started_or_stopped(),
-            Action::Pass(millis) => self.later(self.speed.passed(millis)),
-            Action::Hurry(speed) => State { speed, ..state },
-            Action::Seek(seek) => state.sought(seek),
-            Action::Weigh(weigh) => state.weighed(weigh),
-            Action::Sheet(turned) => state.compared_all(turned),
-            Action::Try(attempt) => state.tried(attempt),
-            Action::Study(study) => state.studied(study),
-            Action::Bring(brought) => state.brought(brought),
+            Action::Pin(selection) => state.toggle_pin(selection),
+            Action::Escape if self.choosing => State { choosing: false, ..state },
+            Action::Escape => state.toggle_pin(None),
+            Action::TogglePlayback => self.started_or_stopped(),
+            Action::Tick(millis) => self.later(self.speed.passed(millis)),
+            Action::SetSpeed(speed) => State { speed, ..state },
+            Action::Search(action) => state.apply_search_action(action),
+            Action::Analysis(action) => state.apply_analysis_action(action),
+            Action::Matrix(action) => state.apply_matrix_action(action),
+            Action::Game(action) => state.tried(action),
+            Action::Lesson(action) => state.studied(action),
+            Action::Import(action) => state.brought(action),
             Action::PinStep => state.step_pinned(),
-            Action::Dismiss => State { trouble: None, ..state },
+            Action::DismissError => State { error: None, ..state },
         }
     }
 
-    /// Shows another run, which can be undone. Where it cannot be shown, the one before stays, and the reader is told why.
-    fn with(self, piece: Result<Piece, Trouble>) -> State {
-        self.played_on(piece, None)
+    /// Loads a run and records it for undo. On failure, keeps the current run and shows the error.
+    fn with(self, source: Result<RunSource, Error>) -> State {
+        self.played_on(source, None)
     }
 
-    /// One parameter is turned, perhaps for the hundredth time while a finger is down.
+    /// Applies an override. Repeated overrides of one key share an undo entry.
     fn turned(self, change: Change) -> State {
         let key = change.key.clone();
-        let piece = self.mended().and_then(|()| self.played.with_change(change));
-        self.played_on(piece, Some(&key))
+        let source = self.mended().and_then(|()| self.loaded.with_change(change));
+        self.played_on(source, Some(&key))
     }
 
-    /// An error while the scenario's text has a mistake: a change of the run before would throw away what the reader has written.
-    fn mended(&self) -> Result<(), Trouble> {
-        if self.slip().is_some() { Err(Trouble::unmended()) } else { Ok(()) }
+    /// Fails while the editor text is invalid, because changing the last valid run would discard the user's edits.
+    fn mended(&self) -> Result<(), Error> {
+        if self.slip().is_some() { Err(messages::draft_has_errors()) } else { Ok(()) }
     }
 
-    /// What the reader has written and cannot be played.
+    /// Returns the editor's draft if it has errors.
     pub fn slip(&self) -> Option<&Draft> {
-        self.draft.as_ref().filter(|draft| draft.trouble.is_some())
+        self.draft.as_ref().filter(|draft| draft.error.is_some())
     }
 
-    fn played_on(self, piece: Result<Piece, Trouble>, turned: Option<&str>) -> State {
+    fn played_on(self, source: Result<RunSource, Error>, turned: Option<&str>) -> State {
         let slip = self.slip().cloned();
-        let mut state = self.showing(piece);
-        if state.trouble.is_none() {
-            state.branches.leave(slip);
-            state.branches.grow(state.played.piece.clone(), turned);
+        let mut state = self.showing(source);
+        if state.error.is_none() {
+            state.undo_tree.leave(slip);
+            state.undo_tree.grow(state.loaded.source.clone(), turned);
         }
         state.judged()
     }
 
-    /// Walks to a piece that was played before.
-    fn walked(mut self, walk: fn(&mut Branches) -> Option<Piece>) -> State {
+    /// Moves through the undo tree and loads the resulting entry.
+    fn walked(mut self, walk: fn(&mut UndoTree) -> Option<RunSource>) -> State {
         let slip = self.slip().cloned();
-        self.branches.leave(slip);
-        let mut state = match walk(&mut self.branches) {
-            Some(piece) => self.showing(Ok(piece)),
+        self.undo_tree.leave(slip);
+        let mut state = match walk(&mut self.undo_tree) {
+            Some(source) => self.showing(Ok(source)),
             None => self,
         };
-        state.draft = state.branches.resume();
+        state.draft = state.undo_tree.resume();
         state
     }
 
-    fn showing(self, piece: Result<Piece, Trouble>) -> State {
-        match piece.and_then(|piece| Played::of(&piece)) {
-            Ok(played) => {
-                let is_same = self.played.piece.source.name() == played.piece.source.name();
-                let window = if is_same { self.window } else { Window::default() };
-                State { window, draft: None, ..self }.at(played)
+    fn showing(self, source: Result<RunSource, Error>) -> State {
+        match source.and_then(|source| LoadedRun::new(&source)) {
+            Ok(loaded) => {
+                let is_same = self.loaded.source.name() == loaded.source.name();
+                let viewport = if is_same { self.viewport } else { Viewport::default() };
+                State { viewport, draft: None, ..self }.at(loaded)
             }
-            Err(trouble) => State { trouble: Some(trouble), playing: false, ..self },
+            Err(error) => State { error: Some(error), playing: false, ..self },
         }
     }
 
-    /// The page with another run: the cursor stands where it breaks.
-    fn at(self, played: Played) -> State {
-        let (cursor, beside) = (Cursor::where_it_breaks(&played), self.beside_of(&played));
-        State { played: Rc::new(played), beside, cursor, playing: false, is_walked: false, trouble: None, ..self }
+    /// Replaces the primary run and moves the cursor to its first violation.
+    fn at(self, loaded: LoadedRun) -> State {
+        let (cursor, compared) = (Cursor::where_it_breaks(&loaded), self.beside_of(&loaded));
+        State { loaded: Rc::new(loaded), compared, cursor, playing: false, is_walked: false, error: None, ..self }
             .unexplained()
             .with_cursor_shown()
     }
 
-    /// The locks that are compared are played anew with another run of the same scenario, and dropped with any other.
-    fn beside_of(&self, played: &Played) -> Vec<Rc<Played>> {
-        if self.played.piece.source.name() != played.piece.source.name() {
+    /// Reruns the compared locks after a change. Switching to another scenario ends the comparison.
+    fn beside_of(&self, loaded: &LoadedRun) -> Vec<Rc<LoadedRun>> {
+        if self.loaded.source.name() != loaded.source.name() {
             return Vec::new();
         }
-        let locks = self.beside.iter().map(|other| &other.piece.lock).filter(|lock| **lock != played.piece.lock);
-        let pieces = locks.map(|lock| Piece { lock: lock.clone(), ..played.piece.clone() });
-        pieces.filter_map(|piece| Played::of(&piece).ok()).map(Rc::new).collect()
+        let locks = self.compared.iter().map(|other| &other.lock).filter(|lock| **lock != loaded.lock);
+        let sources = locks.map(|lock| loaded.source.with_lock(lock));
+        sources.filter_map(|source| LoadedRun::new(&source).ok()).map(Rc::new).collect()
     }
 
-    /// Plays another text. While it is wrong, the run before stays, and the reader sees what is wrong.
+    /// Runs the edited text. If it is invalid, keeps the current run and attaches the error to the draft.
     fn edited(self, text: String) -> State {
-        let piece = self.played.piece.with_text(&text, &self.played.scenario);
-        match piece.and_then(|piece| Played::of(&piece)) {
-            Ok(played) => {
-                let mut state = State { draft: Some(Draft { text, trouble: None }), ..self }.at(played);
-                state.branches.grow(state.played.piece.clone(), Some("text"));
+        let source = self.loaded.source.with_text(&text, &self.loaded.scenario);
+        match source.and_then(|source| LoadedRun::new(&source)) {
+            Ok(loaded) => {
+                let mut state = State { draft: Some(Draft { text, error: None }), ..self }.at(loaded);
+                state.undo_tree.grow(state.loaded.source.clone(), Some("text"));
                 state
             }
-            Err(trouble) => State { draft: Some(Draft { text, trouble: Some(trouble) }), playing: false, ..self },
+            Err(error) => State { draft: Some(Draft { text, error: Some(error) }), playing: false, ..self },
         }
     }
 
-    fn compared(mut self, lock: &str) -> State {
-        let count = self.beside.len();
-        self.beside.retain(|other| other.piece.lock != lock);
-        if self.beside.len() == count && count < MOST_BESIDE && self.played.piece.lock != lock {
-            match Played::of(&Piece { lock: lock.to_owned(), ..self.played.piece.clone() }) {
-                Ok(other) => self.beside.push(Rc::new(other)),
-                Err(trouble) => self.trouble = Some(trouble),
+    fn toggle_comparison(mut self, lock: &str) -> State {
+        let count = self.compared.len();
+        self.compared.retain(|other| other.lock != lock);
+        if self.compared.len() == count && count < MAX_COMPARED && self.loaded.lock != lock {
+            match LoadedRun::new(&self.loaded.source.with_lock(lock)) {
+                Ok(other) => self.compared.push(Rc::new(other)),
+                Err(error) => self.error = Some(error),
             }
         }
-        // One drawing has an axis of its own, several share one: the same window shows something else.
-        let window = if (count == 0) == self.beside.is_empty() { self.window } else { Window::default() };
-        State { window, ..self }.unexplained()
+        // Starting or ending a comparison changes the axis scale, which invalidates the viewport.
+        let viewport = if (count == 0) == self.compared.is_empty() { self.viewport } else { Viewport::default() };
+        State { viewport, ..self }.unexplained()
     }
 
-    /// When the longest of the runs that are compared is over; `None`: there is only one.
+    /// Returns the end time of the longest run in the comparison, or `None` if there is only one run.
     pub fn common_end(&self) -> Option<Time> {
-        let ends = self.beside.iter().filter_map(|other| Some(other.run().ok()?.scene.end));
-        let own = self.played.run().ok()?.scene.end;
+        let ends = self.compared.iter().filter_map(|other| Some(other.run().ok()?.scene.end));
+        let own = self.loaded.run().ok()?.scene.end;
         ends.max().map(|end| end.max(own))
     }
 
-    /// Opens the run of an address, and says so where it is not the run that the address was made from.
-    fn open(self, address: &str) -> State {
-        match Piece::at(address) {
-            Ok((piece, check, changed)) => {
-                let state = self.with(Ok(piece));
-                let another = state.played.run().is_ok_and(|run| run.check != check).then(Trouble::another_run);
-                let trouble = state.trouble.clone().or(changed).or(another);
-                State { trouble, choosing: false, ..state }
+    /// Opens a replay code, with a warning if it no longer reproduces the original run.
+    fn open(self, replay_code: &str) -> State {
+        match RunSource::from_replay_code(replay_code) {
+            Ok((source, checksum, warning)) => {
+                let state = self.with(Ok(source));
+                let differs = state.loaded.run().is_ok_and(|run| run.checksum != Some(checksum));
+                let warning = warning.or(differs.then_some(ReplayWarning::HistoryChanged));
+                let error = state.error.clone().or(warning.map(|warning| Error::new(warning.message())));
+                State { error, choosing: false, ..state }
             }
-            Err(trouble) => State { trouble: Some(trouble), ..self },
+            Err(error) => State { error: Some(error), ..self },
         }
     }
 
     fn gone(self, to: Move) -> State {
-        State { cursor: self.cursor.moved(&self.played, to), playing: false, is_walked: true, ..self }
+        State { cursor: self.cursor.moved(&self.loaded, to), playing: false, is_walked: true, ..self }
             .with_cursor_shown()
     }
 
-    fn pinned(self, spot: Option<Spot>) -> State {
-        let old = self.pinned.map(|spot| (spot.place, spot.what));
-        let pinned = spot.filter(|spot| old != Some((spot.place, spot.what)));
+    fn toggle_pin(self, selection: Option<Selection>) -> State {
+        let old = self.pinned.map(|selection| (selection.index, selection.what));
+        let pinned = selection.filter(|selection| old != Some((selection.index, selection.what)));
         State { pinned, hovered: None, ..self }
     }
 
-    /// Pins what draws the step at the cursor, as a click on it would.
     fn step_pinned(self) -> State {
-        let run = self.played.run().ok();
+        let run = self.loaded.run().ok();
         let element = run.and_then(|run| run.steps.get(self.cursor.step)).and_then(|step| step.element);
         let x = self.cursor_on_axis();
-        let spot = element.map(|element| Spot { place: 0, what: Spotted::Element(element), x, y: 0 });
-        self.pinned(spot)
+        let selection = element.map(|element| Selection { index: 0, what: Target::Element(element), x, y: 0 });
+        self.toggle_pin(selection)
     }
 
-    /// Another run has other elements.
     fn unexplained(self) -> State {
         State { pinned: None, hovered: None, ..self }
     }
 
-    /// What is explained, and whether it stays.
-    pub fn explained(&self) -> (Option<Spot>, bool) {
+    /// Returns the target of the visible tooltip, and whether it is pinned.
+    pub fn explained(&self) -> (Option<Selection>, bool) {
         (self.hovered.or(self.pinned), self.hovered.is_none() && self.pinned.is_some())
     }
 
-    /// Where the cursor lies on the axis of the drawing, in units of the track.
+    /// Returns the cursor's position on the displayed axis, in track units.
     pub fn cursor_on_axis(&self) -> i64 {
         self.common_end().map_or(self.cursor.x, |until| self.cursor.on_shared(until))
     }
 
-    /// The view follows the cursor.
     fn with_cursor_shown(self) -> State {
-        State { window: self.window.showing(self.cursor_on_axis()), ..self }
+        State { viewport: self.viewport.showing(self.cursor_on_axis()), ..self }
     }
 
-    /// Whoever starts at the end starts again. A run opens where it breaks: whoever has not moved on from there sees the whole story.
+    /// Playback starts from the first step if the cursor is at the end or the user has not moved it yet.
     fn started_or_stopped(&self) -> State {
-        let begins = !self.playing && (!self.is_walked || self.cursor.is_at_end(&self.played));
-        let cursor = if begins { self.cursor.moved(&self.played, Move::First) } else { self.cursor.clone() };
+        let begins = !self.playing && (!self.is_walked || self.cursor.is_at_end(&self.loaded));
+        let cursor = if begins { self.cursor.moved(&self.loaded, Move::First) } else { self.cursor.clone() };
         State { playing: !self.playing, is_walked: true, cursor, ..self.clone() }.with_cursor_shown()
     }
 
@@ -472,8 +468,8 @@ impl State {
         if !self.playing {
             return self.clone();
         }
-        let cursor = self.cursor.moved(&self.played, Move::On { millis });
-        State { playing: !cursor.is_at_end(&self.played), cursor, ..self.clone() }.with_cursor_shown()
+        let cursor = self.cursor.moved(&self.loaded, Move::Advance { millis });
+        State { playing: !cursor.is_at_end(&self.loaded), cursor, ..self.clone() }.with_cursor_shown()
     }
 }
 
@@ -484,3 +480,4 @@ impl Reducible for State {
         Rc::new(self.after(action))
     }
 }
+//@ what target, is_walked cursor_moved, choosing picker_open, after apply, State.first new, with load, State.turned apply_override, turned merge_key, mended ensure_valid_draft, slip invalid_draft, played_on load_and_record, walked navigate_undo_tree, walk navigate, showing load_without_undo, State.at set_run, beside_of rerun_compared, edited edit_text, own primary_end, open open_replay_code, gone move_cursor, State.step_pinned pin_current_step, unexplained close_tooltips, explained tooltip, with_cursor_shown scroll_to_cursor, started_or_stopped toggle_playback, begins restart, later advance_playback, turn edit, whose owner, look zoom

@@ -1,183 +1,172 @@
-//! A piece, played: what happened, what is to be said about it, and what is needed to draw and walk through it.
+//! Executes a run through `core::api` and prepares it for display.
+//!
+//! Runs execute on the UI thread so that dragging a slider updates the timeline immediately.
 
 use std::rc::Rc;
-use std::sync::Arc;
 
-use locklab_core::check::{self, Report, RunVerdict};
+use locklab_core::api::{CheckedRun, Error, Outcome, PreparedRun, Timing};
+use locklab_core::check::Report;
 use locklab_core::history::{EndReason, History, What};
 use locklab_core::i18n::Text;
-use locklab_core::replay::{Address, AddressError, Check, ChoicesAddress};
-use locklab_core::scenario::{FileErrors, Scenario, SetError, library};
-use locklab_core::sim::{self, NotApplicable, Plan};
-use locklab_core::tr;
-use locklab_core::view::{Axis, AxisMode, Element, Highlight, Lane, Moments, Scene, Step, scene, steps};
+use locklab_core::replay::Check;
+use locklab_core::scenario::{Scenario, library};
+use locklab_core::view::{self, Axis, AxisMode, Element, Highlight, Lane, Moments, Scene, Step};
 
-use super::{Piece, Source, TRACK};
+use super::{RunSource, TRACK_LENGTH, messages};
 
-/// The most steps of the world that a page plays: a second's work, and less memory than a browser minds.
-pub const BOUND: u64 = 20_000;
+/// The simulator's step limit in the browser, which is about one second of work.
+pub const MAX_STEPS: u64 = 20_000;
 
-/// A piece, played.
+/// A valid scenario and lock, with their run if the lock is applicable.
 #[derive(Clone, Debug)]
-pub struct Played {
-    /// What was to be played.
-    pub piece: Piece,
-    /// The scenario's text, with the changes.
+pub struct LoadedRun {
+    /// The input that produced this run.
+    pub source: RunSource,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The scenario's TOML with the overrides applied. Empty for an imported history.
     pub text: String,
-    /// The scenario, with the changes.
+    /// The scenario with the overrides applied.
     pub scenario: Scenario,
-    /// What differs from the scenario as it was, in a few words; `None`: nothing.
+    /// A summary of the differences from the original scenario, if there are any.
     pub changes: Option<Text>,
-    /// The lock in one sentence.
+    /// A one-sentence description of the lock.
     pub summary: Text,
-    /// What came of it; or why it cannot be told with this lock.
     run: Result<Rc<Run>, Text>,
 }
 
-/// A run that was judged.
+/// A checked run and its timeline.
 #[derive(Clone, Debug)]
 pub struct Run {
-    /// What happened.
+    /// The recorded events.
     pub history: Rc<History>,
-    /// What is to be said about it.
+    /// The verdicts and metrics.
     pub report: Report,
-    /// What is drawn.
+    /// The sentences that explain the verdict.
+    pub explanation: Vec<Text>,
+    /// The lanes and elements of the timeline.
     pub scene: Scene,
-    /// The story, step by step; at least one.
+    /// The playback steps. Never empty.
     pub steps: Vec<Step>,
-    /// What every machine knew at each instant.
-    pub moments: Moments<Rc<History>>,
-    /// Where instants lie on a track of [`TRACK`] units.
+    /// The state of every machine after each event.
+    pub snapshots: Moments<Rc<History>>,
+    /// The mapping between times and track units.
     pub track: Axis,
-    /// The digest of the history, the same as the command line prints.
+    /// The history's digest, as printed by the CLI.
     pub digest: String,
-    /// From where it can be played again, as text, since packing it takes longer than many a drawing; `None`: it was recorded elsewhere.
-    pub address: Option<Rc<str>>,
-    /// What it amounts to.
-    pub check: Check,
-    /// Whether it went on beyond what the page plays.
-    pub is_cut: bool,
+    /// The replay code, cached as text because encoding is slow. `None` for an imported history.
+    pub replay_code: Option<String>,
+    /// The history checksum in the replay code.
+    pub checksum: Option<Check>,
+    /// Whether the run was stopped at the step limit.
+    pub is_truncated: bool,
 }
 
-/// Why something is not shown.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Trouble {
-    /// The scenario is wrong.
-    Scenario(FileErrors),
-    /// Anything else, in words.
-    Said {
-        /// What is wrong.
-        message: Text,
-        /// What to do.
-        hint: Option<Text>,
-    },
-}
-
-/// A run is a pure function of its piece: the same piece, the same run.
-impl PartialEq for Played {
-    fn eq(&self, other: &Played) -> bool {
-        std::ptr::eq(self, other) || self.piece == other.piece
-    }
-}
-
-impl Played {
-    /// Plays a piece and judges it.
+impl LoadedRun {
+    /// Simulates a spec, or checks an imported history.
     ///
     /// # Errors
-    /// The scenario is wrong, a change names nothing, or there is no such lock.
-    pub fn of(piece: &Piece) -> Result<Played, Trouble> {
-        if let Source::Recorded { name, history } = &piece.source {
-            return Ok(Played::recorded(name, history));
-        }
-        let text = piece.text()?;
-        let (scenario, kind) = piece.read(&text)?;
-        let run = Plan::new(&scenario, &kind).and_then(|plan| Run::of(plan, piece, &scenario));
-        let run = run.map(Rc::new).map_err(|NotApplicable { why }| why);
-        // An alias becomes the name, so that one run has one address.
-        let piece = Piece { lock: kind.name.to_string(), ..piece.clone() };
-        Ok(Played { changes: piece.changes(&scenario), piece, text, scenario, summary: kind.summary, run })
+    /// Fails if the scenario, an override or the lock is invalid.
+    pub fn new(source: &RunSource) -> Result<LoadedRun, Error> {
+        let spec = match source {
+            RunSource::Simulated(spec) => spec,
+            RunSource::Imported { history, .. } => return Ok(LoadedRun::imported(source, history)),
+        };
+        let (loaded, lock) = spec.load()?;
+        let result = PreparedRun::new(&loaded, &lock, spec.resolve_choices(&loaded))
+            .and_then(|prepared| Ok(prepared.finish(prepared.simulate(MAX_STEPS)?, Timing::Deterministic)))
+            .unwrap_or_else(|error| loaded.not_applicable(&lock, error.why));
+        Ok(LoadedRun {
+            // Resolve aliases and the default lock, so that equal runs have equal sources.
+            source: source.with_lock(&result.lock),
+            lock: result.lock,
+            text: loaded.text().to_owned(),
+            changes: (source.reset() != *source).then(|| messages::changes(spec, &loaded.scenario)),
+            scenario: loaded.scenario,
+            summary: lock.summary,
+            run: match result.outcome {
+                Outcome::Checked(run) => Ok(Rc::new(Run::new(*run))),
+                Outcome::NotApplicable { reason, .. } => Err(reason),
+            },
+        })
     }
 
-    /// A history that was recorded elsewhere, judged as any other.
-    fn recorded(name: &str, history: &Rc<History>) -> Played {
-        let source = Source::Recorded { name: name.to_owned(), history: history.clone() };
-        let lock = history.header.lock.clone();
-        Played {
-            piece: Piece { source, lock, changes: Vec::new(), choices: None },
+    /// Reproduces the run of a replay code. Returns `None` if the code cannot be opened.
+    pub fn replay(code: &str) -> Option<LoadedRun> {
+        let (source, ..) = RunSource::from_replay_code(code).ok()?;
+        LoadedRun::new(&source).ok()
+    }
+
+    fn imported(source: &RunSource, history: &History) -> LoadedRun {
+        LoadedRun {
+            source: source.clone(),
+            lock: history.header.lock.clone(),
             text: String::new(),
-            scenario: told_by(history),
+            scenario: placeholder_scenario(history),
             changes: None,
             summary: Text::default(),
-            run: Ok(Rc::new(Run::judged(history.clone(), None))),
+            run: Ok(Rc::new(Run::new(CheckedRun::new(history.clone())))),
         }
     }
 
-    /// Whether it was recorded elsewhere: then there is nothing to change and to play anew.
-    pub fn is_recorded(&self) -> bool {
-        matches!(self.piece.source, Source::Recorded { .. })
+    /// Returns whether this is an imported history, which cannot be edited.
+    pub fn is_imported(&self) -> bool {
+        self.source.spec().is_none()
     }
 
-    /// From where it can be played again; `None`: from nowhere.
-    pub fn address(&self) -> Option<String> {
-        self.run().ok()?.address.as_deref().map(str::to_owned)
+    /// Returns the replay code, unless the history was imported or the lock is not applicable.
+    pub fn replay_code(&self) -> Option<String> {
+        self.run().ok()?.replay_code.clone()
     }
 
-    /// The run.
+    /// Returns the run.
     ///
     /// # Errors
-    /// Why the scenario cannot be told with this lock.
+    /// Returns the reason why the scenario cannot run with this lock.
     pub fn run(&self) -> Result<&Rc<Run>, &Text> {
         self.run.as_ref()
     }
 
-    /// Whether it differs from the scenario as it was.
+    /// Returns whether the scenario has been modified.
     pub fn is_changed(&self) -> bool {
         self.changes.is_some()
     }
 
-    /// The locks of which the scenario expects something; the one that it is about comes first.
-    pub fn told_with(&self) -> Vec<&str> {
-        let about = &*self.scenario.lock.kind;
-        let others = self.scenario.expectations.iter().map(|expectation| &*expectation.lock);
-        [about].into_iter().chain(others.filter(|lock| *lock != about)).collect()
+    /// Returns the scenario's default lock, followed by the other locks in its `[expect]` table.
+    pub fn featured_locks(&self) -> Vec<&str> {
+        let default = &*self.scenario.lock.kind;
+        let expected = self.scenario.expectations.iter().map(|expectation| &*expectation.lock);
+        [default].into_iter().chain(expected.filter(|lock| *lock != default)).collect()
+    }
+}
+
+/// Runs are deterministic, so comparing their sources is sufficient.
+impl PartialEq for LoadedRun {
+    fn eq(&self, other: &LoadedRun) -> bool {
+        std::ptr::eq(self, other) || self.source == other.source
     }
 }
 
 impl Run {
-    fn of(plan: Plan, piece: &Piece, scenario: &Scenario) -> Result<Run, NotApplicable> {
-        let choices = piece.choices(scenario);
-        // Where the order of simultaneous events was chosen, it is chosen again; elsewhere it is the file's.
-        let plan = Arc::new(Plan { order_is_chosen: matches!(choices, ChoicesAddress::Taken(_)), ..plan });
-        let lock = plan.header.lock.clone();
-        let history = sim::simulate(plan, choices.choices(), BOUND)?.history;
-        let run = Run::judged(Rc::new(history), None);
-        let changes = piece.changes.clone();
-        let address =
-            piece.source.address().map(|scenario| Address { scenario, lock, changes, choices, check: run.check });
-        let address = address.map(|address| address.to_string().into());
-        Ok(Run { address, ..run })
-    }
-
-    /// A history, judged, and everything that is needed to draw it.
-    fn judged(history: Rc<History>, address: Option<Rc<str>>) -> Run {
-        let report = check::check(&history);
-        let scene = scene(&history, Highlight::of(&report, &history.header));
-        let end = history.events.last().map(|event| &event.what);
+    fn new(CheckedRun { history, report, explanation, replay_code, .. }: CheckedRun) -> Run {
+        let history = Rc::new(history);
+        let scene = view::scene(&history, Highlight::of(&report, &history.header));
         Run {
-            steps: steps(&scene),
-            moments: Moments::new(history.clone()),
-            track: Axis::new(&scene, AxisMode::Readable, TRACK),
+            steps: view::steps(&scene),
+            snapshots: Moments::new(history.clone()),
+            track: Axis::new(&scene, AxisMode::Readable, TRACK_LENGTH),
             digest: history.digest().to_string(),
-            check: Check::of(history.story_digest().to_string()),
-            is_cut: matches!(end, Some(What::End(EndReason::Bound))),
+            checksum: replay_code.as_ref().map(|code| code.check),
+            replay_code: replay_code.map(|code| code.to_string()),
+            is_truncated: history.events.last().is_some_and(|event| event.what == What::End(EndReason::Bound)),
             history,
             report,
+            explanation,
             scene,
-            address,
         }
     }
 
-    /// The lane on which a step happens.
+    /// Returns the lane of a step's timeline element.
     pub fn lane_of(&self, step: &Step) -> Option<&Lane> {
         let lane = match step.element? {
             Element::Bar(index) => self.scene.bars.get(index as usize)?.lane,
@@ -187,39 +176,11 @@ impl Run {
         };
         self.scene.lanes.get(usize::from(lane.0))
     }
-
-    /// What a broken promise meant for the data, where the resource can tell.
-    pub fn consequence(&self) -> Option<Text> {
-        let told = self.report.data_summary(&self.history)?;
-        Some(tr!("data {told}", "数据{told}", told))
-    }
-
-    /// Whether a promise was broken.
-    pub fn is_broken(&self) -> bool {
-        self.report.run_verdict.is_violation()
-    }
-
-    /// Whether promises were broken and the data was none the worse for it.
-    pub fn is_unharmed(&self) -> bool {
-        self.report.run_verdict == RunVerdict::DataSafe
-    }
-
-    /// What it amounts to: a sign, and the words.
-    pub fn outcome(&self) -> (&'static str, Text) {
-        let upshot = &self.report.run_verdict;
-        let sign = match upshot {
-            RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated => "✕",
-            RunVerdict::NoViolations => "✓",
-            RunVerdict::NotTested | RunVerdict::Unknown => "–",
-        };
-        (sign, self.report.headline())
-    }
 }
 
-/// What a history tells of the scenario that it was played by: its title and its question, and nothing that could be changed.
-fn told_by(history: &History) -> Scenario {
-    let first = library::all().first().expect("there are scenarios");
-    let shape = Scenario::parse(first.name, first.text).expect("a test plays every built-in scenario");
+/// Builds a scenario that carries an imported history's title and question. It is never run.
+fn placeholder_scenario(history: &History) -> Scenario {
+    let template = &library::all()[0];
     let header = &history.header;
     Scenario {
         name: header.scenario.as_str().into(),
@@ -228,24 +189,6 @@ fn told_by(history: &History) -> Scenario {
         lesson: Text::default(),
         faults: Vec::new(),
         expectations: Vec::new(),
-        ..shape
-    }
-}
-
-impl From<FileErrors> for Trouble {
-    fn from(errors: FileErrors) -> Trouble {
-        Trouble::Scenario(errors)
-    }
-}
-
-impl From<SetError> for Trouble {
-    fn from(error: SetError) -> Trouble {
-        Trouble::Said { message: error.message, hint: error.hint }
-    }
-}
-
-impl From<AddressError> for Trouble {
-    fn from(error: AddressError) -> Trouble {
-        Trouble::Said { message: error.message(), hint: Some(error.hint()) }
+        ..Scenario::parse(template.name, template.text).expect("built-in scenarios are valid")
     }
 }

@@ -1,57 +1,57 @@
-//! What a reader has played so far, as a tree: undo and redo walk along it, and a change after an undo is a branch of its own.
+//! The undo history. It is a tree: a change made after an undo starts a new branch instead of discarding the old one.
 
-use super::{Draft, Piece};
+use super::{Draft, RunSource};
 
-/// The most pieces that are kept. A reader who goes beyond begins anew with the present one.
+/// At this size, the tree is reset to its current entry.
 const MOST: usize = 1_000;
 
-/// All that was played, and where in it the reader is.
+/// The runs shown so far, and the current position among them.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Branches {
+pub struct UndoTree {
     nodes: Vec<Node>,
     here: usize,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 struct Node {
-    piece: Piece,
-    /// What was turned to make it; a slider that is turned on makes no further piece.
+    source: RunSource,
+    /// Consecutive changes with the same key, such as the moves of one slider, share an entry.
     turned: Option<String>,
     parent: Option<usize>,
-    /// The branch that redo follows: the one that was left last.
+    /// The child that redo leads to: the most recently visited one.
     next: Option<usize>,
-    /// The text with a mistake in it that was left for another piece.
+    /// Invalid editor text to restore when the user returns to this entry.
     left: Option<Draft>,
 }
 
-impl Branches {
-    /// A tree of one piece.
-    pub fn of(piece: Piece) -> Branches {
-        Branches { nodes: vec![Node { piece, turned: None, parent: None, next: None, left: None }], here: 0 }
+impl UndoTree {
+    /// Creates a tree with a single entry.
+    pub fn new(source: RunSource) -> UndoTree {
+        UndoTree { nodes: vec![Node { source, turned: None, parent: None, next: None, left: None }], here: 0 }
     }
 
-    /// The number of the present piece, which stays while a slider is turned on.
+    /// Returns the index of the current entry.
     pub fn here(&self) -> usize {
         self.here
     }
 
-    /// A piece follows the present one. `turned` names what makes the difference, where that can go on: a slider, a text.
-    pub fn grow(&mut self, piece: Piece, turned: Option<&str>) {
+    /// Adds an entry, or replaces the current one if it is a leaf with the same `merge_key`.
+    pub fn grow(&mut self, source: RunSource, turned: Option<&str>) {
         let present = &mut self.nodes[self.here];
-        if present.piece == piece && present.left.is_none() {
+        if present.source == source && present.left.is_none() {
             return;
         }
         if turned.is_some() && present.turned.as_deref() == turned && present.next.is_none() {
-            present.piece = piece;
+            present.source = source;
             return;
         }
         if self.nodes.len() >= MOST {
-            *self = Branches::of(self.nodes[self.here].piece.clone());
+            *self = UndoTree::new(self.nodes[self.here].source.clone());
         }
         let new = self.nodes.len();
         self.nodes[self.here].next = Some(new);
         self.nodes.push(Node {
-            piece,
+            source,
             turned: turned.map(str::to_owned),
             parent: Some(self.here),
             next: None,
@@ -60,30 +60,30 @@ impl Branches {
         self.here = new;
     }
 
-    /// Keeps with the present piece what a reader has written and cannot be played, before another piece takes its place.
+    /// Saves invalid editor text with the current entry.
     pub fn leave(&mut self, draft: Option<Draft>) {
         self.nodes[self.here].left = draft;
     }
 
-    /// What was left with the present piece; it is the reader's again.
+    /// Removes and returns the draft saved with the current entry.
     pub fn resume(&mut self) -> Option<Draft> {
         self.nodes[self.here].left.take()
     }
 
-    /// The piece before.
-    pub fn back(&mut self) -> Option<Piece> {
+    /// Moves to the parent entry, if there is one.
+    pub fn back(&mut self) -> Option<RunSource> {
         let parent = self.nodes[self.here].parent?;
         self.nodes[parent].next = Some(self.here);
         self.go(parent)
     }
 
-    /// The piece that was left by going back.
-    pub fn forth(&mut self) -> Option<Piece> {
+    /// Moves to the most recently visited child, if there is one.
+    pub fn forth(&mut self) -> Option<RunSource> {
         self.nodes[self.here].next.and_then(|next| self.go(next))
     }
 
-    /// The next of the pieces that were made of the same one.
-    pub fn aside(&mut self) -> Option<Piece> {
+    /// Cycles to the next sibling of the current entry.
+    pub fn aside(&mut self) -> Option<RunSource> {
         let siblings = self.siblings();
         let place = siblings.iter().position(|node| *node == self.here)?;
         let other = siblings[(place + 1) % siblings.len()];
@@ -92,8 +92,8 @@ impl Branches {
         self.go(other)
     }
 
-    /// Whether there is a piece before, one after, and another one beside.
-    pub fn ways(&self) -> (bool, bool, bool) {
+    /// Returns whether undo, redo and switching branches are possible, in that order.
+    pub fn undo_options(&self) -> (bool, bool, bool) {
         let node = &self.nodes[self.here];
         (node.parent.is_some(), node.next.is_some(), self.siblings().len() > 1)
     }
@@ -103,10 +103,11 @@ impl Branches {
         (0..self.nodes.len()).filter(|node| parent.is_some() && self.nodes[*node].parent == parent).collect()
     }
 
-    fn go(&mut self, node: usize) -> Option<Piece> {
-        // What is turned now is turned anew.
+    fn go(&mut self, node: usize) -> Option<RunSource> {
+        // Later changes must not be merged into a revisited entry.
         self.nodes[node].turned = None;
         self.here = node;
-        Some(self.nodes[node].piece.clone())
+        Some(self.nodes[node].source.clone())
     }
 }
+//@ MOST MAX_ENTRIES, here current, turned merge_key, left draft, grow push, present entry, leave save_draft, resume take_draft, back undo, forth redo, aside next_branch, place position, go move_to

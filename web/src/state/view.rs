@@ -1,41 +1,41 @@
-//! The views of the page, and what the address bar says of them.
+//! Views and URL routing.
 //!
-//! The part of the address after `#` is a run (`L1-…`, perhaps with `&step=…` or `&at=…`, and `&with=…`), or the word of another view,
-//! perhaps with what it shows (`word/rest`).
+//! The URL fragment is either a replay code (`L1-…`, optionally followed by `&step=…` or `&at=…`, and `&with=…`) or the
+//! name of a view with an optional path, such as `lessons/01-setnx`.
 
 use std::rc::Rc;
 
 use locklab_core::time::{Span, Time};
 
-use super::{Cursor, MOST_BESIDE, Move, State};
+use super::{Cursor, MAX_COMPARED, Move, State};
 use crate::messages::view_name;
 
-/// A view of the page: what stands under the header.
+/// A top-level view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum View {
-    /// One run.
+    /// A run with its timeline and controls.
     #[default]
     Run,
-    /// One run's timeline and nothing else, for articles and slides. `?embed` in the address asks for it.
+    /// Only the timeline, for embedding in articles and slides. Selected by `?embed`.
     Embed,
     /// The course.
     Lessons,
-    /// The search for the simplest way to break the lock of the run that is shown.
+    /// Counterexample search, envelope and risk for the current scenario and lock.
     Search,
-    /// Every mechanism against every threat.
+    /// The comparison of all locks under all failure modes.
     Matrix,
-    /// "Break this lock".
+    /// The "Break this lock" game.
     Game,
 }
 
-/// What the address bar says of a history that was opened from a file: the file itself is on the reader's disk.
+/// The route of an imported history, which has no replay code.
 const RECORDED: &str = "file";
 
 impl View {
-    /// The views that the header leads to, in order.
+    /// The views in the navigation bar, in order.
     pub const LINKED: [View; 5] = [View::Run, View::Search, View::Matrix, View::Lessons, View::Game];
 
-    /// The word that names it in the address; `None`: it is named by a run.
+    /// Returns the first segment of the view's route, or `None` if its route is a replay code.
     pub fn word(self) -> Option<&'static str> {
         match self {
             View::Run | View::Embed => None,
@@ -48,52 +48,52 @@ impl View {
 }
 
 impl State {
-    /// What the address bar says of what is shown; `None`: nothing that could be opened again.
+    /// Returns the URL fragment for the current state, or `None` if there is no run to link to.
     pub fn place(&self) -> Option<String> {
         match self.view {
             View::Run | View::Embed => self.run_place(),
             View::Game => Some(format!("game{}", self.game.place())),
-            View::Lessons => Some(format!("lessons{}", self.class.place())),
-            View::Search => Some(format!("search/{}", self.hunt().run)),
+            View::Lessons => Some(format!("lessons{}", self.lessons.place())),
+            View::Search => Some(format!("search/{}", self.search().replay_code)),
             View::Matrix => Some("matrix".to_owned()),
         }
     }
 
-    /// What the document is called: what is open, else the view.
+    /// Returns the document title: the open scenario, lesson or level, or else the view name.
     pub fn title(&self) -> String {
         let language = self.language;
         let open = match self.view {
-            View::Run | View::Embed => Some(self.played.scenario.title.in_language(language).to_owned()),
-            View::Lessons => self.class.open(language).map(|loaded| loaded.lesson.title.clone()),
+            View::Run | View::Embed => Some(self.loaded.scenario.title.in_language(language).to_owned()),
+            View::Lessons => self.lessons.open(language).map(|content| content.lesson.title.clone()),
             View::Game => self.game.level().map(|level| level.title().in_language(language).to_owned()),
             View::Search | View::Matrix => None,
         };
         format!("{} · Locklab", open.unwrap_or_else(|| view_name(self.view, language).to_owned()))
     }
 
-    /// Where the header leads to for the run that is shown.
+    /// Returns the route of the timeline view for the current run.
     pub fn run_place(&self) -> Option<String> {
-        if self.played.is_recorded() { Some(RECORDED.to_owned()) } else { self.address() }
+        if self.loaded.is_imported() { Some(RECORDED.to_owned()) } else { self.replay_code() }
     }
 
-    /// The address of the run that is shown, with the locks beside it and the cursor.
-    pub fn address(&self) -> Option<String> {
-        let mut address = self.played.address()?;
-        if self.cursor != Cursor::where_it_breaks(&self.played) {
-            let is_at_step = self.cursor == self.cursor.moved(&self.played, Move::To(self.cursor.step));
-            address.push_str(&match is_at_step {
+    /// Returns the replay code, followed by the cursor position and the compared locks.
+    pub fn replay_code(&self) -> Option<String> {
+        let mut replay_code = self.loaded.replay_code()?;
+        if self.cursor != Cursor::where_it_breaks(&self.loaded) {
+            let is_at_step = self.cursor == self.cursor.moved(&self.loaded, Move::To(self.cursor.step));
+            replay_code.push_str(&match is_at_step {
                 true => format!("&step={}", self.cursor.step + 1),
                 false => format!("&at={}", Span(self.cursor.at.0)),
             });
         }
-        if !self.beside.is_empty() {
-            let locks: Vec<&str> = self.beside.iter().map(|other| &*other.piece.lock).collect();
-            address.push_str(&format!("&with={}", locks.join(",")));
+        if !self.compared.is_empty() {
+            let locks: Vec<&str> = self.compared.iter().map(|other| &*other.lock).collect();
+            replay_code.push_str(&format!("&with={}", locks.join(",")));
         }
-        Some(address)
+        Some(replay_code)
     }
 
-    /// Shows what the address bar says.
+    /// Opens a URL fragment.
     pub(super) fn visited(self, place: &str) -> State {
         if place == RECORDED {
             return State { view: View::Run, playing: false, ..self };
@@ -102,30 +102,30 @@ impl State {
         match View::LINKED.into_iter().find(|view| view.word() == Some(word)) {
             Some(View::Game) => self.in_game(rest),
             Some(View::Lessons) => self.in_class(rest),
-            Some(View::Search) => self.in_search(rest),
+            Some(View::Search) => self.navigate_to_search(rest),
             Some(view) => State { view, playing: false, ..self },
             None if self.view == View::Embed => self.with_run_at(place),
             None => State { view: View::Run, ..self }.with_run_at(place),
         }
     }
 
-    /// The run that is shown, as its address opens it. What the reader has written stays.
+    /// Resets playback without reloading the run, which preserves the editor's draft.
     fn reopened(self) -> State {
-        let cursor = Cursor::where_it_breaks(&self.played);
-        State { cursor, is_walked: false, playing: false, choosing: false, trouble: None, ..self }
+        let cursor = Cursor::where_it_breaks(&self.loaded);
+        State { cursor, is_walked: false, playing: false, choosing: false, error: None, ..self }
     }
 
-    /// Opens a run's address with what follows it. What follows and makes no sense is left out: the run is what matters.
+    /// Opens a replay code and applies its `&` options. Invalid options are ignored.
     fn with_run_at(self, place: &str) -> State {
         let (run, rest) = place.split_once('&').unwrap_or((place, ""));
-        let before = self.played.clone();
-        let is_shown = before.address().as_deref() == Some(run);
+        let before = self.loaded.clone();
+        let is_shown = before.replay_code().as_deref() == Some(run);
         let state = if is_shown { self.reopened() } else { self.open(run) };
-        if !is_shown && Rc::ptr_eq(&before, &state.played) {
+        if !is_shown && Rc::ptr_eq(&before, &state.loaded) {
             return state;
         }
-        // Which locks are beside is said by what follows.
-        let state = State { beside: Vec::new(), ..state };
+        // The `with` option replaces the current comparison.
+        let state = State { compared: Vec::new(), ..state };
         rest.split('&').fold(state, |state, part| match part.split_once('=') {
             Some(("step", step)) => match step.parse::<usize>() {
                 Ok(step) => state.gone(Move::To(step.saturating_sub(1))),
@@ -135,8 +135,11 @@ impl State {
                 Ok(at) => state.gone(Move::At(Time(at.0))),
                 Err(_) => state,
             },
-            Some(("with", locks)) => locks.split(',').take(MOST_BESIDE).fold(state, |state, lock| state.compared(lock)),
+            Some(("with", locks)) => {
+                locks.split(',').take(MAX_COMPARED).fold(state, |state, lock| state.toggle_comparison(lock))
+            }
             _ => state,
         })
     }
 }
+//@ RECORDED IMPORTED_ROUTE, LINKED NAVIGATION, word slug, place route, run_place run_route, State.replay_code permalink, replay_code link, visited navigate, reopened reset_playback, with_run_at open_permalink, title.open subject

@@ -1,87 +1,90 @@
-//! Which part of the axis is shown, and how to show another.
+//! Zooming and panning of the time axis.
 
 use locklab_core::view::svg::Zoom;
 
-use super::{Cursor, TRACK};
+use super::{Cursor, TRACK_LENGTH};
 
-/// The part of the axis that is shown, in units of the track. It always lies within the track.
+/// The visible part of the time axis, in track units. It always lies within the track.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Window {
-    /// Its left edge.
+pub struct Viewport {
+    /// The left edge.
     pub from: i64,
-    /// Its length.
+    /// The width.
     pub length: i64,
 }
 
-/// A way to another part of the axis.
+/// A zoom or pan operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Look {
-    /// Nearer, around the cursor.
-    Nearer,
-    /// Farther away, around the cursor.
-    Farther,
-    /// At everything.
-    Whole,
-    /// Nearer or farther, around a place that stays where it is.
-    Around {
-        /// The place on the track.
+pub enum ViewportAction {
+    /// Zooms in around the cursor.
+    ZoomIn,
+    /// Zooms out around the cursor.
+    ZoomOut,
+    /// Shows the whole run.
+    ResetZoom,
+    /// Zooms around a fixed point.
+    ZoomAt {
+        /// The fixed point, in track units.
         x: i64,
-        /// How long the window becomes, in percent of what it is.
+        /// The new width as a percentage of the current width.
         percent: u32,
     },
-    /// Along the axis, by so many units of the track.
-    Along(i64),
-    /// Along the axis by so many percent of what is shown.
-    Aside(i64),
+    /// Pans by a number of track units.
+    Pan(i64),
+    /// Pans by a percentage of the viewport width.
+    PanPercent(i64),
 }
 
-/// The whole track.
-const ALL: i64 = TRACK as i64;
+const ALL: i64 = TRACK_LENGTH as i64;
 
-/// The shortest window: a microsecond of most runs is then as long as a word.
+/// The width at maximum zoom, which is enough to resolve a microsecond in most runs.
 const SHORTEST: i64 = ALL / 16_384;
 
-impl Default for Window {
-    fn default() -> Window {
-        Window { from: 0, length: ALL }
+impl Default for Viewport {
+    fn default() -> Viewport {
+        Viewport { from: 0, length: ALL }
     }
 }
 
-impl Window {
-    /// Whether it shows everything.
+impl Viewport {
+    /// Returns whether the whole run is visible.
     pub fn is_whole(self) -> bool {
         self.length == ALL
     }
 
-    /// What is shown after a look elsewhere.
-    pub fn after(self, look: Look, cursor: i64) -> Window {
+    /// Returns the viewport after `action`. `cursor` is in track units.
+    pub fn after(self, look: ViewportAction, cursor: i64) -> Viewport {
         let around = if self.shows(cursor) { cursor } else { self.from + self.length / 2 };
         match look {
-            Look::Nearer => self.stretched(around, 50),
-            Look::Farther => self.stretched(around, 200),
-            Look::Whole => Window::default(),
-            Look::Around { x, percent } => self.stretched(x, percent),
-            Look::Along(by) => Window { from: self.from.saturating_add(by), ..self }.within(),
-            Look::Aside(percent) => Window { from: self.from + self.length * percent / 100, ..self }.within(),
+            ViewportAction::ZoomIn => self.stretched(around, 50),
+            ViewportAction::ZoomOut => self.stretched(around, 200),
+            ViewportAction::ResetZoom => Viewport::default(),
+            ViewportAction::ZoomAt { x, percent } => self.stretched(x, percent),
+            ViewportAction::Pan(by) => Viewport { from: self.from.saturating_add(by), ..self }.within(),
+            ViewportAction::PanPercent(percent) => {
+                Viewport { from: self.from + self.length * percent / 100, ..self }.within()
+            }
         }
     }
 
-    /// Whether a place of the track is seen.
+    /// Returns whether a track position is visible.
     pub fn shows(self, x: i64) -> bool {
         (self.from..=self.from + self.length).contains(&x)
     }
 
-    /// The window, moved so that a place is seen with what comes after it.
-    pub fn showing(self, x: i64) -> Window {
+    /// Scrolls `x` into view if necessary, leaving most of the width for later events.
+    pub fn showing(self, x: i64) -> Viewport {
         match self.shows(x) {
             true => self,
-            false => Window { from: x - self.length / 5, ..self }.within(),
+            false => Viewport { from: x - self.length / 5, ..self }.within(),
         }
     }
 
-    /// The window for which a drawing is made, which reaches as far again beyond either edge: this one where the reader rests or has come nearer;
-    /// while the reader moves on, the last one as long as that reaches, and then one ahead, so that a drawing lasts as long as it can.
-    pub fn drawn(self, last: Window, rested: Window) -> Window {
+    /// Chooses the viewport to render. A rendering extends one viewport width beyond each edge.
+    ///
+    /// After zooming, or once movement has settled, this is `self`. During panning, `last` is reused while it covers
+    /// `self`; the next rendering is then placed ahead in the direction of travel.
+    pub fn drawn(self, last: Viewport, rested: Viewport) -> Viewport {
         if self == rested || self.length != last.length {
             return self;
         }
@@ -89,46 +92,48 @@ impl Window {
             return last;
         }
         let ahead = if self.from < last.from { self.from - self.length } else { self.from + self.length };
-        // Beyond the track there is nothing to see.
+        // Keep the margins within the track.
         let first = self.length.min(ALL - self.length);
-        Window { from: ahead.clamp(first, first.max(ALL - 2 * self.length)), ..self }
+        Viewport { from: ahead.clamp(first, first.max(ALL - 2 * self.length)), ..self }
     }
 
-    /// Whether a drawing that was made for this window shows all of another.
-    pub fn reaches(self, other: Window) -> bool {
+    /// Returns whether a rendering for this viewport also covers `other`.
+    pub fn reaches(self, other: Viewport) -> bool {
         self.length == other.length && (self.from - other.from).abs() <= self.length
     }
 
-    /// The drawing's zoom, for a plot of so many pixels; `None`: everything is shown.
+    /// Returns the SVG zoom for a plot width in pixels, or `None` if the whole run is visible.
     pub fn zoom(self, plot: i64) -> Option<Zoom> {
         let axis = u32::try_from(plot * ALL / self.length).ok()?;
         (!self.is_whole()).then(|| Zoom { axis, from: self.pixels(self.from, plot), margin: plot + 1 })
     }
 
-    /// How many pixels a length of the track takes, on a plot of so many.
+    /// Converts track units to pixels.
     pub fn pixels(self, length: i64, plot: i64) -> i64 {
         length * plot / self.length
     }
 
-    /// How much of the track lies under so many pixels of the plot.
+    /// Converts pixels to track units.
     pub fn units(self, pixels: i64, plot: i64) -> i64 {
         pixels * self.length / plot.max(1)
     }
 
-    fn stretched(self, x: i64, percent: u32) -> Window {
+    fn stretched(self, x: i64, percent: u32) -> Viewport {
         let length = (self.length * i64::from(percent.clamp(1, 10_000)) / 100).clamp(SHORTEST, ALL);
         let before = (x - self.from) * length / self.length;
-        Window { from: x - before, length }.within()
+        Viewport { from: x - before, length }.within()
     }
 
-    fn within(self) -> Window {
-        Window { from: self.from.clamp(0, ALL - self.length), ..self }
+    fn within(self) -> Viewport {
+        Viewport { from: self.from.clamp(0, ALL - self.length), ..self }
     }
 }
 
 impl Cursor {
-    /// Where it lies on an axis true to scale that ends at an instant, in units of the track.
+    /// Returns the cursor's position in track units on a linear axis that ends at `until`.
     pub fn on_shared(&self, until: locklab_core::time::Time) -> i64 {
-        (u128::from(self.at.0) * u128::from(TRACK) / u128::from(until.0.max(1))).min(u128::from(TRACK)) as i64
+        (u128::from(self.at.0) * u128::from(TRACK_LENGTH) / u128::from(until.0.max(1))).min(u128::from(TRACK_LENGTH))
+            as i64
     }
 }
+//@ ALL FULL_LENGTH, SHORTEST MIN_LENGTH, is_whole is_full, after apply, look action, around anchor, shows contains, showing scroll_to, drawn render_range, rested settled, reaches covers, plot plot_width, Viewport.pixels to_pixels, units to_units, stretched zoom_around, within clamp_to_track, on_shared linear_position

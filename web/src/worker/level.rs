@@ -1,21 +1,38 @@
-//! The search of a level of the game, as an errand.
+//! Solves a game level by exhaustive search.
 
-use locklab_core::explore::Progress;
+use locklab_core::explore::{Answer, Progress};
 use locklab_core::game::LEVELS;
-use locklab_core::tr;
+use locklab_core::i18n::Text;
+use serde::{Deserialize, Serialize};
 
-use super::Report;
-use crate::state::Par;
+use super::JobError;
 
-/// How many states are looked at in one go.
-const AT_ONCE: usize = 1_000;
+/// The best possible result of a level.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Solution {
+    /// An attack exists.
+    Breakable {
+        /// The number of faults in the smallest attack.
+        faults: usize,
+        /// Increasingly specific hints, ending with the attack itself.
+        hints: Vec<Text>,
+    },
+    /// No attack exists within the level's fault budget.
+    Unbreakable {
+        /// The number of states explored.
+        states: usize,
+    },
+}
 
-/// Searches a level to its end: a level's budget is small enough for that.
-pub(super) fn search(which: usize) -> Report {
-    let Some(level) = LEVELS.get(which) else {
-        return Report::Failed(tr!("there is no such level", "没有这一关"));
-    };
+/// Searches to completion. Level budgets are small enough to need no memory limit.
+pub(super) fn solve(index: usize) -> Result<Solution, JobError> {
+    let level = LEVELS.get(index).ok_or(JobError::UnknownLevel)?;
     let mut search = level.search();
-    while search.advance(AT_ONCE) == Progress::Going {}
-    Report::Level(which, Par::of(level, &search))
+    while search.advance(1_000) == Progress::Going {}
+    Ok(match search.answers().next() {
+        Some((_, Answer::Broken(attack))) => {
+            Solution::Breakable { faults: attack.faults.len(), hints: level.hints(&attack, search.plan()) }
+        }
+        _ => Solution::Unbreakable { states: search.states() },
+    })
 }

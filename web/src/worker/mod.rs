@@ -1,98 +1,87 @@
-//! Errands: what takes too long for the page itself, and is done in a worker beside it.
+//! Jobs that are too slow for the UI thread, and the JSON protocol between the page and a web worker.
 //!
-//! A worker shares no memory with its page, so an errand and what is reported of it travel as text. [`Errand::run`] needs a clock and somebody who
-//! hears, and nothing of a browser.
+//! The page sends one [`Job`] and receives [`Message`]s. The computation is in `core::api`; this module adds a clock,
+//! progress updates and a memory limit. The page cancels a job by terminating its worker. Nothing here uses a browser
+//! API, so [`execute`] also runs natively.
 
-mod base;
-mod cells;
-mod edge;
+mod driver;
+mod error;
+mod history;
 mod level;
-mod odds;
-mod reading;
-mod search;
-mod survey_text;
-mod text;
 
-pub use cells::PlayedCell;
-pub use edge::{Course, EdgeLine, Edges};
-pub use odds::{Chance, Odds, Wager};
-pub use search::{Effort, MOST_MEMORY, Quarry, Searched, Sought};
+pub use driver::{MAX_MEMORY, Progress};
+pub(crate) use error::JobError;
+pub use level::Solution;
 
+use std::rc::Rc;
+
+use locklab_core::api::envelope::{EnvelopeJob, EnvelopeReport, EnvelopeRequest};
+use locklab_core::api::explore::{ExploreJob, ExploreReport, ExploreRequest};
+use locklab_core::api::risk::{RiskJob, RiskReport, RiskRequest};
+use locklab_core::api::{Error};
+use locklab_core::api::compare::CompareCell;
 use locklab_core::compare::Threat;
-use locklab_core::i18n::Text;
+use serde::{Deserialize, Serialize};
 
-use crate::state::Par;
+use self::driver::Driver;
 
-/// Something to be done beside the page.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Errand {
-    /// Search for the simplest ways to break a lock.
-    Search(Quarry),
-    /// Play cells of the matrix, in this order.
-    Compare(Vec<CellName>),
-    /// Find where, along a figure, a lock begins to break.
-    Edge(Course),
-    /// Sample how likely it breaks.
-    Odds(Wager),
-    /// Search a level of the game, by its place among them.
-    Level(usize),
-    /// See whether a text is a history that can be shown.
-    Read(String),
+/// Identifies a cell of the comparison matrix by its mechanism name and failure mode.
+pub type CellKey = (String, Threat);
+
+/// A request from the page to a worker.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Job {
+    /// Searches for counterexamples.
+    Explore(ExploreRequest),
+    /// Finds the thresholds along a parameter.
+    Envelope(EnvelopeRequest),
+    /// Estimates violation rates.
+    Risk(RiskRequest),
+    /// Evaluates matrix cells in the given order. Unknown mechanisms are skipped.
+    Compare(Vec<CellKey>),
+    /// Solves the game level with this index.
+    SolveLevel(usize),
+    /// Checks that a history in JSON Lines can be displayed.
+    ValidateHistory(String),
 }
 
-/// A cell of the matrix: the name of its mechanism, and its threat.
-pub type CellName = (String, Threat);
-
-/// What is told of an errand on the way and at its end.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Report {
-    /// A search goes on.
-    Going(Effort),
-    /// A search is over.
-    Searched(Searched),
-    /// Cells have been played.
-    Cells(Vec<PlayedCell>),
-    /// So much is done, and so much waits at least.
-    Part {
-        /// Points or runs.
-        done: u64,
-        /// Points or runs.
-        waiting: u64,
-    },
-    /// The edges are known.
-    Edges(Edges),
-    /// The odds are known.
-    Odds(Odds),
-    /// What the search says of a level.
-    Level(usize, Par),
-    /// The text is a history that can be shown.
-    Readable,
-    /// It cannot be done.
-    Failed(Text),
+/// A progress update or result from a worker.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Message {
+    /// The job is still running.
+    Progress(Progress),
+    /// The result of [`Job::Explore`].
+    Explore(Rc<ExploreReport>),
+    /// The result of [`Job::Envelope`].
+    Envelope(Rc<EnvelopeReport>),
+    /// The result of [`Job::Risk`].
+    Risk(Rc<RiskReport>),
+    /// The cells that [`Job::Compare`] has evaluated since its previous message.
+    Cells(Vec<(CellKey, Rc<CompareCell>)>),
+    /// The level index and result of [`Job::SolveLevel`].
+    Level(usize, Solution),
+    /// [`Job::ValidateHistory`] succeeded.
+    HistoryValid,
+    /// The job failed.
+    Failed(Error),
 }
 
-/// How long nobody hears of an errand at most, unless a single step of it takes longer, in milliseconds.
-const PACE: f64 = 200.0;
+/// Runs a JSON-encoded [`Job`] and passes each JSON-encoded [`Message`] to `send`.
+///
+/// `now` returns the time in milliseconds. It affects only the progress updates, never the result.
+pub fn execute(job: &str, now: impl Fn() -> u64, mut send: impl FnMut(String)) {
+    let mut send = |message: Message| send(serde_json::to_string(&message).expect("messages are serializable"));
+    let result = run(job, Driver::new(&now, &mut send));
+    send(result.unwrap_or_else(Message::Failed));
+}
 
-impl Errand {
-    /// Does it. `now` tells milliseconds.
-    pub fn run(&self, now: impl Fn() -> f64, mut tell: impl FnMut(Report)) {
-        match self {
-            Errand::Search(quarry) => {
-                let end = quarry.search(now, &mut tell).map_or_else(Report::Failed, Report::Searched);
-                tell(end);
-            }
-            Errand::Compare(cells) => cells::play(cells, now, tell),
-            Errand::Edge(course) => {
-                let end = course.walk(now, &mut tell).map_or_else(Report::Failed, Report::Edges);
-                tell(end);
-            }
-            Errand::Odds(wager) => {
-                let end = wager.sample(now, &mut tell).map_or_else(Report::Failed, Report::Odds);
-                tell(end);
-            }
-            Errand::Level(which) => tell(level::search(*which)),
-            Errand::Read(text) => tell(reading::read(text).map_or_else(Report::Failed, |()| Report::Readable)),
-        }
-    }
+fn run(job: &str, driver: Driver<'_>) -> Result<Message, Error> {
+    Ok(match serde_json::from_str(job).map_err(JobError::Protocol)? {
+        Job::Explore(request) => Message::Explore(driver.run(ExploreJob::new(&request)?)?),
+        Job::Envelope(request) => Message::Envelope(driver.run(EnvelopeJob::new(&request)?)?),
+        Job::Risk(request) => Message::Risk(driver.run(RiskJob::new(&request)?)?),
+        Job::Compare(keys) => driver.stream_cells(keys)?,
+        Job::SolveLevel(index) => Message::Level(index, level::solve(index)?),
+        Job::ValidateHistory(text) => history::validate(&text).map(|()| Message::HistoryValid)?,
+    })
 }

@@ -3,26 +3,26 @@ use locklab_core::i18n::Language;
 use locklab_core::time::Time;
 use locklab_web::{Action, Comparison, State};
 
-use crate::{page, showing};
+use crate::{render, with_run};
 
-/// A run with others beside it.
-fn beside(locks: &[&str]) -> State {
-    let beside = |state: State, lock: &&str| state.after(Action::Beside((*lock).to_owned()));
-    locks.iter().fold(showing("expiry/gc-pause", "token-lua"), beside)
+/// Compares `token-lua` with other locks.
+fn compare_with(locks: &[&str]) -> State {
+    let compare_with = |state: State, lock: &&str| state.after(Action::ToggleComparison((*lock).to_owned()));
+    locks.iter().fold(with_run("expiry/gc-pause", "token-lua"), compare_with)
 }
 
-fn compared(state: &State) -> Comparison {
-    Comparison::of(&[&state.played].into_iter().chain(&state.beside).cloned().collect::<Vec<_>>())
+fn comparison_of(state: &State) -> Comparison {
+    Comparison::new(&[&state.loaded].into_iter().chain(&state.compared).cloned().collect::<Vec<_>>())
 }
 
 #[test]
-fn what_a_fence_changes_is_marked_in_both_drawings_and_told() {
-    let state = beside(&["fenced"]);
-    let comparison = compared(&state);
+fn fencing_differences_are_marked_on_both_timelines() {
+    let state = compare_with(&["fenced"]);
+    let comparison = comparison_of(&state);
     let [first, fenced] = &comparison.runs[..] else { panic!("two runs are compared") };
-    // Until the late write everything is the same.
+    // The runs are identical until the stale write.
     assert_eq!(fenced.instants, [Time(17_000_000)]);
-    assert_eq!(first.differing.len(), 1, "the late write is accepted");
+    assert_eq!(first.differing.len(), 1, "the stale write is accepted");
     assert!(
         !fenced.differing.is_empty() && fenced.differing.iter().all(|difference| difference.at == Time(17_000_000))
     );
@@ -30,23 +30,23 @@ fn what_a_fence_changes_is_marked_in_both_drawings_and_told() {
         (&fenced.kept_here[..], &fenced.broken_here[..]),
         (&[Property::NoStaleWrite, Property::NoLostUpdate][..], &[][..])
     );
-    let html = page(state);
-    assert!(html.contains("kept, unlike with token-lua: no stale write · no lost update"), "{html}");
-    assert_eq!(html.matches("class=\"part\"").count(), 1);
+    let html = render(state);
+    assert!(html.contains("prevented, unlike token-lua: stale write · lost update"), "{html}");
+    assert_eq!(html.matches("class=\"diff-time\"").count(), 1);
 }
 
 #[test]
-fn one_legend_explains_the_signs_of_all_drawings() {
-    let html = page(beside(&["fenced", "watchdog"]));
-    assert_eq!(html.matches(">critical section<").count(), 1);
-    // Only the fence refuses, and its drawing is not the one that carries the legend.
+fn compared_timelines_share_one_legend() {
+    let html = render(compare_with(&["fenced", "watchdog"]));
+    assert_eq!(html.matches(">critical section</text>").count(), 1);
+    // Only the fenced run has a rejected write, and the legend is on a different timeline.
     assert_eq!(html.matches(">refused</text>").count(), 1);
     assert_eq!(html.matches(">differs from the other drawing (times by over 1%)</text>").count(), 1);
 }
 
 #[test]
-fn the_same_story_with_another_lock_is_told_as_the_same() {
-    let state = beside(&["get-then-del"]).after(Action::Speak(Language::Chinese));
-    assert_eq!(compared(&state).runs[1].instants, []);
-    assert!(page(state).contains("经过与 token-lua 相同"));
+fn equivalent_runs_have_no_differences() {
+    let state = compare_with(&["get-then-del"]).after(Action::SetLanguage(Language::Chinese));
+    assert_eq!(comparison_of(&state).runs[1].instants, []);
+    assert!(render(state).contains("时间线与 token-lua 相同"));
 }

@@ -1,186 +1,198 @@
+use locklab_core::api::Error;
 use locklab_core::i18n::Language;
 use locklab_core::replay::Change;
-use locklab_core::scenario::{Scenario, library};
+use locklab_core::scenario::{Scenario, library, set};
 use locklab_core::time::Span;
-use locklab_web::{Action, Amount, Piece, Played, Source, State, Trouble, View};
+use locklab_web::{Action, LoadedRun, ParameterValue, RunSource, State, View};
 
-use crate::{page, showing};
+use crate::{render, with_run};
 
-fn broken(state: &State) -> usize {
-    state.played.run().expect("it is played").report.broken().count()
+fn violation_count(state: &State) -> usize {
+    state.loaded.run().expect("the lock is applicable").report.broken().count()
 }
 
+fn is_built_in(state: &State) -> bool {
+    state.loaded.source.spec().is_some_and(|spec| spec.scenario.is_built_in())
+}
 fn edited(state: &State, from: &str, to: &str) -> State {
-    let text = state.draft.as_ref().map_or(&state.played.text, |draft| &draft.text);
+    let text = state.draft.as_ref().map_or(&state.loaded.text, |draft| &draft.text);
     assert!(text.contains(from), "{from}");
-    state.after(Action::Edit(text.replace(from, to)))
+    state.after(Action::EditText(text.replace(from, to)))
 }
 
 #[test]
-fn the_spans_of_a_scenario_can_be_turned() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let knobs = state.played.knobs();
-    let keys: Vec<&str> = knobs.iter().map(|knob| &*knob.key).collect();
+fn durations_are_adjustable() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let parameters = state.loaded.parameters();
+    let keys: Vec<&str> = parameters.iter().map(|parameter| &*parameter.key).collect();
     assert_eq!(keys, ["ttl", "A.work", "B.work", "fault.1.for", "network.latency"]);
-    let pause = &knobs[3];
-    let fifteen = Amount::Span(Span::from_secs(15));
+    let pause = &parameters[3];
+    let fifteen = ParameterValue::Span(Span::from_secs(15));
     assert_eq!((pause.value, pause.stops[pause.position()]), (fifteen, fifteen));
-    // A pause that ends within the lease breaks nothing.
-    let shorter = pause.stops.iter().position(|stop| *stop == Amount::Span(Span::from_secs(5))).expect("a usual span");
-    let state = state.after(Action::Change(pause.turned(shorter)));
-    assert_eq!((broken(&state), state.trouble.clone()), (0, None));
-    assert_eq!(state.played.knobs()[3].value, Amount::Span(Span::from_secs(5)));
-    assert!(state.played.is_changed() && page(state.clone()).contains("class=\"restore\""));
-    let state = state.after(Action::Restore);
-    assert!(!state.played.is_changed() && broken(&state) == 4);
+    // A pause that ends within the lease causes no violation.
+    let shorter = pause
+        .stops
+        .iter()
+        .position(|stop| *stop == ParameterValue::Span(Span::from_secs(5)))
+        .expect("5 s is a slider stop");
+    let state = state.after(Action::Override(pause.turned(shorter)));
+    assert_eq!((violation_count(&state), state.error.clone()), (0, None));
+    assert_eq!(state.loaded.parameters()[3].value, ParameterValue::Span(Span::from_secs(5)));
+    assert!(state.loaded.is_changed() && render(state.clone()).contains("class=\"restore\""));
+    let state = state.after(Action::Reset);
+    assert!(!state.loaded.is_changed() && violation_count(&state) == 4);
 }
 
 #[test]
-fn what_is_between_two_stops_is_written_and_a_slip_is_told() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let pause = &state.played.knobs()[3];
-    let exact = state.after(Action::Change(pause.written(" 8.0015s ")));
-    assert_eq!(exact.played.knobs()[3].value, Amount::Span(Span(8_001_500)));
-    assert!(page(exact).contains("value=\"8.0015s\""));
-    let slip = state.after(Action::Change(pause.written("soon")));
-    assert!(slip.trouble.is_some() && slip.played == state.played);
+fn typed_values_are_applied_or_rejected() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let pause = &state.loaded.parameters()[3];
+    let exact = state.after(Action::Override(pause.written(" 8.0015s ")));
+    assert_eq!(exact.loaded.parameters()[3].value, ParameterValue::Span(Span(8_001_500)));
+    assert!(render(exact).contains("value=\"8.0015s\""));
+    let invalid = state.after(Action::Override(pause.written("soon")));
+    assert!(invalid.error.is_some() && invalid.loaded == state.loaded);
 }
 
 #[test]
-fn clocks_lags_and_nodes_can_be_turned_where_there_are_any() {
-    let keys_of =
-        |scenario| -> Vec<String> { showing_first(scenario).played.knobs().into_iter().map(|knob| knob.key).collect() };
+fn clocks_lag_and_node_count_are_adjustable() {
+    let keys_of = |scenario| -> Vec<String> {
+        with_default_lock(scenario).loaded.parameters().into_iter().map(|parameter| parameter.key).collect()
+    };
     let all: Vec<String> = library::all().iter().flat_map(|scenario| keys_of(scenario.name)).collect();
-    for wanted in ["servers.lag", "servers.nodes", "clocks.B", "fault.1.step", "network.latency"] {
-        assert!(all.iter().any(|key| key == wanted), "{wanted}: {all:?}");
+    for expected in ["servers.lag", "servers.nodes", "clocks.B", "fault.1.step", "network.latency"] {
+        assert!(all.iter().any(|key| key == expected), "{expected}: {all:?}");
     }
 }
 
-/// A state that shows a built-in scenario with the lock that it is about.
-fn showing_first(scenario: &'static str) -> State {
-    State::first(locklab_core::i18n::Language::English).after(Action::Choose(scenario))
+/// Selects a built-in scenario with its default lock.
+fn with_default_lock(scenario: &'static str) -> State {
+    State::first(locklab_core::i18n::Language::English).after(Action::SelectScenario(scenario))
 }
 
 #[test]
-fn every_stop_of_every_knob_makes_sense() {
+fn every_slider_stop_is_valid() {
     for scenario in library::all() {
-        let piece = Piece::of(Source::BuiltIn(scenario)).expect("it is built in");
-        let played = Played::of(&piece).expect("it plays");
-        for knob in played.knobs() {
-            for position in 0..knob.stops.len() {
-                let text = piece.clone().changed(knob.turned(position)).text().expect("the knob has a key");
+        let source = RunSource::built_in(scenario.name).expect("built-in scenario");
+        let loaded = LoadedRun::new(&source).expect("valid scenario");
+        for parameter in loaded.parameters() {
+            for position in 0..parameter.stops.len() {
+                let Change { key, value } = parameter.turned(position);
+                let text = set(scenario.text, &format!("{key}={value}")).expect("valid key");
                 let parsed = Scenario::parse(scenario.name, &text);
-                assert!(parsed.is_ok(), "{} {:?} {parsed:?}", scenario.name, knob.turned(position));
+                assert!(parsed.is_ok(), "{} {:?} {parsed:?}", scenario.name, parameter.turned(position));
             }
         }
     }
 }
 
 #[test]
-fn the_text_is_edited_in_place_and_played_at_once() {
-    let state = edited(&showing("expiry/gc-pause", "token-lua"), "for   = \"15s\"", "for   = \"3s\"");
-    assert_eq!((broken(&state), state.trouble.clone()), (0, None));
-    assert!(matches!(&state.played.piece.source, Source::Own { name, .. } if name == "expiry/gc-pause"));
-    // The text as it was is the built-in scenario again, not a copy of it.
+fn editing_the_text_reruns_the_scenario() {
+    let state = edited(&with_run("expiry/gc-pause", "token-lua"), "for   = \"15s\"", "for   = \"3s\"");
+    assert_eq!((violation_count(&state), state.error.clone()), (0, None));
+    assert!(!is_built_in(&state) && state.loaded.source.name() == "expiry/gc-pause");
+    // Reverting the text selects the built-in scenario again.
     let state = edited(&state, "for   = \"3s\"", "for   = \"15s\"");
-    assert!(matches!(state.played.piece.source, Source::BuiltIn(_)) && broken(&state) == 4);
+    assert!(is_built_in(&state) && violation_count(&state) == 4);
 }
 
 #[test]
-fn a_scenario_that_is_pasted_over_another_has_a_name_of_its_own() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let name = |state: &State| state.played.piece.source.name().to_owned();
+fn a_pasted_scenario_gets_a_new_name() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let name = |state: &State| state.loaded.source.name().to_owned();
     let renamed = edited(&state, "A pause outlives the lease", "Our lock");
-    assert_eq!(name(&renamed), "expiry/gc-pause", "another title makes no other scenario");
+    assert_eq!(name(&renamed), "expiry/gc-pause", "a new title alone keeps the name");
     let text = "title = \"Ours\"\nquestion = \"Is it right?\"\nlesson = \"We shall see.\"\n[servers]\nredis = \"single\"\n\
                 [lock]\nkind = \"token-lua\"\nttl = \"2s\"\n[[client]]\nname = \"A\"\nwork = \"3s\"\n\
                 [expect.token-lua]\nhappens = [\"A.finished\"]\n";
-    let pasted = state.after(Action::Edit(text.to_owned()));
-    assert_eq!((name(&pasted), pasted.trouble.clone()), ("scenario".to_owned(), None));
-    let back = pasted.after(Action::Edit(state.played.text.clone()));
-    assert_eq!(name(&back), "expiry/gc-pause", "what is built in is known by its text");
-    assert!(!page(pasted).contains("Changed here"));
+    let pasted = state.after(Action::EditText(text.to_owned()));
+    assert_eq!((name(&pasted), pasted.error.clone()), ("scenario".to_owned(), None));
+    let back = pasted.after(Action::EditText(state.loaded.text.clone()));
+    assert_eq!(name(&back), "expiry/gc-pause", "built-in scenarios are recognized by their text");
+    assert!(!render(pasted).contains("changes-banner"));
 }
 
 #[test]
-fn a_slip_in_the_text_is_shown_at_its_line_and_the_run_before_stays() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let slip = edited(&state, "pause = \"A\"", "pasue = \"A\"");
-    assert_eq!(slip.played, state.played);
-    let draft = slip.draft.as_ref().expect("a draft");
-    let Some(Trouble::Scenario(errors)) = &draft.trouble else { panic!("{draft:?}") };
-    let line = 1 + draft.text.lines().position(|line| line.contains("pasue")).expect("it stands there");
+fn an_error_marks_its_line_and_keeps_the_last_valid_run() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let invalid = edited(&state, "pause = \"A\"", "pasue = \"A\"");
+    assert_eq!(invalid.loaded, state.loaded);
+    let draft = invalid.draft.as_ref().expect("a draft");
+    let Some(Error::File(errors)) = &draft.error else { panic!("{draft:?}") };
+    let line = 1 + draft.text.lines().position(|line| line.contains("pasue")).expect("the draft contains the typo");
     assert_eq!(errors.problems[0].line, line);
-    let html = page(slip.clone());
-    assert!(html.contains(&format!("<li class=\"is-broken\">{line}</li>")), "the line is marked");
-    let mended = edited(&slip, "pasue", "pause");
-    assert_eq!((&mended.played, mended.draft.and_then(|draft| draft.trouble)), (&state.played, None));
+    let html = render(invalid.clone());
+    assert!(html.contains(&format!("<li class=\"has-error\">{line}</li>")), "the line is marked");
+    let fixed = edited(&invalid, "pasue", "pause");
+    assert_eq!((&fixed.loaded, fixed.draft.and_then(|draft| draft.error)), (&state.loaded, None));
 }
 
 #[test]
-fn a_lock_of_ones_own_is_played_as_soon_as_the_text_names_it() {
+fn defining_a_lock_in_the_editor_selects_it() {
     let listing = "kind = \"mine\"\nlisting = '''\nacquire:\n    SETNX {key} {token} -> 1: next, 0: retry\nrelease:\n    DEL {key}\n'''";
-    let text = library::find("expiry/gc-pause").expect("it is built in").text.replace("kind = \"token-lua\"", listing);
-    let state = showing("expiry/gc-pause", "token-lua")
-        .after(Action::Edit(text.replace("[expect.token-lua]", "[expect.mine]")));
-    assert_eq!(state.draft.as_ref().and_then(|draft| draft.trouble.clone()), None);
-    assert_eq!(state.played.piece.lock, "mine");
-    assert!(page(state).contains("SETNX {key} {token}"));
+    let text =
+        library::find("expiry/gc-pause").expect("built-in scenario").text.replace("kind = \"token-lua\"", listing);
+    let state = with_run("expiry/gc-pause", "token-lua")
+        .after(Action::EditText(text.replace("[expect.token-lua]", "[expect.mine]")));
+    assert_eq!(state.draft.as_ref().and_then(|draft| draft.error.clone()), None);
+    assert_eq!(state.loaded.lock, "mine");
+    assert!(render(state).contains("SETNX {key} {token}"));
 }
 
 #[test]
-fn a_changed_run_says_what_its_title_and_question_do_not_know() {
-    let original = showing("expiry/gc-pause", "token-lua");
-    assert_eq!(original.played.changes, None);
-    let told = |state: &State| state.played.changes.clone().expect("it is changed");
-    let change = |key: &str, value: &str| Action::Change(Change { key: key.to_owned(), value: value.to_owned() });
-    let turned = original.after(change("A.work", "7s")).after(change("ttl", "20s"));
-    assert_eq!(told(&turned).en, "Changed here: A.work = 7s, ttl = 20s");
-    let spared = original.after(Action::Spare(1));
-    assert_eq!(told(&spared).en, "Changed here: client pauses 1 → 0");
-    assert_eq!(told(&spared).zh, "本次改动：客户端停顿 1 → 0");
-    // Whoever opens the link reads it too, in the page and in an article.
-    let opened = State::first(Language::Chinese).after(Action::Open(spared.address().expect("it has one")));
+fn a_modified_run_lists_its_changes() {
+    let original = with_run("expiry/gc-pause", "token-lua");
+    assert_eq!(original.loaded.changes, None);
+    let changes = |state: &State| state.loaded.changes.clone().expect("the scenario is modified");
+    let change = |key: &str, value: &str| Action::Override(Change { key: key.to_owned(), value: value.to_owned() });
+    let overridden = original.after(change("A.work", "7s")).after(change("ttl", "20s"));
+    assert_eq!(changes(&overridden).en, "Changed here: A.work = 7s, ttl = 20s");
+    let without_pause = original.after(Action::RemoveFault(1));
+    assert_eq!(changes(&without_pause).en, "Changed here: client pauses 1 → 0");
+    assert_eq!(changes(&without_pause).zh, "本次改动：客户端暂停 1 → 0");
+    // A link shows the changes in both the full and the embedded view.
+    let opened = State::first(Language::Chinese)
+        .after(Action::Navigate(without_pause.replay_code().expect("the run has a route")));
     for view in [View::Run, View::Embed] {
-        assert!(page(State { view, ..opened.clone() }).contains("本次改动：客户端停顿 1 → 0"));
+        assert!(render(State { view, ..opened.clone() }).contains("本次改动：客户端暂停 1 → 0"));
     }
     let moved = edited(&original, "for   = \"15s\"", "for   = \"3s\"");
-    assert_eq!(told(&moved).en, "Changed here: The scenario's text");
-    assert_eq!(opened.after(Action::Restore).played.changes, None);
+    assert_eq!(changes(&moved).en, "Changed here: scenario text");
+    assert_eq!(opened.after(Action::Reset).loaded.changes, None);
 }
 
 #[test]
-fn what_was_written_stays_with_its_mistake_until_its_reader_mends_or_leaves_it() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let slip = edited(&state, "pause = \"A\"", "pasue = \"A\"");
-    let draft = slip.draft.clone();
-    // A look at another view and back, by the header's links.
-    let away = slip.after(Action::Open("matrix".into()));
-    let back = away.after(Action::Open(away.run_place().expect("a run has an address")));
+fn an_invalid_draft_is_never_lost() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let invalid = edited(&state, "pause = \"A\"", "pasue = \"A\"");
+    let draft = invalid.draft.clone();
+    // The draft survives a visit to another view.
+    let away = invalid.after(Action::Navigate("matrix".into()));
+    let back = away.after(Action::Navigate(away.run_place().expect("the run has a route")));
     assert_eq!((back.view, &back.draft), (View::Run, &draft));
-    // Nothing else is changed meanwhile, and the reader is told why.
-    let turned = Action::Change(Change { key: "ttl".into(), value: "20s".into() });
-    for action in [turned, Action::Spare(1)] {
-        let refused = slip.after(action);
-        assert!(refused.trouble.is_some() && refused.played == state.played && refused.draft == draft);
+    // Other edits are rejected with an error.
+    let overridden = Action::Override(Change { key: "ttl".into(), value: "20s".into() });
+    for action in [overridden, Action::RemoveFault(1)] {
+        let refused = invalid.after(action);
+        assert!(refused.error.is_some() && refused.loaded == state.loaded && refused.draft == draft);
     }
-    // What takes its place can be taken back.
-    assert!(page(slip.clone()).contains("class=\"restore\""));
-    for action in [Action::Restore, Action::Choose("basics/contended")] {
-        let replaced = slip.after(action);
+    // Replacing the draft can be undone.
+    assert!(render(invalid.clone()).contains("class=\"restore\""));
+    for action in [Action::Reset, Action::SelectScenario("basics/contended")] {
+        let replaced = invalid.after(action);
         assert_eq!(replaced.slip(), None);
         let undone = replaced.after(Action::Undo);
-        assert_eq!((&undone.draft, &undone.played), (&draft, &state.played));
+        assert_eq!((&undone.draft, &undone.loaded), (&draft, &state.loaded));
         assert_eq!(undone.after(Action::Redo).slip(), None);
     }
 }
 
 #[test]
-fn a_number_without_its_unit_is_told_which_to_add() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let refused = state.after(Action::Change(state.played.knobs()[0].written("7.2")));
-    let Some(Trouble::Said { hint: Some(hint), .. }) = &refused.trouble else { panic!("{:?}", refused.trouble) };
+fn a_missing_unit_gets_a_hint() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let refused = state.after(Action::Override(state.loaded.parameters()[0].written("7.2")));
+    let Some(Error::Invalid { hint: Some(hint), .. }) = &refused.error else { panic!("{:?}", refused.error) };
     assert_eq!((&*hint.en, &*hint.zh), ("add a unit: 7.2s", "请加上单位：7.2s"));
-    let nodes = Action::Change(Change { key: "servers.nodes".into(), value: "3".into() });
-    assert_eq!(showing_first("redlock/uncontended").after(nodes).trouble, None);
+    let nodes = Action::Override(Change { key: "servers.nodes".into(), value: "3".into() });
+    assert_eq!(with_default_lock("redlock/uncontended").after(nodes).error, None);
 }

@@ -2,124 +2,131 @@ use locklab_core::replay::Change;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::{BarKind, Element, Whose};
 use locklab_core::wire::{ClientId, NodeId};
-use locklab_web::{Action, Blow, Spot, Spotted, State, Struck, Turn};
+use locklab_web::{Action, FaultEdit, FaultTiming, LaneFault, Selection, State, Target};
 
-use crate::{page, showing};
+use crate::{render, with_run};
 
 const A: Whose = Whose::Client(ClientId(0));
 
-fn broken(state: &State) -> usize {
-    state.played.run().expect("it is played").report.broken().count()
+fn violation_count(state: &State) -> usize {
+    state.loaded.run().expect("the lock is applicable").report.broken().count()
 }
 
-/// The fault that the first bar of a kind shows.
-fn shown(state: &State, kind: BarKind) -> Struck {
-    let scene = &state.played.run().expect("it is played").scene;
+/// Returns the fault represented by the first bar of this kind.
+fn fault_timing(state: &State, kind: BarKind) -> FaultTiming {
+    let scene = &state.loaded.run().expect("the lock is applicable").scene;
     let index = scene.bars.iter().position(|bar| bar.kind == kind).expect("there is such a bar");
-    state.played.fault_of(Element::Bar(index as u32)).expect("it is a fault's")
+    state.loaded.fault_of(Element::Bar(index as u32)).expect("the bar represents a fault")
 }
 
 #[test]
-fn the_hatched_bar_is_the_pause_of_the_scenario() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let pause = shown(&state, BarKind::Paused);
-    assert_eq!(pause, Struck { number: 1, at: Time(2_000_000), came: true, until: Some(Time(17_000_000)) });
-    let scene = &state.played.run().expect("it is played").scene;
+fn a_pause_bar_maps_to_its_fault() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let pause = fault_timing(&state, BarKind::Paused);
+    assert_eq!(pause, FaultTiming { number: 1, at: Time(2_000_000), came: true, until: Some(Time(17_000_000)) });
+    let scene = &state.loaded.run().expect("the lock is applicable").scene;
     let sections = (0..).zip(&scene.bars).filter(|(_, bar)| bar.kind == BarKind::Section);
-    assert!(sections.into_iter().all(|(index, _)| state.played.fault_of(Element::Bar(index)).is_none()));
+    assert!(sections.into_iter().all(|(index, _)| state.loaded.fault_of(Element::Bar(index)).is_none()));
 }
 
 #[test]
-fn a_pause_is_dragged_and_keeps_waiting_for_what_it_waits_for() {
-    let state = showing("expiry/gc-pause", "token-lua").after(Action::Turn(1, Turn::At(Time(1_000_000))));
-    assert_eq!((state.trouble.clone(), shown(&state, BarKind::Paused).at), (None, Time(1_000_000)));
-    assert!(state.played.text.contains("at    = \"A.acquired + 1s\""), "{}", state.played.text);
-    assert_eq!(state.played.piece.changes.len(), 1, "the address tells the change alone");
-    // Dragged on and on, one change is left to take back.
-    let state = (2..9).fold(state, |state, second| state.after(Action::Turn(1, Turn::At(Time(second * 300_000)))));
-    assert_eq!(shown(&state, BarKind::Paused).at, Time(2_400_000));
+fn moving_a_fault_keeps_its_trigger() {
+    let state =
+        with_run("expiry/gc-pause", "token-lua").after(Action::EditFault(1, FaultEdit::MoveTo(Time(1_000_000))));
+    assert_eq!((state.error.clone(), fault_timing(&state, BarKind::Paused).at), (None, Time(1_000_000)));
+    assert!(state.loaded.text.contains("at    = \"A.acquired + 1s\""), "{}", state.loaded.text);
+    assert_eq!(state.loaded.source.spec().map(|spec| spec.overrides.len()), Some(1), "a drag is a single override");
+    // A continuous drag creates one undo entry.
+    let state = (2..9)
+        .fold(state, |state, second| state.after(Action::EditFault(1, FaultEdit::MoveTo(Time(second * 300_000)))));
+    assert_eq!(fault_timing(&state, BarKind::Paused).at, Time(2_400_000));
     let undone = state.after(Action::Undo);
-    assert_eq!((shown(&undone, BarKind::Paused).at, undone.branches.ways()), (Time(2_000_000), (false, true, false)));
+    assert_eq!(
+        (fault_timing(&undone, BarKind::Paused).at, undone.undo_tree.undo_options()),
+        (Time(2_000_000), (false, true, false))
+    );
 }
 
 #[test]
-fn a_pause_is_pulled_shorter_than_the_lease_and_nothing_breaks() {
-    let state = showing("expiry/gc-pause", "token-lua").after(Action::Turn(1, Turn::Until(Time(5_000_000))));
-    assert_eq!((broken(&state), shown(&state, BarKind::Paused).until), (0, Some(Time(5_000_000))));
-    // Pulled beyond its own beginning it is as short as can be.
-    let state = state.after(Action::Turn(1, Turn::Until(Time(0))));
-    assert_eq!(shown(&state, BarKind::Paused).until, Some(Time(2_001_000)));
+fn shortening_a_pause_removes_the_violations() {
+    let state =
+        with_run("expiry/gc-pause", "token-lua").after(Action::EditFault(1, FaultEdit::ResizeTo(Time(5_000_000))));
+    assert_eq!((violation_count(&state), fault_timing(&state, BarKind::Paused).until), (0, Some(Time(5_000_000))));
+    // Dragging the end before the start gives the minimum duration.
+    let state = state.after(Action::EditFault(1, FaultEdit::ResizeTo(Time(0))));
+    assert_eq!(fault_timing(&state, BarKind::Paused).until, Some(Time(2_001_000)));
 }
 
 #[test]
-fn a_fault_that_was_dragged_beyond_the_end_can_be_dragged_back() {
+fn a_fault_past_the_end_can_be_moved_back() {
     for at in ["30s", "A.acquired + 30s", "A.renewed #3 + 1s"] {
-        let state = showing("expiry/gc-pause", "token-lua");
+        let state = with_run("expiry/gc-pause", "token-lua");
         let change = Change { key: "fault.1.at".into(), value: format!("\"{at}\"") };
-        let state = state.after(Action::Change(change));
-        let run = state.played.run().expect("it is played");
+        let state = state.after(Action::Override(change));
+        let run = state.loaded.run().expect("the lock is applicable");
         let marks = (0..run.scene.marks.len() as u32).map(Element::Mark);
         let found: Vec<(usize, Time)> =
-            marks.filter_map(|mark| state.played.fault_of(mark)).map(|fault| (fault.number, fault.at)).collect();
+            marks.filter_map(|mark| state.loaded.fault_of(mark)).map(|fault| (fault.number, fault.at)).collect();
         assert_eq!(found, [(1, run.scene.end)], "{at}");
-        assert!(page(state.clone()).contains("data-fault=\"1\""), "nor is it lost for the keyboard");
-        let back = state.after(Action::Turn(1, Turn::At(Time(2_000_000))));
-        assert_eq!(shown(&back, BarKind::Paused).at, Time(2_000_000), "{at}");
+        assert!(render(state.clone()).contains("data-fault=\"1\""), "the fault still has keyboard controls");
+        let back = state.after(Action::EditFault(1, FaultEdit::MoveTo(Time(2_000_000))));
+        assert_eq!(fault_timing(&back, BarKind::Paused).at, Time(2_000_000), "{at}");
     }
 }
 
 #[test]
-fn a_fault_is_added_on_a_lane_and_deleted_again() {
-    let state = showing("basics/contended", "token-lua");
-    assert_eq!(broken(&state), 0);
-    let crashed = state.after(Action::Strike(Blow::Crash, A, Time(1_000_000)));
-    assert_eq!(crashed.trouble, None);
-    let crash = shown(&crashed, BarKind::Dead);
+fn faults_can_be_added_and_removed() {
+    let state = with_run("basics/contended", "token-lua");
+    assert_eq!(violation_count(&state), 0);
+    let crashed = state.after(Action::AddFault(LaneFault::Crash, A, Time(1_000_000)));
+    assert_eq!(crashed.error, None);
+    let crash = fault_timing(&crashed, BarKind::Dead);
     assert_eq!((crash.number, crash.at), (1, Time(1_000_000)));
-    let spared = crashed.after(Action::Spare(1));
-    assert_eq!(spared.played.scenario.faults, state.played.scenario.faults);
-    for (blow, whose) in [(Blow::Pause, A), (Blow::Jump, A), (Blow::Crash, Whose::Node(NodeId(0)))] {
-        let struck = state.after(Action::Strike(blow, whose, Time(1_000_000)));
-        assert_eq!((struck.trouble.clone(), struck.played.scenario.faults.len()), (None, 1), "{blow:?}");
-        let faults = struck.played.struck();
-        assert_eq!(faults.first().map(|(_, struck)| struck.at), Some(Time(1_000_000)), "{blow:?}");
+    let removed = crashed.after(Action::RemoveFault(1));
+    assert_eq!(removed.loaded.scenario.faults, state.loaded.scenario.faults);
+    for (kind, owner) in [(LaneFault::Pause, A), (LaneFault::ClockJump, A), (LaneFault::Crash, Whose::Node(NodeId(0)))]
+    {
+        let injected = state.after(Action::AddFault(kind, owner, Time(1_000_000)));
+        assert_eq!((injected.error.clone(), injected.loaded.scenario.faults.len()), (None, 1), "{kind:?}");
+        let faults = injected.loaded.struck();
+        assert_eq!(faults.first().map(|(_, injected)| injected.at), Some(Time(1_000_000)), "{kind:?}");
     }
 }
 
 #[test]
-fn what_is_pinned_on_a_fault_or_a_lane_can_change_it_by_keyboard() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let scene = &state.played.run().expect("it is played").scene;
+fn pinned_tooltips_have_fault_buttons() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let scene = &state.loaded.run().expect("the lock is applicable").scene;
     let index = scene.bars.iter().position(|bar| bar.kind == BarKind::Paused).expect("a pause");
-    let spot = Spot { place: 0, what: Spotted::Element(Element::Bar(index as u32)), x: 5_000_000, y: 80 };
-    let html = page(state.after(Action::Pin(Some(spot))));
+    let selection = Selection { index: 0, what: Target::Element(Element::Bar(index as u32)), x: 5_000_000, y: 80 };
+    let html = render(state.after(Action::Pin(Some(selection))));
     assert!(html.contains("data-fault=\"1\"") && html.contains("aria-label=\"Longer\"") && html.contains("Delete"));
-    let html = page(state.after(Action::Pin(Some(Spot { what: Spotted::Lane(A), ..spot }))));
-    assert!(html.contains("data-blow=\"pause\"") && html.contains("data-blow=\"jump\""));
-    let html = page(state.after(Action::Pin(Some(Spot { what: Spotted::Lane(Whose::Resource), ..spot }))));
-    assert!(!html.contains("data-blow"), "nothing strikes the resource");
+    let html = render(state.after(Action::Pin(Some(Selection { what: Target::Lane(A), ..selection }))));
+    assert!(html.contains("data-add-fault=\"pause\"") && html.contains("data-add-fault=\"jump\""));
+    let html = render(state.after(Action::Pin(Some(Selection { what: Target::Lane(Whose::Resource), ..selection }))));
+    assert!(!html.contains("data-add-fault"), "faults cannot target the resource");
 }
 
 #[test]
-fn instants_are_rounded_as_a_person_would_name_them() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    assert_eq!(state.played.rounded(Time(5_234_567)), Time(5_200_000));
-    assert_eq!(state.played.grain(), Span::from_millis(100));
+fn times_snap_to_round_values() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    assert_eq!(state.loaded.rounded(Time(5_234_567)), Time(5_200_000));
+    assert_eq!(state.loaded.grain(), Span::from_millis(100));
 }
 
 #[test]
-fn every_change_can_be_undone_and_a_change_after_that_is_a_branch() {
-    let start = showing("expiry/gc-pause", "token-lua");
-    let longer = start.after(Action::Turn(1, Turn::Until(Time(20_000_000))));
-    let fenced = longer.after(Action::Lock("fenced".into()));
+fn editing_after_undo_creates_a_branch() {
+    let start = with_run("expiry/gc-pause", "token-lua");
+    let longer = start.after(Action::EditFault(1, FaultEdit::ResizeTo(Time(20_000_000))));
+    let fenced = longer.after(Action::SelectLock("fenced".into()));
     let back = fenced.after(Action::Undo);
-    assert_eq!(back.played, longer.played);
-    assert_eq!(back.after(Action::Redo).played, fenced.played);
-    let other = back.after(Action::Lock("watchdog".into()));
-    assert_eq!(other.branches.ways(), (true, false, true));
-    let branch = other.after(Action::Branch);
-    assert_eq!(branch.played, fenced.played, "what was left is still there");
-    assert_eq!(branch.after(Action::Branch).played, other.played);
+    assert_eq!(back.loaded, longer.loaded);
+    assert_eq!(back.after(Action::Redo).loaded, fenced.loaded);
+    let other = back.after(Action::SelectLock("watchdog".into()));
+    assert_eq!(other.undo_tree.undo_options(), (true, false, true));
+    let branch = other.after(Action::SwitchBranch);
+    assert_eq!(branch.loaded, fenced.loaded, "the other branch is preserved");
+    assert_eq!(branch.after(Action::SwitchBranch).loaded, other.loaded);
     let first = (0..9).fold(other, |state, _| state.after(Action::Undo));
-    assert_eq!(first.branches.ways(), (false, true, false), "nothing comes before the beginning");
+    assert_eq!(first.undo_tree.undo_options(), (false, true, false), "undo stops at the root");
 }

@@ -1,37 +1,37 @@
 use locklab_core::i18n::Language;
 use locklab_core::scenario::library;
-use locklab_web::{Action, State, Theme, topic, words};
+use locklab_web::{Action, State, Theme, messages, topic};
 
-use crate::page;
+use crate::render;
 
 #[test]
-fn the_page_says_what_it_is_for_in_the_language_of_its_reader() {
+fn the_tagline_is_localized() {
     for language in Language::ALL {
-        let html = page(State::first(language));
-        assert!(html.contains(words(language).purpose), "{html}");
-        assert!(!html.contains(words(language.other()).purpose), "{html}");
+        let html = render(State::first(language));
+        assert!(html.contains(messages(language).tagline), "{html}");
+        assert!(!html.contains(messages(language.other()).tagline), "{html}");
     }
 }
 
 #[test]
-fn the_switch_names_the_other_language_in_that_language() {
-    let html = page(State::first(Language::English));
+fn the_language_switch_uses_the_native_name() {
+    let html = render(State::first(Language::English));
     assert!(html.contains(r#"lang="zh""#) && html.contains("中文"), "{html}");
 }
 
 #[test]
 fn switching_the_language_twice_changes_nothing() {
     let state = State::first(Language::English);
-    let there = state.after(Action::Speak(Language::Chinese));
-    assert_eq!(there.language, Language::Chinese);
-    assert_eq!(there.after(Action::Speak(Language::English)), state);
+    let chinese = state.after(Action::SetLanguage(Language::Chinese));
+    assert_eq!(chinese.language, Language::Chinese);
+    assert_eq!(chinese.after(Action::SetLanguage(Language::English)), state);
 }
 
 #[test]
-fn a_chosen_theme_paints_the_drawing_too() {
+fn the_theme_applies_to_the_timeline() {
     let state = State::first(Language::English);
-    assert!(page(state.clone()).contains(r#"class="locklab""#));
-    assert!(page(state.after(Action::Paint(Theme::Dark))).contains(r#"class="locklab dark""#));
+    assert!(render(state.clone()).contains(r#"class="locklab""#));
+    assert!(render(state.after(Action::SetTheme(Theme::Dark))).contains(r#"class="locklab dark""#));
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn every_topic_has_a_title_in_both_languages() {
     for scenario in library::all() {
         let name = scenario.name.split('/').next().expect("a split has a first part");
         for language in Language::ALL {
-            // What has no title keeps its name; the one product that writes itself in small letters has that for a title.
+            // A missing title falls back to the directory name. For etcd, the two are the same.
             assert!(topic(name, language) != name || name == "etcd", "{name} {language:?}");
         }
     }

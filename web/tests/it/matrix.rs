@@ -1,69 +1,74 @@
+use locklab_core::api::Error;
 use locklab_core::compare::{Threat, mechanisms};
 use locklab_core::i18n::{Language, Text};
-use locklab_web::worker::{Errand, Report};
-use locklab_web::{Action, State, Turned, View};
+use locklab_web::worker::{Job, Message};
+use locklab_web::{Action, MatrixAction, State, View};
 
-use crate::worker::told;
-use crate::page;
+use crate::render;
+use crate::worker::run_job;
 
-fn turned(state: &State, what: Turned) -> State {
-    state.after(Action::Sheet(what))
+fn update(state: &State, action: MatrixAction) -> State {
+    state.after(Action::Matrix(action))
 }
 
-/// The matrix with one cell played: a lock that is renewed by nobody, against a pause.
-fn with_a_cell() -> State {
-    let state = State::first(Language::English).after(Action::Open("matrix".into()));
-    let reports = told(&Errand::Compare(vec![("token-lua".into(), Threat::Pause)]));
-    reports.into_iter().fold(state, |state, report| turned(&state, Turned::Heard(report)))
+/// Opens the matrix and computes the cell for `token-lua` with a pause.
+fn with_one_cell() -> State {
+    let state = State::first(Language::English).after(Action::Navigate("matrix".into()));
+    let reports = run_job(&Job::Compare(vec![("token-lua".into(), Threat::Pause)]));
+    reports.into_iter().fold(state, |state, report| update(&state, MatrixAction::Worker(report)))
 }
 
 #[test]
-fn every_cell_of_the_matrix_is_wanted_once() {
-    let state = State::first(Language::English).after(Action::Open("matrix".into()));
+fn each_cell_is_requested_once() {
+    let state = State::first(Language::English).after(Action::Navigate("matrix".into()));
     assert_eq!((state.view, state.place().as_deref()), (View::Matrix, Some("matrix")));
     let all = mechanisms().len() * Threat::ALL.len();
-    assert_eq!((state.sheet.progress(), state.sheet.missing().len()), ((0, all), all));
-    let state = with_a_cell();
-    assert_eq!((state.sheet.progress(), state.sheet.missing().len()), ((1, all), all - 1));
-    assert!(!state.sheet.missing().contains(&("token-lua".into(), Threat::Pause)));
+    assert_eq!((state.matrix.progress(), state.matrix.missing().len()), ((0, all), all));
+    let state = with_one_cell();
+    assert_eq!((state.matrix.progress(), state.matrix.missing().len()), ((1, all), all - 1));
+    assert!(!state.matrix.missing().contains(&("token-lua".into(), Threat::Pause)));
 }
 
 #[test]
-fn nothing_is_played_while_the_matrix_is_out_of_sight_or_has_failed() {
-    let state = with_a_cell();
-    assert_eq!(state.wants_cells().as_deref(), Some(""));
-    assert_eq!(State { view: View::Run, ..state.clone() }.wants_cells(), None);
-    let failed = turned(&state, Turned::Heard(Report::Failed(Text::new("no room", "没有空间"))));
-    assert_eq!(failed.wants_cells(), None);
-    assert!(page(failed).contains("no room"));
+fn no_job_runs_when_the_matrix_is_hidden_or_has_failed() {
+    let state = with_one_cell();
+    assert_eq!(state.matrix_job_key().as_deref(), Some(""));
+    assert_eq!(State { view: View::Run, ..state.clone() }.matrix_job_key(), None);
+    let failed =
+        update(&state, MatrixAction::Worker(Message::Failed(Error::new(Text::new("out of memory", "内存不足")))));
+    assert_eq!(failed.matrix_job_key(), None);
+    assert!(render(failed).contains("out of memory"));
 }
 
 #[test]
-fn a_filter_leaves_the_rows_of_that_name_and_plays_them_first() {
-    let state = turned(&with_a_cell(), Turned::Filter(" RedLock".into()));
-    assert!(!state.sheet.rows().is_empty());
-    assert!(state.sheet.rows().iter().all(|row| row.name().contains("redlock")));
-    assert!(state.sheet.missing()[0].0.contains("redlock"));
-    let none = turned(&state, Turned::Filter("no such lock".into()));
-    assert!(page(none).contains("No lock has this in its name."));
+fn filtered_rows_are_computed_first() {
+    let state = update(&with_one_cell(), MatrixAction::Filter(" RedLock".into()));
+    assert!(!state.matrix.rows().is_empty());
+    assert!(state.matrix.rows().iter().all(|row| row.name().contains("redlock")));
+    assert!(state.matrix.missing()[0].0.contains("redlock"));
+    let none = update(&state, MatrixAction::Filter("no such lock".into()));
+    assert!(render(none).contains("No matching locks."));
 }
 
 #[test]
-fn a_cell_says_in_words_what_came_of_it_and_explains_itself() {
-    let state = with_a_cell();
-    let html = page(state.clone());
-    assert!(html.contains("token-lua, client pauses: broken in") && html.contains("data-cell=\"token-lua-pause\""));
+fn cells_have_labels_and_details() {
+    let state = with_one_cell();
+    let html = render(state.clone());
+    assert!(html.contains("token-lua, client pauses: data corrupted in") && html.contains("data-cell=\"token-lua-pause\""));
     let cell = ("token-lua".to_owned(), Threat::Pause);
-    let open = turned(&state, Turned::Open(Some(cell.clone())));
-    let run = open.sheet.entry(&cell).and_then(|entry| entry.run.clone()).expect("a pause breaks it");
-    let html = page(open.clone());
-    assert!(html.contains("moments of A&#x27;s run") || html.contains("moments of A's run"), "what was tried");
+    let open = update(&state, MatrixAction::ToggleDetails(Some(cell.clone())));
+    let run = open.matrix.entry(&cell).and_then(|entry| entry.replay_code.clone()).expect("a pause causes a violation");
+    let html = render(open.clone());
+    assert!(
+        html.contains("moments of A&#x27;s run") || html.contains("moments of A's run"),
+        "the tested faults are described"
+    );
     assert!(html.contains(&format!("href=\"#{run}\"")) && html.contains("class=\"cause\""));
-    assert_eq!(turned(&open, Turned::Open(Some(cell))).sheet.open, None, "a second click closes it");
+    assert_eq!(update(&open, MatrixAction::ToggleDetails(Some(cell))).matrix.open, None, "a second click closes it");
 }
 
 #[test]
-fn the_matrix_speaks_chinese_too() {
-    let html = page(with_a_cell().after(Action::Speak(Language::Chinese)));
-    assert!(html.contains("客户端停顿") && html.contains("次被破坏") && !html.contains("client pauses"));
+fn the_matrix_is_localized() {
+    let html = render(with_one_cell().after(Action::SetLanguage(Language::Chinese)));
+    assert!(html.contains("客户端暂停") && html.contains("次数据损坏") && !html.contains("client pauses"));
 }

@@ -1,93 +1,104 @@
+use locklab_core::api::Error;
+use locklab_core::api::RunSpec;
 use locklab_core::i18n::Language;
 use locklab_core::replay::Change;
 use locklab_core::scenario::library;
-use locklab_web::{Action, Piece, Played, Source, State, Trouble};
+use locklab_web::{Action, LoadedRun, RunSource, State};
 
-use crate::showing;
+use crate::with_run;
 
-fn address(state: &State) -> String {
-    state.played.address().expect("it is played")
+fn replay_code(state: &State) -> String {
+    state.loaded.replay_code().expect("the lock is applicable")
+}
+
+fn overrides(state: &State) -> &[Change] {
+    &state.loaded.source.spec().expect("the run is simulated").overrides
+}
+#[test]
+fn a_replay_code_reopens_its_run() {
+    let shown = with_run("expiry/gc-pause", "fenced");
+    let opened = State::first(Language::Chinese).after(Action::Navigate(replay_code(&shown)));
+    assert_eq!(opened.error, None);
+    assert_eq!((replay_code(&opened), &*opened.loaded.lock), (replay_code(&shown), "fenced"));
 }
 
 #[test]
-fn an_address_opens_its_run_again() {
-    let shown = showing("expiry/gc-pause", "fenced");
-    let opened = State::first(Language::Chinese).after(Action::Open(address(&shown)));
-    assert_eq!(opened.trouble, None);
-    assert_eq!((address(&opened), &*opened.played.piece.lock), (address(&shown), "fenced"));
-}
-
-#[test]
-fn every_address_leads_to_the_same_piece() {
+fn every_built_in_spec_round_trips() {
     for scenario in library::all() {
-        let piece = Piece::of(Source::BuiltIn(scenario)).expect("it is built in");
-        let played = Played::of(&piece).expect("it plays");
-        let run = played.run().expect("it can be told with the lock that it is about");
-        let address = run.address.as_deref().expect("it is played");
-        let (opened, check, changed) = Piece::at(address).expect("it is an address");
-        assert_eq!(opened.choices, Some(piece.choices(&played.scenario)));
-        assert_eq!((opened.source, opened.lock, opened.changes), (piece.source, piece.lock, piece.changes));
-        assert_eq!((check, changed), (run.check, None));
+        let source = RunSource::built_in(scenario.name).expect("built-in scenario");
+        let loaded = LoadedRun::new(&source).expect("valid scenario");
+        let run = loaded.run().expect("the lock is applicable");
+        let replay_code = run.replay_code.as_deref().expect("the lock is applicable");
+        let (opened, checksum, warning) = RunSource::from_replay_code(replay_code).expect("valid replay code");
+        let spec = loaded.source.spec().expect("the run is simulated");
+        let choices = spec.resolve_choices(&spec.load().expect("valid spec").0);
+        assert_eq!(opened.spec(), Some(&RunSpec { choices: Some(choices), ..spec.clone() }));
+        assert_eq!((Some(checksum), warning), (run.checksum, None));
     }
 }
 
 #[test]
-fn changes_travel_in_the_address() {
-    let change = |key: &str, value: &str| Action::Change(Change { key: key.into(), value: value.into() });
-    let state = showing("expiry/gc-pause", "token-lua").after(change("ttl", "20s")).after(change("ttl", "30s"));
-    assert_eq!(state.played.piece.changes.len(), 1, "the later change of a key takes the place of the earlier");
-    assert_eq!(state.played.run().expect("it is played").report.broken().count(), 0, "30 s outlast the pause");
-    let opened = State::first(Language::English).after(Action::Open(address(&state)));
-    assert_eq!(opened.played.run().expect("it is played").digest, state.played.run().expect("it is played").digest);
-    let restored = opened.after(Action::Restore);
+fn replay_codes_include_overrides() {
+    let change = |key: &str, value: &str| Action::Override(Change { key: key.into(), value: value.into() });
+    let state = with_run("expiry/gc-pause", "token-lua").after(change("ttl", "20s")).after(change("ttl", "30s"));
+    assert_eq!(overrides(&state).len(), 1, "a later override replaces an earlier one");
+    assert_eq!(
+        state.loaded.run().expect("the lock is applicable").report.broken().count(),
+        0,
+        "a 30 s lease outlasts the pause"
+    );
+    let opened = State::first(Language::English).after(Action::Navigate(replay_code(&state)));
+    assert_eq!(
+        opened.loaded.run().expect("the lock is applicable").digest,
+        state.loaded.run().expect("the lock is applicable").digest
+    );
+    let restored = opened.after(Action::Reset);
     assert!(
-        restored.played.piece.changes.is_empty() && restored.played.run().expect("played").report.broken().count() > 0
+        overrides(&restored).is_empty()
+            && restored.loaded.run().expect("the lock is applicable").report.broken().count() > 0
     );
 }
 
 #[test]
-fn a_value_has_to_suit_the_lock_that_plays_and_no_other() {
+fn overrides_are_validated_only_for_the_selected_lock() {
     let change = Change { key: "ttl".into(), value: "1500ms".into() };
     let scenario = "crash/between-setnx-and-expire";
-    let played = showing(scenario, "token-lua").after(Action::Change(change.clone()));
-    assert_eq!(
-        played.trouble, None,
-        "that the scenario also speaks of set-nx-ex, which takes whole seconds, is of no account"
-    );
-    let opened = State::first(Language::English).after(Action::Open(address(&played)));
-    assert_eq!((opened.trouble, opened.played.piece.changes.clone()), (None, vec![change.clone()]));
-    assert!(showing(scenario, "set-nx-ex").after(Action::Change(change)).trouble.is_some());
+    let loaded = with_run(scenario, "token-lua").after(Action::Override(change.clone()));
+    assert_eq!(loaded.error, None, "the whole-second limit of set-nx-ex does not apply to token-lua");
+    let opened = State::first(Language::English).after(Action::Navigate(replay_code(&loaded)));
+    assert_eq!((opened.error.clone(), overrides(&opened).to_vec()), (None, vec![change.clone()]));
+    assert!(with_run(scenario, "set-nx-ex").after(Action::Override(change)).error.is_some());
 }
 
 #[test]
-fn a_change_that_makes_no_sense_is_told_and_not_made() {
-    let state = showing("expiry/gc-pause", "token-lua");
+fn invalid_overrides_are_rejected() {
+    let state = with_run("expiry/gc-pause", "token-lua");
     for (key, value) in [("ttl", "0s"), ("tll", "5s"), ("A.work", "soon"), ("fault.9.for", "1s")] {
-        let after = state.after(Action::Change(Change { key: key.into(), value: value.into() }));
-        assert!(after.trouble.is_some(), "{key}");
-        assert_eq!(after.played, state.played, "{key}");
+        let after = state.after(Action::Override(Change { key: key.into(), value: value.into() }));
+        assert!(after.error.is_some(), "{key}");
+        assert_eq!(after.loaded, state.loaded, "{key}");
     }
 }
 
 #[test]
-fn a_scenario_of_ones_own_travels_inside() {
-    let text = library::find("expiry/gc-pause").expect("it is built in").text.replace("15s", "16s");
-    let piece = Piece::of(Source::Own { name: "mine".into(), text }).expect("it is right");
-    let played = Played::of(&piece).expect("it plays");
-    let address = played.address().expect("it is played");
-    let opened = State::first(Language::Chinese).after(Action::Open(address));
-    assert_eq!(opened.trouble, None);
-    assert_eq!(opened.played.text, played.text);
+fn replay_codes_embed_custom_scenarios() {
+    let text = library::find("expiry/gc-pause").expect("built-in scenario").text.replace("15s", "16s");
+    let source = RunSource::from_text("mine", &text);
+    let loaded = LoadedRun::new(&source).expect("valid scenario");
+    let replay_code = loaded.replay_code().expect("the lock is applicable");
+    let opened = State::first(Language::Chinese).after(Action::Navigate(replay_code));
+    assert_eq!(opened.error, None);
+    assert_eq!(opened.loaded.text, loaded.text);
 }
 
 #[test]
-fn what_is_no_address_is_told_and_changes_nothing() {
-    let state = showing("expiry/gc-pause", "fenced");
-    let mut cut = address(&state);
-    cut.truncate(cut.len() - 3);
-    for text in ["", "nonsense", "L1-", "L9-AAAA", "<script>alert(1)</script>", &cut, &"L1-A".repeat(100_000)] {
-        let after = state.after(Action::Open(text.to_owned()));
-        assert!(matches!(after.trouble, Some(Trouble::Said { .. })), "{text:.20}");
-        assert_eq!(after.played, state.played);
+fn an_invalid_replay_code_keeps_the_current_run() {
+    let state = with_run("expiry/gc-pause", "fenced");
+    let mut truncated = replay_code(&state);
+    truncated.truncate(truncated.len() - 3);
+    for text in ["", "nonsense", "L1-", "L9-AAAA", "<script>alert(1)</script>", &truncated, &"L1-A".repeat(100_000)] {
+        let after = state.after(Action::Navigate(text.to_owned()));
+        assert!(matches!(after.error, Some(Error::Invalid { .. })), "{text:.20}");
+        assert_eq!(after.loaded, state.loaded);
     }
 }

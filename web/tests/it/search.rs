@@ -1,118 +1,110 @@
+use locklab_core::api::explore::{ExploreJob, SearchVerdict};
+use locklab_core::api::{self, Job as _, StopReason};
 use locklab_core::check::Property;
 use locklab_core::i18n::Language;
 use locklab_core::sim::FaultClass;
-use locklab_web::worker::{Edges, Effort, Errand, Report};
-use locklab_web::{Action, Asked, Chase, Finding, Overall, Seek, State, View, Weigh};
+use locklab_web::worker::{Job, Message, Progress};
+use locklab_web::{Action, AnalysisAction, AnalysisKind, JobStatus, SearchAction, State, View};
 
-use crate::worker::told;
-use crate::{page, showing};
+use crate::worker::run_job;
+use crate::{render, with_run};
 
-fn seek(state: &State, seek: Seek) -> State {
-    state.after(Action::Seek(seek))
+fn update(state: &State, action: SearchAction) -> State {
+    state.after(Action::Search(action))
 }
 
-/// The search of a lock, begun with one property in question.
-fn begun(lock: &str, property: Property) -> State {
-    let state = showing("expiry/gc-pause", lock);
-    let address = state.address().expect("it can be told");
-    let state = state.after(Action::Open(format!("search/{address}")));
-    seek(&seek(&state, Seek::Ask(Some(property))), Seek::Start)
+fn start_search(lock: &str, property: Property) -> State {
+    let state = with_run("expiry/gc-pause", lock).after(Action::Navigate("search".into()));
+    update(&update(&state, SearchAction::SetProperty(Some(property))), SearchAction::Start)
 }
 
-/// The state at the end of what a worker does for it.
-fn ended(state: &State) -> State {
-    let quarry = state.quarry().expect("it goes on");
-    told(&Errand::Search(quarry)).into_iter().fold(state.clone(), |state, report| seek(&state, Seek::Heard(report)))
+fn finish_search(state: &State) -> State {
+    let messages = run_job(&state.search_job().expect("a search is running"));
+    messages.into_iter().fold(state.clone(), |state, message| update(&state, SearchAction::Worker(message)))
 }
 
 #[test]
-fn the_address_of_a_search_opens_the_search_of_that_run() {
-    let address = showing("expiry/gc-pause", "fenced").address().expect("it can be told");
-    let state = State::first(Language::Chinese).after(Action::Open(format!("search/{address}")));
-    assert_eq!((state.view, &*state.played.piece.lock), (View::Search, "fenced"));
-    assert_eq!(state.place(), Some(format!("search/{address}")));
-    assert_eq!(state.hunt().faults.of(FaultClass::Pause), 1, "the scenario has one pause");
-    let html = page(state);
-    assert!(html.contains("它会被破坏吗？") && html.contains("客户端 A、B"), "the bounds are said before it begins");
+fn a_search_route_selects_its_run() {
+    let code = with_run("expiry/gc-pause", "fenced").loaded.replay_code().expect("the lock is applicable");
+    let state = State::first(Language::Chinese).after(Action::Navigate(format!("search/{code}")));
+    assert_eq!((state.view, &*state.loaded.lock), (View::Search, "fenced"));
+    assert_eq!(state.place(), Some(format!("search/{code}")));
+    assert_eq!(state.search().faults.of(FaultClass::Pause), 1, "the scenario has one pause");
+    let html = render(state);
+    assert!(html.contains("寻找反例") && html.contains("A、B"), "the bounds are shown before the search starts");
 }
 
 #[test]
-fn a_search_that_breaks_a_lock_tells_how_and_opens_the_run() {
-    let state = begun("token-lua", Property::NoStaleWrite);
-    assert!(page(state.clone()).contains("Searching…"));
-    let state = ended(&state);
-    let Chase::Over(findings) = state.hunt().chase else { panic!("it is over") };
-    assert_eq!((findings.overall(), state.quarry()), (Overall::Broken, None));
-    let attack = findings.simplest.as_ref().expect("it is broken").run().expect("it can be told").clone();
-    let html = page(state.clone());
-    assert!(
-        html.contains("Can be broken")
-            && html.contains(&format!("href=\"#{}\"", attack.address.as_ref().expect("it is played")))
-    );
-    assert!(html.contains("The resource has no fencing check"), "the cause is told");
-    // Whoever opens the attack and comes back finds the answer again.
-    let search = state.place().expect("it has an address");
-    let there = state.after(Action::Open(attack.address.as_ref().expect("it is played").to_string()));
-    assert_eq!((there.view, there.trouble.clone()), (View::Run, None));
-    assert!(matches!(there.hunt().chase, Chase::Idle), "the attack is another run, which nobody has searched");
-    assert!(matches!(there.after(Action::Open(search)).hunt().chase, Chase::Over(_)));
+fn a_counterexample_is_explained_and_linked() {
+    let state = start_search("token-lua", Property::NoStaleWrite);
+    assert!(render(state.clone()).contains("Searching…"));
+    let state = finish_search(&state);
+    let JobStatus::Done(report) = state.search().status else { panic!("the search should have finished") };
+    assert_eq!((report.verdict, state.search_job()), (SearchVerdict::Violated, None));
+    let code = report.counterexamples().next().expect("there is a counterexample").1.replay_code.to_string();
+    let html = render(state.clone());
+    assert!(html.contains("Data corrupted: stale write") && html.contains(&format!("href=\"#{code}\"")));
+    assert!(html.contains("The resource has no fencing check"));
+    // The result is still there after opening the counterexample and going back.
+    let search_route = state.place().expect("the search has a route");
+    let opened = state.after(Action::Navigate(code));
+    assert_eq!((opened.view, opened.error.clone()), (View::Run, None));
+    assert_eq!(opened.search().status, JobStatus::Idle, "the counterexample is a different run");
+    assert_eq!(opened.after(Action::Navigate(search_route)).search().status, JobStatus::Done(report));
 }
 
 #[test]
-fn a_search_that_holds_says_within_which_bounds() {
-    let state = seek(&begun("fenced", Property::NoStaleWrite), Seek::Allow(FaultClass::Pause, 0));
-    assert_eq!(state.quarry(), None, "another question is another search");
-    let state = ended(&seek(&state, Seek::Start));
-    let html = page(state);
-    assert!(html.contains("Holds within the bounds") && html.contains("no faults"));
+fn a_search_without_violations_shows_its_bounds() {
+    let state = update(&start_search("fenced", Property::NoStaleWrite), SearchAction::SetBudget(FaultClass::Pause, 0));
+    assert_eq!(state.search_job(), None, "changing the budget cancels the search");
+    let html = render(finish_search(&update(&state, SearchAction::Start)));
+    assert!(html.contains("No violations within the search bounds") && html.contains("no faults"));
 }
 
 #[test]
-fn a_search_can_be_cancelled_and_what_its_worker_still_says_is_not_heard() {
-    let state = begun("token-lua", Property::NoStaleWrite);
-    let going =
-        seek(&state, Seek::Heard(Report::Going(Effort { states: 1_234_567, millis: 1_000, ..Effort::default() })));
-    assert!(page(going.clone()).contains("1,234,567 states, 1,234,567 a second"));
-    let state = seek(&going, Seek::Stop);
-    assert_eq!(state.quarry(), None);
-    let late = seek(&state, Seek::Heard(Report::Going(Effort::default())));
-    assert!(matches!(late.hunt().chase, Chase::Idle));
+fn messages_from_a_cancelled_search_are_ignored() {
+    let progress = Progress { work: 1_234_567, elapsed_millis: 1_000, ..Progress::default() };
+    let action = SearchAction::Worker(Message::Progress(progress));
+    let running = update(&start_search("token-lua", Property::NoStaleWrite), action.clone());
+    assert!(render(running.clone()).contains("1,234,567 states, 1,234,567 per second"));
+    let cancelled = update(&running, SearchAction::Cancel);
+    assert_eq!(cancelled.search_job(), None);
+    assert_eq!(update(&cancelled, action).search().status, JobStatus::Idle);
 }
 
 #[test]
-fn a_search_whose_memory_is_used_up_is_unknown() {
-    use locklab_web::worker::{Searched, Sought};
-    let state = begun("token-lua", Property::NoStaleWrite);
-    let searched = Searched { effort: Effort::default(), answers: vec![(Property::NoStaleWrite, Sought::Unknown)] };
-    let state = seek(&state, Seek::Heard(Report::Searched(searched)));
-    let Chase::Over(findings) = state.hunt().chase else { panic!("it is over") };
-    assert_eq!(findings.overall(), Overall::Unknown);
-    assert!(page(state).contains("Unknown: the memory is used up"));
+fn a_search_that_runs_out_of_memory_is_unknown() -> Result<(), api::Error> {
+    let state = start_search("fenced", Property::NoStaleWrite);
+    let mut job = ExploreJob::new(&state.search_request()?)?;
+    api::run_job(&mut job, &mut |_| Some(StopReason::Memory));
+    let report = job.report()?;
+    assert_eq!(report.verdict, SearchVerdict::Unknown);
+    let html = render(update(&state, SearchAction::Worker(Message::Explore(report.into()))));
+    assert!(html.contains("Unknown: memory limit"));
+    Ok(())
 }
 
 #[test]
-fn a_scenario_that_cannot_be_told_with_a_lock_is_not_searched() {
-    // The resource lives in the database, which a lock on Redis does not have.
-    let state = showing("database/transaction-lost", "for-update").after(Action::Lock("token-lua".into()));
-    assert!(state.played.run().is_err());
-    let untold = State { view: View::Search, ..state };
-    assert!(page(untold).contains("This scenario cannot be told with this lock."));
+fn an_inapplicable_lock_is_not_searched() {
+    // This scenario keeps its resource in the database, which a Redis lock does not have.
+    let state = with_run("database/transaction-lost", "for-update").after(Action::SelectLock("token-lua".into()));
+    assert!(state.loaded.run().is_err());
+    assert!(render(State { view: View::Search, ..state }).contains("This scenario does not apply to this lock."));
 }
 
 #[test]
-fn the_edges_stay_while_the_odds_are_asked_for() {
-    let weigh = |state: &State, weigh: Weigh| state.after(Action::Weigh(weigh));
-    let state = showing("expiry/gc-pause", "token-lua");
-    let asked = weigh(&weigh(&state, Weigh::Ask(Asked::Edge)), Weigh::Ask(Asked::Odds));
-    assert!(matches!(asked.survey_errand(Asked::Edge), Some(Errand::Edge(_))), "two questions, two workers");
-    assert!(matches!(asked.survey_errand(Asked::Odds), Some(Errand::Odds(_))));
-    let edges = Edges { points: 3, range: (0, 9), lines: Vec::new(), breaks: Vec::new() };
-    let told = weigh(&asked, Weigh::Heard(Asked::Edge, Report::Edges(edges)));
-    let told = weigh(&told, Weigh::Heard(Asked::Odds, Report::Part { done: 7, waiting: 9 }));
-    let survey = told.survey();
-    assert!(matches!(survey.edges, Finding::Found(_)), "{:?}", survey.edges);
-    assert_eq!(survey.odds, Finding::Going(7, 9));
-    // Another model is another question about the odds, not about the edges.
-    let survey = weigh(&told, Weigh::Model("[load]".into())).survey();
-    assert!(matches!((survey.edges, survey.odds), (Finding::Found(_), Finding::None)));
+fn envelope_and_risk_are_independent() {
+    use AnalysisKind::{Envelope, Risk};
+    let analyze = |state: &State, action| state.after(Action::Analysis(action));
+    let state = start_search("token-lua", Property::NoOverrun);
+    let state = analyze(&analyze(&state, AnalysisAction::Start(Envelope)), AnalysisAction::Start(Risk));
+    assert!(matches!(state.analysis_job(Risk), Some(Job::Risk(_))));
+    let job = state.analysis_job(Envelope).expect("both jobs run at once");
+    let state = analyze(&state, AnalysisAction::Worker(Envelope, run_job(&job).pop().expect("the job has a result")));
+    let progress = Progress { work: 7, total: Some(16), ..Progress::default() };
+    let state = analyze(&state, AnalysisAction::Worker(Risk, Message::Progress(progress)));
+    assert_eq!(state.analysis().risk, JobStatus::Running(progress));
+    assert!(render(state.clone()).contains("violated from 7.002s"));
+    let analysis = analyze(&state, AnalysisAction::SetModel("[load]".into())).analysis();
+    assert!(matches!((analysis.envelope, analysis.risk), (JobStatus::Done(_), JobStatus::Idle)));
 }

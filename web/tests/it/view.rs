@@ -2,59 +2,60 @@ use locklab_core::i18n::Language;
 use locklab_core::time::Time;
 use locklab_web::{Action, Move, State, View};
 
-use crate::{page, showing};
+use crate::{render, with_run};
 
 #[test]
-fn the_address_keeps_the_cursor_and_the_locks_beside() {
-    let state = showing("expiry/gc-pause", "token-lua").after(Action::Beside("fenced".into()));
+fn the_route_preserves_the_cursor_and_compared_locks() {
+    let state = with_run("expiry/gc-pause", "token-lua").after(Action::ToggleComparison("fenced".into()));
     for to in [Move::First, Move::Last, Move::To(5), Move::At(Time(7_654_321)), Move::At(Time(0))] {
-        let state = state.after(Action::Go(to));
-        let address = state.place().expect("a run has an address");
-        let opened = State::first(Language::English).after(Action::Open(address));
-        assert_eq!(opened.trouble, None);
+        let state = state.after(Action::MoveCursor(to));
+        let replay_code = state.place().expect("the run has a route");
+        let opened = State::first(Language::English).after(Action::Navigate(replay_code));
+        assert_eq!(opened.error, None);
         assert_eq!((opened.cursor.at, opened.cursor.step), (state.cursor.at, state.cursor.step), "{to:?}");
-        assert!(opened.beside.len() == 1 && opened.beside[0].piece.lock == "fenced");
+        assert!(opened.compared.len() == 1 && opened.compared[0].lock == "fenced");
     }
 }
 
 #[test]
-fn the_address_of_a_run_that_nobody_walked_through_is_the_run_alone() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let run = state.played.address().expect("it is played");
+fn the_default_route_is_the_replay_code() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let run = state.loaded.replay_code().expect("the lock is applicable");
     assert_eq!(state.place(), Some(run));
 }
 
 #[test]
-fn what_follows_a_run_and_makes_no_sense_is_left_out() {
-    let state = showing("expiry/gc-pause", "fenced");
-    let run = state.place().expect("a run has an address");
+fn invalid_route_options_are_ignored() {
+    let state = with_run("expiry/gc-pause", "fenced");
+    let run = state.place().expect("the run has a route");
     for rest in ["&", "&at=soon", "&step=-1", "&step=99999999", "&with=", "&with=nolock,<b>,token-lua", "&what=ever"] {
-        let opened = State::first(Language::English).after(Action::Open(format!("{run}{rest}")));
-        assert_eq!(opened.played.piece.lock, "fenced", "{rest}");
+        let opened = State::first(Language::English).after(Action::Navigate(format!("{run}{rest}")));
+        assert_eq!(opened.loaded.lock, "fenced", "{rest}");
     }
 }
 
 #[test]
-fn the_document_is_called_after_what_is_open() {
-    let state = showing("expiry/gc-pause", "fenced");
+fn the_title_follows_the_view() {
+    let state = with_run("expiry/gc-pause", "fenced");
     assert_eq!(state.title(), "A pause outlives the lease · Locklab");
-    let state = state.after(Action::Speak(Language::Chinese)).after(Action::Open("matrix".into()));
+    let state = state.after(Action::SetLanguage(Language::Chinese)).after(Action::Navigate("matrix".into()));
     assert_eq!(state.title(), "矩阵 · Locklab");
 }
 
 #[test]
-fn escape_closes_the_list_of_scenarios_before_anything_else() {
-    let state = showing("expiry/gc-pause", "fenced").after(Action::PinStep).after(Action::Browse);
-    let closed = state.after(Action::Leave);
+fn escape_closes_the_picker_before_the_tooltip() {
+    let state = with_run("expiry/gc-pause", "fenced").after(Action::PinStep).after(Action::TogglePicker);
+    let closed = state.after(Action::Escape);
     assert!(!closed.choosing && closed.pinned.is_some());
-    assert_eq!(closed.after(Action::Leave).pinned, None);
+    assert_eq!(closed.after(Action::Escape).pinned, None);
 }
 
 #[test]
-fn an_embedded_timeline_stays_alone_whatever_run_it_opens() {
-    let address = showing("expiry/gc-pause", "fenced").place().expect("a run has an address");
-    let state = State { view: View::Embed, ..State::first(Language::English) }.after(Action::Open(address.clone()));
-    assert_eq!((state.view, &*state.played.piece.lock), (View::Embed, "fenced"));
-    let html = page(state);
-    assert!(html.contains("<svg") && html.contains(&format!("./#{address}")) && !html.contains("textarea"));
+fn navigation_keeps_the_embedded_view() {
+    let replay_code = with_run("expiry/gc-pause", "fenced").place().expect("the run has a route");
+    let state =
+        State { view: View::Embed, ..State::first(Language::English) }.after(Action::Navigate(replay_code.clone()));
+    assert_eq!((state.view, &*state.loaded.lock), (View::Embed, "fenced"));
+    let html = render(state);
+    assert!(html.contains("<svg") && html.contains(&format!("./#{replay_code}")) && !html.contains("textarea"));
 }

@@ -1,105 +1,115 @@
 use locklab_core::time::Time;
-use locklab_web::{Action, Look, Move, Spot, Spotted, State, TRACK, Window};
+use locklab_web::{Action, Move, Selection, State, TRACK_LENGTH, Target, Viewport, ViewportAction};
 use proptest::prelude::*;
 
-use crate::{page, showing};
+use crate::{render, with_run};
 
-const WHOLE: i64 = TRACK as i64;
+const FULL_LENGTH: i64 = TRACK_LENGTH as i64;
 
-fn looked(state: &State, look: Look) -> State {
-    state.after(Action::Look(look))
+fn zoom(state: &State, action: ViewportAction) -> State {
+    state.after(Action::Viewport(action))
 }
 
 #[test]
-fn a_look_nearer_keeps_the_cursor_where_it_is_seen() {
-    let state = showing("expiry/gc-pause", "token-lua").after(Action::Go(Move::At(Time(10_100_000))));
-    let place = |state: &State| (state.cursor.x - state.window.from) * 1_000 / state.window.length;
-    let before = place(&state);
-    let mut near = state.clone();
+fn zooming_keeps_the_cursor_in_place() {
+    let state = with_run("expiry/gc-pause", "token-lua").after(Action::MoveCursor(Move::At(Time(10_100_000))));
+    let screen_position = |state: &State| (state.cursor.x - state.viewport.from) * 1_000 / state.viewport.length;
+    let before = screen_position(&state);
+    let mut zoomed = state.clone();
     for _ in 0..20 {
-        near = looked(&near, Look::Nearer);
-        assert!(near.window.shows(near.cursor.x) && (place(&near) - before).abs() <= 1, "{:?}", near.window);
+        zoomed = zoom(&zoomed, ViewportAction::ZoomIn);
+        assert!(
+            zoomed.viewport.shows(zoomed.cursor.x) && (screen_position(&zoomed) - before).abs() <= 1,
+            "{:?}",
+            zoomed.viewport
+        );
     }
-    assert_eq!(near.window.length, WHOLE / 16_384, "there is an end to it");
+    assert_eq!(zoomed.viewport.length, FULL_LENGTH / 16_384, "zoom is limited");
     for _ in 0..20 {
-        near = looked(&near, Look::Farther);
+        zoomed = zoom(&zoomed, ViewportAction::ZoomOut);
     }
-    assert!(near.window.is_whole());
-    assert!(looked(&looked(&state, Look::Nearer), Look::Whole).window.is_whole());
+    assert!(zoomed.viewport.is_whole());
+    assert!(zoom(&zoom(&state, ViewportAction::ZoomIn), ViewportAction::ResetZoom).viewport.is_whole());
 }
 
 #[test]
-fn the_view_follows_the_cursor() {
-    let state = showing("expiry/gc-pause", "token-lua").after(Action::Go(Move::First));
-    let near = (0..4).fold(state, |state, _| looked(&state, Look::Nearer));
-    assert!(!near.window.shows(WHOLE));
-    let last = near.after(Action::Go(Move::Last));
-    assert!(last.window.shows(last.cursor.x) && last.window.length == near.window.length);
-    let aside = looked(&last, Look::Aside(-100));
-    assert!(!aside.window.shows(aside.cursor.x), "who looks elsewhere is not called back");
-    assert!(aside.after(Action::Go(Move::Back)).window.shows(aside.cursor.x));
+fn the_viewport_follows_the_cursor() {
+    let state = with_run("expiry/gc-pause", "token-lua").after(Action::MoveCursor(Move::First));
+    let zoomed = (0..4).fold(state, |state, _| zoom(&state, ViewportAction::ZoomIn));
+    assert!(!zoomed.viewport.shows(FULL_LENGTH));
+    let last = zoomed.after(Action::MoveCursor(Move::Last));
+    assert!(last.viewport.shows(last.cursor.x) && last.viewport.length == zoomed.viewport.length);
+    let panned = zoom(&last, ViewportAction::PanPercent(-100));
+    assert!(!panned.viewport.shows(panned.cursor.x), "panning can leave the cursor out of view");
+    assert!(panned.after(Action::MoveCursor(Move::Back)).viewport.shows(panned.cursor.x));
 }
 
 #[test]
-fn near_the_names_stay_and_only_what_is_near_is_drawn() {
-    let state = showing("renewal/long-work", "watchdog");
-    let near = (0..6).fold(state.clone(), |state, _| looked(&state, Look::Nearer));
-    let (far, near) = (page(state), page(near));
-    assert!(far.contains("data-zoomed=\"false\"") && near.contains("data-zoomed=\"true\""));
+fn zooming_renders_fewer_elements_but_keeps_the_labels() {
+    let state = with_run("renewal/long-work", "watchdog");
+    let zoomed = (0..6).fold(state.clone(), |state, _| zoom(&state, ViewportAction::ZoomIn));
+    let (full, zoomed) = (render(state), render(zoomed));
+    assert!(full.contains("data-zoomed=\"false\"") && zoomed.contains("data-zoomed=\"true\""));
     let elements = |html: &str| html.matches("class=\"element ").count();
-    assert!(elements(&near) < elements(&far), "{} {}", elements(&near), elements(&far));
-    assert!(near.contains("class=\"names\"") && near.contains("class=\"legend\""));
+    assert!(elements(&zoomed) < elements(&full), "{} {}", elements(&zoomed), elements(&full));
+    assert!(zoomed.contains("class=\"names\"") && zoomed.contains("class=\"legend\""));
 }
 
 #[test]
-fn a_change_of_the_scenario_keeps_the_view_and_another_scenario_does_not() {
-    let near = looked(&showing("expiry/gc-pause", "token-lua"), Look::Nearer);
-    let fenced = near.after(Action::Lock("fenced".into()));
-    assert_eq!(fenced.window.length, near.window.length);
-    assert!(near.after(Action::Choose("basics/contended")).window.is_whole());
-    assert!(near.after(Action::Beside("fenced".into())).window.is_whole(), "several share another axis");
+fn zoom_is_kept_only_within_a_scenario() {
+    let zoomed = zoom(&with_run("expiry/gc-pause", "token-lua"), ViewportAction::ZoomIn);
+    let fenced = zoomed.after(Action::SelectLock("fenced".into()));
+    assert_eq!(fenced.viewport.length, zoomed.viewport.length);
+    assert!(zoomed.after(Action::SelectScenario("basics/contended")).viewport.is_whole());
+    assert!(
+        zoomed.after(Action::ToggleComparison("fenced".into())).viewport.is_whole(),
+        "compared runs use a different axis"
+    );
 }
 
 #[test]
-fn what_is_pinned_stays_explained_until_it_is_closed_or_another_run_is_played() {
-    let state = showing("expiry/gc-pause", "token-lua");
-    let run = state.played.run().expect("it is played").clone();
+fn a_pinned_tooltip_lasts_until_closed_or_rerun() {
+    let state = with_run("expiry/gc-pause", "token-lua");
+    let run = state.loaded.run().expect("the lock is applicable").clone();
     let element = run.scene.owners[5];
-    let spot = Some(Spot { place: 0, what: Spotted::Element(element), x: 1_000, y: 50 });
-    let hovered = state.after(Action::Hover(spot));
-    assert!(page(hovered.clone()).contains("class=\"explain\""));
+    let selection = Some(Selection { index: 0, what: Target::Element(element), x: 1_000, y: 50 });
+    let hovered = state.after(Action::Hover(selection));
+    assert!(render(hovered.clone()).contains("class=\"tooltip\""));
     assert_eq!(hovered.after(Action::Hover(None)).explained(), (None, false));
-    let pinned = state.after(Action::Pin(spot));
-    let words = run.scene.words(element).en.replace('\'', "&#x27;");
-    assert!(page(pinned.clone()).contains("explain pinned") && page(pinned.clone()).contains(&*words), "{words}");
-    assert_eq!(pinned.after(Action::Hover(None)).explained(), (spot, true));
-    assert_eq!(pinned.after(Action::Pin(spot)).pinned, None, "a second click closes it");
-    assert_eq!(pinned.after(Action::Lock("fenced".into())).pinned, None);
+    let pinned = state.after(Action::Pin(selection));
+    let tooltip = run.scene.words(element).en.replace('\'', "&#x27;");
+    assert!(
+        render(pinned.clone()).contains("tooltip pinned") && render(pinned.clone()).contains(&*tooltip),
+        "{tooltip}"
+    );
+    assert_eq!(pinned.after(Action::Hover(None)).explained(), (selection, true));
+    assert_eq!(pinned.after(Action::Pin(selection)).pinned, None, "a second click closes it");
+    assert_eq!(pinned.after(Action::SelectLock("fenced".into())).pinned, None);
 }
 
-fn looks() -> impl Strategy<Value = Look> {
+fn actions() -> impl Strategy<Value = ViewportAction> {
     prop_oneof![
-        Just(Look::Nearer),
-        Just(Look::Farther),
-        Just(Look::Whole),
-        (any::<i32>(), any::<u32>()).prop_map(|(x, percent)| Look::Around { x: i64::from(x), percent }),
-        any::<i64>().prop_map(Look::Along),
-        (-1_000_i64..1_000).prop_map(Look::Aside),
+        Just(ViewportAction::ZoomIn),
+        Just(ViewportAction::ZoomOut),
+        Just(ViewportAction::ResetZoom),
+        (any::<i32>(), any::<u32>()).prop_map(|(x, percent)| ViewportAction::ZoomAt { x: i64::from(x), percent }),
+        any::<i64>().prop_map(ViewportAction::Pan),
+        (-1_000_i64..1_000).prop_map(ViewportAction::PanPercent),
     ]
 }
 
 proptest! {
     #[test]
-    fn wherever_a_reader_looks_there_is_something_to_see(looks in prop::collection::vec(looks(), 1..40)) {
-        let (mut window, mut drawn) = (Window::default(), Window::default());
-        for look in looks {
-            window = window.after(look, WHOLE / 3);
-            prop_assert!(window.from >= 0 && window.length > 0 && window.from + window.length <= WHOLE, "{window:?}");
+    fn the_viewport_is_always_in_bounds_and_rendered(actions in prop::collection::vec(actions(), 1..40)) {
+        let (mut viewport, mut drawn) = (Viewport::default(), Viewport::default());
+        for action in actions {
+            viewport = viewport.after(action, FULL_LENGTH / 3);
+            prop_assert!(viewport.from >= 0 && viewport.length > 0 && viewport.from + viewport.length <= FULL_LENGTH, "{viewport:?}");
             let last = drawn;
-            drawn = window.drawn(last, Window::default());
-            prop_assert!(drawn.reaches(window), "{drawn:?} does not show {window:?}");
-            let is_within = drawn.from >= drawn.length && drawn.from + 2 * drawn.length <= WHOLE;
-            let is_kept = drawn == last || drawn == window || drawn.length * 3 > WHOLE;
+            drawn = viewport.drawn(last, Viewport::default());
+            prop_assert!(drawn.reaches(viewport), "{drawn:?} does not show {viewport:?}");
+            let is_within = drawn.from >= drawn.length && drawn.from + 2 * drawn.length <= FULL_LENGTH;
+            let is_kept = drawn == last || drawn == viewport || drawn.length * 3 > FULL_LENGTH;
             prop_assert!(is_kept || is_within, "{drawn:?} reaches beyond the track");
         }
     }

@@ -1,10 +1,10 @@
-//! A reader compares, changes and takes away.
+//! Comparing locks, editing scenarios and exporting runs.
 
 use locklab_core::scenario::Scenario;
 use locklab_core::scenario::library;
 use locklab_core::scenario::set;
 use locklab_core::{choices::Choices, locks, sim};
-use locklab_e2e::{By, ElementQueryable, Look, Page, Scheme, Size, visit};
+use locklab_e2e::{Appearance, By, ElementQueryable, Page, Scheme, Size, visit};
 
 const HOME: &str = "\u{e011}";
 const RIGHT: &str = "\u{e014}";
@@ -13,66 +13,68 @@ async fn count(page: &Page<'_>, selector: &str) -> anyhow::Result<usize> {
     Ok(page.find_all(By::Css(selector)).await?.len())
 }
 
-/// Where the cursors of all drawings stand.
+/// Returns the cursor position of each timeline.
 async fn cursors(page: &Page<'_>) -> anyhow::Result<Vec<Option<String>>> {
-    let mut places = Vec::new();
-    for line in page.find_all(By::Css(".stage .cursor.shown")).await? {
-        places.push(line.attr("style").await?);
+    let mut positions = Vec::new();
+    for line in page.find_all(By::Css(".timeline .cursor.shown")).await? {
+        positions.push(line.attr("style").await?);
     }
-    Ok(places)
+    Ok(positions)
 }
 
 #[test]
-fn locks_are_compared_on_one_time_axis_and_one_cursor_walks_through_all() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn compared_timelines_share_an_axis_and_cursor() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.click("select.compare option[value=fenced]").await?;
         page.query(By::Css("[data-compared=fenced]")).first().await?;
         page.click("select.compare option[value=watchdog]").await?;
         page.query(By::Css("[data-compared=watchdog]")).first().await?;
-        assert_eq!(count(page, ".stage svg[role=img]").await?, 3);
+        assert_eq!(count(page, ".timeline svg[role=img]").await?, 3);
         let before = cursors(page).await?;
-        assert!(before.len() == 3 && before.iter().all(|place| *place == before[0]), "{before:?}");
-        page.element("input.instant").await?.send_keys(RIGHT).await?;
+        assert!(before.len() == 3 && before.iter().all(|position| *position == before[0]), "{before:?}");
+        page.element("input.time-slider").await?.send_keys(RIGHT).await?;
         let after = cursors(page).await?;
-        assert!(after[0] != before[0] && after.iter().all(|place| *place == after[0]), "{after:?}");
-        for look in [Look::default(), Look { scheme: Scheme::Dark, size: Size::Phone, ..Look::default() }] {
-            page.browser().take_on(look).await?;
-            page.ensure_it_fits().await?;
-            page.execute("document.querySelector('.stage-card').scrollIntoView()", vec![]).await?;
-            page.picture(&format!("compare-{}", look.name())).await?;
+        assert!(after[0] != before[0] && after.iter().all(|position| *position == after[0]), "{after:?}");
+        for appearance in
+            [Appearance::default(), Appearance { scheme: Scheme::Dark, size: Size::Phone, ..Appearance::default() }]
+        {
+            page.browser().emulate(appearance).await?;
+            page.ensure_no_overflow().await?;
+            page.execute("document.querySelector('.timeline-card').scrollIntoView()", vec![]).await?;
+            page.save_screenshot(&format!("compare-{}", appearance.name())).await?;
         }
-        page.browser().take_on(Look::default()).await?;
+        page.browser().emulate(Appearance::default()).await?;
         page.click("[data-compared=fenced] .remove").await?;
         page.click("[data-compared=watchdog] .remove").await?;
         assert_eq!(count(page, "[data-compared]").await?, 0);
-        page.ensure_no_complaints().await
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn what_differs_is_marked_on_the_drawings_told_and_led_to() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn differences_are_marked_described_and_linked() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.click("select.compare option[value=fenced]").await?;
-        let apart = page.text_of("[data-compared=fenced] .apart").await?;
-        assert!(apart.contains("kept, unlike with token-lua: no stale write"), "{apart}");
-        assert!(count(page, ".stage g.differs[aria-hidden] circle").await? >= 2, "both drawings have their marks");
-        assert_eq!(count(page, ".stage .legend .differs").await?, 1, "one legend explains all drawings");
-        page.click("[data-compared=fenced] .part").await?;
+        let diff = page.text_of("[data-compared=fenced] .run-diff").await?;
+        assert!(diff.contains("prevented, unlike token-lua: stale write"), "{diff}");
+        assert!(count(page, ".timeline g.differs[aria-hidden] circle").await? >= 2, "both timelines mark differences");
+        assert_eq!(count(page, ".timeline .legend .differs").await?, 1, "the timelines share a legend");
+        page.click("[data-compared=fenced] .diff-time").await?;
         assert_eq!(page.text_of("output.at").await?, "17s");
         page.click("[data-compared=fenced] .remove").await?;
-        assert_eq!(count(page, ".stage .differs circle").await?, 0);
-        page.ensure_no_complaints().await
+        assert_eq!(count(page, ".timeline .differs circle").await?, 0);
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn an_exact_figure_is_typed_and_a_slip_is_told() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn typed_values_are_applied_or_rejected() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         let write = async |text: &str| -> anyhow::Result<()> {
-            let field = page.element("input[data-exact='fault.1.for']").await?;
+            let field = page.element("input[data-value='fault.1.for']").await?;
             field.send_keys("\u{e009}a").await?;
             Ok(page
-                .find(By::Css("input[data-exact='fault.1.for']"))
+                .find(By::Css("input[data-value='fault.1.for']"))
                 .await?
                 .send_keys(format!("{text}\u{e007}"))
                 .await?)
@@ -84,91 +86,94 @@ fn an_exact_figure_is_typed_and_a_slip_is_told() -> anyhow::Result<()> {
                 .await?
                 .attr("aria-valuetext")
                 .await?
-                .is_some_and(|says| says == "7.5 s")
+                .is_some_and(|value| value == "7.5 s")
         );
         write("soon").await?;
         assert!(page.text_of(".notice[role=alert]").await?.contains("soon"));
-        page.ensure_no_complaints().await
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn a_turned_slider_plays_the_run_anew_and_can_be_taken_back() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn moving_a_slider_reruns_the_scenario() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.element("input[data-key='fault.1.for']").await?.send_keys(HOME).await?;
         page.query(By::Css("button.restore")).first().await?;
-        assert!(page.text_of(".outcome").await?.contains("Held"));
-        // The very same run as with `--set` on the command line.
-        let text = library::find("expiry/gc-pause").expect("it is built in").text;
-        let text = set(text, "fault.1.for=1ms").expect("it is a fault's length");
-        let scenario = Scenario::parse("expiry/gc-pause", &text).expect("it is right");
-        let run = sim::run(&scenario, locks::find("token-lua").expect("it is known"), Choices::scripted());
-        assert_eq!(page.text_of("code.digest").await?, run.expect("it can be told").history.digest().to_string());
+        assert!(page.text_of(".outcome").await?.contains("No violations"));
+        // The digest must match a native run with the same `--set` override.
+        let text = library::find("expiry/gc-pause").expect("built-in scenario").text;
+        let text = set(text, "fault.1.for=1ms").expect("the override is valid");
+        let scenario = Scenario::parse("expiry/gc-pause", &text).expect("valid scenario");
+        let run = sim::run(&scenario, locks::find("token-lua").expect("built-in lock"), Choices::scripted());
+        assert_eq!(
+            page.text_of("code.digest").await?,
+            run.expect("the lock is applicable").history.digest().to_string()
+        );
         page.refresh().await?;
-        assert!(page.text_of(".outcome").await?.contains("Held"), "the change is in the address");
+        assert!(page.text_of(".outcome").await?.contains("No violations"), "the URL preserves the override");
         page.click("button.restore").await?;
-        assert!(page.text_of(".outcome").await?.contains("Broken"));
-        page.ensure_no_complaints().await
+        assert!(page.text_of(".outcome").await?.contains("Data corrupted"));
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn on_a_phone_the_verdict_is_in_sight_while_a_slider_is_turned_and_moves_nothing() -> anyhow::Result<()> {
-    visit(Look { size: Size::Phone, ..Look::default() }, async |page| {
-        page.browser().narrow(360).await?;
+fn verdict_stays_visible_without_layout_shift_on_a_phone() -> anyhow::Result<()> {
+    visit(Appearance { size: Size::Phone, ..Appearance::default() }, async |page| {
+        page.browser().set_width(360).await?;
         let slider = page.element("input[data-key='fault.1.for']").await?;
-        page.execute("document.querySelector('.tune-card').scrollIntoView()", vec![]).await?;
-        let place = "const room = (what) => document.querySelector(what).getBoundingClientRect(); \
-            return [room('.upshot').top, room('.upshot').bottom, room('.tune').top, room('.tune-card').top]";
-        let before: [f64; 4] = page.execute(place, vec![]).await?.convert()?;
-        assert!(before[0] >= 0.0 && page.text_of(".upshot").await?.contains("Broken"));
+        page.execute("document.querySelector('.parameters-card').scrollIntoView()", vec![]).await?;
+        let position = "const rect = (target) => document.querySelector(target).getBoundingClientRect(); \
+            return [rect('.sticky-verdict').top, rect('.sticky-verdict').bottom, rect('.parameters').top, rect('.parameters-card').top]";
+        let before: [f64; 4] = page.execute(position, vec![]).await?.convert()?;
+        assert!(before[0] >= 0.0 && page.text_of(".sticky-verdict").await?.contains("Data corrupted"));
         slider.send_keys(HOME).await?;
-        assert!(page.text_of(".upshot").await?.contains("Held"));
-        let after: [f64; 4] = page.execute(place, vec![]).await?.convert()?;
+        assert!(page.text_of(".sticky-verdict").await?.contains("No violations"));
+        let after: [f64; 4] = page.execute(position, vec![]).await?.convert()?;
         assert_eq!(after.map(|at| at - after[3]), before.map(|at| at - before[3]));
         assert!(after[0] >= 0.0 && after[1] <= 740.0, "{after:?}");
-        page.ensure_no_complaints().await
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn the_text_is_edited_in_place_and_a_slip_is_shown_at_its_line() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn editor_marks_the_line_of_an_error() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.click(".editor summary").await?;
         let field = page.element("textarea.toml").await?;
         field.send_keys("\nnonsense = 1").await?;
-        let wrong = page.query(By::Css(".numbers .is-broken")).first().await?;
-        let last = page.find_all(By::Css(".numbers li")).await?.len();
-        assert_eq!(wrong.text().await?.trim(), last.to_string());
-        assert!(page.text_of(".wrong").await?.contains("nonsense"));
-        assert!(page.text_of(".outcome").await?.contains("Broken"), "the run before is still there");
+        let error_line = page.query(By::Css(".line-numbers .has-error")).first().await?;
+        let last = page.find_all(By::Css(".line-numbers li")).await?.len();
+        assert_eq!(error_line.text().await?.trim(), last.to_string());
+        assert!(page.text_of(".errors").await?.contains("nonsense"));
+        assert!(page.text_of(".outcome").await?.contains("Data corrupted"), "the last valid run is still shown");
         page.execute("document.querySelector('.editor').scrollIntoView()", vec![]).await?;
-        page.picture("editor").await?;
+        page.save_screenshot("editor").await?;
         field.send_keys("\u{e003}".repeat("\nnonsense = 1".len())).await?;
-        page.ensure_no_complaints().await?;
-        assert_eq!(count(page, ".numbers .is-broken").await?, 0);
+        page.ensure_clean_console().await?;
+        assert_eq!(count(page, ".line-numbers .has-error").await?, 0);
         assert_eq!(count(page, ".changed").await?, 0, "the text is the built-in one again");
         Ok(())
     })
 }
 
 #[test]
-fn the_text_takes_no_clients_hue() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn highlighting_does_not_use_client_colors() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.click(".editor summary").await?;
-        page.element(".painted .quoted").await?;
-        let hues = "const hue = (what) => getComputedStyle(what).color; \
-            const plain = ['body', '.quiet'].map((what) => hue(document.querySelector(what))); \
-            return [...document.querySelectorAll('.painted span')].every((word) => plain.includes(hue(word)))";
+        page.element(".highlighted .quoted").await?;
+        let hues = "const hue = (target) => getComputedStyle(target).color; \
+            const plain = ['body', '.muted'].map((target) => hue(document.querySelector(target))); \
+            return [...document.querySelectorAll('.highlighted span')].every((word) => plain.includes(hue(word)))";
         let are_plain: bool = page.execute(hues, vec![]).await?.convert()?;
-        assert!(are_plain, "a hue means a client");
+        assert!(are_plain, "hues are reserved for clients");
         Ok(())
     })
 }
 
 #[test]
-fn a_change_after_an_undo_is_a_branch_and_the_other_one_stays_within_reach() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn editing_after_undo_creates_a_branch() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.element("input[data-key='A.work']").await?.send_keys(HOME).await?;
         let first = page.text_of("code.digest").await?;
         page.click("button.undo").await?;
@@ -179,135 +184,135 @@ fn a_change_after_an_undo_is_a_branch_and_the_other_one_stays_within_reach() -> 
         page.query(By::Css("code.digest")).with_text(first).first().await?;
         page.click("button.branch").await?;
         page.query(By::Css("code.digest")).with_text(second).first().await?;
-        page.ensure_no_complaints().await
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn the_editor_offers_the_names_that_are_allowed_there() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn editor_suggests_valid_keys() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.click(".editor summary").await?;
         let field = page.element("textarea.toml").await?;
         field.send_keys("\u{e009}\u{e010}").await?;
         field.send_keys("\n[[fault]]\npau").await?;
-        assert_eq!(page.text_of(".offer li").await?, "pause");
+        assert_eq!(page.text_of(".suggestions li").await?, "pause");
         field.send_keys("\u{e007}").await?;
         field.send_keys("\"A\"").await?;
         let text: String =
             page.execute("return document.querySelector('textarea.toml').value", vec![]).await?.convert()?;
         assert!(text.ends_with("[[fault]]\npause = \"A\""), "{text}");
-        assert!(page.find_all(By::Css(".offer")).await?.is_empty());
-        page.ensure_no_complaints().await
+        assert!(page.find_all(By::Css(".suggestions")).await?.is_empty());
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn a_run_can_be_taken_away_in_four_forms_and_as_a_link() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
-        let watch = "window.saved = []; const old = URL.createObjectURL;
+fn a_run_can_be_downloaded_linked_and_embedded() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        let spy = "window.saved = []; const old = URL.createObjectURL;
             URL.createObjectURL = (blob) => { blob.text().then((text) => saved.push(text)); return old(blob); };";
-        page.execute(watch, vec![]).await?;
-        for (form, opening) in
+        page.execute(spy, vec![]).await?;
+        for (format, prefix) in
             [("svg", "<svg"), ("html", "<!doctype html>"), ("jsonl", "{\"version\""), ("toml", "title")]
         {
-            page.click(&format!("button[data-form={form}]")).await?;
+            page.click(&format!("button[data-form={format}]")).await?;
             let newest = "return new Promise((done) => setTimeout(() => done(saved.at(-1)), 200))";
             let text: String = page.execute(newest, vec![]).await?.convert()?;
-            assert!(text.starts_with(opening), "{form}: {:.40}", text);
+            assert!(text.starts_with(prefix), "{format}: {:.40}", text);
         }
         page.click("button.copy").await?;
         assert_eq!(page.text_of("button.copy").await?, "Copied");
-        let watch = "window.copied = []; navigator.clipboard.writeText = (text) => Promise.resolve(copied.push(text));";
-        page.execute(watch, vec![]).await?;
+        let spy = "window.copied = []; navigator.clipboard.writeText = (text) => Promise.resolve(copied.push(text));";
+        page.execute(spy, vec![]).await?;
         page.click("button.copy-embed").await?;
         let code: String = page.execute("return copied.at(-1)", vec![]).await?.convert()?;
         assert!(
             code.starts_with("<iframe src=\"http") && code.contains("title=\"A pause outlives the lease\""),
             "{code}"
         );
-        let link = code.split('"').nth(1).expect("the address of the frame").replace("&amp;", "&");
+        let link = code.split('"').nth(1).expect("the iframe has a src").replace("&amp;", "&");
         page.goto(link).await?;
-        page.query(By::Css("main.embed .stage svg")).first().await?;
-        // An article on any screen shows all of it.
+        page.query(By::Css("main.embed .timeline svg")).first().await?;
+        // The embed must fit its iframe at every width.
         let heights = code.split_once("clamp(").and_then(|(_, rest)| rest.split_once(")\"")).expect("heights").0;
         let px = |part: Option<&str>| part.and_then(|part| part.strip_suffix("px")?.parse::<u32>().ok());
-        let (least, most) = (px(heights.split(',').next()), px(heights.split(',').next_back()));
-        for (width, height) in [(360, most), (640, least), (1_040, least)] {
+        let (min_height, max_height) = (px(heights.split(',').next()), px(heights.split(',').next_back()));
+        for (width, height) in [(360, max_height), (640, min_height), (1_040, min_height)] {
             page.browser().resize(width, height.expect("a height in pixels")).await?;
             let hidden = "return new Promise((done) => setTimeout(() => \
                 done(document.documentElement.scrollHeight - innerHeight), 300))";
             let hidden: i64 = page.execute(hidden, vec![]).await?.convert()?;
-            assert!(hidden <= 0, "{hidden} pixels are not seen at {width} x {height:?}");
+            assert!(hidden <= 0, "{hidden} pixels overflow at {width} x {height:?}");
         }
-        page.ensure_no_complaints().await
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn a_link_to_a_changed_run_says_what_its_title_does_not_know_and_leads_back() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn a_link_to_a_modified_run_lists_its_changes() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.element("input[data-key='fault.1.for']").await?.send_keys(HOME).await?;
-        assert!(page.text_of(".changed-here").await?.contains("Changed here: fault.1.for = 1ms"));
+        assert!(page.text_of(".changes-banner").await?.contains("Changed here: fault.1.for = 1ms"));
         page.refresh().await?;
-        assert!(page.text_of(".changed-here").await?.contains("Changed here: fault.1.for = 1ms"));
-        page.click(".changed-here button").await?;
-        assert!(page.text_of(".outcome").await?.contains("Broken"));
-        assert_eq!(count(page, ".changed-here").await?, 0);
-        page.ensure_no_complaints().await
+        assert!(page.text_of(".changes-banner").await?.contains("Changed here: fault.1.for = 1ms"));
+        page.click(".changes-banner button").await?;
+        assert!(page.text_of(".outcome").await?.contains("Data corrupted"));
+        assert_eq!(count(page, ".changes-banner").await?, 0);
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn a_slip_in_the_text_outlives_a_look_at_another_view_and_comes_back_after_it_was_replaced() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
-        let written = async || -> anyhow::Result<bool> {
+fn an_invalid_draft_survives_navigation_and_undo() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        let has_draft = async || -> anyhow::Result<bool> {
             let script = "return document.querySelector('textarea.toml').value.includes('nonsense = 1')";
             Ok(page.execute(script, vec![]).await?.convert()?)
         };
         page.click(".editor summary").await?;
         page.element("textarea.toml").await?.send_keys("\nnonsense = 1").await?;
         page.click(".views a[href='#matrix']").await?;
-        page.query(By::Css(".sheet")).first().await?;
+        page.query(By::Css(".matrix-card")).first().await?;
         page.click(".views a:first-child").await?;
         page.query(By::Css("textarea.toml")).first().await?;
-        assert!(written().await?, "another view has thrown it away");
+        assert!(has_draft().await?, "switching views discarded the draft");
         page.element("input[data-key='fault.1.for']").await?.send_keys(HOME).await?;
-        assert!(page.text_of(".notice[role=alert]").await?.contains("mend the text"));
-        assert!(written().await? && page.text_of(".outcome").await?.contains("Broken"));
+        assert!(page.text_of(".notice[role=alert]").await?.contains("fix the errors"));
+        assert!(has_draft().await? && page.text_of(".outcome").await?.contains("Data corrupted"));
         page.click("button.restore").await?;
         page.query(By::Css("textarea[aria-invalid=false]")).first().await?;
-        assert!(!written().await?);
+        assert!(!has_draft().await?);
         page.element("body").await?.send_keys("\u{e009}z").await?;
         page.query(By::Css("textarea[aria-invalid=true]")).first().await?;
-        assert!(written().await?, "Ctrl Z brings it back");
-        page.ensure_no_complaints().await
+        assert!(has_draft().await?, "Ctrl+Z restores the draft");
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn a_refused_figure_does_not_stay_in_its_field() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
-        let field = page.element("input[data-exact=ttl]").await?;
+fn a_rejected_value_is_reverted() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        let field = page.element("input[data-value=ttl]").await?;
         field.send_keys("\u{e009}a").await?;
         field.send_keys("7.2\u{e007}").await?;
         assert!(page.text_of(".notice[role=alert]").await?.contains("add a unit: 7.2s"));
         page.click(".notice button").await?;
         let value: String =
-            page.execute("return document.querySelector('[data-exact=ttl]').value", vec![]).await?.convert()?;
+            page.execute("return document.querySelector('[data-value=ttl]').value", vec![]).await?.convert()?;
         assert_eq!(value, "10s");
-        page.ensure_no_complaints().await
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn a_fence_that_refuses_the_late_write_is_told_apart_from_harm() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
-        assert!(page.text_of(".verdict .consequence").await?.starts_with("data harmed"));
+fn safe_data_is_distinguished_from_corrupted_data() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        assert!(page.text_of(".verdict-error .data-summary").await?.starts_with("1 stale write accepted"));
         page.click("select.compare option[value=fenced]").await?;
-        let told = page.text_of("[data-compared=fenced] .consequence").await?;
-        assert_eq!(told, "data unharmed: 1 late write refused");
+        let summary = page.text_of("[data-compared=fenced] .data-summary").await?;
+        assert_eq!(summary, "1 stale write rejected");
         page.click("button[data-lock=fenced]").await?;
-        page.query(By::Css(".verdict.is-unharmed")).first().await?;
-        page.ensure_no_complaints().await
+        page.query(By::Css(".verdict.verdict-warning")).first().await?;
+        page.ensure_clean_console().await
     })
 }

@@ -1,4 +1,4 @@
-//! A reader opens a history, by a file chooser or by dropping it.
+//! Importing a history with the file picker or by drag and drop.
 
 use std::fs;
 use std::path::Path;
@@ -6,24 +6,23 @@ use std::path::Path;
 use locklab_core::choices::Choices;
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::{locks, sim};
-use locklab_e2e::{By, ElementQueryable, Look, Page, visit};
+use locklab_e2e::{Appearance, By, ElementQueryable, Page, visit};
 use serde_json::json;
 
-/// The history of a built-in scenario as JSON lines, as if servers had played it; and its digest.
-fn recorded(scenario: &str, lock: &str) -> (String, String) {
-    let text = library::find(scenario).expect("it is built in").text;
-    let parsed = Scenario::parse(scenario, text).expect("it is right");
-    let kind = locks::find(lock).expect("it is known");
-    let mut history = sim::run(&parsed, kind, Choices::scripted()).expect("it can be told").history;
+/// Returns a simulated history labelled as a live run, in JSON Lines, and its digest.
+fn live_history(scenario: &str, lock: &str) -> (String, String) {
+    let text = library::find(scenario).expect("built-in scenario").text;
+    let parsed = Scenario::parse(scenario, text).expect("valid scenario");
+    let kind = locks::find(lock).expect("built-in lock");
+    let mut history = sim::run(&parsed, kind, Choices::scripted()).expect("the lock is applicable").history;
     history.header.played_on = "redis 7.0.15, wall clock".into();
     (history.to_lines(), history.digest().to_string())
 }
 
-async fn choose(page: &Page<'_>, file: &Path) -> anyhow::Result<()> {
+async fn select_file(page: &Page<'_>, file: &Path) -> anyhow::Result<()> {
     Ok(page.element(".open-file input").await?.send_keys(file.display().to_string()).await?)
 }
 
-/// Drops a file from the desktop onto the middle of the page.
 async fn drop_file(page: &Page<'_>, file: &Path) -> anyhow::Result<()> {
     let data = json!({ "items": [], "files": [file.display().to_string()], "dragOperationsMask": 1 });
     for kind in ["dragEnter", "dragOver", "drop"] {
@@ -34,24 +33,27 @@ async fn drop_file(page: &Page<'_>, file: &Path) -> anyhow::Result<()> {
 }
 
 #[test]
-fn a_recorded_history_is_judged_and_drawn_and_a_broken_one_is_told_by_its_line() -> anyhow::Result<()> {
+fn valid_histories_open_and_invalid_ones_report_the_line() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
-    let (lines, digest) = recorded("failover/before-replication", "token-lua");
+    let (lines, digest) = live_history("failover/before-replication", "token-lua");
     let good = folder.path().join("live.jsonl");
     fs::write(&good, &lines)?;
     let broken = folder.path().join("broken.jsonl");
     let mut half: Vec<&str> = lines.lines().take(9).collect();
     half[6] = "{\"at\":1,\"kind\":{\"client\":{\"client\":9999}}}";
     fs::write(&broken, half.join("\n"))?;
-    visit(Look::default(), async |page| {
+    visit(Appearance::default(), async |page| {
         let before = page.text_of("code.digest").await?;
-        choose(page, &good).await?;
+        select_file(page, &good).await?;
         page.query(By::Css("code.digest")).with_text(digest.clone()).first().await?;
-        assert!(page.text_of(".played-on").await?.contains("redis 7.0.15"));
-        assert!(page.text_of(".outcome").await?.contains("Broken"));
-        assert!(page.find_all(By::Css(".editor, .tune, .lock, .faults")).await?.is_empty(), "nothing can be changed");
+        assert!(page.text_of(".environment").await?.contains("redis 7.0.15"));
+        assert!(page.text_of(".outcome").await?.contains("Data corrupted"));
+        assert!(
+            page.find_all(By::Css(".editor, .parameters, .lock, .faults")).await?.is_empty(),
+            "an imported run is read-only"
+        );
         page.click(".control.next").await?;
-        page.query(By::Css(".stage .cursor.shown")).first().await?;
+        page.query(By::Css(".timeline .cursor.shown")).first().await?;
         drop_file(page, &broken).await?;
         let notice = page.text_of(".notice").await?;
         assert!(notice.contains("broken.jsonl") && notice.contains("line 7"), "{notice}");
@@ -62,6 +64,6 @@ fn a_recorded_history_is_judged_and_drawn_and_a_broken_one_is_told_by_its_line()
         page.query(By::Css("code.digest")).with_text(before).first().await?;
         drop_file(page, &good).await?;
         page.query(By::Css("code.digest")).with_text(digest).first().await?;
-        page.ensure_no_complaints().await
+        page.ensure_clean_console().await
     })
 }

@@ -1,14 +1,14 @@
-//! The page in a real browser.
+//! End-to-end tests of the web UI.
 
 mod accessibility;
 mod editing;
-mod import;
 mod game;
+mod import;
 mod lessons;
 mod matrix;
-mod startup;
-mod screenshots;
-mod run;
-mod search;
 mod performance;
+mod run;
+mod screenshots;
+mod search;
+mod startup;
 mod timeline;

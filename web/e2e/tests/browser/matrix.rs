@@ -1,69 +1,69 @@
-//! A reader looks at the matrix of mechanisms and faults.
+//! The comparison matrix.
 
-use locklab_e2e::{By, ElementQueryable, Look, Size, visit};
+use locklab_e2e::{Appearance, By, ElementQueryable, Size, visit};
 
 const RIGHT: &str = "\u{e014}";
 
 #[test]
-fn the_matrix_fills_by_itself_and_a_cell_opens_its_witness() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn the_matrix_fills_in_and_cells_link_to_runs() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.click(".views a[href='#matrix']").await?;
         page.element("input.filter").await?.send_keys("token-lua").await?;
         let cell = page.query(By::Css("[data-cell='token-lua-crash-holding']")).first().await?;
         page.query(By::Css("[data-cell='token-lua-pause']")).first().await?;
-        // The arrow keys walk: crash-holding, crash-between, long-work, pause.
+        // The columns are crash-holding, crash-between, long-work and pause.
         cell.send_keys(RIGHT).await?;
         page.active_element().await?.send_keys(RIGHT).await?;
         page.active_element().await?.send_keys(RIGHT).await?;
         let reached = page.active_element().await?;
         assert_eq!(reached.attr("data-cell").await?.as_deref(), Some("token-lua-pause"));
-        assert!(reached.prop("textContent").await?.is_some_and(|label| label.contains("client pauses: broken in")));
+        assert!(reached.prop("textContent").await?.is_some_and(|label| label.contains("client pauses: data corrupted in")));
         reached.click().await?;
-        assert!(page.text_of(".detail .found").await?.contains("broken in"));
-        page.picture("matrix").await?;
+        assert!(page.text_of(".detail .cell-result").await?.contains("data corrupted in"));
+        page.save_screenshot("matrix").await?;
         page.click(".detail .open-witness").await?;
-        page.query(By::Css(".verdict.is-broken")).first().await?;
-        assert!(page.find_all(By::Css(".notice")).await?.is_empty(), "it is the very run of the cell");
+        page.query(By::Css(".verdict.verdict-error")).first().await?;
+        assert!(page.find_all(By::Css(".notice")).await?.is_empty(), "the replay reproduces the cell's run");
         page.back().await?;
         page.query(By::Css("[data-cell='token-lua-pause']")).first().await?;
-        page.ensure_no_complaints().await
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn the_key_of_the_matrix_stands_before_it_and_says_what_the_numbers_count() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
-        page.go("#matrix").await?;
-        page.element(".sheet td").await?;
-        let order = "const top = (what) => document.querySelector(what).getBoundingClientRect().top; \
-            return top('.signs') < top('.sheet')";
+fn the_legend_precedes_the_matrix() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.open("#matrix").await?;
+        page.element(".matrix-card td").await?;
+        let order = "const top = (target) => document.querySelector(target).getBoundingClientRect().top; \
+            return top('.matrix-legend') < top('.matrix-card')";
         let is_first: bool = page.execute(order, vec![]).await?.convert()?;
-        assert!(is_first, "a reader sees the signs' meaning before the signs");
-        assert!(page.text_of(".signs").await?.contains("6/14: in 6 of 14 runs"));
-        page.ensure_no_complaints().await
+        assert!(is_first, "the legend precedes the table");
+        assert!(page.text_of(".matrix-legend").await?.contains("6/14 means in 6 of 14 runs"));
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn the_matrix_scrolls_inside_its_card_on_the_narrowest_phone() -> anyhow::Result<()> {
-    visit(Look { size: Size::Phone, ..Look::default() }, async |page| {
-        page.browser().narrow(360).await?;
+fn the_matrix_scrolls_within_its_card_on_a_phone() -> anyhow::Result<()> {
+    visit(Appearance { size: Size::Phone, ..Appearance::default() }, async |page| {
+        page.browser().set_width(360).await?;
         for language in ["en", "zh"] {
-            page.go(&format!("?lang={language}#matrix")).await?;
-            page.query(By::Css(".sheet td button")).first().await?;
-            page.ensure_it_fits().await?;
-            page.picture(&format!("matrix-phone-{language}")).await?;
+            page.open(&format!("?lang={language}#matrix")).await?;
+            page.query(By::Css(".matrix-card td button")).first().await?;
+            page.ensure_no_overflow().await?;
+            page.save_screenshot(&format!("matrix-phone-{language}")).await?;
         }
         Ok(())
     })
 }
 
 #[test]
-fn the_explanation_of_a_cell_covers_no_row() -> anyhow::Result<()> {
+fn cell_details_do_not_cover_other_rows() -> anyhow::Result<()> {
     for size in [Size::Desktop, Size::Phone] {
-        visit(Look { size, ..Look::default() }, async |page| {
-            page.go("#matrix").await?;
-            // What is filtered is played first.
+        visit(Appearance { size, ..Appearance::default() }, async |page| {
+            page.open("#matrix").await?;
+            // Rows that match the filter are computed first.
             page.element("input.filter").await?.send_keys("token-lua").await?;
             for cell in ["token-lua-crash-holding", "token-lua-pause", "token-lua-long-work"] {
                 let button = page.query(By::Css(format!("[data-cell='{cell}']"))).first().await?;
@@ -71,19 +71,19 @@ fn the_explanation_of_a_cell_covers_no_row() -> anyhow::Result<()> {
                 page.execute(show, vec![button.to_json()?]).await?;
                 button.click().await?;
                 page.query(By::Css(format!("[data-cell='{cell}'][aria-pressed=true]"))).first().await?;
-                let covered = "const room = (what) => what.getBoundingClientRect(); \
-                    const detail = room(document.querySelector('.detail')); \
-                    const rows = [...document.querySelectorAll('tbody tr:not(:has(.detail))')].map(room); \
+                let covered = "const rect = (target) => target.getBoundingClientRect(); \
+                    const detail = rect(document.querySelector('.detail')); \
+                    const rows = [...document.querySelectorAll('tbody tr:not(:has(.detail))')].map(rect); \
                     return rows.some((row) => row.top < detail.bottom - 1 && row.bottom > detail.top + 1)";
                 let covered: bool = page.execute(covered, vec![]).await?.convert()?;
                 assert!(!covered, "{cell}");
-                let seen = "const room = (what) => document.querySelector(what).getBoundingClientRect(); \
-                    const [cell, head] = [room('[aria-pressed=true][data-cell]'), room('.sheet thead th')]; \
+                let is_visible = "const rect = (target) => document.querySelector(target).getBoundingClientRect(); \
+                    const [cell, head] = [rect('[aria-pressed=true][data-cell]'), rect('.matrix-card thead th')]; \
                     return cell.top >= head.bottom - 1 && cell.bottom <= innerHeight";
-                let seen: bool = page.execute(seen, vec![]).await?.convert()?;
-                assert!(seen, "whoever has clicked {cell} still sees it");
+                let is_visible: bool = page.execute(is_visible, vec![]).await?.convert()?;
+                assert!(is_visible, "{cell} stays visible after the click");
             }
-            page.picture(&format!("matrix-explained-{size:?}")).await?;
+            page.save_screenshot(&format!("matrix-explained-{size:?}")).await?;
             Ok(())
         })?;
     }

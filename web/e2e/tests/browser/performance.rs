@@ -1,4 +1,4 @@
-//! How fast the page is, measured in a real browser and written into the docs: `cargo xtask bench web`.
+//! Browser benchmarks. `cargo xtask bench web` runs them and writes the results to the docs.
 
 use std::fs;
 use std::path::Path;
@@ -7,14 +7,14 @@ use std::time::Duration;
 use anyhow::Context;
 use locklab_core::i18n::Text;
 use locklab_core::tr;
-use locklab_e2e::{By, ElementQueryable, Language, Look, Page, visit};
+use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, visit};
 use serde_json::json;
 
-/// Two clients that take a lock in turns, a thousand times: some 20,000 events, none of which repeats the one before.
-const BUSY: &str = r#"
+/// Two clients contend for a lock 900 times, producing about 20,000 events that the timeline cannot collapse.
+const LONG_RUN: &str = r#"
 title = "A busy lock"
 question = "How long does it take to draw?"
-lesson = "Draw only what is seen."
+lesson = "Draw only what is observer."
 [servers]
 redis = "single"
 [lock]
@@ -36,33 +36,31 @@ every = "9ms"
 happens = ["A.wrote", "B.wrote"]
 "#;
 
-/// Two clients, five nodes, one clock that jumps: the attack that `cargo xtask performance` finds without a browser.
+/// Two clients, five nodes and one clock jump. The native search benchmark uses the same scenario.
 const REDLOCK: &str = include_str!("../../../../xtask/bench/src/redlock.toml");
 
-/// How often an attack is searched for.
-const SEARCHES: usize = 5;
+const SEARCH_SAMPLES: usize = 5;
 
-/// Begins the search, and waits until its answer is on the screen; milliseconds.
+/// Measures the milliseconds from starting a search to displaying its result.
 const SEARCH: &str = "return new Promise((done) => {
-    const began = performance.now();
-    const seen = new MutationObserver(() => {
-        if (document.querySelector('a.open-attack')) {
-            seen.disconnect();
-            requestAnimationFrame(() => setTimeout(() => done(performance.now() - began)));
+    const start = performance.now();
+    const observer = new MutationObserver(() => {
+        if (document.querySelector('a.open-counterexample')) {
+            observer.disconnect();
+            requestAnimationFrame(() => setTimeout(() => done(performance.now() - start)));
         }
     });
-    seen.observe(document.body, { childList: true, subtree: true });
+    observer.observe(document.body, { childList: true, subtree: true });
     document.querySelector('button.start').click();
 })";
 
-/// How often the page is loaded as if for the first time.
-const LOADS: usize = 5;
+const LOAD_SAMPLES: usize = 5;
 
-/// What stands around the figures in docs/performance.md and its Chinese twin.
+/// Markers around the results in `docs/performance.md` and its translation.
 const OPEN: &str = "<!-- measured in the browser -->\n";
 const CLOSE: &str = "<!-- end of what was measured in the browser -->";
 
-/// From the start of the load to the first thing that a reader sees, which is the whole page, in milliseconds.
+/// Measures the first contentful paint, which includes the timeline, in milliseconds.
 const FIRST_PAINT: &str = "return new Promise((done) => {
     new PerformanceObserver((paints, observer) => {
         paints.getEntriesByName('first-contentful-paint').forEach((paint) => {
@@ -72,90 +70,86 @@ const FIRST_PAINT: &str = "return new Promise((done) => {
     }).observe({ type: 'paint', buffered: true });
 })";
 
-/// Turns the slider of the work and waits until the drawing is on the screen, some times over; milliseconds, sorted.
+/// Measures the time from a slider move to the next paint. Returns sorted milliseconds.
 const EDITS: &str = "return (async () => {
     const frame = () => new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
-    const spans = [];
+    const samples = [];
     for (let turn = 0; turn < 40; turn += 1) {
         const slider = document.querySelector(\"input[data-key='A.work']\");
         await frame();
-        const began = performance.now();
+        const start = performance.now();
         slider.value = 5 + (turn % 5);
         slider.dispatchEvent(new Event('input', { bubbles: true }));
         await frame();
-        spans.push(performance.now() - began);
+        samples.push(performance.now() - start);
     }
-    return spans.sort((one, other) => one - other);
+    return samples.sort((one, other) => one - other);
 })()";
 
-/// Puts a text into the editor, as a reader who pastes it.
+/// Replaces the editor's text.
 const PASTE: &str = "const field = document.querySelector('textarea.toml');
     field.value = arguments[0];
     field.dispatchEvent(new Event('input', { bubbles: true }));";
 
-/// Moves something once a frame, 240 frames long; the length of each frame in milliseconds, sorted.
+/// Builds a script that runs `step` once per frame and returns 240 sorted frame times in milliseconds.
 fn frames(step: &str) -> String {
     format!(
         "return (async () => {{
             const frame = () => new Promise((done) => requestAnimationFrame(done));
-            const spans = [];
+            const samples = [];
             let last = await frame();
             for (let turn = 0; turn < 240; turn += 1) {{
                 {step}
                 const now = await frame();
-                spans.push(now - last);
+                samples.push(now - last);
                 last = now;
             }}
-            return spans.sort((one, other) => one - other);
+            return samples.sort((one, other) => one - other);
         }})()"
     )
 }
 
-const SCRUB: &str = "const slider = document.querySelector('input.instant');
+const SCRUB: &str = "const slider = document.querySelector('input.time-slider');
     slider.value = Number(slider.max) * turn / 240;
     slider.dispatchEvent(new Event('input', { bubbles: true }));";
 
-const PAN: &str = "const stage = document.querySelector('.stage'), room = stage.getBoundingClientRect();
+const PAN: &str = "const stage = document.querySelector('.timeline'), rect = stage.getBoundingClientRect();
     stage.dispatchEvent(new WheelEvent('wheel',
-        { deltaX: turn < 120 ? 40 : -40, clientX: room.left + 400, clientY: room.top + 50, bubbles: true, cancelable: true }));";
+        { deltaX: turn < 120 ? 40 : -40, clientX: rect.left + 400, clientY: rect.top + 50, bubbles: true, cancelable: true }));";
 
-/// What was measured: what it is, and what is wanted of it.
-struct Figure {
+struct Measurement {
     name: Text,
-    wanted: Text,
-    spent: Spent,
+    timings: Timings,
 }
 
-/// What one thing took that was done several times, in milliseconds.
-struct Spent {
-    /// By the clock on the wall, sorted.
-    spans: Vec<f64>,
-    /// Processor time of the page's own thread, the mean: other work on the machine hardly changes it.
-    used: f64,
+/// Timings of a repeated operation, in milliseconds.
+struct Timings {
+    /// Wall-clock times, sorted.
+    samples: Vec<f64>,
+    /// Mean CPU time of the UI thread, which is less sensitive to machine load.
+    cpu_time: f64,
 }
 
-impl Figure {
-    /// A row of the table.
+impl Measurement {
     fn row(&self, language: Language) -> String {
-        let (name, wanted) = (self.name.in_language(language), self.wanted.in_language(language));
-        let Spent { spans, used } = &self.spent;
-        let at = |percent: usize| spans[spans.len() * percent / 100];
-        format!("| {name} | {:.0} ms | {:.0} ms | {used:.0} ms | {wanted} |\n", at(50), at(95))
+        let name = self.name.in_language(language);
+        let Timings { samples, cpu_time } = &self.timings;
+        let at = |percent: usize| samples[samples.len() * percent / 100];
+        format!("| {name} | {:.0} ms | {:.0} ms | {cpu_time:.0} ms |\n", at(50), at(95))
     }
 }
 
-/// The figures as a table.
-fn table(figures: &[Figure], steps: &str, language: Language) -> String {
+fn table(measurements: &[Measurement], steps: &str, language: Language) -> String {
     let head = tr!(
-        "|  | middle | 95 of 100 within | processor time | wanted |\n| --- | --- | --- | --- | --- |\n",
-        "|  | 中位数 | 95% 不超过 | 处理器时间 | 目标 |\n| --- | --- | --- | --- | --- |\n"
+        "|  | median | p95 | CPU time |\n| --- | --- | --- | --- |\n",
+        "|  | 中位数 | p95 | CPU 时间 |\n| --- | --- | --- | --- |\n"
     );
-    let note = tr!("\nThe busy run has {steps} steps.\n", "\n其中的长运行共有 {steps} 步。\n", steps);
-    let rows = figures.iter().map(|figure| figure.row(language)).collect::<String>();
+    let note = tr!("\nThe long run has {steps} steps.\n", "\n其中的长运行共有 {steps} 步。\n", steps);
+    let rows = measurements.iter().map(|measurement| measurement.row(language)).collect::<String>();
     format!("{}{rows}{}", head.in_language(language), note.in_language(language))
 }
 
-/// Puts the figures where they stand in a page of the docs.
+/// Replaces the text between the markers in a docs page.
 fn write(page: &str, block: &str) -> anyhow::Result<()> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(page);
     let text = fs::read_to_string(&path)?;
@@ -164,111 +158,102 @@ fn write(page: &str, block: &str) -> anyhow::Result<()> {
     Ok(fs::write(&path, format!("{before}{OPEN}{block}{CLOSE}{after}"))?)
 }
 
-/// Processor time that the page's own thread has used since it was loaded, in milliseconds.
-async fn used(page: &Page<'_>) -> anyhow::Result<f64> {
-    let told = page.browser().driver().cdp().send_raw("Performance.getMetrics", json!({})).await?;
-    let metrics = told["metrics"].as_array().context("the browser has metrics")?;
-    let time = metrics.iter().find(|metric| metric["name"] == "ThreadTime").context("it counts processor time")?;
-    Ok(time["value"].as_f64().context("it is a number of seconds")? * 1_000.0)
+/// Returns the UI thread's CPU time since page load, in milliseconds.
+async fn cpu_time(page: &Page<'_>) -> anyhow::Result<f64> {
+    let response = page.browser().driver().cdp().send_raw("Performance.getMetrics", json!({})).await?;
+    let metrics = response["metrics"].as_array().context("missing metrics")?;
+    let time = metrics.iter().find(|metric| metric["name"] == "ThreadTime").context("missing ThreadTime")?;
+    Ok(time["value"].as_f64().context("ThreadTime is not a number")? * 1_000.0)
 }
 
-/// What a script measures that does one thing several times.
-async fn spent(page: &Page<'_>, script: &str) -> anyhow::Result<Spent> {
-    let before = used(page).await?;
-    let spans: Vec<f64> = page.execute(script, vec![]).await?.convert()?;
-    let used = (used(page).await? - before) / spans.len() as f64;
-    Ok(Spent { spans, used })
+/// Runs a benchmark script and adds its CPU time.
+async fn timings(page: &Page<'_>, script: &str) -> anyhow::Result<Timings> {
+    let before = cpu_time(page).await?;
+    let samples: Vec<f64> = page.execute(script, vec![]).await?.convert()?;
+    let cpu_time = (cpu_time(page).await? - before) / samples.len() as f64;
+    Ok(Timings { samples, cpu_time })
 }
 
-/// Loads of the page by a browser that has kept nothing of it.
-async fn cold_loads(page: &Page<'_>) -> anyhow::Result<Spent> {
+/// Measures page loads with empty caches.
+async fn cold_loads(page: &Page<'_>) -> anyhow::Result<Timings> {
     let origin: String = page.execute("return location.origin", vec![]).await?.convert()?;
-    let (mut spans, mut sum) = (Vec::new(), 0.0);
-    for _ in 0..LOADS {
+    let (mut samples, mut sum) = (Vec::new(), 0.0);
+    for _ in 0..LOAD_SAMPLES {
         page.goto("about:blank").await?;
         let cdp = page.browser().driver().cdp();
         cdp.send_raw("Storage.clearDataForOrigin", json!({ "origin": origin, "storageTypes": "all" })).await?;
         cdp.send_raw("Network.clearBrowserCache", json!({})).await?;
-        page.go("").await?;
-        page.query(By::Css(".stage svg")).first().await?;
-        spans.push(page.execute(FIRST_PAINT, vec![]).await?.convert()?);
-        // Each load has a process of its own.
-        sum += used(page).await?;
+        page.open("").await?;
+        page.query(By::Css(".timeline svg")).first().await?;
+        samples.push(page.execute(FIRST_PAINT, vec![]).await?.convert()?);
+        // Each load starts a new renderer process, which resets the counter.
+        sum += cpu_time(page).await?;
     }
-    spans.sort_by(f64::total_cmp);
-    Ok(Spent { spans, used: sum / LOADS as f64 })
+    samples.sort_by(f64::total_cmp);
+    Ok(Timings { samples, cpu_time: sum / LOAD_SAMPLES as f64 })
 }
 
-/// Searches for the simplest attack on Redlock with one jump of a clock, in the page.
-async fn attacks(page: &Page<'_>) -> anyhow::Result<Spent> {
+/// Measures the search for a Redlock counterexample with one clock jump.
+async fn searches(page: &Page<'_>) -> anyhow::Result<Timings> {
     page.execute(PASTE, vec![REDLOCK.into()]).await?;
-    page.query(By::Css(".opening h2")).with_text("Redlock and one clock that jumps").first().await?;
+    page.query(By::Css(".intro h2")).with_text("Redlock and one clock that jumps").first().await?;
     page.click(".views a[href='#search']").await?;
     page.click("select[data-fault=pause] option[value='0']").await?;
     page.click("select[data-fault=clock-step] option[value='1']").await?;
-    let mut spans = Vec::new();
-    let before = used(page).await?;
-    for _ in 0..SEARCHES {
-        // Another question in between, so that each answer is a new one.
-        page.click("select.in-question option[value=no-overrun]").await?;
-        page.click("select.in-question option[value=mutual-exclusion]").await?;
-        spans.push(page.execute(SEARCH, vec![]).await?.convert()?);
+    let mut samples = Vec::new();
+    let before = cpu_time(page).await?;
+    for _ in 0..SEARCH_SAMPLES {
+        // Changing the property clears the previous result.
+        page.click("select.property option[value=no-overrun]").await?;
+        page.click("select.property option[value=mutual-exclusion]").await?;
+        samples.push(page.execute(SEARCH, vec![]).await?.convert()?);
     }
-    spans.sort_by(f64::total_cmp);
-    Ok(Spent { spans, used: (used(page).await? - before) / SEARCHES as f64 })
+    samples.sort_by(f64::total_cmp);
+    Ok(Timings { samples, cpu_time: (cpu_time(page).await? - before) / SEARCH_SAMPLES as f64 })
 }
 
 #[test]
-#[ignore = "a measurement, not a test: cargo xtask bench web"]
-fn measured() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
-        let (second, edit, frame) =
-            (tr!("1 s", "1 秒"), tr!("50 ms", "50 毫秒"), tr!("95 of 100 within 20 ms", "95% 不超过 20 毫秒"));
-        // Hundreds of frames take longer than a driver waits for a script, where other work slows them down.
+#[ignore = "benchmark; run with cargo xtask bench web"]
+fn measure() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        // On a busy machine, the frame benchmarks exceed the default script timeout.
         page.set_script_timeout(Duration::from_secs(600)).await?;
         let threads = json!({ "timeDomain": "threadTicks" });
         page.browser().driver().cdp().send_raw("Performance.enable", threads).await?;
-        let mut figures = Vec::new();
-        let mut measure = |name: Text, wanted: &Text, spent: Spent| {
-            let figure = Figure { name, wanted: wanted.clone(), spent };
-            print!("{}", figure.row(Language::English));
-            figures.push(figure);
+        let mut measurements = Vec::new();
+        let mut record = |name: Text, timings: Timings| {
+            let measurement = Measurement { name, timings };
+            print!("{}", measurement.row(Language::English));
+            measurements.push(measurement);
         };
-        measure(tr!("first timeline after a cold load", "冷启动后第一次画出时间线"), &second, cold_loads(page).await?);
-        measure(tr!("edit to redrawn timeline", "修改到重新画出时间线"), &edit, spent(page, EDITS).await?);
-        measure(
-            tr!(
-                "one jump of a clock against Redlock, five nodes: from the button to the attack, told",
-                "用一次时钟跳变攻击五节点 Redlock：从点击到说明攻击"
-            ),
-            &second,
-            attacks(page).await?,
+        record(tr!("first timeline after a cold load", "冷启动后第一次画出时间线"), cold_loads(page).await?);
+        record(tr!("edit to redrawn timeline", "修改到重新画出时间线"), timings(page, EDITS).await?);
+        record(
+            tr!("counterexample search: five-node Redlock, one clock jump", "搜索反例：五节点 Redlock，一次时钟跳变"),
+            searches(page).await?,
         );
-        page.go("").await?;
-        page.execute(PASTE, vec![BUSY.into()]).await?;
-        page.query(By::Css(".opening h2")).with_text("A busy lock").first().await?;
+        page.open("").await?;
+        page.execute(PASTE, vec![LONG_RUN.into()]).await?;
+        page.query(By::Css(".intro h2")).with_text("A busy lock").first().await?;
         let count = page.text_of(".count").await?;
         let steps = count.rsplit(' ').next().unwrap_or_default().to_owned();
-        measure(
-            tr!("a frame while scrubbing the busy run, all of it seen", "长运行，显示全部，拖动光标时的一帧"),
-            &frame,
-            spent(page, &frames(SCRUB)).await?,
+        record(
+            tr!("frame time: scrubbing the long run, zoomed out", "长运行，显示全部，拖动光标时的一帧"),
+            timings(page, &frames(SCRUB)).await?,
         );
         for _ in 0..4 {
-            page.click(".control.nearer").await?;
+            page.click(".control.zoom-in").await?;
         }
-        measure(
-            tr!("a frame while scrubbing it, sixteen times nearer", "长运行，放大十六倍，拖动光标时的一帧"),
-            &frame,
-            spent(page, &frames(SCRUB)).await?,
+        record(
+            tr!("frame time: scrubbing the long run at 16× zoom", "长运行，放大十六倍，拖动光标时的一帧"),
+            timings(page, &frames(SCRUB)).await?,
         );
-        measure(
-            tr!("a frame while panning it, sixteen times nearer", "长运行，放大十六倍，平移时的一帧"),
-            &frame,
-            spent(page, &frames(PAN)).await?,
+        record(
+            tr!("frame time: panning the long run at 16× zoom", "长运行，放大十六倍，平移时的一帧"),
+            timings(page, &frames(PAN)).await?,
         );
         for (path, language) in [("performance.md", Language::English), ("zh/performance.md", Language::Chinese)] {
-            write(path, &table(&figures, &steps, language))?;
+            write(path, &table(&measurements, &steps, language))?;
         }
         Ok(())
     })

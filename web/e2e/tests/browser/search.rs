@@ -1,112 +1,115 @@
-//! A reader searches for the simplest way to break a lock.
+//! Counterexample search, envelope and risk.
 
 use std::time::Duration;
 
-use locklab_e2e::{By, ElementQueryable, Look, Size, visit};
+use locklab_e2e::{Appearance, By, ElementQueryable, Size, visit};
 
-/// Dozens of searches, or 20,000 runs, take their time on a small machine.
-const WAIT: Duration = Duration::from_secs(60);
-const TICK: Duration = Duration::from_millis(200);
+/// Long enough for an envelope sweep or a risk estimate on a slow machine.
+const TIMEOUT: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[test]
-fn a_search_breaks_a_lock_and_its_attack_opens_as_a_timeline() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn a_counterexample_opens_as_a_timeline() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.click(".views a[href='#search']").await?;
         page.query(By::Css("select[data-fault=pause] option[value='1'][selected], select[data-fault=pause]"))
             .first()
             .await?;
-        page.click("select.in-question option[value=no-stale-write]").await?;
+        page.click("select.property option[value=no-stale-write]").await?;
         page.click("button.start").await?;
-        page.query(By::Css(".verdict.is-broken .tags.is-broken [data-property=no-stale-write]")).first().await?;
-        assert!(page.text_of(".cause").await?.contains("The resource has no fencing check"));
-        page.picture("search-broken").await?;
-        page.click("a.open-attack").await?;
-        page.query(By::Css(".stage svg")).first().await?;
-        page.query(By::Css(".tags.is-broken [data-property=no-stale-write]")).first().await?;
-        assert!(page.find_all(By::Css(".notice")).await?.is_empty(), "it is the very run that was found");
+        page.query(By::Css(".verdict.verdict-error .tags.is-violated [data-property=no-stale-write]")).first().await?;
+        assert!(page.text_of(".cause").await?.contains("The resource cannot resolve an old grant from a new one"));
+        page.save_screenshot("search-broken").await?;
+        page.click("a.open-counterexample").await?;
+        page.query(By::Css(".timeline svg")).first().await?;
+        page.query(By::Css(".tags.is-violated [data-property=no-stale-write]")).first().await?;
+        assert!(page.find_all(By::Css(".notice")).await?.is_empty(), "the replay reproduces the counterexample");
         page.back().await?;
-        page.query(By::Css("a.open-attack")).first().await?;
-        page.ensure_no_complaints().await
+        page.query(By::Css("a.open-counterexample")).first().await?;
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn a_search_can_be_cancelled_and_another_one_holds_within_its_bounds() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn a_search_can_be_cancelled_and_restarted() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.click("button[data-lock=fenced]").await?;
         page.click(".views a[href='#search']").await?;
         for class in ["pause", "crash", "clock-step", "delay"] {
             page.click(&format!("select[data-fault={class}] option[value='3']")).await?;
         }
         page.click("button.start").await?;
-        page.query(By::Css(".effort progress")).first().await?;
-        page.picture("search-going").await?;
+        page.query(By::Css(".search-progress progress")).first().await?;
+        page.save_screenshot("search-going").await?;
         page.click("button.stop").await?;
-        assert!(page.find_all(By::Css(".effort")).await?.is_empty());
+        assert!(page.find_all(By::Css(".search-progress")).await?.is_empty());
         for class in ["pause", "crash", "clock-step", "delay"] {
             page.click(&format!("select[data-fault={class}] option[value='0']")).await?;
         }
-        page.click("select.in-question option[value=no-stale-write]").await?;
+        page.click("select.property option[value=no-stale-write]").await?;
         page.click("button.start").await?;
-        page.query(By::Css(".tags.is-held [data-property=no-stale-write]")).first().await?;
-        assert!(page.text_of(".outcome").await?.contains("Holds within the bounds"));
-        page.ensure_no_complaints().await
+        page.query(By::Css(".tags.is-ok [data-property=no-stale-write]")).first().await?;
+        assert!(page.text_of(".outcome").await?.contains("No violations within the search bounds"));
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn the_edge_and_the_odds_are_found_in_the_worker_and_can_be_cancelled() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
+fn envelope_and_risk_run_in_cancellable_workers() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
         page.click(".views a[href='#search']").await?;
-        page.click("select.in-question option[value=no-overrun]").await?;
+        page.click("select.property option[value=no-overrun]").await?;
         page.click("select.against option[value=ttl]").await?;
-        page.click(".edge .ask").await?;
-        page.query(By::Css(".edge progress")).first().await?;
-        page.click(".edge .stop-survey").await?;
-        assert!(page.find_all(By::Css(".edge progress")).await?.is_empty());
+        page.click(".envelope .start-analysis").await?;
+        page.query(By::Css(".envelope progress")).first().await?;
+        page.click(".envelope .cancel-analysis").await?;
+        assert!(page.find_all(By::Css(".envelope progress")).await?.is_empty());
         page.click("select.against option[value='']").await?;
-        page.click(".edge .ask").await?;
-        page.query(By::Css(".edges svg")).wait(WAIT, TICK).first().await?;
-        assert!(page.text_of(".edge-words").await?.contains("broken from 7.002s"), "the lease and the work decide");
-        page.click(".odds .ask").await?;
-        let example = page.query(By::Css("[data-chance=no-overrun] a")).wait(WAIT, TICK).first().await?;
+        page.click(".envelope .start-analysis").await?;
+        page.query(By::Css(".envelope-results svg")).wait(TIMEOUT, POLL_INTERVAL).first().await?;
         assert!(
-            page.text_of(".edge-words").await?.contains("broken from 7.002s"),
-            "one answer does not drive the other away"
+            page.text_of(".envelope-text").await?.contains("violated from 7.002s"),
+            "the threshold is the lease minus the work time"
+        );
+        page.click(".risk .start-analysis").await?;
+        let example = page.query(By::Css("[data-risk=no-overrun] a")).wait(TIMEOUT, POLL_INTERVAL).first().await?;
+        assert!(
+            page.text_of(".envelope-text").await?.contains("violated from 7.002s"),
+            "the risk estimate does not clear the envelope"
         );
         example.click().await?;
-        page.query(By::Css(".tags.is-broken [data-property=no-overrun]")).first().await?;
-        page.ensure_no_complaints().await
+        page.query(By::Css(".tags.is-violated [data-property=no-overrun]")).first().await?;
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn the_chart_of_edges_is_as_wide_as_its_room_after_the_window_changes() -> anyhow::Result<()> {
-    visit(Look::default(), async |page| {
-        page.go("#search").await?;
-        page.click(".edge .ask").await?;
-        page.query(By::Css(".edges svg")).wait(WAIT, TICK).first().await?;
-        // A window that changes is heard of in the next frame.
-        let excess = "return new Promise((tell) => requestAnimationFrame(() => setTimeout(() => { \
-            const room = document.querySelector('.chart-scroll'); \
-            tell(Math.abs(room.clientWidth - Number(room.querySelector('svg').getAttribute('width')))); }, 100)))";
+fn the_envelope_chart_resizes_with_the_window() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.open("#search").await?;
+        page.click(".envelope .start-analysis").await?;
+        page.query(By::Css(".envelope-results svg")).wait(TIMEOUT, POLL_INTERVAL).first().await?;
+        // The resize event fires in the next frame.
+        let excess = "return new Promise((resolve) => requestAnimationFrame(() => setTimeout(() => { \
+            const rect = document.querySelector('.chart-scroll'); \
+            resolve(Math.abs(rect.clientWidth - Number(rect.querySelector('svg').getAttribute('width')))); }, 100)))";
         for width in [1_200, 700, 360, 1_000] {
-            page.browser().narrow(width).await?;
-            let apart: i64 = page.execute(excess, vec![]).await?.convert()?;
-            assert!(apart <= 16, "{apart} pixels between the chart and its room in a window of {width}");
+            page.browser().set_width(width).await?;
+            let difference: i64 = page.execute(excess, vec![]).await?.convert()?;
+            assert!(difference <= 16, "chart and container differ by {difference} pixels at width {width}");
         }
-        page.ensure_no_complaints().await
+        page.ensure_clean_console().await
     })
 }
 
 #[test]
-fn the_search_fits_the_narrowest_phone() -> anyhow::Result<()> {
-    visit(Look { size: Size::Phone, ..Look::default() }, async |page| {
-        page.browser().narrow(360).await?;
-        page.go("?lang=zh#search").await?;
-        page.query(By::Css(".allowance")).first().await?;
-        page.ensure_it_fits().await?;
-        page.picture("search-phone").await?;
+fn the_search_view_fits_a_narrow_phone() -> anyhow::Result<()> {
+    visit(Appearance { size: Size::Phone, ..Appearance::default() }, async |page| {
+        page.browser().set_width(360).await?;
+        page.open("?lang=zh#search").await?;
+        page.query(By::Css(".fault-budget")).first().await?;
+        page.ensure_no_overflow().await?;
+        page.save_screenshot("search-phone").await?;
         Ok(())
     })
 }

@@ -1,20 +1,20 @@
-//! The list of the levels.
+//! The level list.
 
 use locklab_core::game::LEVELS;
 use locklab_core::i18n::Language;
 use yew::{Html, html};
 
 use crate::components::prose::typeset;
+use crate::messages::messages;
 use crate::state::Game;
-use crate::messages::words;
 
 pub fn levels(language: Language, game: &Game) -> Html {
-    let words = words(language);
+    let messages = messages(language);
     html! {
         <>
-            <section class="opening">
-                <h2>{ words.game }</h2>
-                <p class="question">{ words.game_purpose }</p>
+            <section class="intro">
+                <h2>{ messages.game }</h2>
+                <p class="question">{ messages.game_intro }</p>
             </section>
             <ol class="course">
                 { for LEVELS.iter().enumerate().map(|(place, level)| {
@@ -26,10 +26,10 @@ pub fn levels(language: Language, game: &Game) -> Html {
                                 <strong>
                                     { level.title().in_language(language) }
                                     if is_solved {
-                                        <span class="solved">{ format!(" ✓ {}", words.solved) }</span>
+                                        <span class="solved">{ format!(" ✓ {}", messages.solved) }</span>
                                     }
                                 </strong>
-                                <span class="quiet">{ typeset(level.story().in_language(language)) }</span>
+                                <span class="muted">{ typeset(level.story().in_language(language)) }</span>
                             </a>
                         </li>
                     }
@@ -38,3 +38,4 @@ pub fn levels(language: Language, game: &Game) -> Html {
         </>
     }
 }
+//@ place index

@@ -1,4 +1,4 @@
-//! "Break this lock": the list of levels, and a level.
+//! The "Break this lock" game.
 
 mod level;
 mod list;

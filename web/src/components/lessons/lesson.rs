@@ -1,4 +1,4 @@
-//! A lesson as a class sees it: the question, the guess, the run, the run with one thing changed, what to take home.
+//! A lesson: the question, the run, a variation of the run and the key points.
 
 use std::rc::Rc;
 
@@ -7,88 +7,88 @@ use yew::{Callback, Html, Properties, classes, component, html};
 
 use crate::components::player::Player;
 use crate::components::prose::{inline, prose};
-use crate::components::run::{Outcome, Story};
+use crate::components::run::{Explanation, Outcome};
 use crate::components::timeline::Timeline;
-use crate::state::{Action, Loaded, Stage, State, Study};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, LessonAction, LessonContent, Stage, State};
 
 #[derive(PartialEq, Properties)]
 pub struct LessonViewProperties {
     pub state: State,
     pub lesson: usize,
-    pub loaded: Rc<Loaded>,
+    pub content: Rc<LessonContent>,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn LessonView(properties: &LessonViewProperties) -> Html {
-    let LessonViewProperties { state, lesson, loaded, dispatch } = properties;
-    let words = words(state.language);
+    let LessonViewProperties { state, lesson, content, dispatch } = properties;
+    let messages = messages(state.language);
     let stem = COURSE[*lesson];
-    let told = &loaded.lesson;
-    let class = &state.class;
-    let study = |what: Study| dispatch.reform(move |_| Action::Study(what.clone()));
+    let told = &content.lesson;
+    let progress = &state.lessons;
+    let study = |what: LessonAction| dispatch.reform(move |_| Action::Lesson(what.clone()));
     html! {
         <>
-            <nav class="lesson-ways" aria-label={words.course}>
-                <a href="#lessons">{ words.all_lessons }</a>
-                <span class="quiet keys">{ words.lesson_keys }</span>
-                <button type="button" class="enlarge" aria-pressed={class.large.to_string()} onclick={study(Study::Enlarge)}>
-                    { words.enlarge }
+            <nav class="lesson-nav" aria-label={messages.course}>
+                <a href="#lessons">{ messages.all_lessons }</a>
+                <span class="muted keys">{ messages.lesson_keys }</span>
+                <button type="button" class="enlarge" aria-pressed={progress.large.to_string()} onclick={study(LessonAction::ToggleLargeText)}>
+                    { messages.enlarge }
                 </button>
                 <a class="notes-link" href={format!("#lessons/{stem}/notes")} target="_blank" rel="noopener">
-                    { words.teachers_notes }
+                    { messages.teachers_notes }
                 </a>
             </nav>
-            <section class="opening">
+            <section class="intro">
                 <h2>{ format!("{}. {}", lesson + 1, told.title) }</h2>
                 { prose(&told.story) }
             </section>
             { guess(properties) }
-            if class.stage > Stage::Asked {
+            if progress.stage > Stage::Question {
                 { scene(properties) }
             }
-            if class.stage >= Stage::Changed {
-                <section class="card take-home">
-                    <h3>{ words.take_home }</h3>
+            if progress.stage >= Stage::Variation {
+                <section class="card key-points">
+                    <h3>{ messages.key_point }</h3>
                     <ul>{ for told.take_home.iter().map(|sentence| html! { <li>{ inline(sentence) }</li> }) }</ul>
                 </section>
                 if let Some(next) = COURSE.get(lesson + 1) {
-                    <p><a class="primary next-lesson" href={format!("#lessons/{next}")}>{ words.next_lesson }</a></p>
+                    <p><a class="primary next-lesson" href={format!("#lessons/{next}")}>{ messages.next_lesson }</a></p>
                 }
             }
         </>
     }
 }
 
-/// The question, and the answers to pick from; after the reveal, what the run says of each.
+/// Renders the multiple-choice question. After the reveal, each answer is marked.
 fn guess(properties: &LessonViewProperties) -> Html {
-    let LessonViewProperties { state, loaded, dispatch, .. } = properties;
-    let words = words(state.language);
-    let class = &state.class;
-    let is_open = class.stage == Stage::Asked;
+    let LessonViewProperties { state, content, dispatch, .. } = properties;
+    let messages = messages(state.language);
+    let progress = &state.lessons;
+    let is_open = progress.stage == Stage::Question;
     html! {
-        <section class="card guess">
-            <h3>{ words.question }</h3>
-            <p class="asked">{ inline(&loaded.lesson.question) }</p>
+        <section class="card quiz">
+            <h3>{ messages.question }</h3>
+            <p class="prompt">{ inline(&content.lesson.question) }</p>
             <fieldset disabled={!is_open}>
-                <legend class="quiet">{ words.predict }</legend>
-                { for loaded.lesson.answers.iter().zip(&loaded.right).enumerate().map(|(place, (answer, right))| {
+                <legend class="muted">{ messages.predict }</legend>
+                { for content.lesson.answers.iter().zip(&content.right).enumerate().map(|(place, (answer, right))| {
                     let verdict = (!is_open).then_some(*right);
-                    let is_picked = class.picked == Some(place);
+                    let is_picked = progress.picked == Some(place);
                     let class = match verdict {
                         None => None,
-                        Some(true) => Some("is-right"),
-                        Some(false) => Some("is-wrong"),
+                        Some(true) => Some("is-correct"),
+                        Some(false) => Some("is-incorrect"),
                     };
                     html! {
-                        <label class={classes!("answer", class, is_picked.then_some("is-picked"))}>
+                        <label class={classes!("answer", class, is_picked.then_some("is-selected"))}>
                             <input type="radio" name="answer" checked={is_picked}
-                                onchange={dispatch.reform(move |_| Action::Study(Study::Pick(place)))} />
+                                onchange={dispatch.reform(move |_| Action::Lesson(LessonAction::SelectAnswer(place)))} />
                             <span>{ inline(&answer.text) }</span>
                             if let Some(right) = verdict {
                                 <span class="mark">
-                                    { if right { format!("✓ {}", words.right) } else { format!("✕ {}", words.wrong) } }
+                                    { if right { format!("✓ {}", messages.correct) } else { format!("✕ {}", messages.incorrect) } }
                                 </span>
                             }
                         </label>
@@ -96,60 +96,61 @@ fn guess(properties: &LessonViewProperties) -> Html {
                 }) }
             </fieldset>
             if is_open {
-                <button type="button" class="primary reveal" disabled={class.picked.is_none()}
-                    onclick={dispatch.reform(|_| Action::Study(Study::On))}>
-                    { words.reveal }
+                <button type="button" class="primary reveal" disabled={progress.picked.is_none()}
+                    onclick={dispatch.reform(|_| Action::Lesson(LessonAction::Next))}>
+                    { messages.reveal }
                 </button>
             }
         </section>
     }
 }
 
-/// The run of the stage, and what to see in it.
+/// Renders the run for the current stage, with its commentary.
 fn scene(properties: &LessonViewProperties) -> Html {
-    let LessonViewProperties { state, loaded, dispatch, .. } = properties;
-    let words = words(state.language);
+    let LessonViewProperties { state, content, dispatch, .. } = properties;
+    let messages = messages(state.language);
     let language = state.language;
-    let (played, cursor) = (state.played.clone(), state.cursor.clone());
-    let (spot, is_pinned) = state.explained();
-    let is_changed = state.class.stage >= Stage::Changed;
-    let told = if is_changed { &loaded.lesson.change } else { &loaded.lesson.reveal };
+    let (loaded, cursor) = (state.loaded.clone(), state.cursor.clone());
+    let (selection, is_pinned) = state.explained();
+    let is_changed = state.lessons.stage >= Stage::Variation;
+    let told = if is_changed { &content.lesson.change } else { &content.lesson.reveal };
     let to = |stage: Stage, label: &'static str| {
-        let is_shown = is_changed == (stage == Stage::Changed);
+        let is_shown = is_changed == (stage == Stage::Variation);
         html! {
             <button type="button" aria-pressed={is_shown.to_string()} disabled={is_shown}
-                onclick={dispatch.reform(move |_| Action::Study(Study::To(stage)))}>
+                onclick={dispatch.reform(move |_| Action::Lesson(LessonAction::GoTo(stage)))}>
                 { label }
             </button>
         }
     };
     html! {
         <>
-            <div class="stages" role="group" aria-label={words.timeline}>
-                { to(Stage::Revealed, words.the_run) }
-                { to(Stage::Changed, words.change_one_thing) }
+            <div class="stages" role="group" aria-label={messages.timeline}>
+                { to(Stage::Run, messages.original_run) }
+                { to(Stage::Variation, messages.change_one_thing) }
             </div>
-            <section class="card stage-card" aria-label={words.timeline}>
-                <Outcome {language} played={played.clone()} dispatch={dispatch.clone()} />
-                <Timeline {language} theme={state.theme} width={state.width} played={played.clone()}
-                    cursor={cursor.clone()} window={state.window} {spot} {is_pinned} dispatch={dispatch.clone()} />
-                <Player {language} playing={state.playing} speed={state.speed} played={played.clone()} {cursor} window={state.window}
+            <section class="card timeline-card" aria-label={messages.timeline}>
+                <Outcome {language} loaded={loaded.clone()} dispatch={dispatch.clone()} />
+                <Timeline {language} theme={state.theme} width={state.width} loaded={loaded.clone()}
+                    cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned} dispatch={dispatch.clone()} />
+                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()} {cursor} viewport={state.viewport}
                     dispatch={dispatch.clone()} />
             </section>
-            <section class="seen">
+            <section class="commentary">
                 { prose(&told.text) }
-                <p><a href={format!("#{}", state.address().unwrap_or_default())}>{ words.open_timeline }</a></p>
+                <p><a href={format!("#{}", state.replay_code().unwrap_or_default())}>{ messages.open_timeline }</a></p>
             </section>
-            <Story {language} {played} with_lesson=false />
-            // Whoever has read down to here finds the way on.
+            <Explanation {language} {loaded} show_key_point=false />
+            // Repeated here so that the user need not scroll back up.
             if !is_changed {
                 <p>
-                    <button type="button" class="primary go-on"
-                        onclick={dispatch.reform(|_| Action::Study(Study::To(Stage::Changed)))}>
-                        { words.change_one_thing }
+                    <button type="button" class="primary continue"
+                        onclick={dispatch.reform(|_| Action::Lesson(LessonAction::GoTo(Stage::Variation)))}>
+                        { messages.change_one_thing }
                     </button>
                 </p>
             }
         </>
     }
 }
+//@ LessonView.told document, told section, study on_click, what action, guess quiz, place index, right correct, to stage_button, scene lesson_run, is_picked is_selected

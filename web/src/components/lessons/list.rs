@@ -1,26 +1,26 @@
-//! The list of the lessons.
+//! The lesson list.
 
 use locklab_core::i18n::Language;
 use locklab_core::lesson::COURSE;
 use yew::{Html, html};
 
 use crate::components::prose::inline;
-use crate::state::Class;
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::LessonsState;
 
-pub fn list(language: Language, class: &Class) -> Html {
-    let words = words(language);
+pub fn list(language: Language, lessons: &LessonsState) -> Html {
+    let messages = messages(language);
     html! {
         <>
-            <section class="opening">
-                <h2>{ words.course }</h2>
-                <p class="question">{ words.course_purpose }</p>
+            <section class="intro">
+                <h2>{ messages.course }</h2>
+                <p class="question">{ messages.course_intro }</p>
             </section>
             <ol class="course">
                 { for COURSE.iter().enumerate().map(|(place, stem)| {
-                    let loaded = class.loaded(place, language);
-                    let (title, question) = match loaded {
-                        Some(loaded) => (loaded.lesson.title.clone(), loaded.lesson.question.clone()),
+                    let content = lessons.content(place, language);
+                    let (title, question) = match content {
+                        Some(content) => (content.lesson.title.clone(), content.lesson.question.clone()),
                         None => ((*stem).to_owned(), String::new()),
                     };
                     html! {
@@ -28,7 +28,7 @@ pub fn list(language: Language, class: &Class) -> Html {
                             <a class="card" href={format!("#lessons/{stem}")}>
                                 <span class="number" aria-hidden="true">{ place + 1 }</span>
                                 <strong>{ title }</strong>
-                                <span class="quiet">{ inline(&question) }</span>
+                                <span class="muted">{ inline(&question) }</span>
                             </a>
                         </li>
                     }
@@ -37,3 +37,4 @@ pub fn list(language: Language, class: &Class) -> Html {
         </>
     }
 }
+//@ place index

@@ -1,4 +1,4 @@
-//! The course: its list, a lesson as a class sees it, and the notes that only its teacher sees.
+//! The lessons view: the list, a lesson or the teacher's notes.
 
 mod lesson;
 mod list;
@@ -9,22 +9,22 @@ use yew::{Callback, Html, classes, html};
 use self::lesson::LessonView;
 use self::list::list;
 use self::notes::notes;
+use crate::messages::messages;
 use crate::state::{Action, State};
-use crate::messages::words;
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
-    let class = &state.class;
-    let words = words(state.language);
-    let Some(lesson) = class.lesson else {
-        return html! { <main key="lessons" class="lessons">{ list(state.language, class) }</main> };
+    let lessons = &state.lessons;
+    let messages = messages(state.language);
+    let Some(lesson) = lessons.lesson else {
+        return html! { <main key="lessons" class="lessons">{ list(state.language, lessons) }</main> };
     };
     html! {
-        <main key="lesson" class={classes!("lessons", class.large.then_some("large"))}>
-            { match class.open(state.language) {
-                None => html! { <p class="quiet" role="status">{ words.loading }</p> },
-                Some(loaded) if class.notes => notes(state.language, lesson, loaded, class.stage),
-                Some(loaded) => html! {
-                    <LessonView state={state.clone()} {lesson} loaded={loaded.clone()} dispatch={dispatch.clone()} />
+        <main key="lesson" class={classes!("lessons", lessons.large.then_some("large"))}>
+            { match lessons.open(state.language) {
+                None => html! { <p class="muted" role="status">{ messages.loading }</p> },
+                Some(content) if lessons.notes => notes(state.language, lesson, content, lessons.stage),
+                Some(content) => html! {
+                    <LessonView state={state.clone()} {lesson} content={content.clone()} dispatch={dispatch.clone()} />
                 },
             } }
         </main>

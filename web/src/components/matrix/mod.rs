@@ -1,75 +1,77 @@
-//! Every mechanism against every threat: a sheet of cells, each with a word of what came of it, and its witness.
+//! The comparison matrix of locks and failure modes.
 
 mod detail;
 mod row;
 
-use locklab_core::compare::Threat;
+use locklab_core::compare::{Threat, workload_note};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 use yew::{Callback, Html, InputEvent, KeyboardEvent, html};
 
 use self::row::{Row, cell_id};
+use super::run::error_message;
 use crate::browser;
-use crate::state::{Action, State, Turned};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, MatrixAction, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
-    let (language, sheet) = (state.language, &state.sheet);
-    let words = words(language);
-    let (played, all) = sheet.progress();
-    let far =
-        tr!("{played} of {all} cells played", "已播放 {played}/{all} 格", played = played as u64, all = all as u64);
+    let (language, matrix) = (state.language, &state.matrix);
+    let messages = messages(language);
+    let (done, total) = matrix.progress();
+    let progress =
+        tr!("{done} of {total} cells computed", "已计算 {done}/{total} 格", done = done as u64, total = total as u64);
     let filter = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: InputEvent| {
-            let filter = browser::value_of(&event).unwrap_or_default();
-            dispatch.emit(Action::Sheet(Turned::Filter(filter)));
+            let filter = browser::input::value(&event).unwrap_or_default();
+            dispatch.emit(Action::Matrix(MatrixAction::Filter(filter)));
         })
     };
-    let rows = sheet.rows();
+    let rows = matrix.rows();
     html! {
         <main key="matrix" class="matrix">
-            <section class="opening">
-                <h2>{ words.matrix_title }</h2>
-                <p class="question">{ words.matrix_purpose }</p>
-                <p class="sheet-ways">
+            <section class="intro">
+                <h2>{ messages.matrix_title }</h2>
+                <p class="question">{ messages.matrix_intro }</p>
+                <p class="matrix-toolbar">
                     <label>
-                        <span class="quiet label">{ words.filter }</span>
-                        <input type="search" class="filter" value={sheet.filter.clone()} placeholder={words.filter_hint}
+                        <span class="muted label">{ messages.filter }</span>
+                        <input type="search" class="filter" value={matrix.filter.clone()} placeholder={messages.filter_hint}
                             oninput={filter} />
                     </label>
-                    if played < all {
-                        <label class="far">
-                            <span class="quiet label">{ far.in_language(language) }</span>
-                            <progress value={played.to_string()} max={all.to_string()} />
+                    if done < total {
+                        <label class="matrix-progress">
+                            <span class="muted label">{ progress.in_language(language) }</span>
+                            <progress value={done.to_string()} max={total.to_string()} />
                         </label>
                     }
                 </p>
-                if let Some(why) = &sheet.failed {
-                    <p class="wrong" role="alert">{ why.in_language(language) }</p>
+                if let Some(why) = &matrix.error {
+                    <div class="errors" role="alert">{ error_message(why, language) }</div>
                 }
             </section>
             { legend(language) }
-            <section class="card sheet">
+            <section class="card matrix-card">
                 if rows.is_empty() {
-                    <p>{ words.no_rows }</p>
+                    <p>{ messages.no_rows }</p>
                 } else {
-                    <div class="scroll" role="region" tabindex="0" aria-label={words.matrix_title} onkeydown={walk()}>
+                    <div class="scroll" role="region" tabindex="0" aria-label={messages.matrix_title} onkeydown={walk()}>
                         <table>
                             { head(language) }
                             <tbody>
-                                { for rows.iter().enumerate().map(|(place, mechanism)| {
+                                { for rows.iter().enumerate().map(|(index, mechanism)| {
                                     let name = mechanism.name();
-                                    let open = sheet.open.as_ref().filter(|open| open.cell.0 == name);
+                                    let open = matrix.open.as_ref().filter(|open| open.0 == name);
                                     html! {
-                                        <Row key={name} {language} mechanism={*mechanism} {place} entries={sheet.entries(mechanism)}
+                                        <Row key={name} {language} mechanism={*mechanism} {index} entries={matrix.entries(mechanism)}
                                             open={open.cloned()} dispatch={dispatch.clone()} />
                                     }
                                 }) }
                             </tbody>
                         </table>
                     </div>
-                    <p class="quiet small keys">{ words.matrix_keys }</p>
+                    <p class="muted small">{ workload_note().in_language(language) }</p>
+                    <p class="muted small keys">{ messages.matrix_keys }</p>
                 }
             </section>
         </main>
@@ -80,9 +82,9 @@ fn head(language: Language) -> Html {
     html! {
         <thead>
             <tr>
-                <th scope="col" class="corner">{ words(language).mechanism }</th>
+                <th scope="col" class="corner">{ messages(language).mechanism }</th>
                 { for Threat::ALL.map(|threat| html! {
-                    <th scope="col" class="threat"><span>{ threat.title().in_language(language) }</span></th>
+                    <th scope="col" class="failure-mode"><span>{ threat.title().in_language(language) }</span></th>
                 }) }
             </tr>
         </thead>
@@ -90,23 +92,23 @@ fn head(language: Language) -> Html {
 }
 
 fn legend(language: Language) -> Html {
-    let words = words(language);
+    let messages = messages(language);
     let signs = [
-        ("✓", words.sign_held),
-        ("✕", words.sign_broken),
-        ("○", words.sign_unavailable),
-        ("–", words.sign_not_applicable),
-        ("*", words.sign_overlap),
-        ("≤", words.sign_bound),
+        ("✓", messages.legend_safe),
+        ("✕", messages.legend_unsafe),
+        ("○", messages.legend_unavailable),
+        ("–", messages.legend_not_applicable),
+        ("*", messages.legend_overlap),
+        ("≤", messages.legend_threshold),
     ];
     html! {
-        <dl class="signs small">
+        <dl class="matrix-legend small">
             { for signs.map(|(sign, meaning)| html! { <div><dt>{ sign }</dt><dd>{ meaning }</dd></div> }) }
         </dl>
     }
 }
 
-/// The arrow keys walk from cell to cell.
+/// Moves the focus between cells with the arrow keys.
 fn walk() -> Callback<KeyboardEvent> {
     Callback::from(|event: KeyboardEvent| {
         let (down, right) = match event.key().as_str() {
@@ -116,16 +118,17 @@ fn walk() -> Callback<KeyboardEvent> {
             "ArrowLeft" => (0, -1),
             _ => return,
         };
-        let Some((row, column)) = browser::id_at(&event).and_then(|id| place_of(&id)) else { return };
+        let Some((row, column)) = browser::input::target_id(&event).and_then(|id| place_of(&id)) else { return };
         let next = row.checked_add_signed(down).zip(column.checked_add_signed(right));
-        if next.is_some_and(|(row, column)| browser::focus(&cell_id(row, column))) {
+        if next.is_some_and(|(row, column)| browser::dom::focus(&cell_id(row, column))) {
             event.prevent_default();
         }
     })
 }
 
-/// The row and the column of a cell's id.
+/// Parses a cell id into its row and column.
 fn place_of(id: &str) -> Option<(usize, usize)> {
     let (row, column) = id.strip_prefix("cell-")?.split_once('-')?;
     row.parse().ok().zip(column.parse().ok())
 }
+//@ walk on_arrow_key, place_of parse_cell_id, why error, head table_header, signs symbols, sign symbol, threat failure_mode

@@ -1,26 +1,25 @@
-//! What can be written where the caret of the editor stands: a list below it.
+//! Autocompletion for the scenario editor.
 
 use locklab_core::scenario::{Completion, complete};
 use yew::{Callback, Html, MouseEvent, Properties, classes, component, html, use_effect_with, use_node_ref};
 
 use crate::browser;
 
-/// The most names that are listed: more are found by typing on.
 const MOST: usize = 8;
 
-/// What is offered, and which of it would be taken.
+/// The completions available at the caret.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Offer {
+pub struct Suggestions {
     completion: Completion,
-    /// How many of its names are listed before the chosen one.
-    pub chosen: usize,
-    /// The caret's line and column, from 0.
+    /// Index of the highlighted suggestion.
+    pub selected: usize,
+    /// The zero-based line and column of the word being completed.
     place: (usize, usize),
 }
 
-impl Offer {
-    /// What can be written at a place of a text, given in bytes; `None`: nothing.
-    pub fn at(text: &str, at: usize) -> Option<Offer> {
+impl Suggestions {
+    /// Returns the suggestions at a byte offset, or `None` if there are none.
+    pub fn at(text: &str, at: usize) -> Option<Suggestions> {
         let mut completion = complete(text, at);
         completion.names.truncate(MOST);
         let before = text.get(..completion.replaces.start)?;
@@ -28,22 +27,22 @@ impl Offer {
         // A Chinese character is as wide as two letters.
         let column = before[line..].chars().map(|char| if char.is_ascii() { 1 } else { 2 }).sum();
         let place = (before.matches('\n').count(), column);
-        (!completion.names.is_empty()).then_some(Offer { completion, chosen: 0, place })
+        (!completion.names.is_empty()).then_some(Suggestions { completion, selected: 0, place })
     }
 
-    /// Whether somebody has begun to write what is offered.
+    /// Returns whether the user has typed part of a name.
     pub fn is_begun(&self) -> bool {
         !self.completion.replaces.is_empty()
     }
 
-    /// The offer with the next or the previous name chosen, round and round.
-    pub fn walked(self, forward: bool) -> Offer {
+    /// Highlights the next or previous suggestion, wrapping around.
+    pub fn walked(self, forward: bool) -> Suggestions {
         let count = self.completion.names.len();
-        let chosen = if forward { self.chosen + 1 } else { self.chosen + count - 1 } % count;
-        Offer { chosen, ..self }
+        let selected = if forward { self.selected + 1 } else { self.selected + count - 1 } % count;
+        Suggestions { selected, ..self }
     }
 
-    /// The text with a name of the list written into it, and where the caret goes, in bytes.
+    /// Inserts a suggestion. Returns the new text and the caret's byte offset.
     pub fn taken(&self, text: &str, index: usize) -> Option<(String, usize)> {
         let Completion { replaces, names, are_keys } = &self.completion;
         let (before, after) = (text.get(..replaces.start)?, text.get(replaces.end..)?);
@@ -55,37 +54,37 @@ impl Offer {
 }
 
 #[derive(PartialEq, Properties)]
-pub struct OfferListProperties {
+pub struct SuggestionListProperties {
     pub label: &'static str,
-    pub offer: Offer,
-    pub take: Callback<usize>,
+    pub suggestions: Suggestions,
+    pub on_accept: Callback<usize>,
 }
 
-/// The id of the list.
+/// The DOM id of the list.
 pub const LIST: &str = "offer";
 
-/// The id of a name in the list.
+/// Returns the DOM id of a suggestion.
 pub fn id_of(index: usize) -> String {
     format!("{LIST}-{index}")
 }
 
 #[component]
-pub fn OfferList(properties: &OfferListProperties) -> Html {
-    let OfferListProperties { label, offer, take } = properties;
+pub fn SuggestionList(properties: &SuggestionListProperties) -> Html {
+    let SuggestionListProperties { label, suggestions, on_accept } = properties;
     let list = use_node_ref();
-    use_effect_with(offer.place, {
+    use_effect_with(suggestions.place, {
         let list = list.clone();
         move |(line, column)| {
             let list = list.cast::<web_sys::HtmlElement>();
-            list.into_iter().for_each(|list| browser::put_in_text(&list, *line, *column));
+            list.into_iter().for_each(|list| browser::input::position_suggestions(&list, *line, *column));
         }
     });
     html! {
-        <ul ref={list} id={LIST} class="offer" role="listbox" aria-label={*label}>
-            { for offer.completion.names.iter().enumerate().map(|(index, name)| html! {
-                <li id={id_of(index)} role="option" aria-selected={(index == offer.chosen).to_string()}
-                    class={classes!("mono", (index == offer.chosen).then_some("chosen"))}
-                    onmousedown={take.reform(move |event: MouseEvent| { event.prevent_default(); index })}>
+        <ul ref={list} id={LIST} class="suggestions" role="listbox" aria-label={*label}>
+            { for suggestions.completion.names.iter().enumerate().map(|(index, name)| html! {
+                <li id={id_of(index)} role="option" aria-selected={(index == suggestions.selected).to_string()}
+                    class={classes!("mono", (index == suggestions.selected).then_some("is-selected"))}
+                    onmousedown={on_accept.reform(move |event: MouseEvent| { event.prevent_default(); index })}>
                     { name.clone() }
                 </li>
             }) }
@@ -101,13 +100,14 @@ mod tests {
 
     #[test]
     fn what_is_taken_is_written_in_place_of_what_was_begun() {
-        let at = TEXT.find("re\n[[").expect("it is there") + 2;
-        let offer = Offer::at(TEXT, at).expect("a key begins so");
-        assert!(offer.is_begun() && offer.place == (5, 0));
-        let (text, caret) = offer.taken(TEXT, 0).expect("there is one");
+        let at = TEXT.find("re\n[[").expect("the text contains the prefix") + 2;
+        let suggestions = Suggestions::at(TEXT, at).expect("the prefix matches a key");
+        assert!(suggestions.is_begun() && suggestions.place == (5, 0));
+        let (text, caret) = suggestions.taken(TEXT, 0).expect("there is a suggestion");
         assert_eq!(text, TEXT.replace("\nre\n", "\nretry = \n"));
         assert!(text[..caret].ends_with("retry = "));
-        assert_eq!(offer.clone().walked(true), offer, "there is only one");
-        assert_eq!(Offer::at(TEXT, 3), None, "nothing else begins so");
+        assert_eq!(suggestions.clone().walked(true), suggestions, "a single suggestion wraps to itself");
+        assert_eq!(Suggestions::at(TEXT, 3), None, "no other key has this prefix");
     }
 }
+//@ MOST MAX_SUGGESTIONS, place position, is_begun has_prefix, walked cycle, taken accept, has_sign has_equals, sign suffix, written completed, LIST LIST_ID, id_of option_id, what_is_taken_is_written_in_place_of_what_was_begun accepting_a_suggestion_replaces_the_prefix

@@ -1,20 +1,21 @@
-//! What is otherwise in the run that is shown than its scenario's title and question say, and the way back to that scenario.
+//! A banner for modified scenarios, whose title and question may no longer match the run.
 
 use locklab_core::i18n::Language;
 use yew::{Callback, Html, html};
 
-use crate::state::{Action, Played};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, LoadedRun};
 
-/// A note below the title; nothing where all is as it was.
-pub fn changed_here(played: &Played, language: Language, dispatch: &Callback<Action>) -> Html {
-    let Some(changes) = &played.changes else { return Html::default() };
+/// Renders the list of changes and a reset button, or nothing if the scenario is unmodified.
+pub fn changed_here(loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
+    let Some(changes) = &loaded.changes else { return Html::default() };
     html! {
-        <p class="changed-here">
+        <p class="changes-banner">
             <strong>{ changes.in_language(language).to_owned() }</strong>
-            <button type="button" class="original" onclick={dispatch.reform(|_| Action::Restore)}>
-                { words(language).restore }
+            <button type="button" class="original" onclick={dispatch.reform(|_| Action::Reset)}>
+                { messages(language).restore }
             </button>
         </p>
     }
 }
+//@ changed_here changes_banner

@@ -1,4 +1,4 @@
-//! The lock's code, with the line that each client ran last.
+//! The lock definition, with a marker on the line that each client last executed.
 
 use std::rc::Rc;
 
@@ -7,10 +7,10 @@ use locklab_core::i18n::Language;
 use yew::{Html, Properties, classes, component, html};
 
 use crate::components::chip::chip;
-use crate::state::{Cursor, Played};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Cursor, LoadedRun};
 
-/// Whether the marks of all clients need more room than that of a letter or two.
+/// Returns whether the client names need a wide gutter.
 fn is_crowded(header: &Header) -> bool {
     header.clients.iter().map(|client| client.name.chars().count()).sum::<usize>() > 3
 }
@@ -18,36 +18,37 @@ fn is_crowded(header: &Header) -> bool {
 #[derive(PartialEq, Properties)]
 pub struct CodeProperties {
     pub language: Language,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
 }
 
 #[component]
 pub fn Code(properties: &CodeProperties) -> Html {
-    let CodeProperties { language, played, cursor } = properties;
-    let Ok(run) = played.run() else { return Html::default() };
-    let words = words(*language);
+    let CodeProperties { language, loaded, cursor } = properties;
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let messages = messages(*language);
     let header = &run.history.header;
-    let moment = run.moments.after(cursor.events);
+    let moment = run.snapshots.after(cursor.events);
     let at_line = |number: usize| {
         let clients = moment.clients.iter().zip(&header.clients).enumerate();
         clients.filter(move |(_, (client, _))| client.code.is_some_and(|code| usize::from(code.line) == number))
     };
     html! {
         <section class="card code">
-            <h3>{ words.code }{ " " }<span class="quiet mono">{ &header.lock }</span></h3>
-            <ol class={classes!("listing", is_crowded(header).then_some("crowded"))} lang="en" tabindex="0">
+            <h3>{ messages.code }{ " " }<span class="muted mono">{ &header.lock }</span></h3>
+            <ol class={classes!("lock-source", is_crowded(header).then_some("wide-gutter"))} lang="en" tabindex="0">
                 { for (1..).zip(header.listing.lines()).map(|(number, line)| {
                     let here: Vec<Html> = at_line(number).map(|(index, (_, info))| chip(index, &info.name)).collect();
                     html! {
-                        <li class={classes!((!here.is_empty()).then_some("here"))}>
+                        <li class={classes!((!here.is_empty()).then_some("current-line"))}>
                             <span class="marks">{ for here }</span>
                             <code>{ line }</code>
                         </li>
                     }
                 }) }
             </ol>
-            <p class="quiet small">{ words.code_hint }</p>
+            <p class="muted small">{ messages.code_hint }</p>
         </section>
     }
 }
+//@ is_crowded needs_wide_gutter, moment snapshot, here markers, at_line clients_at_line

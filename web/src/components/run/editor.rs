@@ -1,7 +1,8 @@
-//! The scenario's text, edited in place. Each change plays the run anew; what is wrong is shown at its line.
+//! The scenario editor. It reruns the scenario on every edit and marks the lines that have errors.
 
 use std::rc::Rc;
 
+use locklab_core::api::Error;
 use locklab_core::i18n::Language;
 use wasm_bindgen::JsCast;
 use yew::{
@@ -9,28 +10,28 @@ use yew::{
     use_node_ref, use_state_eq,
 };
 
-use super::autocomplete::{LIST, Offer, OfferList, id_of};
+use super::autocomplete::{LIST, SuggestionList, Suggestions, id_of};
 use crate::browser;
-use crate::state::{Action, Draft, Played, Trouble, Word, words_of};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, Draft, LoadedRun, TokenKind, words_of};
 
 #[derive(PartialEq, Properties)]
 pub struct EditorProperties {
     pub language: Language,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
     pub draft: Option<Draft>,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn Editor(properties: &EditorProperties) -> Html {
-    let EditorProperties { language, played, draft, dispatch } = properties;
-    let words = words(*language);
-    let text = draft.as_ref().map_or(&played.text, |draft| &draft.text);
-    let trouble = draft.as_ref().and_then(|draft| draft.trouble.as_ref());
+    let EditorProperties { language, loaded, draft, dispatch } = properties;
+    let messages = messages(*language);
+    let text = draft.as_ref().map_or(&loaded.text, |draft| &draft.text);
+    let error = draft.as_ref().and_then(|draft| draft.error.as_ref());
     let lines = text.split('\n').count();
-    let offer = use_state_eq(|| None::<Offer>);
-    // Where the caret goes once the text is there that was taken from the offer.
+    let suggestions = use_state_eq(|| None::<Suggestions>);
+    // After a completion, the caret can only be placed once the new text has been rendered.
     let caret = use_state_eq(|| None::<(String, usize)>);
     let field = use_node_ref();
     use_effect_with(((*caret).clone(), text.clone()), {
@@ -40,89 +41,92 @@ pub fn Editor(properties: &EditorProperties) -> Html {
             if let (Some((of, at)), Some(field)) = (wanted, field)
                 && of == text
             {
-                browser::set_caret(&field, *at);
+                browser::input::set_caret(&field, *at);
                 caret.set(None);
             }
         }
     });
     let edit = {
-        let (dispatch, offer) = (dispatch.clone(), offer.setter());
+        let (dispatch, suggestions) = (dispatch.clone(), suggestions.setter());
         Callback::from(move |event: InputEvent| {
             let field = event.target().and_then(|target| target.dyn_into::<web_sys::HtmlTextAreaElement>().ok());
             let Some(field) = field else { return };
-            offer.set(Offer::at(&field.value(), browser::caret(&field)).filter(Offer::is_begun));
-            dispatch.emit(Action::Edit(field.value()));
+            suggestions
+                .set(Suggestions::at(&field.value(), browser::input::caret(&field)).filter(Suggestions::is_begun));
+            dispatch.emit(Action::EditText(field.value()));
         })
     };
-    let take = {
-        let (dispatch, offer, caret, text) = (dispatch.clone(), offer.clone(), caret.setter(), text.clone());
+    let on_accept = {
+        let (dispatch, suggestions, caret, text) =
+            (dispatch.clone(), suggestions.clone(), caret.setter(), text.clone());
         Callback::from(move |index: usize| {
-            let taken = (*offer).as_ref().and_then(|offer| offer.taken(&text, index));
-            offer.set(None);
+            let taken = (*suggestions).as_ref().and_then(|suggestions| suggestions.taken(&text, index));
+            suggestions.set(None);
             if let Some((text, at)) = taken {
                 caret.set(Some((text.clone(), at)));
-                dispatch.emit(Action::Edit(text));
+                dispatch.emit(Action::EditText(text));
             }
         })
     };
     let press = {
-        let (offer, take) = (offer.clone(), take.clone());
+        let (suggestions, on_accept) = (suggestions.clone(), on_accept.clone());
         Callback::from(move |event: KeyboardEvent| {
-            let shown = (*offer).clone();
+            let shown = (*suggestions).clone();
             match (&*event.key(), shown) {
                 (" ", _) if event.ctrl_key() => {
                     let field =
                         event.target().and_then(|target| target.dyn_into::<web_sys::HtmlTextAreaElement>().ok());
-                    offer.set(field.and_then(|field| Offer::at(&field.value(), browser::caret(&field))));
+                    suggestions
+                        .set(field.and_then(|field| Suggestions::at(&field.value(), browser::input::caret(&field))));
                 }
-                ("ArrowDown", Some(shown)) => offer.set(Some(shown.walked(true))),
-                ("ArrowUp", Some(shown)) => offer.set(Some(shown.walked(false))),
-                ("Enter" | "Tab", Some(shown)) => take.emit(shown.chosen),
-                ("Escape", Some(_)) => offer.set(None),
-                ("ArrowLeft" | "ArrowRight" | "Home" | "End", Some(_)) => return offer.set(None),
+                ("ArrowDown", Some(shown)) => suggestions.set(Some(shown.walked(true))),
+                ("ArrowUp", Some(shown)) => suggestions.set(Some(shown.walked(false))),
+                ("Enter" | "Tab", Some(shown)) => on_accept.emit(shown.selected),
+                ("Escape", Some(_)) => suggestions.set(None),
+                ("ArrowLeft" | "ArrowRight" | "Home" | "End", Some(_)) => return suggestions.set(None),
                 _ => return,
             }
             event.prevent_default();
         })
     };
     let leave = {
-        let offer = offer.setter();
-        Callback::from(move |_: FocusEvent| offer.set(None))
+        let suggestions = suggestions.setter();
+        Callback::from(move |_: FocusEvent| suggestions.set(None))
     };
     html! {
         <details class="card editor">
             <summary>
-                { words.edit }
-                if played.is_changed() {
-                    { " " }<span class="changed">{ words.changed }</span>
+                { messages.editor }
+                if loaded.is_changed() {
+                    { " " }<span class="changed">{ messages.changed }</span>
                 }
             </summary>
             <div class="field">
-                <ol class="numbers" aria-hidden="true">
+                <ol class="line-numbers" aria-hidden="true">
                     { for (1..=lines).map(|line| html! {
-                        <li class={classes!(is_wrong(trouble, line).then_some("is-broken"))}>{ line }</li>
+                        <li class={classes!(is_wrong(error, line).then_some("has-error"))}>{ line }</li>
                     }) }
                 </ol>
-                <div class="written">
-                <pre class="painted" aria-hidden="true">{ for words_of(text).into_iter().map(painted) }{ "\n" }</pre>
-                <textarea ref={field} class="toml" aria-label={words.edit} aria-invalid={trouble.is_some().to_string()} wrap="off"
-                    aria-autocomplete="list" aria-controls={offer.as_ref().map(|_| LIST)}
-                    aria-activedescendant={offer.as_ref().map(|offer| id_of(offer.chosen))}
+                <div class="editor-body">
+                <pre class="highlighted" aria-hidden="true">{ for words_of(text).into_iter().map(painted) }{ "\n" }</pre>
+                <textarea ref={field} class="toml" aria-label={messages.editor} aria-invalid={error.is_some().to_string()} wrap="off"
+                    aria-autocomplete="list" aria-controls={suggestions.as_ref().map(|_| LIST)}
+                    aria-activedescendant={suggestions.as_ref().map(|suggestions| id_of(suggestions.selected))}
                     spellcheck="false" autocapitalize="off" rows={lines.to_string()} value={text.clone()} oninput={edit}
                     onkeydown={press} onblur={leave} />
-                if let Some(offer) = &*offer {
-                    <OfferList label={words.offered} offer={offer.clone()} {take} />
+                if let Some(suggestions) = &*suggestions {
+                    <SuggestionList label={messages.suggestions} suggestions={suggestions.clone()} {on_accept} />
                 }
                 </div>
             </div>
-            <p class="quiet small">{ words.editor_keys }</p>
-            <div class="wrong" role="status">
-                { match trouble {
-                    Some(Trouble::Scenario(errors)) => {
+            <p class="muted small">{ messages.editor_keys }</p>
+            <div class="errors" role="status">
+                { match error {
+                    Some(Error::File(errors)) => {
                         let rendered = errors.render(*language);
                         html! { <pre tabindex="0">{ for rendered.split_inclusive('\n').map(explained) }</pre> }
                     }
-                    Some(Trouble::Said { message, .. }) => html! { <p>{ message.in_language(*language) }</p> },
+                    Some(Error::Invalid { message, .. }) => html! { <p>{ message.in_language(*language) }</p> },
                     None => Html::default(),
                 } }
             </div>
@@ -130,26 +134,27 @@ pub fn Editor(properties: &EditorProperties) -> Html {
     }
 }
 
-/// A piece of the text in its colour, under the field in which the same text is written without one.
-fn painted((word, piece): (Word, &str)) -> Html {
-    let class = match word {
-        Word::Plain => return html! { { piece.to_owned() } },
-        Word::Comment => "comment",
-        Word::Header => "table",
-        Word::Key => "key",
-        Word::Quoted => "quoted",
-        Word::Value => "value",
+/// Renders a highlighted token. The highlighted copy is displayed behind the transparent textarea.
+fn painted((kind, token): (TokenKind, &str)) -> Html {
+    let class = match kind {
+        TokenKind::Plain => return html! { { token.to_owned() } },
+        TokenKind::Comment => "comment",
+        TokenKind::Header => "table",
+        TokenKind::Key => "key",
+        TokenKind::Quoted => "quoted",
+        TokenKind::Value => "value",
     };
-    html! { <span {class}>{ piece.to_owned() }</span> }
+    html! { <span {class}>{ token.to_owned() }</span> }
 }
 
-/// A line of what is wrong: the first of each problem says what, those below it say where and what is allowed.
+/// Renders one line of a diagnostic, emphasizing lines that are not part of the source snippet.
 fn explained(line: &str) -> Html {
     let is_detail =
         line.starts_with(' ') || line.trim_start_matches(|char: char| char.is_ascii_digit()).starts_with(" |");
-    html! { <span class={classes!((!is_detail).then_some("what"))}>{ line.to_owned() }</span> }
+    html! { <span class={classes!((!is_detail).then_some("message-text"))}>{ line.to_owned() }</span> }
 }
 
-fn is_wrong(trouble: Option<&Trouble>, line: usize) -> bool {
-    matches!(trouble, Some(Trouble::Scenario(errors)) if errors.problems.iter().any(|problem| problem.line == line))
+fn is_wrong(error: Option<&Error>, line: usize) -> bool {
+    matches!(error, Some(Error::File(errors)) if errors.problems.iter().any(|problem| problem.line == line))
 }
+//@ wanted pending, of expected, edit on_input, taken completed, press on_keydown, leave on_blur, painted highlight_token, explained diagnostic_line, is_wrong has_error

@@ -1,4 +1,4 @@
-//! Why it broke, or what it withstood, as a chain of sentences; and what to take home.
+//! The causal explanation of a run and the scenario's key point.
 
 use std::rc::Rc;
 
@@ -6,40 +6,41 @@ use locklab_core::i18n::Language;
 use yew::{Html, Properties, component, html};
 
 use crate::components::prose::typeset;
-use crate::state::Played;
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::LoadedRun;
 
 #[derive(PartialEq, Properties)]
-pub struct StoryProperties {
+pub struct ExplanationProperties {
     pub language: Language,
-    pub played: Rc<Played>,
-    /// Whether it says what to take home; a lesson of the course says that itself, and later.
+    pub loaded: Rc<LoadedRun>,
+    /// Whether to show the key point. Lessons show their own at a later stage.
     #[prop_or(true)]
-    pub with_lesson: bool,
+    pub show_key_point: bool,
 }
 
 #[component]
-pub fn Story(properties: &StoryProperties) -> Html {
-    let StoryProperties { language, played, with_lesson } = properties;
-    let Ok(run) = played.run() else { return Html::default() };
-    let words = words(*language);
+pub fn Explanation(properties: &ExplanationProperties) -> Html {
+    let ExplanationProperties { language, loaded, show_key_point } = properties;
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let messages = messages(*language);
     let lesson =
-        Some(played.scenario.lesson.in_language(*language)).filter(|lesson| *with_lesson && !lesson.is_empty());
-    if locklab_core::explain::explain(&run.history, &run.report).is_empty() && lesson.is_none() {
+        Some(loaded.scenario.lesson.in_language(*language)).filter(|lesson| *show_key_point && !lesson.is_empty());
+    if run.explanation.is_empty() && lesson.is_none() {
         return Html::default();
     }
     html! {
-        <section class="card story">
-            if !locklab_core::explain::explain(&run.history, &run.report).is_empty() {
-                <h3>{ words.why }</h3>
+        <section class="card explanation">
+            if !run.explanation.is_empty() {
+                <h3>{ messages.explanation }</h3>
                 <ol class="cause">
-                    { for locklab_core::explain::explain(&run.history, &run.report).iter().map(|said| html! { <li>{ typeset(said.in_language(*language)) }</li> }) }
+                    { for run.explanation.iter().map(|said| html! { <li>{ typeset(said.in_language(*language)) }</li> }) }
                 </ol>
             }
             if let Some(lesson) = lesson {
-                <h3>{ words.take_home }</h3>
+                <h3>{ messages.key_point }</h3>
                 <p class="lesson">{ typeset(lesson) }</p>
             }
         </section>
     }
 }
+//@ said sentence

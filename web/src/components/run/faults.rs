@@ -1,4 +1,4 @@
-//! The faults of the run, with buttons that move, lengthen and delete each and that add one at the cursor: all that a mouse does on the timeline.
+//! The fault list: a keyboard-accessible way to add, move, resize and delete faults.
 
 use std::rc::Rc;
 
@@ -9,77 +9,76 @@ use yew::{Callback, Html, Properties, component, html};
 
 use crate::components::chip::chip;
 use crate::components::timeline::fault_controls;
-use crate::state::{Action, Blow, Cursor, Played};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, Cursor, LaneFault, LoadedRun};
 
 #[derive(PartialEq, Properties)]
 pub struct FaultsProperties {
     pub language: Language,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn Faults(properties: &FaultsProperties) -> Html {
-    let FaultsProperties { language, played, cursor, .. } = properties;
-    let Ok(run) = played.run() else { return Html::default() };
-    let words = words(*language);
-    let count = played.scenario.faults.len();
-    let lanes = run.scene.lanes.iter().filter(|lane| !Blow::of(lane.whose).is_empty());
+    let FaultsProperties { language, loaded, cursor, .. } = properties;
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let messages = messages(*language);
+    let count = loaded.scenario.faults.len();
+    let lanes = run.scene.lanes.iter().filter(|lane| !LaneFault::for_lane(lane.whose).is_empty());
     html! {
         <details class="faults">
-            <summary>{ words.faults }{ " " }<span class="quiet">{ count }</span></summary>
+            <summary>{ messages.faults }{ " " }<span class="muted">{ count }</span></summary>
             if count > 0 {
-                <ol class="placed">
+                <ol class="fault-list">
                     { for (1..=count).map(|number| fault(number, properties)) }
                 </ol>
             }
-            <p class="quiet small">{ words.add_fault }{ " " }<strong>{ cursor.at.localize(*language) }</strong></p>
-            <div class="blows">
+            <p class="muted small">{ messages.add_fault }{ " " }<strong>{ cursor.at.localize(*language) }</strong></p>
+            <div class="add-faults">
                 { for lanes.map(|lane| offers(lane, properties)) }
             </div>
-            <p class="quiet small">{ words.drag_hint }</p>
+            <p class="muted small">{ messages.drag_hint }</p>
         </details>
     }
 }
 
-/// A fault in words, where it struck, and as the scenario's text writes it.
-pub fn told_fault(number: usize, played: &Played, language: Language) -> Html {
-    let Ok(run) = played.run() else { return Html::default() };
-    let event = played.struck().into_iter().find(|(_, struck)| struck.number == number).map(|(event, _)| event);
+/// Renders a fault's description and its TOML definition.
+pub fn told_fault(number: usize, loaded: &LoadedRun, language: Language) -> Html {
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let event = loaded.struck().into_iter().find(|(_, struck)| struck.number == number).map(|(event, _)| event);
     let step = run.steps.iter().find(|step| Some(step.at.event) == event);
-    let fault = played.scenario.faults.get(number - 1..number).unwrap_or_default();
+    let fault = loaded.scenario.faults.get(number - 1..number).unwrap_or_default();
     let written = scenario::written_faults(fault, &run.history.header);
     html! {
-        <span class="told-fault">
+        <span class="fault-description">
             if let Some(step) = step {
                 <span>{ step.words.in_language(language).to_owned() }</span>{ " " }
             }
-            <code class="quiet">{ written.trim_matches(['[', ']', '{', '}', ' ']).to_owned() }</code>
+            <code class="muted">{ written.trim_matches(['[', ']', '{', '}', ' ']).to_owned() }</code>
         </span>
     }
 }
 
-/// A fault with its buttons.
 fn fault(number: usize, properties: &FaultsProperties) -> Html {
-    let FaultsProperties { language, played, dispatch, .. } = properties;
-    let struck = played.struck().into_iter().map(|(_, struck)| struck).find(|struck| struck.number == number);
+    let FaultsProperties { language, loaded, dispatch, .. } = properties;
+    let struck = loaded.struck().into_iter().map(|(_, struck)| struck).find(|struck| struck.number == number);
     html! {
         <li>
-            { told_fault(number, played, *language) }
+            { told_fault(number, loaded, *language) }
             if let Some(struck) = struck {
-                { fault_controls(*language, struck, played, dispatch) }
+                { fault_controls(*language, struck, loaded, dispatch) }
             } else {
-                <button type="button" class="spare" onclick={dispatch.reform(move |_| Action::Spare(number))}>
-                    { words(*language).delete }
+                <button type="button" class="delete-fault" onclick={dispatch.reform(move |_| Action::RemoveFault(number))}>
+                    { messages(*language).delete }
                 </button>
             }
         </li>
     }
 }
 
-/// What can be put on a lane, at the cursor.
+/// Renders the buttons that add a fault to a lane at the cursor.
 fn offers(lane: &Lane, properties: &FaultsProperties) -> Html {
     let FaultsProperties { language, cursor, dispatch, .. } = properties;
     let (whose, at) = (lane.whose, cursor.at);
@@ -91,12 +90,13 @@ fn offers(lane: &Lane, properties: &FaultsProperties) -> Html {
     html! {
         <fieldset>
             <legend>{ shown }</legend>
-            { for Blow::of(whose).iter().copied().map(|blow| html! {
-                <button type="button" data-strike={format!("{} {}", name, blow.tag())}
-                    onclick={dispatch.reform(move |_| Action::Strike(blow, whose, at))}>
-                    { "+ " }{ blow.name().in_language(*language).to_owned() }
+            { for LaneFault::for_lane(whose).iter().copied().map(|kind| html! {
+                <button type="button" data-inject={format!("{} {}", name, kind.tag())}
+                    onclick={dispatch.reform(move |_| Action::AddFault(kind, whose, at))}>
+                    { "+ " }{ kind.name().in_language(*language).to_owned() }
                 </button>
             }) }
         </fieldset>
     }
 }
+//@ told_fault fault_description, struck timing, written toml, offers add_buttons, whose owner, shown label

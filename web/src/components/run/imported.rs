@@ -1,28 +1,29 @@
-//! A history that was opened from a file: where it is from, and the way back.
+//! The origin of an imported history, with a button to return to the previous run.
 
 use locklab_core::i18n::Language;
 use yew::{Callback, Html, html};
 
-use crate::state::{Action, Played};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, LoadedRun};
 
-pub fn recorded(language: Language, played: &Played, can_go_back: bool, dispatch: &Callback<Action>) -> Html {
-    let Ok(run) = played.run() else { return Html::default() };
-    let words = words(language);
+pub fn recorded(language: Language, loaded: &LoadedRun, can_go_back: bool, dispatch: &Callback<Action>) -> Html {
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let messages = messages(language);
     let header = &run.history.header;
     html! {
-        <p class="recorded">
-            <span class="quiet label">{ words.recorded }</span>
-            <strong class="mono">{ played.piece.source.name().to_owned() }</strong>
-            <span class="quiet label">{ words.lock }</span>
+        <p class="import-info">
+            <span class="muted label">{ messages.imported_from }</span>
+            <strong class="mono">{ loaded.source.name().to_owned() }</strong>
+            <span class="muted label">{ messages.lock }</span>
             <strong class="mono">{ header.lock.clone() }</strong>
-            <span class="quiet label">{ words.played_on }</span>
-            <span class="played-on">
+            <span class="muted label">{ messages.environment }</span>
+            <span class="environment">
                 { header.played_on.words().in_language(language).to_owned() }
             </span>
             if can_go_back {
-                <button type="button" class="undo-file" onclick={dispatch.reform(|_| Action::Undo)}>{ words.back_to_run }</button>
+                <button type="button" class="undo-file" onclick={dispatch.reform(|_| Action::Undo)}>{ messages.back_to_run }</button>
             }
         </p>
     }
 }
+//@ recorded import_info

@@ -1,4 +1,4 @@
-//! The choice of a lock: those that the scenario speaks of side by side, all others in a list.
+//! The lock picker: buttons for the locks that the scenario names, and a dropdown for the rest.
 
 use std::rc::Rc;
 
@@ -7,72 +7,71 @@ use locklab_core::locks::{self, Kind, Standing};
 use wasm_bindgen::JsCast;
 use yew::{Callback, Event, Html, Properties, component, html};
 
-use crate::state::{Action, MOST_BESIDE, Played};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, LoadedRun, MAX_COMPARED};
 
 #[derive(PartialEq, Properties)]
-pub struct LockProperties {
+pub struct LockPickerProperties {
     pub language: Language,
-    pub played: Rc<Played>,
-    /// The runs with other locks that are shown beside it.
-    pub beside: Vec<Rc<Played>>,
+    pub loaded: Rc<LoadedRun>,
+    /// The runs in the side-by-side comparison.
+    pub compared: Vec<Rc<LoadedRun>>,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
-pub fn Lock(properties: &LockProperties) -> Html {
-    let LockProperties { language, played, beside, dispatch } = properties;
-    let words = words(*language);
-    let chosen = &played.piece.lock;
-    let told = played.told_with();
+pub fn LockPicker(properties: &LockPickerProperties) -> Html {
+    let LockPickerProperties { language, loaded, compared, dispatch } = properties;
+    let messages = messages(*language);
+    let selected = &loaded.lock;
+    let told = loaded.featured_locks();
     let others = locks::kinds().iter().filter(|kind| !told.contains(&&*kind.name));
-    let is_told = told.contains(&chosen.as_str());
-    let is_compared = |lock: &str| beside.iter().any(|other| *other.piece.lock == *lock);
-    let free = locks::kinds().iter().filter(|kind| *kind.name != **chosen && !is_compared(&kind.name));
+    let is_told = told.contains(&selected.as_str());
+    let is_compared = |lock: &str| compared.iter().any(|other| *other.lock == *lock);
+    let free = locks::kinds().iter().filter(|kind| *kind.name != **selected && !is_compared(&kind.name));
     html! {
         <div class="lock">
-            <div class="locks" role="group" aria-label={words.lock}>
-                <span class="quiet label">{ words.lock }</span>
-                { for told.iter().map(|name| button(name, name == chosen, dispatch)) }
+            <div class="locks" role="group" aria-label={messages.lock}>
+                <span class="muted label">{ messages.lock }</span>
+                { for told.iter().map(|name| button(name, name == selected, dispatch)) }
                 <span class="lock-lists">
-                    // What a reader has picked outlives the list's attributes: a new list shows what is the case.
-                    <select key={format!("other-{chosen}")} class={if is_told { "other-lock" } else { "other-lock chosen" }}
-                        aria-label={words.other_lock_label} onchange={picked(dispatch, Action::Lock)}>
-                        <option value="" disabled={true} selected={is_told}>{ words.other_lock }</option>
-                        { lock_options(others, chosen, *language) }
+                    // A select ignores `selected` attributes after user input, so the key forces a new element.
+                    <select key={format!("other-{selected}")} class={if is_told { "other-lock" } else { "other-lock is-selected" }}
+                        aria-label={messages.other_lock_label} onchange={picked(dispatch, Action::SelectLock)}>
+                        <option value="" disabled={true} selected={is_told}>{ messages.other_lock }</option>
+                        { lock_options(others, selected, *language) }
                     </select>
-                    <select key={format!("compare-{chosen}-{}", beside.len())} class="compare" aria-label={words.compare} disabled={beside.len() == MOST_BESIDE}
-                        onchange={picked(dispatch, Action::Beside)}>
-                        <option value="" selected={true}>{ words.compare }</option>
+                    <select key={format!("compare-{selected}-{}", compared.len())} class="compare" aria-label={messages.compare} disabled={compared.len() == MAX_COMPARED}
+                        onchange={picked(dispatch, Action::ToggleComparison)}>
+                        <option value="" selected={true}>{ messages.compare }</option>
                         { lock_options(free, "", *language) }
                     </select>
                 </span>
             </div>
-            <p class="quiet summary">{ played.summary.in_language(*language) }</p>
+            <p class="muted summary">{ loaded.summary.in_language(*language) }</p>
         </div>
     }
 }
 
-/// Locks to pick from: those that are an idea of their own, then what others make of them. Each says in a sentence what it is to whoever points at it.
-pub fn lock_options<'k>(kinds: impl Iterator<Item = &'k Kind>, chosen: &str, language: Language) -> Html {
-    let words = words(language);
+/// Renders lock options in two groups, mechanisms and library presets, with summaries as tooltips.
+pub fn lock_options<'k>(kinds: impl Iterator<Item = &'k Kind>, selected: &str, language: Language) -> Html {
+    let messages = messages(language);
     let (mechanisms, presets): (Vec<&Kind>, Vec<&Kind>) = kinds.partition(|kind| kind.standing == Standing::Mechanism);
     let group = |label: &'static str, kinds: Vec<&Kind>| {
         html! {
             <optgroup {label}>
                 { for kinds.into_iter().map(|kind| html! {
                     <option value={kind.name.to_string()} title={kind.summary.in_language(language).to_owned()}
-                        selected={*kind.name == *chosen}>
+                        selected={*kind.name == *selected}>
                         { &*kind.name }
                     </option>
                 }) }
             </optgroup>
         }
     };
-    html! { <>{ group(words.mechanisms, mechanisms) }{ group(words.presets, presets) }</> }
+    html! { <>{ group(messages.mechanisms, mechanisms) }{ group(messages.presets, presets) }</> }
 }
 
-/// What is asked for by picking a lock from a list.
 fn picked(dispatch: &Callback<Action>, action: fn(String) -> Action) -> Callback<Event> {
     let dispatch = dispatch.clone();
     Callback::from(move |event: Event| {
@@ -82,12 +81,13 @@ fn picked(dispatch: &Callback<Action>, action: fn(String) -> Action) -> Callback
     })
 }
 
-fn button(name: &str, is_chosen: bool, dispatch: &Callback<Action>) -> Html {
+fn button(name: &str, is_selected: bool, dispatch: &Callback<Action>) -> Html {
     let lock = name.to_owned();
     html! {
-        <button type="button" class="lock-name" data-lock={lock.clone()} aria-pressed={is_chosen.to_string()}
-            onclick={dispatch.reform(move |_| Action::Lock(lock.clone()))}>
+        <button type="button" class="lock-name" data-lock={lock.clone()} aria-pressed={is_selected.to_string()}
+            onclick={dispatch.reform(move |_| Action::SelectLock(lock.clone()))}>
             { name }
         </button>
     }
 }
+//@ told featured, is_told is_featured, free comparable, picked on_select

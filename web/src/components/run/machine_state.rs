@@ -1,4 +1,4 @@
-//! What every machine knows at the cursor: the clients' beliefs, the servers' keys, the resource.
+//! The state of the clients, servers and resource at the cursor.
 
 use std::rc::Rc;
 
@@ -7,35 +7,35 @@ use locklab_core::view::{StateLine, Whose};
 use yew::{Html, Properties, component, html};
 
 use crate::components::chip::chip;
-use crate::state::{Cursor, Played};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Cursor, LoadedRun};
 
 #[derive(PartialEq, Properties)]
-pub struct KnowledgeProperties {
+pub struct MachineStateProperties {
     pub language: Language,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
 }
 
 #[component]
-pub fn Knowledge(properties: &KnowledgeProperties) -> Html {
-    let KnowledgeProperties { language, played, cursor } = properties;
-    let Ok(run) = played.run() else { return Html::default() };
-    let mut moment = run.moments.after(cursor.events);
+pub fn MachineState(properties: &MachineStateProperties) -> Html {
+    let MachineStateProperties { language, loaded, cursor } = properties;
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let mut moment = run.snapshots.after(cursor.events);
     moment.at = cursor.at;
     let lines = moment.lines(&run.history.header);
     let of = |wanted: fn(&Whose) -> bool| lines.iter().filter(move |line| wanted(&line.whose));
-    let words = words(*language);
+    let messages = messages(*language);
     html! {
         <>
             <section class="card clients">
-                <h3>{ words.clients }</h3>
+                <h3>{ messages.clients }</h3>
                 <dl>{ for of(|whose| matches!(whose, Whose::Client(_))).map(|line| machine(line, *language)) }</dl>
             </section>
             <section class="card servers">
-                <h3>{ words.servers }</h3>
+                <h3>{ messages.servers }</h3>
                 <dl>{ for of(|whose| matches!(whose, Whose::Node(_))).map(|line| machine(line, *language)) }</dl>
-                <h3>{ words.resource }</h3>
+                <h3>{ messages.resource }</h3>
                 <dl>{ for of(|whose| *whose == Whose::Resource).map(|line| machine(line, *language)) }</dl>
             </section>
         </>
@@ -57,3 +57,4 @@ fn machine(line: &StateLine, language: Language) -> Html {
         </>
     }
 }
+//@ moment snapshot, of lines_for, wanted predicate, whose owner

@@ -1,35 +1,36 @@
-//! The figures of a run that are worth telling.
+//! The metrics panel.
 
 use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Localize};
 use yew::{Html, Properties, component, html};
 
-use crate::state::Played;
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::LoadedRun;
 
 #[derive(PartialEq, Properties)]
-pub struct FiguresProperties {
+pub struct MetricsProperties {
     pub language: Language,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
 }
 
 #[component]
-pub fn Figures(properties: &FiguresProperties) -> Html {
-    let FiguresProperties { language, played } = properties;
-    let Ok(run) = played.run() else { return Html::default() };
+pub fn Metrics(properties: &MetricsProperties) -> Html {
+    let MetricsProperties { language, loaded } = properties;
+    let Ok(run) = loaded.run() else { return Html::default() };
     html! {
-        <section class="card figures">
-            <h3>{ words(*language).figures }</h3>
+        <section class="card metrics">
+            <h3>{ messages(*language).metrics }</h3>
             <dl>
                 { for run.report.totals.telling().into_iter().map(|(info, amount)| html! {
                     <div data-total={info.name}>
                         <dt><span class="mono">{ info.name }</span></dt>
                         <dd class="amount">{ amount.localize(*language) }</dd>
-                        <dd class="quiet small">{ info.meaning().in_language(*language) }</dd>
+                        <dd class="muted small">{ info.meaning().in_language(*language) }</dd>
                     </div>
                 }) }
             </dl>
         </section>
     }
 }
+//@ amount value

@@ -1,26 +1,32 @@
-//! Why what the reader asked for is not shown, or not what it was.
+//! A dismissible error notice.
 
+use locklab_core::api::Error;
 use locklab_core::i18n::Language;
 use yew::{Callback, Html, html};
 
-use crate::state::{Action, Trouble};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::Action;
 
-pub fn notice(language: Language, trouble: &Trouble, dispatch: &Callback<Action>) -> Html {
+pub fn notice(language: Language, error: &Error, dispatch: &Callback<Action>) -> Html {
     html! {
         <section class="card notice" role="alert">
-            { match trouble {
-                Trouble::Scenario(errors) => html! { <pre tabindex="0">{ errors.render(language) }</pre> },
-                Trouble::Said { message, hint } => html! {
-                    <div tabindex="0">
-                        <p>{ message.in_language(language) }</p>
-                        if let Some(hint) = hint {
-                            <p class="quiet">{ hint.in_language(language) }</p>
-                        }
-                    </div>
-                },
-            } }
-            <button type="button" onclick={dispatch.reform(|_| Action::Dismiss)}>{ words(language).close }</button>
+            { error_message(error, language) }
+            <button type="button" onclick={dispatch.reform(|_| Action::DismissError)}>{ messages(language).close }</button>
         </section>
+    }
+}
+
+/// Renders an error with its hint or source snippets.
+pub fn error_message(error: &Error, language: Language) -> Html {
+    match error {
+        Error::File(errors) => html! { <pre class="diagnostics" tabindex="0">{ errors.render(language) }</pre> },
+        Error::Invalid { message, hint } => html! {
+            <div tabindex="0">
+                <p>{ message.in_language(language) }</p>
+                if let Some(hint) = hint {
+                    <p class="muted">{ hint.in_language(language) }</p>
+                }
+            </div>
+        },
     }
 }

@@ -1,30 +1,32 @@
-//! Opens a file: a history, simulated or live, or a scenario.
+//! The file picker for histories and scenarios.
 
 use locklab_core::i18n::Language;
 use yew::{Callback, Event, Html, html};
 
 use crate::browser;
-use crate::components::effects::bring;
+use crate::components::effects::import_file;
+use crate::messages::messages;
 use crate::state::Action;
-use crate::messages::words;
 
-/// The button that opens a file; `reading` is the name of the one that is being read.
-pub fn open_file(language: Language, reading: Option<&str>, dispatch: &Callback<Action>) -> Html {
-    let words = words(language);
-    let chosen = {
+/// Renders the "Open file" button. `import` is the name of the file being validated, if any.
+pub fn open_file(language: Language, import: Option<&str>, dispatch: &Callback<Action>) -> Html {
+    let messages = messages(language);
+    let onchange = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
-            browser::chosen_files(&event).iter().for_each(|files| bring(files, &dispatch));
+            if let Some(file) = browser::files::selected_file(&event) {
+                import_file(file, &dispatch);
+            }
         })
     };
     html! {
         <>
-            <label class="open-file" title={words.open_hint}>
-                <input type="file" class="visually-hidden" accept=".jsonl,.json,.ndjson,.toml" onchange={chosen} />
-                { words.open_file }
+            <label class="open-file" title={messages.open_hint}>
+                <input type="file" class="visually-hidden" accept=".jsonl,.json,.ndjson,.toml" {onchange} />
+                { messages.open_file }
             </label>
-            <span class="quiet small" role="status">
-                if let Some(name) = reading { { words.reading }{ " " }{ name.to_owned() } }
+            <span class="muted small" role="status">
+                if let Some(name) = import { { messages.importing }{ " " }{ name.to_owned() } }
             </span>
         </>
     }

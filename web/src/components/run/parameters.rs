@@ -1,4 +1,4 @@
-//! Sliders and fields for the figures of the scenario. Each change plays the run anew.
+//! The parameter panel. Every change reruns the scenario.
 
 use std::rc::Rc;
 
@@ -6,46 +6,51 @@ use locklab_core::i18n::{Language, Localize};
 use wasm_bindgen::JsCast;
 use yew::{Callback, Event, FocusEvent, Html, InputEvent, Properties, classes, component, html, use_memo};
 
-use super::outcome;
+use super::{outcome, verdict_class};
 use crate::browser;
 use crate::components::icon::{Icon, icon};
-use crate::state::{Action, Knob, Played};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, LoadedRun, Parameter};
 
 #[derive(PartialEq, Properties)]
-pub struct TuneProperties {
+pub struct ParametersProperties {
     pub language: Language,
-    pub played: Rc<Played>,
-    /// Whether there is a change to take back, one to make again, and another branch.
-    pub ways: (bool, bool, bool),
-    /// Whether the scenario's text has a mistake in it, which can be taken back too.
-    pub has_slip: bool,
+    pub loaded: Rc<LoadedRun>,
+    /// Whether undo, redo and switching branches are possible.
+    pub undo_options: (bool, bool, bool),
+    /// Whether the editor has invalid text, which the reset button also discards.
+    pub has_invalid_draft: bool,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
-pub fn Tune(properties: &TuneProperties) -> Html {
-    let TuneProperties { language, played, ways: (can_undo, can_redo, has_branch), has_slip, dispatch } = properties;
-    let knobs = use_memo(played.clone(), |played| played.knobs());
-    let words = words(*language);
-    let is_broken = played.run().is_ok_and(|run| run.is_broken());
+pub fn Parameters(properties: &ParametersProperties) -> Html {
+    let ParametersProperties {
+        language,
+        loaded,
+        undo_options: (can_undo, can_redo, has_branch),
+        has_invalid_draft,
+        dispatch,
+    } = properties;
+    let parameters = use_memo(loaded.clone(), |loaded| loaded.parameters());
+    let messages = messages(*language);
     html! {
-        <section class="card tune-card">
-            <h3>{ words.change_it }</h3>
-            // Whoever turns a slider sees here what comes of it, wherever the verdict itself has scrolled to.
-            <p class={classes!("upshot", is_broken.then_some("is-broken"))}>{ outcome(played, *language) }</p>
-            <div class="tune" role="group" aria-label={words.tune}>
-                { for knobs.iter().map(|knob| slider(knob, *language, dispatch)) }
+        <section class="card parameters-card">
+            <h3>{ messages.parameters }</h3>
+            // Repeat the verdict, because the main one may be scrolled out of view.
+            <p class={classes!("sticky-verdict", verdict_class(loaded))}>{ outcome(loaded, *language) }</p>
+            <div class="parameters" role="group" aria-label={messages.adjust_parameters}>
+                { for parameters.iter().map(|parameter| slider(parameter, *language, dispatch)) }
                 <span class="undo" role="group">
-                    { walk(words.undo, "undo", Icon::Undo, *can_undo, Action::Undo, dispatch) }
-                    { walk(words.redo, "redo", Icon::Redo, *can_redo, Action::Redo, dispatch) }
+                    { walk(messages.undo, "undo", Icon::Undo, *can_undo, Action::Undo, dispatch) }
+                    { walk(messages.redo, "redo", Icon::Redo, *can_redo, Action::Redo, dispatch) }
                     if *has_branch {
-                        { walk(words.branch, "branch", Icon::Branch, true, Action::Branch, dispatch) }
+                        { walk(messages.branch, "branch", Icon::Branch, true, Action::SwitchBranch, dispatch) }
                     }
                 </span>
-                if played.is_changed() || *has_slip {
-                    <button type="button" class="restore" onclick={dispatch.reform(|_| Action::Restore)}>
-                        { words.restore }
+                if loaded.is_changed() || *has_invalid_draft {
+                    <button type="button" class="restore" onclick={dispatch.reform(|_| Action::Reset)}>
+                        { messages.restore }
                     </button>
                 }
             </div>
@@ -69,41 +74,42 @@ fn walk(
     }
 }
 
-fn slider(knob: &Knob, language: Language, dispatch: &Callback<Action>) -> Html {
-    let value = knob.value.localize(language);
+fn slider(parameter: &Parameter, language: Language, dispatch: &Callback<Action>) -> Html {
+    let value = parameter.value.localize(language);
     let turn = {
-        let knob = knob.clone();
+        let parameter = parameter.clone();
         dispatch.reform(move |event: InputEvent| {
             let slider = event.target().and_then(|target| target.dyn_into::<web_sys::HtmlInputElement>().ok());
-            Action::Change(knob.turned(slider.map_or(0, |slider| slider.value_as_number() as usize)))
+            Action::Override(parameter.turned(slider.map_or(0, |slider| slider.value_as_number() as usize)))
         })
     };
-    // Between two stops of the slider lies whatever somebody types, as a scenario writes it.
+    // The text field accepts values between the slider's stops.
     let write = {
-        let (knob, dispatch) = (knob.clone(), dispatch.clone());
+        let (parameter, dispatch) = (parameter.clone(), dispatch.clone());
         Callback::from(move |event: Event| {
-            let written = browser::value_of(&event).map(|value| knob.written(&value));
-            written.into_iter().for_each(|change| dispatch.emit(Action::Change(change)));
+            let written = browser::input::value(&event).map(|value| parameter.written(&value));
+            written.into_iter().for_each(|change| dispatch.emit(Action::Override(change)));
         })
     };
-    // What was refused does not stay as if it were so.
-    let (written, position) = (knob.value.to_string(), knob.position().to_string());
+    // Revert the inputs if their value was rejected.
+    let (written, position) = (parameter.value.to_string(), parameter.position().to_string());
     let leave = {
         let written = written.clone();
-        Callback::from(move |event: FocusEvent| browser::set_value(&event, &written))
+        Callback::from(move |event: FocusEvent| browser::input::set_value(&event, &written))
     };
     let rest = {
         let position = position.clone();
-        Callback::from(move |event: Event| browser::set_value(&event, &position))
+        Callback::from(move |event: Event| browser::input::set_value(&event, &position))
     };
-    let name = knob.name.in_language(language).to_owned();
+    let name = parameter.name.in_language(language).to_owned();
     html! {
-        <div class="knob" key={knob.key.clone()}>
-            <span class="quiet" aria-hidden="true">{ name.clone() }</span>
-            <input type="text" class="exact" data-exact={knob.key.clone()} aria-label={name.clone()} size="6" spellcheck="false"
+        <div class="parameter" key={parameter.key.clone()}>
+            <span class="muted" aria-hidden="true">{ name.clone() }</span>
+            <input type="text" class="parameter-value" data-value={parameter.key.clone()} aria-label={name.clone()} size="6" spellcheck="false"
                 autocomplete="off" value={written} onchange={write} onblur={leave} />
-            <input type="range" data-key={knob.key.clone()} min="0" max={(knob.stops.len() - 1).to_string()} step="1"
+            <input type="range" data-key={parameter.key.clone()} min="0" max={(parameter.stops.len() - 1).to_string()} step="1"
                 value={position} aria-label={name} aria-valuetext={value} oninput={turn} onchange={rest} />
         </div>
     }
 }
+//@ walk undo_button, sign glyph, can enabled, turn on_slide, write on_type, written entered, leave on_blur, rest on_release

@@ -1,4 +1,4 @@
-//! The list of scenarios by topic, each with its title and question.
+//! The scenario picker: a searchable list grouped by topic.
 
 use std::sync::LazyLock;
 
@@ -8,18 +8,17 @@ use yew::{Callback, Html, InputEvent, Properties, component, html, use_effect_wi
 
 use crate::browser;
 use crate::components::prose::typeset;
+use crate::messages::{messages, topic};
 use crate::state::Action;
-use crate::messages::{topic, words};
 
 #[derive(PartialEq, Properties)]
-pub struct BrowseProperties {
+pub struct ScenarioPickerProperties {
     pub language: Language,
     pub open: bool,
-    pub chosen: String,
+    pub selected: String,
     pub dispatch: Callback<Action>,
 }
 
-/// A scenario as the list shows it.
 struct Entry {
     topic: &'static str,
     name: &'static str,
@@ -27,7 +26,7 @@ struct Entry {
     question: Text,
 }
 
-/// The library, read once, when the list is opened first.
+/// Parsed when the picker is first opened.
 static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| library::all().iter().filter_map(entry).collect());
 
 fn entry(scenario: &'static library::BuiltIn) -> Option<Entry> {
@@ -37,28 +36,29 @@ fn entry(scenario: &'static library::BuiltIn) -> Option<Entry> {
 }
 
 impl Entry {
-    /// Whether it speaks of something, in whichever language.
+    /// Returns whether the name, topic, title or question contains the lowercase `query` in either language.
     fn speaks_of(&self, wanted: &str) -> bool {
         let title = [Language::English, Language::Chinese].map(|language| topic(self.topic, language));
-        let texts = [&self.title, &self.question].into_iter().flat_map(|text| [&*text.en, &*text.zh]);
+        let texts = [&self.title, &self.question]
+            .into_iter()
+            .flat_map(|text| Language::ALL.map(|language| text.in_language(language)));
         texts.chain(title).chain([self.name]).any(|text| text.to_lowercase().contains(wanted))
     }
 }
 
-/// The id of the search.
 const SEARCH: &str = "scenario-search";
 
 #[component]
-pub fn Browse(properties: &BrowseProperties) -> Html {
-    let BrowseProperties { language, open, chosen, dispatch } = properties;
+pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
+    let ScenarioPickerProperties { language, open, selected, dispatch } = properties;
     let filter = use_state_eq(String::new);
     let write = {
         let filter = filter.setter();
-        Callback::from(move |event: InputEvent| filter.set(browser::value_of(&event).unwrap_or_default()))
+        Callback::from(move |event: InputEvent| filter.set(browser::input::value(&event).unwrap_or_default()))
     };
     use_effect_with(*open, |open| {
         if *open {
-            browser::focus(SEARCH);
+            browser::dom::focus(SEARCH);
         }
     });
     let wanted = filter.trim().to_lowercase();
@@ -67,27 +67,27 @@ pub fn Browse(properties: &BrowseProperties) -> Html {
         false => Vec::new(),
     };
     html! {
-        <nav class="browse" aria-label={words(*language).scenarios}>
+        <nav class="browse" aria-label={messages(*language).scenarios}>
             <button type="button" class="browse-button" aria-expanded={open.to_string()}
-                onclick={dispatch.reform(|_| Action::Browse)}>
-                <span class="sign" aria-hidden="true">{ if *open { "▾" } else { "▸" } }</span>
-                { words(*language).scenarios }
-                <span class="quiet">{ chosen.clone() }</span>
+                onclick={dispatch.reform(|_| Action::TogglePicker)}>
+                <span class="symbol" aria-hidden="true">{ if *open { "▾" } else { "▸" } }</span>
+                { messages(*language).scenarios }
+                <span class="muted">{ selected.clone() }</span>
             </button>
             if *open {
                 <div class="card topics">
                     <label class="search">
-                        <span class="quiet label">{ words(*language).filter }</span>
-                        <input id={SEARCH} type="search" class="filter" value={(*filter).clone()} placeholder={words(*language).scenario_hint}
+                        <span class="muted label">{ messages(*language).filter }</span>
+                        <input id={SEARCH} type="search" class="filter" value={(*filter).clone()} placeholder={messages(*language).scenario_hint}
                             oninput={write} />
                     </label>
                     if entries.is_empty() {
-                        <p class="quiet">{ words(*language).no_scenario }</p>
+                        <p class="muted">{ messages(*language).no_scenario }</p>
                     }
                     { for entries.chunk_by(|one, next| one.topic == next.topic).map(|group| html! {
                         <section>
                             <h2>{ topic(group[0].topic, *language) }</h2>
-                            { for group.iter().map(|entry| link(entry, chosen == entry.name, properties)) }
+                            { for group.iter().map(|entry| link(entry, selected == entry.name, properties)) }
                         </section>
                     }) }
                 </div>
@@ -96,13 +96,14 @@ pub fn Browse(properties: &BrowseProperties) -> Html {
     }
 }
 
-fn link(entry: &'static Entry, is_chosen: bool, properties: &BrowseProperties) -> Html {
+fn link(entry: &'static Entry, is_selected: bool, properties: &ScenarioPickerProperties) -> Html {
     let language = properties.language;
     html! {
-        <button type="button" class="scenario" data-name={entry.name} aria-current={is_chosen.then_some("true")}
-            onclick={properties.dispatch.reform(|_| Action::Choose(entry.name))}>
+        <button type="button" class="scenario" data-name={entry.name} aria-current={is_selected.then_some("true")}
+            onclick={properties.dispatch.reform(|_| Action::SelectScenario(entry.name))}>
             <strong>{ entry.title.in_language(language) }</strong>
             <span>{ typeset(entry.question.in_language(language)) }</span>
         </button>
     }
 }
+//@ speaks_of matches, wanted query, SEARCH SEARCH_INPUT_ID, write on_input, link scenario_button

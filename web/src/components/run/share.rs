@@ -1,30 +1,29 @@
-//! How to repeat a run, and how to take it elsewhere.
+//! Sharing and export: the replay command, links, embed code and downloads.
 
 use std::rc::Rc;
 
 use locklab_core::i18n::Language;
-use locklab_core::view::html as page_of;
+use locklab_core::view;
 use locklab_core::view::svg::{Options, height_of, svg};
 use yew::{Callback, Html, Properties, component, html, use_state_eq};
 
 use crate::browser;
-use crate::state::{Played, Run};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{LoadedRun, Run};
 
 #[derive(PartialEq, Properties)]
 pub struct ShareProperties {
     pub language: Language,
-    /// From where it can be played again; `None`: it was opened from a file.
-    pub address: Option<String>,
+    /// The replay code, or `None` for an imported history.
+    pub replay_code: Option<String>,
     pub digest: String,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
 }
 
-/// The drawings for which an embedded timeline has room: how wide they are, and how much stands above and below them there (title and outcome, slider,
-/// buttons, and what is told), in pixels. On a phone first.
+/// Layouts used to size an embed (phone, article column, full page): the timeline width and the total height of the
+/// surrounding text and controls, in pixels.
 const EMBEDDED: [(u32, i64); 3] = [(336, 320), (600, 250), (980, 270)];
 
-/// A form in which a run can be saved.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Form {
     Svg,
@@ -36,7 +35,7 @@ enum Form {
 impl Form {
     const ALL: [Form; 4] = [Form::Svg, Form::Html, Form::Json, Form::Toml];
 
-    /// Its name, the ending of its files, and their type.
+    /// Returns the label, file extension and MIME type.
     fn names(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Form::Svg => ("SVG", "svg", "image/svg+xml"),
@@ -46,89 +45,90 @@ impl Form {
         }
     }
 
-    /// The run in this form.
-    fn text(self, played: &Played, run: &Run, language: Language) -> String {
+    fn text(self, loaded: &LoadedRun, run: &Run, language: Language) -> String {
         match self {
-            Form::Svg => svg(&run.scene, &Options { language, ..Options::default() }),
-            Form::Html => page_of(&run.history, &run.report, language),
+            Form::Svg => {
+                svg(&run.scene, &Options { language, headline: Some(run.report.headline()), ..Options::default() })
+            }
+            Form::Html => view::html(&run.history, &run.report, language),
             Form::Json => run.history.to_lines(),
-            Form::Toml => played.text.clone(),
+            Form::Toml => loaded.text.clone(),
         }
     }
 }
 
 #[component]
 pub fn Share(properties: &ShareProperties) -> Html {
-    let ShareProperties { language, address, digest, played } = properties;
-    let words = words(*language);
+    let ShareProperties { language, replay_code, digest, loaded } = properties;
+    let messages = messages(*language);
     let copied = use_state_eq(|| None::<String>);
-    let is_copied = copied.is_some() && *copied == *address;
+    let is_copied = copied.is_some() && *copied == *replay_code;
     let copy = {
-        let address = address.clone();
+        let replay_code = replay_code.clone();
         Callback::from(move |_| {
-            browser::copy(&browser::link());
-            copied.set(address.clone());
+            browser::files::copy_to_clipboard(&browser::location::url());
+            copied.set(replay_code.clone());
         })
     };
     let is_embed_copied = use_state_eq(|| false);
     let copy_embed = {
-        let (language, is_embed_copied, played) = (*language, is_embed_copied.clone(), played.clone());
+        let (language, is_embed_copied, loaded) = (*language, is_embed_copied.clone(), loaded.clone());
         Callback::from(move |_| {
-            let Ok(run) = played.run() else { return };
-            let title = played.scenario.title.in_language(language);
+            let Ok(run) = loaded.run() else { return };
+            let title = loaded.scenario.title.in_language(language);
             let heights = EMBEDDED.map(|(width, around)| {
                 around + height_of(&run.scene, &Options { language, width, ..Options::default() })
             });
-            browser::copy(&embed_code(&browser::embed_link(language), title, heights));
+            browser::files::copy_to_clipboard(&embed_code(&browser::location::embed_url(language), title, heights));
             is_embed_copied.set(true);
         })
     };
     html! {
         <section class="card share">
-            if let Some(address) = address {
-                <h3>{ words.again }</h3>
-                <p><code class="command">{ format!("locklab replay {address}") }</code></p>
+            if let Some(replay_code) = replay_code {
+                <h3>{ messages.reproduce }</h3>
+                <p><code class="command">{ format!("locklab replay {replay_code}") }</code></p>
             }
-            <p class="quiet small">
-                { words.digest } { " " } <code class="digest">{ digest }</code>
+            <p class="muted small">
+                { messages.digest } { " " } <code class="digest">{ digest }</code>
             </p>
             <p class="buttons">
-                if address.is_some() {
+                if replay_code.is_some() {
                     <button type="button" class="copy" onclick={copy}>
-                        { if is_copied { words.copied } else { words.copy } }
+                        { if is_copied { messages.copied } else { messages.copy } }
                     </button>
                     <button type="button" class="copy-embed" onclick={copy_embed}>
-                        { if *is_embed_copied { words.copied } else { words.copy_embed } }
+                        { if *is_embed_copied { messages.copied } else { messages.copy_embed } }
                     </button>
                 }
-                <span class="quiet label">{ words.save }</span>
-                { for Form::ALL.into_iter().filter(|form| *form != Form::Toml || !played.is_recorded())
-                    .map(|form| save(form, played, *language)) }
+                <span class="muted label">{ messages.save }</span>
+                { for Form::ALL.into_iter().filter(|form| *form != Form::Toml || !loaded.is_imported())
+                    .map(|form| save(form, loaded, *language)) }
             </p>
         </section>
     }
 }
 
-/// What an article contains to show a run's timeline. What is narrow is higher, and an article can ask how wide its reader's window is.
+/// Returns the `<iframe>` markup. The CSS `clamp` switches to the taller phone layout below 600 px.
 fn embed_code(link: &str, title: &str, [phone, column, page]: [i64; 3]) -> String {
     let height = column.max(page);
     let most = phone.max(height);
-    let escaped = |text: &str| text.replace('&', "&amp;").replace('"', "&quot;").replace('<', "&lt;");
-    let (link, title) = (escaped(link), escaped(title));
+    let (link, title) = (view::escape(link), view::escape(title));
     format!(
         "<iframe src=\"{link}\" title=\"{title}\" width=\"100%\" height=\"{most}\" \
          style=\"height:clamp({height}px,(600px - 100vw)*999,{most}px)\" loading=\"lazy\"></iframe>"
     )
 }
 
-fn save(form: Form, played: &Rc<Played>, language: Language) -> Html {
+fn save(form: Form, loaded: &Rc<LoadedRun>, language: Language) -> Html {
     let (name, ending, mime) = form.names();
-    let played = played.clone();
+    let loaded = loaded.clone();
     let save = Callback::from(move |_| {
-        let Ok(run) = played.run() else { return };
-        let stem = played.piece.source.name().rsplit('/').next().unwrap_or("run");
-        let file = format!("{stem}-{}.{ending}", played.piece.lock);
-        browser::save(&file, mime, &form.text(&played, run, language));
+        let Ok(run) = loaded.run() else { return };
+        let stem = loaded.source.name().rsplit('/').next().unwrap_or("run");
+        let file = format!("{stem}-{}.{ending}", loaded.lock);
+        browser::files::download(&file, mime, &form.text(&loaded, run, language));
     });
     html! { <button type="button" class="save" data-form={ending} onclick={save}>{ name }</button> }
 }
+//@ EMBEDDED EMBED_LAYOUTS, Form ExportFormat, form format, names metadata, Form.text export, around controls_height, most max_height, ending extension, save.save on_click, save download_button

@@ -1,4 +1,4 @@
-//! The run as a list of its steps: when, who, what. It follows the cursor, and whoever hears the page instead of seeing it walks through the run here.
+//! The run as a list of steps that follows the cursor. This is the screen reader alternative to the timeline.
 
 use std::rc::Rc;
 
@@ -11,37 +11,37 @@ use yew::{
 
 use crate::browser;
 use crate::components::chip::chip;
-use crate::state::{Action, Cursor, Move, Played, Run};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, Cursor, LoadedRun, Move, Run};
 
-/// How many steps are listed at once, so that a long run is not a long document.
+/// Maximum number of steps in the DOM at once.
 const PAGE: usize = 100;
 
 #[derive(PartialEq, Properties)]
 pub struct StepsProperties {
     pub language: Language,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn Steps(properties: &StepsProperties) -> Html {
-    let StepsProperties { language, played, cursor, dispatch } = properties;
+    let StepsProperties { language, loaded, cursor, dispatch } = properties;
     let is_open = use_state_eq(|| false);
     let list = use_node_ref();
     use_effect_with((cursor.step, *is_open), {
         let list = list.clone();
         move |(step, _)| {
             let list = list.cast::<web_sys::HtmlElement>();
-            list.into_iter().for_each(|list| browser::follow(&list, &id_of(*step)));
+            list.into_iter().for_each(|list| browser::dom::reveal_list_item(&list, &id_of(*step)));
         }
     });
-    let Ok(run) = played.run() else { return Html::default() };
-    let words = words(*language);
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let messages = messages(*language);
     let toggled = {
         let is_open = is_open.clone();
-        Callback::from(move |event: Event| is_open.set(browser::is_open(&event)))
+        Callback::from(move |event: Event| is_open.set(browser::input::is_open(&event)))
     };
     let walk = {
         let dispatch = dispatch.clone();
@@ -52,15 +52,15 @@ pub fn Steps(properties: &StepsProperties) -> Html {
                 _ => return,
             };
             event.prevent_default();
-            dispatch.emit(Action::Go(to));
+            dispatch.emit(Action::MoveCursor(to));
         })
     };
     let first = cursor.step / PAGE * PAGE;
     html! {
         <details class="card steps" ontoggle={toggled}>
-            <summary>{ words.steps }{ " " }<span class="quiet">{ run.steps.len() }</span></summary>
+            <summary>{ messages.steps }{ " " }<span class="muted">{ run.steps.len() }</span></summary>
             if *is_open {
-                <p class="quiet small">{ words.steps_keys }</p>
+                <p class="muted small">{ messages.steps_keys }</p>
                 <ol ref={list} class="steps-list" onkeydown={walk}>
                     { for run.steps.iter().enumerate().skip(first).take(PAGE).map(|(index, step)| {
                         item(run, index, step, index == cursor.step, properties)
@@ -76,15 +76,15 @@ fn item(run: &Run, index: usize, step: &Step, is_current: bool, properties: &Ste
     let lane = run.lane_of(step);
     let who = lane.map(|lane| match lane.whose {
         Whose::Client(client) => chip(usize::from(client.0), lane.name.in_language(language)),
-        _ => html! { <span class="quiet mono">{ lane.name.in_language(language).to_owned() }</span> },
+        _ => html! { <span class="muted mono">{ lane.name.in_language(language).to_owned() }</span> },
     });
     html! {
         <li key={index} aria-setsize={run.steps.len().to_string()} aria-posinset={(index + 1).to_string()}>
-            <button type="button" id={id_of(index)} class={classes!("step", step.is_violation.then_some("is-broken"))}
+            <button type="button" id={id_of(index)} class={classes!("step", step.is_violation.then_some("is-violated"))}
                 aria-current={is_current.then_some("step")}
-                onclick={properties.dispatch.reform(move |_| Action::Go(Move::To(index)))}>
-                <span class="when">{ step.at.at.localize(language) }</span>
-                <span class="who" aria-hidden="true">{ who }</span>
+                onclick={properties.dispatch.reform(move |_| Action::MoveCursor(Move::To(index)))}>
+                <span class="timestamp">{ step.at.at.localize(language) }</span>
+                <span class="actor" aria-hidden="true">{ who }</span>
                 <span>{ step.words.in_language(language).to_owned() }</span>
             </button>
         </li>
@@ -94,3 +94,4 @@ fn item(run: &Run, index: usize, step: &Step, is_current: bool, properties: &Ste
 fn id_of(step: usize) -> String {
     format!("step-{}", step + 1)
 }
+//@ PAGE PAGE_SIZE, toggled on_toggle, walk on_keydown, who actor, id_of step_id

@@ -1,4 +1,4 @@
-//! The verdict: what is broken, what held, and what each promise means.
+//! The verdict card: the headline, the violations and the status of each property.
 
 use std::rc::Rc;
 
@@ -6,43 +6,43 @@ use locklab_core::check::{Property, Verdict};
 use locklab_core::i18n::Language;
 use yew::{Html, Properties, classes, component, html};
 
-use crate::state::{Played, Run};
-use crate::messages::words;
+use super::verdict_style;
+use crate::messages::messages;
+use crate::state::{LoadedRun, Run};
 
 #[derive(PartialEq, Properties)]
-pub struct PromisesProperties {
+pub struct VerdictCardProperties {
     pub language: Language,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
 }
 
 #[component]
-pub fn Promises(properties: &PromisesProperties) -> Html {
-    let PromisesProperties { language, played } = properties;
-    let Ok(run) = played.run() else { return Html::default() };
-    let words = words(*language);
-    let is_broken = run.is_broken();
-    let (sign, said) = run.outcome();
+pub fn VerdictCard(properties: &VerdictCardProperties) -> Html {
+    let VerdictCardProperties { language, loaded } = properties;
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let messages = messages(*language);
+    let (sign, color) = verdict_style(run.report.run_verdict);
     html! {
-        <section class={classes!("verdict", is_broken.then_some("is-broken"), run.is_unharmed().then_some("is-unharmed"))}>
+        <section class={classes!("verdict", color)}>
             <div role="status">
                 <p class="outcome">
-                    <span class="sign" aria-hidden="true">{ sign }</span>
-                    { said.in_language(*language).to_owned() }
+                    <span class="symbol" aria-hidden="true">{ sign }</span>
+                    { run.report.headline().in_language(*language).to_owned() }
                 </p>
-                if let Some(consequence) = run.consequence() {
-                    <p class="consequence">{ consequence.in_language(*language).to_owned() }</p>
+                if let Some(consequence) = run.report.data_summary(&run.history) {
+                    <p class="data-summary">{ consequence.in_language(*language).to_owned() }</p>
                 }
             </div>
             <div class="properties">
                 { broken(run, *language) }
-                { row(words.unknown, "is-unknown", run, *language, |verdict| *verdict == Verdict::Unknown) }
-                if run.is_cut {
-                    <p class="quiet">{ words.cut }</p>
+                { row(messages.unknown, "is-unknown", run, *language, |verdict| *verdict == Verdict::Unknown) }
+                if run.is_truncated {
+                    <p class="muted">{ messages.truncated }</p>
                 }
-                <div class="kept">
-                    { row(words.held, "is-held", run, *language, |verdict| *verdict == Verdict::Holds) }
+                <div class="other-properties">
+                    { row(messages.holds, "is-ok", run, *language, |verdict| *verdict == Verdict::Holds) }
                     <details>
-                        <summary>{ words.promises }</summary>
+                        <summary>{ messages.property_details }</summary>
                         <dl>
                             { for run.report.verdicts.iter().map(|(property, verdict)| promise(*property, verdict, *language)) }
                         </dl>
@@ -53,9 +53,9 @@ pub fn Promises(properties: &PromisesProperties) -> Html {
     }
 }
 
-/// The broken properties, each with what broke it first.
+/// Renders a badge for each violated property, with a description of its first violation.
 fn broken(run: &Run, language: Language) -> Html {
-    // The drawing marks the report's violations in the report's order.
+    // `scene.highlights` is parallel to `report.violations`.
     let first = |property: Property| {
         let mut marked = run.report.violations.iter().zip(&run.scene.highlights);
         marked.find(|(violation, _)| violation.property == property).map(|(_, highlight)| highlight)
@@ -65,12 +65,12 @@ fn broken(run: &Run, language: Language) -> Html {
         return Html::default();
     }
     html! {
-        <ul class="tags is-broken breaks">
+        <ul class="tags is-violated violation-list">
             { for named.into_iter().map(|property| html! {
                 <li data-property={property.name()} title={property.sentence().in_language(language).to_owned()}>
-                    <strong>{ property.title().in_language(language) }</strong>
+                    <strong>{ property.violation().in_language(language) }</strong>
                     if let Some(highlight) = first(property) {
-                        <span class="what">{ highlight.label.in_language(language) }</span>
+                        <span class="message-text">{ highlight.label.in_language(language) }</span>
                     }
                 </li>
             }) }
@@ -78,7 +78,7 @@ fn broken(run: &Run, language: Language) -> Html {
     }
 }
 
-/// The properties with one verdict, by name.
+/// Renders the properties whose verdict satisfies `predicate`.
 fn row(label: &str, class: &'static str, run: &Run, language: Language, of: fn(&Verdict) -> bool) -> Html {
     let named: Vec<Property> =
         run.report.verdicts.iter().filter(|(_, verdict)| of(verdict)).map(|(property, _)| *property).collect();
@@ -87,7 +87,7 @@ fn row(label: &str, class: &'static str, run: &Run, language: Language, of: fn(&
     }
     html! {
         <div class={classes!("row", class)}>
-            <span class="quiet label">{ label }</span>
+            <span class="muted label">{ label }</span>
             <ul class={classes!("tags", class)}>
                 { for named.iter().map(|property| html! {
                     <li data-property={property.name()} title={property.sentence().in_language(language).to_owned()}>
@@ -99,13 +99,13 @@ fn row(label: &str, class: &'static str, run: &Run, language: Language, of: fn(&
     }
 }
 
-/// What one property promises, and whether that was kept.
+/// Renders a property's verdict and definition.
 fn promise(property: Property, verdict: &Verdict, language: Language) -> Html {
     html! {
         <>
             <dt>{ property.title().in_language(language) }</dt>
             <dd>
-                <span class={if verdict.is_broken() { "is-broken" } else { "quiet" }}>
+                <span class={if verdict.is_broken() { "is-violated" } else { "muted" }}>
                     { verdict.title().in_language(language) }
                 </span>
                 { " · " }
@@ -114,3 +114,4 @@ fn promise(property: Property, verdict: &Verdict, language: Language) -> Html {
         </>
     }
 }
+//@ sign symbol, consequence summary, broken violations, named matching, of predicate, promise property_details

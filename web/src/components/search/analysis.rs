@@ -1,167 +1,175 @@
-//! Where the lock begins to break, and how likely it breaks: what is asked, how far it is, and the answer.
+//! The envelope and risk panels: their forms, progress and results.
 
 use locklab_core::explore::envelope::Axis;
 use locklab_core::i18n::Language;
 use yew::{Callback, Event, Html, InputEvent, Properties, component, html, use_node_ref};
 
-use super::envelope::EdgesCard;
-use super::risk::OddsCard;
+use super::envelope::EnvelopeResults;
+use super::risk::RiskResults;
 use crate::browser;
+use crate::components::run::error_message;
 use crate::components::timeline::use_fit;
-use crate::state::{Action, Asked, Finding, MODELS, Survey, Weigh};
-use crate::messages::{figure, words};
+use crate::messages::{figure, messages};
+use crate::state::{Action, AnalysisAction, AnalysisKind, AnalysisState, JobStatus, MODELS};
 
 #[derive(PartialEq, Properties)]
-pub struct SurveyProperties {
+pub struct AnalysisProperties {
     pub language: Language,
-    pub survey: Survey,
-    /// Which scenario and lock it is about.
-    pub title: String,
-    /// The card is so wide, in pixels.
+    pub analysis: AnalysisState,
+    /// The card width in pixels.
     pub width: u32,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
-pub fn SurveyCards(properties: &SurveyProperties) -> Html {
-    let SurveyProperties { language, survey, title, width, .. } = properties;
-    let words = words(*language);
+pub fn AnalysisCards(properties: &AnalysisProperties) -> Html {
+    let AnalysisProperties { language, analysis, width, .. } = properties;
+    let messages = messages(*language);
     let card = use_node_ref();
     use_fit(&card, &properties.dispatch);
     html! {
         <>
-            <section class="card survey edge" ref={card}>
-                <h3>{ words.edge_title }</h3>
-                <p class="quiet">{ words.edge_purpose }</p>
+            <section class="card analysis envelope" ref={card}>
+                <h3>{ messages.envelope_title }</h3>
+                <p class="muted">{ messages.envelope_intro }</p>
                 { figures(properties) }
-                { progress(&survey.edges, *language) }
-                if let Finding::Found(edges) = &survey.edges {
-                    <EdgesCard language={*language} axis={survey.axis} against={survey.against} edges={edges.clone()} title={title.clone()} width={*width} />
+                { progress(&analysis.envelope, *language) }
+                if let JobStatus::Done(envelope) = &analysis.envelope {
+                    <EnvelopeResults language={*language} report={envelope.clone()} width={*width} />
                 }
             </section>
-            <section class="card survey odds">
-                <h3>{ words.odds_title }</h3>
-                <p class="quiet">{ words.odds_purpose }</p>
+            <section class="card analysis risk">
+                <h3>{ messages.risk_title }</h3>
+                <p class="muted">{ messages.risk_intro }</p>
                 { model(properties) }
-                { progress(&survey.odds, *language) }
-                if let Finding::Found(odds) = &survey.odds {
-                    <OddsCard language={*language} odds={odds.clone()} />
+                { progress(&analysis.risk, *language) }
+                if let JobStatus::Done(risk) = &analysis.risk {
+                    <RiskResults language={*language} report={risk.clone()} />
                 }
             </section>
         </>
     }
 }
 
-/// The figures that can be varied, and the button.
-fn figures(properties: &SurveyProperties) -> Html {
-    let SurveyProperties { language, survey, dispatch, .. } = properties;
-    let words = words(*language);
-    let pick = |weigh: fn(Option<Axis>) -> Option<Weigh>| {
+fn figures(properties: &AnalysisProperties) -> Html {
+    let AnalysisProperties { language, analysis, dispatch, .. } = properties;
+    let messages = messages(*language);
+    let pick = |weigh: fn(Option<Axis>) -> Option<AnalysisAction>| {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
-            let axis = browser::value_of(&event).and_then(|name| Axis::from_name(&name).ok());
-            weigh(axis).into_iter().for_each(|weigh| dispatch.emit(Action::Weigh(weigh)));
+            let axis = browser::input::value(&event).and_then(|name| Axis::from_name(&name).ok());
+            weigh(axis).into_iter().for_each(|weigh| dispatch.emit(Action::Analysis(weigh)));
         })
     };
-    let option = |axis: Axis, chosen: Option<Axis>| {
+    let option = |axis: Axis, selected: Option<Axis>| {
         html! {
-            <option value={axis.name()} selected={chosen == Some(axis)}>{ figure(axis, *language) }</option>
+            <option value={axis.name()} selected={selected == Some(axis)}>{ figure(axis, *language) }</option>
         }
     };
-    let others = Axis::ALL.into_iter().map(|(_, axis)| axis).filter(|axis| *axis != survey.axis);
+    let others = Axis::ALL.into_iter().map(|(_, axis)| axis).filter(|axis| *axis != analysis.axis);
     html! {
-        <p class="hunt-ways">
+        <p class="form-row">
             <label>
-                <span class="quiet label">{ words.vary }</span>
-                <select key={format!("vary-{}", survey.axis.name())} class="vary" onchange={pick(|axis| axis.map(Weigh::Vary))}>
-                    { for Axis::ALL.map(|(_, axis)| option(axis, Some(survey.axis))) }
+                <span class="muted label">{ messages.vary }</span>
+                <select key={format!("vary-{}", analysis.axis.name())} class="vary" onchange={pick(|axis| axis.map(AnalysisAction::SetAxis))}>
+                    { for Axis::ALL.map(|(_, axis)| option(axis, Some(analysis.axis))) }
                 </select>
             </label>
             <label>
-                <span class="quiet label">{ words.against }</span>
-                <select key={format!("against-{}-{}", survey.axis.name(), survey.against.map_or("", Axis::name))} class="against"
-                    onchange={pick(|axis| Some(Weigh::Against(axis)))}>
-                    <option value="" selected={survey.against.is_none()}>{ words.nothing }</option>
-                    { for others.map(|axis| option(axis, survey.against)) }
+                <span class="muted label">{ messages.against }</span>
+                <select key={format!("against-{}-{}", analysis.axis.name(), analysis.against.map_or("", Axis::name))} class="against"
+                    onchange={pick(|axis| Some(AnalysisAction::SetSecondAxis(axis)))}>
+                    <option value="" selected={analysis.against.is_none()}>{ messages.no_second_axis }</option>
+                    { for others.map(|axis| option(axis, analysis.against)) }
                 </select>
             </label>
-            { ask(properties, Asked::Edge, words.find_edge) }
+            { ask(properties, AnalysisKind::Envelope, messages.find_threshold) }
         </p>
     }
 }
 
-/// The choice of a model, its text, and the button.
-fn model(properties: &SurveyProperties) -> Html {
-    let SurveyProperties { language, survey, dispatch, .. } = properties;
-    let words = words(*language);
-    let known = MODELS.iter().position(|(_, text)| *text == survey.model);
+fn model(properties: &AnalysisProperties) -> Html {
+    let AnalysisProperties { language, analysis, dispatch, .. } = properties;
+    let messages = messages(*language);
+    let known = MODELS.iter().position(|(_, text)| *text == analysis.model);
     let pick = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
-            let chosen = browser::value_of(&event).and_then(|name| MODELS.iter().find(|(known, _)| *known == name));
-            chosen.into_iter().for_each(|(_, text)| dispatch.emit(Action::Weigh(Weigh::Model((*text).to_owned()))));
+            let selected =
+                browser::input::value(&event).and_then(|name| MODELS.iter().find(|(known, _)| *known == name));
+            selected
+                .into_iter()
+                .for_each(|(_, text)| dispatch.emit(Action::Analysis(AnalysisAction::SetModel((*text).to_owned()))));
         })
     };
     let write = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: InputEvent| {
-            browser::text_of(&event).into_iter().for_each(|text| dispatch.emit(Action::Weigh(Weigh::Model(text))));
+            browser::input::value(&event)
+                .into_iter()
+                .for_each(|text| dispatch.emit(Action::Analysis(AnalysisAction::SetModel(text))));
         })
     };
     html! {
         <>
-            <p class="hunt-ways">
+            <p class="form-row">
                 <label>
-                    <span class="quiet label">{ words.model }</span>
+                    <span class="muted label">{ messages.model }</span>
                     <select key={known.map_or("own", |known| MODELS[known].0)} class="model" onchange={pick}>
                         if known.is_none() {
-                            <option value="" selected=true>{ words.own_model }</option>
+                            <option value="" selected=true>{ messages.custom_model }</option>
                         }
                         { for MODELS.iter().enumerate().map(|(index, (name, _))| html! {
                             <option value={*name} selected={known == Some(index)}>{ *name }</option>
                         }) }
                     </select>
                 </label>
-                { ask(properties, Asked::Odds, words.weigh) }
+                { ask(properties, AnalysisKind::Risk, messages.estimate) }
             </p>
-            <details class="own-model">
-                <summary>{ words.model_text }</summary>
-                <textarea class="model-text mono" aria-label={words.model_text} rows="12" spellcheck="false" wrap="off"
-                    value={survey.model.clone()} oninput={write} />
+            <details class="model-editor">
+                <summary>{ messages.model_text }</summary>
+                <textarea class="model-text mono" aria-label={messages.model_text} rows="12" spellcheck="false" wrap="off"
+                    value={analysis.model.clone()} oninput={write} />
             </details>
         </>
     }
 }
 
-/// The button that asks, or that ends it.
-fn ask(properties: &SurveyProperties, asked: Asked, label: &'static str) -> Html {
-    let SurveyProperties { language, survey, dispatch, .. } = properties;
-    let is_going = survey.is_going(asked);
-    let (class, label, weigh) = match is_going {
-        true => ("stop-survey", words(*language).stop_search, Weigh::Stop(asked)),
-        false => ("primary ask", label, Weigh::Ask(asked)),
+fn ask(properties: &AnalysisProperties, asked: AnalysisKind, label: &'static str) -> Html {
+    let AnalysisProperties { language, analysis, dispatch, .. } = properties;
+    let is_running = analysis.is_running(asked);
+    let (class, label, weigh) = match is_running {
+        true => ("cancel-analysis", messages(*language).stop_search, AnalysisAction::Cancel(asked)),
+        false => ("primary start-analysis", label, AnalysisAction::Start(asked)),
     };
     html! {
-        <button type="button" {class} onclick={dispatch.reform(move |_| Action::Weigh(weigh.clone()))}>{ label }</button>
+        <button type="button" {class} onclick={dispatch.reform(move |_| Action::Analysis(weigh.clone()))}>{ label }</button>
     }
 }
 
-/// How far it is, or why it cannot be done.
-fn progress<A>(finding: &Finding<A>, language: Language) -> Html {
-    let words = words(language);
+/// Renders a progress bar or an error.
+fn progress<A>(finding: &JobStatus<A>, language: Language) -> Html {
+    let messages = messages(language);
     match finding {
-        Finding::Going(done, waiting) => html! {
+        JobStatus::Running(progress) => html! {
             <p class="memory" role="status">
                 <label>
-                    <span class="quiet label">{ words.searching }</span>
-                    <progress value={done.to_string()} max={(done + waiting).max(1).to_string()} />
+                    <span class="muted label">{ messages.searching }</span>
+                    if let Some(total) = progress.total {
+                        <progress value={progress.work.to_string()} max={total.to_string()} />
+                    } else {
+                        <progress />
+                    }
                 </label>
-                <span class="quiet small">{ format!("{done} / {}", done + waiting) }</span>
+                <span class="muted small">
+                    { progress.work }{ progress.total.map(|total| format!(" / {total}")) }
+                </span>
             </p>
         },
-        Finding::Failed(why) => {
-            html! { <p role="alert">{ words.not_searched }{ ": " }{ why.in_language(language) }</p> }
+        JobStatus::Failed(why) => {
+            html! { <div role="alert"><p>{ messages.search_failed }</p>{ error_message(why, language) }</div> }
         }
-        Finding::None | Finding::Found(_) => Html::default(),
+        JobStatus::Idle | JobStatus::Done(_) => Html::default(),
     }
 }
+//@ figures envelope_form, model risk_form, pick on_select, weigh action, write on_input, known preset, ask start_or_cancel_button, asked kind, finding status, why error

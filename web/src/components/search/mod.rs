@@ -1,23 +1,23 @@
-//! The search for the simplest way to break the lock of the run that is shown.
+//! The search view: counterexample search, envelope and risk for the current scenario and lock.
 
-mod results;
-mod envelope;
-mod progress;
-mod form;
-mod risk;
 mod analysis;
+mod envelope;
+mod form;
+mod progress;
+mod results;
+mod risk;
 
-use locklab_core::i18n::Language;
+use locklab_core::api::explore::ExploreJob;
 use locklab_core::locks;
 use yew::{Callback, Event, Html, Properties, component, html, use_memo};
 
-use self::results::Answer;
+use self::analysis::AnalysisCards;
 use self::form::Form;
-use self::analysis::SurveyCards;
-use super::run::{lock_options, notice};
+use self::results::SearchResults;
+use super::run::{error_message, lock_options, notice};
 use crate::browser;
-use crate::state::{Action, Chase, State};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, JobStatus, State};
 
 #[derive(PartialEq, Properties)]
 pub struct SearchViewProperties {
@@ -29,44 +29,48 @@ pub struct SearchViewProperties {
 pub fn SearchView(properties: &SearchViewProperties) -> Html {
     let SearchViewProperties { state, dispatch } = properties;
     let language = state.language;
-    let words = words(language);
-    let hunt = state.hunt();
-    let bounds = use_memo(hunt.quarry(), |_| hunt.bounds());
+    let messages = messages(language);
+    let search = state.search();
+    let bounds = use_memo(state.search_request(), |request| ExploreJob::new(&request.clone()?).map(|job| job.bounds()));
     html! {
         <main class="search">
-            if let Some(trouble) = &state.trouble {
-                { notice(language, trouble, dispatch) }
+            if let Some(error) = &state.error {
+                { notice(language, error, dispatch) }
             }
-            <section class="opening">
-                <h2>{ words.search_title }</h2>
-                <p class="question">{ words.search_purpose }</p>
+            <section class="intro">
+                <h2>{ messages.search_title }</h2>
+                <p class="question">{ messages.search_intro }</p>
                 { subject(properties) }
             </section>
             { match &*bounds {
                 Err(why) => html! {
                     <section class="card empty">
-                        <p><strong>{ words.not_applicable }</strong></p>
-                        <p>{ state.played.run().err().unwrap_or(why).in_language(language).to_owned() }</p>
+                        <p><strong>{ messages.not_applicable }</strong></p>
+                        { error_message(why, language) }
                     </section>
                 },
                 Ok(bounds) => html! {
                     <>
-                        <Form {language} hunt={hunt.clone()} dispatch={dispatch.clone()} />
-                        { match &hunt.chase {
-                            Chase::Idle => Html::default(),
-                            Chase::Going(effort) => progress::card(language, effort),
-                            Chase::Over(findings) => html! { <Answer {language} findings={findings.clone()} /> },
-                            Chase::Failed(why) => html! {
+                        <Form {language} search={search.clone()} dispatch={dispatch.clone()} />
+                        { match &search.status {
+                            JobStatus::Idle => Html::default(),
+                            JobStatus::Running(progress) => progress::card(language, progress),
+                            JobStatus::Done(report) => html! { <SearchResults {language} report={report.clone()} /> },
+                            JobStatus::Failed(why) => html! {
                                 <section class="card" role="alert">
-                                    <p><strong>{ words.not_searched }</strong></p>
-                                    <p>{ why.in_language(language) }</p>
+                                    <p><strong>{ messages.search_failed }</strong></p>
+                                    { error_message(why, language) }
                                 </section>
                             },
                         } }
-                        <SurveyCards {language} title={title_of(state)} survey={state.survey()} width={state.width} dispatch={dispatch.clone()} />
+                        <AnalysisCards {language} analysis={state.analysis()} width={state.width} dispatch={dispatch.clone()} />
                         <section class="card bounds">
-                            <h3>{ words.bounds }</h3>
-                            <ul>{ for bounds.iter().map(|bound| html! { <li>{ bound.in_language(language) }</li> }) }</ul>
+                            <h3>{ messages.bounds }</h3>
+                            <ul>
+                                { for bounds.iter().map(|bound| html! {
+                                    <li>{ bound.description().in_language(language) }</li>
+                                }) }
+                            </ul>
                         </section>
                     </>
                 },
@@ -75,43 +79,35 @@ pub fn SearchView(properties: &SearchViewProperties) -> Html {
     }
 }
 
-/// The scenario's title, and the lock.
-fn title_of(state: &State) -> String {
-    let title = state.played.scenario.title.in_language(state.language);
-    match state.language {
-        Language::English => format!("{title} ({})", state.played.piece.lock),
-        Language::Chinese => format!("{title}（{}）", state.played.piece.lock),
-    }
-}
-
-/// What is searched: the scenario of the run that is shown, and its lock, which can be another one.
+/// Renders the scenario link and the lock selector.
 fn subject(properties: &SearchViewProperties) -> Html {
     let SearchViewProperties { state, dispatch } = properties;
-    let words = words(state.language);
-    let chosen = &state.played.piece.lock;
-    // A listing of the reader's own stands in no list.
-    let is_listed = locks::kinds().iter().any(|kind| *kind.name == **chosen);
+    let messages = messages(state.language);
+    let selected = &state.loaded.lock;
+    // A user-defined lock is not in the registry.
+    let is_listed = locks::kinds().iter().any(|kind| *kind.name == **selected);
     let pick = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
-            browser::value_of(&event).into_iter().for_each(|lock| dispatch.emit(Action::Lock(lock)));
+            browser::input::value(&event).into_iter().for_each(|lock| dispatch.emit(Action::SelectLock(lock)));
         })
     };
     html! {
         <p class="subject">
-            <span class="quiet label">{ words.searched_run }</span>
-            <a href={format!("#{}", state.address().unwrap_or_default())}>
-                { state.played.scenario.title.in_language(state.language) }
+            <span class="muted label">{ messages.scenario }</span>
+            <a href={format!("#{}", state.replay_code().unwrap_or_default())}>
+                { state.loaded.scenario.title.in_language(state.language) }
             </a>
             <label>
-                <span class="quiet label">{ words.lock }</span>
-                <select key={chosen.clone()} class="hunted" onchange={pick}>
+                <span class="muted label">{ messages.lock }</span>
+                <select key={selected.clone()} class="search-lock" onchange={pick}>
                     if !is_listed {
-                        <option value={chosen.clone()} selected=true>{ chosen }</option>
+                        <option value={selected.clone()} selected=true>{ selected }</option>
                     }
-                    { lock_options(locks::kinds().iter(), chosen, state.language) }
+                    { lock_options(locks::kinds().iter(), selected, state.language) }
                 </select>
             </label>
         </p>
     }
 }
+//@ why error, subject scenario_and_lock, is_listed is_built_in, pick on_change

@@ -1,44 +1,35 @@
-//! How far a search is.
+//! The progress of a running search.
 
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::Language;
 use locklab_core::tr;
 use yew::{Html, html};
 
-use crate::worker::{Effort, MOST_MEMORY};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::worker::{MAX_MEMORY, Progress};
 
-/// A search that goes on.
-pub fn card(language: Language, effort: &Effort) -> Html {
-    let words = words(language);
-    let (used, most) = (effort.bytes >> 20, MOST_MEMORY >> 20);
+pub fn card(language: Language, progress: &Progress) -> Html {
+    let messages = messages(language);
+    let stats = tr!(
+        "{states} states, {rate} per second, {queued} queued",
+        "{states} 个状态，每秒 {rate} 个，待搜索 {queued} 个",
+        states = progress.work,
+        rate = progress.work * 1_000 / progress.elapsed_millis.max(1),
+        queued = progress.frontier
+    );
+    let coverage = tr!("Fully covered: {runs}.", "已完整覆盖：{runs}。", runs = progress.reached.done_before());
+    let (used, limit) = (progress.bytes >> 20, MAX_MEMORY >> 20);
     html! {
-        <section class="card effort">
-            <h3 role="status">{ words.searching }</h3>
-            <p class="figures-line">{ counted(effort).in_language(language) }</p>
-            <p class="quiet">{ reached(effort).in_language(language) }</p>
+        <section class="card search-progress">
+            <h3 role="status">{ messages.searching }</h3>
+            <p class="search-stats">{ stats.in_language(language) }</p>
+            <p class="muted">{ coverage.in_language(language) }</p>
             <p class="memory">
                 <label>
-                    <span class="quiet label">{ words.memory }</span>
-                    <progress value={used.to_string()} max={most.to_string()} />
+                    <span class="muted label">{ messages.memory }</span>
+                    <progress value={used.to_string()} max={limit.to_string()} />
                 </label>
-                <span class="quiet small">{ format!("{used} / {most} MB") }</span>
+                <span class="muted small">{ format!("{used} / {limit} MB") }</span>
             </p>
         </section>
     }
-}
-
-/// How many states there are, and how fast.
-fn counted(effort: &Effort) -> Text {
-    tr!(
-        "{states} states, {rate} a second, {waiting} waiting",
-        "{states} 个状态，每秒 {rate} 个，待查 {waiting} 个",
-        states = effort.states,
-        rate = effort.rate(),
-        waiting = effort.waiting
-    )
-}
-
-/// Up to where everything has been looked at.
-pub fn reached(effort: &Effort) -> Text {
-    tr!("Looked at in full: {done}.", "已查完：{done}。", done = effort.reached.done_before())
 }

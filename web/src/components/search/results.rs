@@ -1,132 +1,77 @@
-//! The answer of a search: what can be broken, told, with its runs; what holds, within the bounds; or that nobody knows.
+//! The results of a search: the verdict for each property, and links to the counterexamples.
 
 use std::rc::Rc;
 
+use locklab_core::api::explore::{ExploreReport, SearchVerdict};
 use locklab_core::check::Property;
-use locklab_core::i18n::{Language, Text};
-use locklab_core::tr;
-use yew::{Html, Properties, classes, component, html};
+use locklab_core::i18n::Language;
+use yew::{Html, Properties, classes, component, html, use_memo};
 
-use super::progress::reached;
-use crate::worker::Sought;
-use crate::state::{Findings, Overall, Played};
-use crate::messages::words;
+use crate::components::run::verdict_style;
+use crate::messages::messages;
+use crate::state::LoadedRun;
 
 #[derive(PartialEq, Properties)]
-pub struct AnswerProperties {
+pub struct SearchResultsProperties {
     pub language: Language,
-    pub findings: Rc<Findings>,
+    pub report: Rc<ExploreReport>,
 }
 
 #[component]
-pub fn Answer(properties: &AnswerProperties) -> Html {
-    let AnswerProperties { language, findings } = properties;
-    let words = words(*language);
-    let effort = &findings.searched.effort;
-    let (sign, said) = match findings.overall() {
-        Overall::Broken => ("✕", words.can_be_broken),
-        Overall::Unknown => ("?", words.nobody_knows),
-        Overall::Holds => ("✓", words.cannot_be_broken_here),
-        Overall::Untested => ("–", words.untested),
-    };
-    let is_broken = findings.overall() == Overall::Broken;
-    let is_unknown = !findings.with(&Sought::Unknown).is_empty();
+pub fn SearchResults(properties: &SearchResultsProperties) -> Html {
+    let (language, report) = (properties.language, &properties.report);
+    let (symbol, color) = verdict_style(report.conclusion);
+    let first = use_memo(report.clone(), |report| {
+        let (_, counterexample) = report.counterexamples().next()?;
+        LoadedRun::replay(&counterexample.replay_code.to_string())
+    });
     html! {
         <>
-            <section class={classes!("verdict", is_broken.then_some("is-broken"))}>
-                <p class="outcome" role="status">
-                    <span class="sign" aria-hidden="true">{ sign }</span>
-                    { said }
-                </p>
+            <section class={classes!("verdict", color)}>
+                <div role="status">
+                    <p class="outcome">
+                        <span class="symbol" aria-hidden="true">{ symbol }</span>
+                        { report.headline().in_language(language) }
+                    </p>
+                </div>
                 <div class="properties">
-                    { row(words.broken, "is-broken", &broken(findings), *language) }
-                    { row(words.unknown, "is-unknown", &findings.with(&Sought::Unknown), *language) }
-                    { row(words.held, "is-held", &findings.with(&Sought::Holds), *language) }
-                    { row(words.untested, "is-held", &findings.with(&Sought::Untested), *language) }
-                    if is_unknown {
-                        <p class="quiet">{ reached(effort).in_language(*language) }</p>
-                    }
-                    <p class="quiet small">{ spent(findings).in_language(*language) }</p>
+                    { property_row(report, SearchVerdict::Violated, language) }
+                    { property_row(report, SearchVerdict::Unknown, language) }
+                    { property_row(report, SearchVerdict::Holds, language) }
+                    { property_row(report, SearchVerdict::NotApplicable, language) }
+                    <p class="muted small">{ report.coverage().in_language(language) }</p>
                 </div>
             </section>
-            if let Some(simplest) = &findings.simplest {
-                { told(simplest, *language) }
+            if let Some(first) = &*first {
+                { explanation(report, first, language) }
             }
-            // Of a single property the simplest way has been told.
-            if broken(findings).len() > 1 {
-                { each(findings, *language) }
+            if report.counterexamples().count() > 1 {
+                { counterexample_links(report, language) }
             }
         </>
     }
 }
 
-/// The simplest attack, sentence by sentence.
-fn told(simplest: &Played, language: Language) -> Html {
-    let Ok(run) = simplest.run() else { return Html::default() };
-    let words = words(language);
-    html! {
-        <section class="card story">
-            <h3>{ words.simplest_attack }</h3>
-            <ol class="cause">
-                { for locklab_core::explain::explain(&run.history, &run.report).iter().map(|said| html! { <li>{ said.in_language(language) }</li> }) }
-            </ol>
-            <p class="buttons"><a class="primary open-attack" href={format!("#{}", simplest.address().unwrap_or_default())}>{ words.open_attack }</a></p>
-        </section>
-    }
-}
-
-/// The simplest attack for each property: how much it takes, and where it can be seen.
-fn each(findings: &Findings, language: Language) -> Html {
-    let words = words(language);
-    let attacks = findings.searched.answers.iter().filter_map(|(property, sought)| match sought {
-        Sought::Broken { faults, choices, begins, run } => Some((
-            property,
-            tr!(
-                "faults {faults}, choices {choices}, begins at {begins}",
-                "故障 {faults} 次，选择 {choices} 次，始于 {begins}",
-                faults,
-                choices,
-                begins
-            ),
-            run,
-        )),
-        _ => None,
-    });
-    html! {
-        <section class="card attacks">
-            <h3>{ words.each_attack }</h3>
-            <ul>
-                { for attacks.map(|(property, effort, run)| html! {
-                    <li>
-                        <a href={format!("#{run}")} data-attack={property.name()}>
-                            { property.title().in_language(language) }
-                        </a>
-                        <span class="quiet small">{ effort.in_language(language) }</span>
-                    </li>
-                }) }
-            </ul>
-        </section>
-    }
-}
-
-/// The properties that can be broken.
-fn broken(findings: &Findings) -> Vec<Property> {
-    let answers = findings.searched.answers.iter();
-    answers.filter(|(_, sought)| matches!(sought, Sought::Broken { .. })).map(|(property, _)| *property).collect()
-}
-
-/// Some properties, by name.
-fn row(label: &str, class: &'static str, properties: &[Property], language: Language) -> Html {
+fn property_row(report: &ExploreReport, verdict: SearchVerdict, language: Language) -> Html {
+    let properties = report.properties_with(verdict);
+    let messages = messages(language);
+    let (label, class) = match verdict {
+        SearchVerdict::Violated => (messages.violations, "is-violated"),
+        SearchVerdict::Unknown => (messages.unknown, "is-unknown"),
+        SearchVerdict::Holds => (messages.holds, "is-ok"),
+        SearchVerdict::NotApplicable => (messages.untested, "is-ok"),
+    };
+    let name = if verdict == SearchVerdict::Violated { Property::violation } else { Property::title };
     if properties.is_empty() {
         return Html::default();
     }
     html! {
         <div class="row">
-            <span class="quiet label">{ label.to_owned() }</span>
+            <span class="muted label">{ label }</span>
             <ul class={classes!("tags", class)}>
-                { for properties.iter().map(|property| html! {
+                { for properties.into_iter().map(|property| html! {
                     <li data-property={property.name()} title={property.sentence().in_language(language).to_owned()}>
-                        { property.title().in_language(language) }
+                        { name(property).in_language(language) }
                     </li>
                 }) }
             </ul>
@@ -134,13 +79,36 @@ fn row(label: &str, class: &'static str, properties: &[Property], language: Lang
     }
 }
 
-fn spent(findings: &Findings) -> Text {
-    let effort = &findings.searched.effort;
-    tr!(
-        "{states} states in {millis} ms, {waiting} of them not looked at",
-        "{millis} 毫秒内 {states} 个状态，其中 {waiting} 个未展开",
-        states = effort.states,
-        millis = effort.millis,
-        waiting = effort.waiting
-    )
+fn explanation(report: &ExploreReport, counterexample: &LoadedRun, language: Language) -> Html {
+    let Ok(run) = counterexample.run() else { return Html::default() };
+    let href = format!("#{}", counterexample.replay_code().unwrap_or_default());
+    html! {
+        <section class="card explanation">
+            <h3>{ report.counterexample_heading().in_language(language) }</h3>
+            <ol class="cause">
+                { for run.explanation.iter().map(|sentence| html! { <li>{ sentence.in_language(language) }</li> }) }
+            </ol>
+            <p class="buttons">
+                <a class="primary open-counterexample" {href}>{ messages(language).open_counterexample }</a>
+            </p>
+        </section>
+    }
+}
+
+fn counterexample_links(report: &ExploreReport, language: Language) -> Html {
+    html! {
+        <section class="card counterexamples">
+            <h3>{ messages(language).all_counterexamples }</h3>
+            <ul>
+                { for report.counterexamples().map(|(property, counterexample)| html! {
+                    <li>
+                        <a href={format!("#{}", counterexample.replay_code)}>
+                            { property.violation().in_language(language) }
+                        </a>
+                        <span class="muted small">{ counterexample.summary().in_language(language) }</span>
+                    </li>
+                }) }
+            </ul>
+        </section>
+    }
 }

@@ -1,59 +1,66 @@
-//! How likely it breaks: property by property, where it comes from, and a run that broke each.
+//! The results of a risk estimate: the rate of each violation, and the faults that cause it.
 
 use std::rc::Rc;
 
-use locklab_core::i18n::{Language, Text};
-use locklab_core::tr;
+use locklab_core::api::risk::{PropertyRisk, RiskReport};
+use locklab_core::explore::risk::shown;
+use locklab_core::i18n::Language;
 use yew::{Html, Properties, component, html};
 
-use crate::worker::{Chance, Odds};
-use crate::messages::words;
+use crate::messages::messages;
 
 #[derive(PartialEq, Properties)]
-pub struct OddsProperties {
+pub struct RiskResultsProperties {
     pub language: Language,
-    pub odds: Rc<Odds>,
+    pub report: Rc<RiskReport>,
 }
 
 #[component]
-pub fn OddsCard(properties: &OddsProperties) -> Html {
-    let OddsProperties { language, odds } = properties;
-    let (words, say) = (words(*language), |text: &Text| text.in_language(*language).to_owned());
+pub fn RiskResults(properties: &RiskResultsProperties) -> Html {
+    let (language, report) = (properties.language, &properties.report);
+    let messages = messages(language);
+    let notes = report.notes();
     html! {
-        <div class="chances" role="status">
-            <dl>
-                { for odds.chances.iter().map(|Chance { property, acquisition, year, example }| html! {
-                    <div data-chance={property.name()}>
-                        <dt>{ property.title().in_language(*language) }</dt>
-                        <dd><span class="quiet">{ words.each_acquisition }</span>{ " " }{ say(acquisition) }</dd>
-                        <dd><span class="quiet">{ words.each_year }</span>{ " " }{ say(year) }</dd>
-                        if let Some(run) = example {
-                            <dd><a href={format!("#{run}")}>{ words.open_example }</a></dd>
-                        }
-                    </div>
-                }) }
-            </dl>
-            <h4>{ words.where_from }</h4>
-            <div class="chart-scroll" tabindex="0" role="group" aria-label={words.where_from}>
+        <div class="risk-results" role="status">
+            <dl>{ for report.properties.iter().map(|risk| estimates(risk, language)) }</dl>
+            <h4>{ messages.risk_sources }</h4>
+            <div class="chart-scroll" tabindex="0" role="group" aria-label={messages.risk_sources}>
                 <table class="strata">
-                    <thead><tr><th scope="col">{ words.what_strikes }</th><th scope="col">{ words.how_often }</th><th scope="col">{ words.what_broke }</th></tr></thead>
+                    <thead>
+                        <tr>
+                            <th scope="col">{ messages.faults_in_run }</th>
+                            <th scope="col">{ messages.probability }</th>
+                            <th scope="col">{ messages.risk_share }</th>
+                        </tr>
+                    </thead>
                     <tbody>
-                        { for odds.strata.iter().map(|(what, weight, broke)| html! {
-                            <tr><th scope="row">{ say(what) }</th><td>{ weight.clone() }</td><td>{ say(broke) }</td></tr>
+                        { for report.strata.iter().map(|stratum| html! {
+                            <tr>
+                                <th scope="row">{ stratum.title.in_language(language) }</th>
+                                <td>{ shown(stratum.weight) }</td>
+                                <td>{ report.contribution(stratum).in_language(language) }</td>
+                            </tr>
                         }) }
                     </tbody>
                 </table>
             </div>
-            <p class="quiet small">{ say(&sampled(odds)) }</p>
+            { for notes.iter().map(|note| html! { <p class="muted small">{ note.in_language(language) }</p> }) }
         </div>
     }
 }
 
-fn sampled(odds: &Odds) -> Text {
-    tr!(
-        "{runs} runs, {acquisitions} acquisitions in each; the intervals are of 95 % and of chance only: they say nothing about whether the model is right",
-        "{runs} 次运行，每次加锁 {acquisitions} 次；区间均为 95%，只反映抽样误差，不说明模型是否符合实际",
-        runs = odds.runs,
-        acquisitions = odds.acquisitions
-    )
+fn estimates(risk: &PropertyRisk, language: Language) -> Html {
+    let messages = messages(language);
+    let rates = [(messages.per_acquisition, risk.acquisition.words()), (messages.per_year, risk.year.words())];
+    html! {
+        <div data-risk={risk.property.name()}>
+            <dt>{ risk.property.violation().in_language(language) }</dt>
+            { for rates.map(|(label, rate)| html! {
+                <dd><span class="muted">{ label }</span>{ " " }{ rate.in_language(language) }</dd>
+            }) }
+            if let Some(code) = &risk.replay_code {
+                <dd><a href={format!("#{code}")}>{ messages.open_example }</a></dd>
+            }
+        </div>
+    }
 }

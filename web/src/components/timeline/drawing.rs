@@ -1,4 +1,4 @@
-//! A drawing of a run, and where on it a reader points.
+//! The rendered SVG of a timeline, and conversions between pixels, track units and time.
 
 use locklab_core::i18n::Language;
 use locklab_core::time::{Span, Time};
@@ -7,43 +7,43 @@ use locklab_core::view::svg::{Hover, Options, Signs, StyleSheet, Theme, plot_of,
 use locklab_core::view::{AxisMode, Difference, Element, Point, Whose};
 use yew::AttrValue;
 
-use crate::state::{Cursor, Move, Played, Run, Spotted, TRACK, Window};
+use crate::state::{Cursor, LoadedRun, Move, Run, TRACK_LENGTH, Target, Viewport};
 
-/// Everything that changes what is drawn.
+/// The inputs of a rendering, used as its memoization key.
 #[derive(Clone, PartialEq)]
-pub struct Subject {
+pub struct DrawingInput {
     pub language: Language,
     pub theme: Theme,
     pub width: u32,
-    pub played: std::rc::Rc<Played>,
-    /// When the common time axis of several drawings ends.
+    pub loaded: std::rc::Rc<LoadedRun>,
+    /// The end of the shared time axis when runs are compared.
     pub until: Option<Time>,
-    pub place: usize,
-    /// What is marked as different from another drawing.
+    pub index: usize,
+    /// Elements to mark as different from the compared run.
     pub differing: std::rc::Rc<[Difference]>,
-    /// The signs that the legend explains.
+    /// The symbols to list in the legend.
     pub legend: Option<Signs>,
-    /// The part of the axis that is drawn.
-    pub window: Window,
+    /// The range to render.
+    pub viewport: Viewport,
 }
 
-/// A drawing, and where its plot lies.
+/// A rendered timeline and its geometry.
 pub struct Drawing {
     pub markup: AttrValue,
     prefix: String,
-    /// Where the plot begins, in pixels from the left edge.
+    /// The plot's offset from the left edge, in pixels.
     pub left: i64,
-    /// How long the plot is.
+    /// The plot's width in pixels.
     pub plot: i64,
-    window: Window,
+    viewport: Viewport,
     lanes: Vec<Whose>,
 }
 
 impl Drawing {
-    pub fn of(subject: &Subject) -> Option<Drawing> {
-        let Subject { language, theme, width, played, until, place, differing, legend, window } = subject;
-        let run = played.run().ok()?;
-        let prefix = if *place == 0 { String::new() } else { format!("beside-{place}-") };
+    pub fn render(subject: &DrawingInput) -> Option<Drawing> {
+        let DrawingInput { language, theme, width, loaded, until, index, differing, legend, viewport } = subject;
+        let run = loaded.run().ok()?;
+        let prefix = if *index == 0 { String::new() } else { format!("compared-{index}-") };
         let options = Options {
             language: *language,
             theme: *theme,
@@ -53,111 +53,113 @@ impl Drawing {
             prefix: prefix.clone(),
             hover: Hover::Page,
             zoom: None,
+            headline: None,
             legend: *legend,
             differing: differing.to_vec(),
         };
         let (left, plot) = plot_of(&run.scene, &options);
-        let axis = until.map_or_else(|| run.track.clone(), |until| Axis::linear(&run.scene, until, TRACK));
-        let options = Options { zoom: window.zoom(plot), ..options };
+        let axis = until.map_or_else(|| run.track.clone(), |until| Axis::linear(&run.scene, until, TRACK_LENGTH));
+        let options = Options { zoom: viewport.zoom(plot), ..options };
         let markup = svg_on(&run.scene, &axis, &options).into();
         let lanes = run.scene.lanes.iter().map(|lane| lane.whose).collect();
-        Some(Drawing { markup, prefix, left, plot, window: *window, lanes })
+        Some(Drawing { markup, prefix, left, plot, viewport: *viewport, lanes })
     }
 
-    /// Where a place of the track lies in the drawing, from its left edge.
-    pub fn x(&self, place: i64) -> i64 {
-        self.left + self.window.pixels(place - self.window.from, self.plot)
+    /// Converts a track position to pixels from the left edge.
+    pub fn x(&self, position: i64) -> i64 {
+        self.left + self.viewport.pixels(position - self.viewport.from, self.plot)
     }
 
-    /// How far what moves has to be moved for another window of the same length to be seen.
-    pub fn shift(&self, window: Window) -> i64 {
-        match window.length == self.window.length {
-            true => self.window.pixels(self.window.from - window.from, self.plot),
+    /// Returns the pixel offset that pans this rendering to `viewport`, or zero if the zoom level differs.
+    pub fn shift(&self, viewport: Viewport) -> i64 {
+        match viewport.length == self.viewport.length {
+            true => self.viewport.pixels(self.viewport.from - viewport.from, self.plot),
             false => 0,
         }
     }
 
-    /// What of this drawing an id in the document names.
-    pub fn spotted(&self, id: &str) -> Option<Spotted> {
+    /// Resolves a DOM id to an element or lane of this timeline.
+    pub fn spotted(&self, id: &str) -> Option<Target> {
         let id = id.strip_prefix(&*self.prefix)?;
         match id.strip_prefix("lane-") {
-            Some(index) => self.lanes.get(index.parse::<usize>().ok()?).copied().map(Spotted::Lane),
-            None => id.parse().ok().map(Spotted::Element),
+            Some(index) => self.lanes.get(index.parse::<usize>().ok()?).copied().map(Target::Lane),
+            None => id.parse().ok().map(Target::Element),
         }
     }
 
-    /// The id of an element of this drawing.
+    /// Returns the DOM id of an element.
     pub fn id(&self, element: Element) -> String {
         format!("{}{element}", self.prefix)
     }
 }
 
-/// Where a reader points, in units of the track: the plot as it is seen now.
+/// The mapping between pixels and time for the visible plot. Pixels are measured from the SVG's left edge.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Plane {
+pub struct Scale {
     pub left: i64,
     pub plot: i64,
-    pub window: Window,
+    pub viewport: Viewport,
     pub until: Option<Time>,
 }
 
-impl Plane {
-    /// The place of the track under a pixel, from the drawing's left edge.
-    pub fn place(&self, x: i64) -> i64 {
-        self.window.from + self.window.units(x - self.left, self.plot)
+impl Scale {
+    /// Converts pixels to a track position.
+    pub fn position_at(&self, x: i64) -> i64 {
+        self.viewport.from + self.viewport.units(x - self.left, self.plot)
     }
 
-    /// The instant under a pixel of a run's drawing.
+    /// Converts pixels to a time within the run.
     pub fn instant(&self, x: i64, run: &Run) -> Time {
-        let place = self.place(x).clamp(0, i64::from(TRACK));
+        let position = self.position_at(x).clamp(0, i64::from(TRACK_LENGTH));
         match self.until {
-            Some(until) => Time((u128::from(until.0) * place as u128 / u128::from(TRACK)) as u64),
-            None => run.track.time_at(place),
+            Some(until) => Time((u128::from(until.0) * position as u128 / u128::from(TRACK_LENGTH)) as u64),
+            None => run.track.time_at(position),
         }
     }
 
-    /// The instant under a pixel, also to the right of the axis: there each pixel is a hundredth of the run, so that what is pulled can
-    /// become longer than the run is.
+    /// Converts pixels to a time. Past the end of the axis each pixel adds 1% of the run's duration, so that a fault
+    /// can be extended beyond the run.
     pub fn instant_or_later(&self, x: i64, run: &Run) -> Time {
-        let end = self.left + self.window.pixels(i64::from(TRACK) - self.window.from, self.plot);
+        let end = self.left + self.viewport.pixels(i64::from(TRACK_LENGTH) - self.viewport.from, self.plot);
         let beyond = (x - end).max(0) as u64;
         self.instant(x, run) + Span(run.scene.end.0 / 100 * beyond)
     }
 
-    /// How much of a run lies under so many pixels, were it spread evenly.
+    /// Returns the duration that `pixels` would cover on a linear axis.
     pub fn mean(&self, pixels: u64, run: &Run) -> Span {
-        let units = u128::from(pixels) * self.window.length as u128 / self.plot.max(1) as u128;
-        Span((u128::from(run.scene.end.0) * units / u128::from(TRACK)) as u64)
+        let units = u128::from(pixels) * self.viewport.length as u128 / self.plot.max(1) as u128;
+        Span((u128::from(run.scene.end.0) * units / u128::from(TRACK_LENGTH)) as u64)
     }
 
-    /// The pixel of a point of a run's drawing, which several points of one instant have each for itself.
+    /// Returns the pixel position of an event. On the non-linear axis, simultaneous events have distinct positions.
     pub fn x_of_point(&self, point: Point, run: &Run) -> i64 {
         match self.until {
             Some(_) => self.x_of(point.at, run),
-            None => self.left + self.window.pixels(run.track.x(point) - self.window.from, self.plot),
+            None => self.left + self.viewport.pixels(run.track.x(point) - self.viewport.from, self.plot),
         }
     }
 
-    /// The pixel of an instant of a run's drawing.
+    /// Converts a time to pixels.
     pub fn x_of(&self, at: Time, run: &Run) -> i64 {
-        let place = match self.until {
-            Some(until) => (u128::from(at.0) * u128::from(TRACK) / u128::from(until.0.max(1))) as i64,
+        let position = match self.until {
+            Some(until) => (u128::from(at.0) * u128::from(TRACK_LENGTH) / u128::from(until.0.max(1))) as i64,
             None => run.track.x_of_time(at),
         };
-        self.left + self.window.pixels(place - self.window.from, self.plot)
+        self.left + self.viewport.pixels(position - self.viewport.from, self.plot)
     }
 
-    /// The way to what is under a pixel.
+    /// Returns the cursor movement to a pixel position.
     pub fn to(&self, x: i64) -> Move {
-        let place = self.place(x).clamp(0, i64::from(TRACK));
+        let position = self.position_at(x).clamp(0, i64::from(TRACK_LENGTH));
         match self.until {
-            Some(until) => Move::At(Time((u128::from(until.0) * place as u128 / u128::from(TRACK)) as u64)),
-            None => Move::Scrub(place),
+            Some(until) => Move::At(Time((u128::from(until.0) * position as u128 / u128::from(TRACK_LENGTH)) as u64)),
+            None => Move::Scrub(position),
         }
     }
 }
 
-/// Where a cursor lies on the track of a drawing.
+/// Returns the cursor's track position on the displayed axis.
 pub fn place_of(cursor: &Cursor, until: Option<Time>) -> i64 {
     until.map_or(cursor.x, |until| cursor.on_shared(until))
 }
+//@ subject input, plot plot_width, shift pan_offset, spotted resolve_id, instant time_at, instant_or_later extrapolated_time_at, mean linear_duration, to move_to, place_of cursor_position

@@ -1,20 +1,24 @@
-//! Buttons that move, lengthen and delete a fault: all that a mouse does by dragging it.
+//! Buttons that move, resize and delete a fault, as an alternative to dragging.
 
 use locklab_core::i18n::Language;
 use locklab_core::time::Time;
 use yew::{Callback, Html, html};
 
-use crate::state::{Action, Played, Struck, Turn};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, FaultEdit, FaultTiming, LoadedRun};
 
-/// The buttons of a fault that has struck.
-pub fn fault_controls(language: Language, struck: Struck, played: &Played, dispatch: &Callback<Action>) -> Html {
-    let (words, Struck { number, at, until, .. }) = (words(language), struck);
-    let step = played.grain();
-    let button = |sign: &'static str, label: &'static str, turn: Turn| {
+pub fn fault_controls(
+    language: Language,
+    struck: FaultTiming,
+    loaded: &LoadedRun,
+    dispatch: &Callback<Action>,
+) -> Html {
+    let (messages, FaultTiming { number, at, until, .. }) = (messages(language), struck);
+    let step = loaded.grain();
+    let button = |sign: &'static str, label: &'static str, turn: FaultEdit| {
         html! {
             <button type="button" aria-label={label} title={label}
-                onclick={dispatch.reform(move |_| Action::Turn(number, turn))}>
+                onclick={dispatch.reform(move |_| Action::EditFault(number, turn))}>
                 { sign }
             </button>
         }
@@ -22,15 +26,16 @@ pub fn fault_controls(language: Language, struck: Struck, played: &Played, dispa
     let earlier = |at: Time| Time(at.0.saturating_sub(step.0));
     html! {
         <p class="buttons fault-controls" data-fault={number.to_string()}>
-            { button("←", words.earlier, Turn::At(earlier(at))) }
-            { button("→", words.later, Turn::At(at + step)) }
+            { button("←", messages.earlier, FaultEdit::MoveTo(earlier(at))) }
+            { button("→", messages.later, FaultEdit::MoveTo(at + step)) }
             if let Some(until) = until {
-                { button("−", words.shorter, Turn::Until(earlier(until))) }
-                { button("+", words.longer, Turn::Until(until + step)) }
+                { button("−", messages.shorter, FaultEdit::ResizeTo(earlier(until))) }
+                { button("+", messages.longer, FaultEdit::ResizeTo(until + step)) }
             }
-            <button type="button" class="spare" onclick={dispatch.reform(move |_| Action::Spare(number))}>
-                { words.delete }
+            <button type="button" class="delete-fault" onclick={dispatch.reform(move |_| Action::RemoveFault(number))}>
+                { messages.delete }
             </button>
         </p>
     }
 }
+//@ struck timing, sign symbol, turn edit

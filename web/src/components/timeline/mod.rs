@@ -1,11 +1,11 @@
-//! The drawing, with a cursor that a pointer drags. The core draws it; moving the cursor or the view draws nothing anew.
+//! The interactive timeline. Core renders the SVG; cursor moves and short pans only update transforms.
 
 mod drawing;
-mod tooltip;
 mod fault;
-mod gesture;
 mod fault_drag;
+mod gesture;
 mod hooks;
+mod tooltip;
 
 use std::rc::Rc;
 
@@ -15,40 +15,39 @@ use locklab_core::view::Difference;
 use locklab_core::view::svg::{Signs, Theme};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
-use self::drawing::{Drawing, Plane, Subject, place_of};
-use self::tooltip::Explain;
+use self::drawing::{Drawing, DrawingInput, Scale, place_of};
 pub use self::fault::fault_controls;
 pub use self::hooks::use_fit;
 use self::hooks::{use_drawn, use_pointers, use_wheel};
+use self::tooltip::Tooltip;
 use crate::browser;
-use crate::state::{Action, Cursor, Played, Spot, Window};
+use crate::state::{Action, Cursor, LoadedRun, Selection, Viewport};
 
 #[derive(Clone, PartialEq, Properties)]
 pub struct TimelineProperties {
     pub language: Language,
     pub theme: Theme,
     pub width: u32,
-    pub played: Rc<Played>,
+    pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
-    /// When the common time axis of several drawings ends; `None`: this one has an axis of its own.
+    /// The end of the shared time axis when runs are compared.
     #[prop_or_default]
     pub until: Option<Time>,
-    /// Which of several drawings it is; the first is the one that the cursor walks through.
+    /// The position among the compared timelines. The primary run is 0.
     #[prop_or_default]
-    pub place: usize,
-    /// What is marked as different from the drawing that it is compared with.
+    pub index: usize,
+    /// Elements to mark as different from the compared run.
     #[prop_or_default]
     pub differing: Rc<[Difference]>,
-    /// The signs that its legend explains; `None`: those that it uses.
+    /// The symbols to list in the legend. Defaults to those that this timeline uses.
     #[prop_or_default]
     pub legend: Option<Signs>,
-    /// The part of the axis that is shown.
     #[prop_or_default]
-    pub window: Window,
-    /// What is explained, on any of the drawings.
+    pub viewport: Viewport,
+    /// The tooltip's target, which may be on another timeline.
     #[prop_or_default]
-    pub spot: Option<Spot>,
-    /// Whether the explanation stays until it is closed.
+    pub selection: Option<Selection>,
+    /// Whether the tooltip is pinned open.
     #[prop_or_default]
     pub is_pinned: bool,
     pub dispatch: Callback<Action>,
@@ -56,47 +55,47 @@ pub struct TimelineProperties {
 
 #[component]
 pub fn Timeline(properties: &TimelineProperties) -> Html {
-    let TimelineProperties { language, theme, width, played, until, place, window, .. } = properties;
-    let stage = use_node_ref();
-    let drawn = use_drawn(*window, properties.cursor.x);
-    let subject = Subject {
+    let TimelineProperties { language, theme, width, loaded, until, index, viewport, .. } = properties;
+    let container = use_node_ref();
+    let drawn = use_drawn(*viewport, properties.cursor.x);
+    let subject = DrawingInput {
         language: *language,
         theme: *theme,
         width: *width,
-        played: played.clone(),
+        loaded: loaded.clone(),
         until: *until,
-        place: *place,
+        index: *index,
         differing: properties.differing.clone(),
         legend: properties.legend,
-        window: drawn,
+        viewport: drawn,
     };
-    let drawing = use_memo(subject, Drawing::of);
-    use_fit(&stage, &properties.dispatch);
-    use_showing(&stage, &drawing, properties);
-    let plane = match &*drawing {
-        Some(drawing) => Plane { left: drawing.left, plot: drawing.plot, window: *window, until: *until },
-        None => Plane::default(),
+    let drawing = use_memo(subject, Drawing::render);
+    use_fit(&container, &properties.dispatch);
+    use_showing(&container, &drawing, properties);
+    let scale = match &*drawing {
+        Some(drawing) => Scale { left: drawing.left, plot: drawing.plot, viewport: *viewport, until: *until },
+        None => Scale::default(),
     };
-    use_wheel(&stage, plane, &properties.dispatch);
-    let pointers = use_pointers(&stage, &drawing, plane, *place, played, &properties.dispatch);
+    use_wheel(&container, scale, &properties.dispatch);
+    let pointers = use_pointers(&container, &drawing, scale, *index, loaded, &properties.dispatch);
     let Some(drawn) = &*drawing else { return Html::default() };
-    let spot = properties.spot.filter(|spot| spot.place == *place && window.shows(spot.x));
+    let selection = properties.selection.filter(|selection| selection.index == *index && viewport.shows(selection.x));
     html! {
-        <div class="stage" ref={stage} data-zoomed={(!window.is_whole()).to_string()}
+        <div class="timeline" ref={container} data-zoomed={(!viewport.is_whole()).to_string()}
             onpointerdown={pointers.clone()} onpointermove={pointers.clone()} onpointerup={pointers.clone()}
             onpointercancel={pointers.clone()} onpointerleave={pointers}>
             <Markup drawing={drawing.clone()} />
-            <svg class="sheet" aria-hidden="true"></svg>
-            if let Some(spot) = spot {
-                <Explain language={*language} played={played.clone()} {spot}
-                    x={drawn.left + window.pixels(spot.x - window.from, drawn.plot)}
+            <svg class="cursor-overlay" aria-hidden="true"></svg>
+            if let Some(selection) = selection {
+                <Tooltip language={*language} loaded={loaded.clone()} {selection}
+                    x={drawn.left + viewport.pixels(selection.x - viewport.from, drawn.plot)}
                     is_pinned={properties.is_pinned} dispatch={properties.dispatch.clone()} />
             }
         </div>
     }
 }
 
-/// A drawing in the document. Drawings are told apart by where they are kept: the text of one may be longer than a book.
+/// Compared by pointer, because the SVG text can be very large.
 #[derive(Properties)]
 struct MarkupProperties {
     drawing: Rc<Option<Drawing>>,
@@ -114,36 +113,44 @@ fn Markup(properties: &MarkupProperties) -> Html {
     drawing.map(|drawing| Html::from_html_unchecked(drawing.markup.clone())).unwrap_or_default()
 }
 
-/// Keeps the cursor of the drawing, what moves on it, and the slider below it where they belong.
+/// Updates the pinned element, pan offset, slider and cursor directly in the DOM.
 #[yew::hook]
-fn use_showing(stage: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, properties: &TimelineProperties) {
-    let TimelineProperties { played, cursor, until, window, .. } = properties;
-    let (stage, drawing, played, until, place) =
-        (stage.clone(), drawing.clone(), played.clone(), *until, properties.place);
+fn use_showing(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, properties: &TimelineProperties) {
+    let TimelineProperties { loaded, cursor, until, viewport, .. } = properties;
+    let (container, drawing, loaded, until, index) =
+        (container.clone(), drawing.clone(), loaded.clone(), *until, properties.index);
     let drawn = Rc::as_ptr(&drawing);
-    let pinned = properties.spot.filter(|_| properties.is_pinned);
+    let pinned = properties.selection.filter(|_| properties.is_pinned);
     yew::use_effect_with((drawn, pinned), {
-        let (stage, drawing) = (stage.clone(), drawing.clone());
+        let (container, drawing) = (container.clone(), drawing.clone());
         move |(_, pinned)| {
-            let (Some(stage), Some(drawing)) = (stage.cast::<web_sys::Element>(), &*drawing) else { return };
-            browser::mark(&stage, pinned.and_then(|spot| Some(drawing.id(spot.element()?))).as_deref());
+            let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
+            browser::timeline::mark_pinned(
+                &container,
+                pinned.and_then(|selection| Some(drawing.id(selection.element()?))).as_deref(),
+            );
         }
     });
-    yew::use_effect_with((drawn, *window), {
-        let (stage, drawing) = (stage.clone(), drawing.clone());
-        move |(_, window)| {
-            let (Some(stage), Some(drawing)) = (stage.cast::<web_sys::Element>(), &*drawing) else { return };
-            browser::shift(&stage, drawing.shift(*window));
-            if let Some(card) = stage.parent_element() {
-                browser::align(&card, drawing.left, drawing.plot, (window.from, window.length));
+    yew::use_effect_with((drawn, *viewport), {
+        let (container, drawing) = (container.clone(), drawing.clone());
+        move |(_, viewport)| {
+            let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
+            browser::timeline::pan(&container, drawing.shift(*viewport));
+            if let Some(card) = container.parent_element() {
+                browser::timeline::align_slider(&card, drawing.left, drawing.plot, (viewport.from, viewport.length));
             }
         }
     });
     yew::use_effect_with((drawn, cursor.clone()), move |(_, cursor)| {
-        let (Some(stage), Some(drawing)) = (stage.cast::<web_sys::Element>(), &*drawing) else { return };
-        let step = played.run().ok().and_then(|run| run.steps.get(cursor.step));
-        // The cursor walks through the steps of the first drawing only.
-        let element = step.and_then(|step| step.element).filter(|_| place == 0).map(|element| drawing.id(element));
-        browser::point(&stage, drawing.x(place_of(cursor, until)) - drawing.left, element.as_deref());
+        let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
+        let step = loaded.run().ok().and_then(|run| run.steps.get(cursor.step));
+        // The cursor's step index refers to the primary run.
+        let element = step.and_then(|step| step.element).filter(|_| index == 0).map(|element| drawing.id(element));
+        browser::timeline::show_cursor(
+            &container,
+            drawing.x(place_of(cursor, until)) - drawing.left,
+            element.as_deref(),
+        );
     });
 }
+//@ subject input, use_showing use_dom_updates, use_showing.drawn drawing_id, drawn rendered, pointers on_pointer

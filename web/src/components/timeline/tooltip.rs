@@ -1,4 +1,4 @@
-//! What an element of the drawing is, in sentences, beside it.
+//! The tooltip for a timeline element or lane.
 
 use std::rc::Rc;
 
@@ -9,50 +9,50 @@ use yew::{Callback, Html, Properties, classes, component, html, use_effect_with,
 
 use super::fault::fault_controls;
 use crate::browser;
-use crate::state::{Action, Blow, Played, Run, Spot, Spotted};
-use crate::messages::words;
+use crate::messages::messages;
+use crate::state::{Action, LaneFault, LoadedRun, Run, Selection, Target};
 
 #[derive(PartialEq, Properties)]
-pub struct ExplainProperties {
+pub struct TooltipProperties {
     pub language: Language,
-    pub played: Rc<Played>,
-    pub spot: Spot,
-    /// Where that is, in pixels from the drawing's left edge.
+    pub loaded: Rc<LoadedRun>,
+    pub selection: Selection,
+    /// The anchor position, in pixels from the timeline's left edge.
     pub x: i64,
     pub is_pinned: bool,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
-pub fn Explain(properties: &ExplainProperties) -> Html {
-    let ExplainProperties { language, played, spot, x, is_pinned, dispatch } = properties;
+pub fn Tooltip(properties: &TooltipProperties) -> Html {
+    let TooltipProperties { language, loaded, selection, x, is_pinned, dispatch } = properties;
     let card = use_node_ref();
-    use_effect_with((*spot, *x, *is_pinned, *language, played.clone()), {
+    use_effect_with((*selection, *x, *is_pinned, *language, loaded.clone()), {
         let card = card.clone();
-        move |(spot, x, ..)| {
+        move |(selection, x, ..)| {
             if let Some(card) = card.cast::<web_sys::HtmlElement>() {
-                browser::put(&card, *x, spot.y);
+                browser::timeline::position_tooltip(&card, *x, selection.y);
             }
         }
     });
-    // Whoever pins something with a key finds its buttons next.
-    use_effect_with((spot.what, *is_pinned), {
+    // Focus a pinned tooltip so that its buttons are next in the tab order.
+    use_effect_with((selection.what, *is_pinned), {
         let card = card.clone();
         move |(_, is_pinned)| {
             let card = card.cast::<web_sys::HtmlElement>().filter(|_| *is_pinned);
             card.into_iter().for_each(|card| drop(card.focus()));
         }
     });
-    let Ok(run) = played.run() else { return Html::default() };
-    let said = match spot.what {
-        Spotted::Element(element) => element_of(properties, run, element),
-        Spotted::Lane(whose) => offer(properties, run, whose),
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let said = match selection.what {
+        Target::Element(element) => element_of(properties, run, element),
+        Target::Lane(whose) => lane_menu(properties, run, whose),
     };
     html! {
-        <div class={classes!("explain", is_pinned.then_some("pinned"))} ref={card} role="note" tabindex="-1"
+        <div class={classes!("tooltip", is_pinned.then_some("pinned"))} ref={card} role="note" tabindex="-1"
             aria-live={if *is_pinned { "polite" } else { "off" }}>
             if *is_pinned {
-                <button type="button" class="unpin" aria-label={words(*language).close}
+                <button type="button" class="unpin" aria-label={messages(*language).close}
                     onclick={dispatch.reform(|_| Action::Pin(None))}>
                     { "×" }
                 </button>
@@ -62,18 +62,18 @@ pub fn Explain(properties: &ExplainProperties) -> Html {
     }
 }
 
-/// What something drawn is, in sentences; a fault can be changed.
-fn element_of(properties: &ExplainProperties, run: &Run, element: Element) -> Html {
-    let ExplainProperties { language, played, spot, is_pinned, dispatch, .. } = properties;
+/// Describes an element. A pinned fault also gets edit buttons.
+fn element_of(properties: &TooltipProperties, run: &Run, element: Element) -> Html {
+    let TooltipProperties { language, loaded, selection, is_pinned, dispatch, .. } = properties;
     let Some((from, until)) = span_of(&run.scene, element) else { return Html::default() };
-    let fault = if *is_pinned && spot.place == 0 { played.fault_of(element) } else { None };
+    let fault = if *is_pinned && selection.index == 0 { loaded.fault_of(element) } else { None };
     html! {
         <>
-            <p class="when">
+            <p class="timestamp">
                 { from.localize(*language) }
                 if until > from {
                     { " – " }{ until.localize(*language) }
-                    <span class="quiet">{ " · " }{ until.since(from).localize(*language) }</span>
+                    <span class="muted">{ " · " }{ until.since(from).localize(*language) }</span>
                 }
             </p>
             <p>{ run.scene.words(element).in_language(*language).to_owned() }</p>
@@ -81,26 +81,26 @@ fn element_of(properties: &ExplainProperties, run: &Run, element: Element) -> Ht
                 { run.scene.exchanges.get(index as usize).map(|exchange| exchange_of(exchange, *language)) }
             }
             if let Some(struck) = fault {
-                { fault_controls(*language, struck, played, dispatch) }
+                { fault_controls(*language, struck, loaded, dispatch) }
             }
         </>
     }
 }
 
-/// What can be put on a lane, at the instant that was pointed at.
-fn offer(properties: &ExplainProperties, run: &Run, whose: Whose) -> Html {
-    let ExplainProperties { language, played, spot, dispatch, .. } = properties;
-    let at = played.rounded(run.track.time_at(spot.x));
+/// Renders the buttons that add a fault to a lane at the clicked time.
+fn lane_menu(properties: &TooltipProperties, run: &Run, whose: Whose) -> Html {
+    let TooltipProperties { language, loaded, selection, dispatch, .. } = properties;
+    let at = loaded.rounded(run.track.time_at(selection.x));
     let lane = run.scene.lanes.iter().find(|lane| lane.whose == whose);
     html! {
         <>
-            <p class="when">{ at.localize(*language) }</p>
+            <p class="timestamp">{ at.localize(*language) }</p>
             <p>{ lane.map(|lane| lane.words.in_language(*language).to_owned()) }</p>
             <p class="buttons">
-                { for Blow::of(whose).iter().copied().map(|blow| html! {
-                    <button type="button" class="blow" data-blow={blow.tag()}
-                        onclick={dispatch.reform(move |_| Action::Strike(blow, whose, at))}>
-                        { "+ " }{ blow.name().in_language(*language).to_owned() }
+                { for LaneFault::for_lane(whose).iter().copied().map(|kind| html! {
+                    <button type="button" class="add-fault" data-add-fault={kind.tag()}
+                        onclick={dispatch.reform(move |_| Action::AddFault(kind, whose, at))}>
+                        { "+ " }{ kind.name().in_language(*language).to_owned() }
                     </button>
                 }) }
             </p>
@@ -108,23 +108,23 @@ fn offer(properties: &ExplainProperties, run: &Run, whose: Whose) -> Html {
     }
 }
 
-/// What was asked in full, and what followed.
+/// Renders a request in full, with its reply and effects.
 fn exchange_of(exchange: &Exchange, language: Language) -> Html {
     let say = |text: &Text| text.in_language(language).to_owned();
     html! {
         <>
-            <p class="asked">
+            <p class="request-text">
                 <code>{ say(&exchange.asked) }</code>
                 if let Some(answer) = &exchange.answer {
                     <code>{ " → " }{ say(answer) }</code>
                 }
             </p>
-            { for exchange.effects.iter().map(|effect| html! { <p class="quiet">{ say(effect) }</p> }) }
+            { for exchange.effects.iter().map(|effect| html! { <p class="muted">{ say(effect) }</p> }) }
         </>
     }
 }
 
-/// From when until when an element lasts; `None`: there is no such element in the scene.
+/// Returns an element's start and end times, or `None` if it is not in the scene.
 fn span_of(scene: &Scene, element: Element) -> Option<(Time, Time)> {
     match element {
         Element::Bar(index) => scene.bars.get(index as usize).map(|bar| (bar.from.at, bar.until.at)),
@@ -135,3 +135,4 @@ fn span_of(scene: &Scene, element: Element) -> Option<(Time, Time)> {
         Element::Fold(index) => scene.folds.get(index as usize).map(|fold| (fold.from.at, fold.until.at)),
     }
 }
+//@ said body, element_of element_details, whose owner, struck timing, exchange_of exchange_details, say localize, answer reply, span_of time_range

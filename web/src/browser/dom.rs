@@ -1,0 +1,92 @@
+//! Document settings, scrolling and focus.
+
+use gloo::events::EventListener;
+use gloo::utils::{document, document_element, window};
+use locklab_core::i18n::Language;
+use locklab_core::view::svg::Theme;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, Event, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
+
+/// Sets the document's language and title.
+pub fn set_title(language: Language, title: &str) {
+    document().set_title(title);
+    let _ = document_element().set_attribute("lang", language.tag());
+}
+
+/// Applies a color theme to the document.
+pub fn set_theme(theme: Theme) {
+    document_element().set_class_name(match theme {
+        Theme::Auto => "locklab",
+        Theme::Light => "locklab light",
+        Theme::Dark => "locklab dark",
+    });
+}
+
+/// Returns whether the user's system requests reduced motion.
+pub fn prefers_reduced_motion() -> bool {
+    window().match_media("(prefers-reduced-motion: reduce)").ok().flatten().is_some_and(|query| query.matches())
+}
+
+/// Calls `handler` when the window is resized.
+pub fn on_resize(handler: impl Fn() + 'static) -> EventListener {
+    EventListener::new(&window(), "resize", move |_| handler())
+}
+
+/// Notifies resize listeners of a layout change that did not resize the window.
+pub fn dispatch_resize() {
+    if let Ok(event) = Event::new("resize") {
+        let _ = window().dispatch_event(&event);
+    }
+}
+
+/// Scrolls to the first match of `selector`, or to the top of the page if there is none.
+pub fn scroll_to(selector: &str) {
+    select(selector).unwrap_or_else(document_element).scroll_into_view();
+}
+
+/// Scrolls down until the bottom of an element is visible. Returns whether it had to scroll.
+pub fn reveal_bottom(selector: &str) -> bool {
+    let height = f64::from(document_element().client_height() + 1);
+    let hidden = select(selector).filter(|element| element.get_bounding_client_rect().bottom() > height);
+    hidden.inspect(|element| element.scroll_into_view_with_bool(false)).is_some()
+}
+
+/// Scrolls by the shortest distance that makes an element visible.
+pub fn reveal(selector: &str) {
+    let Some(element) = select(selector) else { return };
+    let options = ScrollIntoViewOptions::new();
+    options.set_block(ScrollLogicalPosition::Nearest);
+    element.scroll_into_view_with_scroll_into_view_options(&options);
+}
+
+/// Scrolls an item into view within `list`, and focuses it if the focus is already in the list.
+pub fn reveal_list_item(list: &HtmlElement, id: &str) {
+    let Some(item) = by_id(id).filter(|item| list.contains(Some(item))) else { return };
+    if document().active_element().is_some_and(|active| list.contains(Some(&active))) {
+        let _ = item.focus();
+    }
+    let (top, bottom) = (item.offset_top(), item.offset_top() + item.offset_height());
+    if top < list.scroll_top() || bottom > list.scroll_top() + list.client_height() {
+        list.set_scroll_top(top - list.client_height() / 3);
+    }
+}
+
+/// Focuses an element. Returns `false` if it does not exist.
+pub fn focus(id: &str) -> bool {
+    by_id(id).is_some_and(|element| element.focus().is_ok())
+}
+
+/// Removes the focus from the active element.
+pub fn blur() {
+    if let Some(active) = document().active_element().and_then(|active| active.dyn_into::<HtmlElement>().ok()) {
+        let _ = active.blur();
+    }
+}
+
+fn select(selector: &str) -> Option<Element> {
+    document().query_selector(selector).ok()?
+}
+
+fn by_id(id: &str) -> Option<HtmlElement> {
+    document().get_element_by_id(id)?.dyn_into().ok()
+}

@@ -1,0 +1,156 @@
+//! Hit testing and direct DOM updates for the timeline, whose SVG is too large to re-render on every frame.
+
+use gloo::events::EventListener;
+use gloo::utils::{document, document_element};
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement, MouseEvent, PointerEvent, SvgElement, WheelEvent};
+
+use super::{event_target, listen};
+use crate::state::{DragHandle, TRACK_LENGTH};
+
+/// Predicts the timeline's width in pixels from the margins in `style.css`, which avoids a second render at startup.
+pub fn estimate_width() -> u32 {
+    let window = document_element().client_width().max(200) as u32;
+    let (border, margin) = (1, (window * 3 / 100).clamp(12, 32));
+    window.min(1_312) - 2 * (border + margin)
+}
+
+/// Moves the cursor to `x` pixels from the plot's left edge and highlights the element with the given id.
+pub fn show_cursor(container: &Element, x: i64, id: Option<&str>) {
+    let Some(cursor) = overlay_cursor(container) else { return };
+    translate(&cursor, x);
+    let _ = cursor.class_list().add_1("shown");
+    if let Some(previous_glow) = cursor.previous_element_sibling() {
+        previous_glow.remove();
+    }
+    let copy = find(container, id).and_then(|element| element.clone_node_with_deep(true).ok());
+    if let Some(glow) = copy.and_then(|copy| copy.dyn_into::<Element>().ok()) {
+        let _ = glow.remove_attribute("id");
+        let _ = glow.class_list().add_1("glow");
+        let _ = cursor.before_with_node_1(&glow);
+    }
+}
+
+/// Returns the cursor. After each render it is transferred to an overlay, where it can move without repainting the SVG.
+fn overlay_cursor(container: &Element) -> Option<Element> {
+    let overlay = container.query_selector("svg.cursor-overlay").ok()??;
+    if let Some(group) = container.query_selector("svg[role=img] > .pointing").ok()? {
+        let svg = group.parent_element()?;
+        for name in ["class", "viewBox", "width", "height"] {
+            overlay.set_attribute(name, &svg.get_attribute(name)?).ok()?;
+        }
+        overlay.class_list().add_1("cursor-overlay").ok()?;
+        overlay.replace_children_with_node_1(&group);
+    }
+    overlay.query_selector(".cursor").ok()?
+}
+
+/// Marks the element with the given id as the only pinned one.
+pub fn mark_pinned(container: &Element, id: Option<&str>) {
+    while let Ok(Some(previous)) = container.query_selector(".element.pinned") {
+        let _ = previous.class_list().remove_1("pinned");
+    }
+    if let Some(element) = find(container, id) {
+        let _ = element.class_list().add_1("pinned");
+    }
+}
+
+/// Offsets the plot by `x` pixels from its rendered position.
+pub fn pan(container: &Element, x: i64) {
+    let Ok(groups) = container.query_selector_all(".moving") else { return };
+    for group in (0..groups.length()).filter_map(|index| groups.item(index)?.dyn_into().ok()) {
+        translate(&group, x);
+    }
+}
+
+/// Returns the pointer position relative to `element`, corrected for the CSS zoom of large text mode.
+pub fn pointer_position(element: &Element, event: &MouseEvent) -> (i64, i64) {
+    let rect = element.get_bounding_client_rect();
+    let scale = f64::from(element.client_width()) / rect.width().max(1.0);
+    let offset = |position: i32, origin: f64| ((f64::from(position) - origin.floor()) * scale) as i64;
+    (offset(event.client_x(), rect.left()), offset(event.client_y(), rect.top()))
+}
+
+/// Returns the id of the timeline element or lane under the pointer, regardless of pointer capture.
+pub fn id_under(event: &PointerEvent) -> Option<String> {
+    let hit = document().element_from_point(event.client_x() as f32, event.client_y() as f32)?;
+    Some(hit.closest(".element[id], .lane[id]").ok()??.id())
+}
+
+/// Returns the ids of all timeline elements under the pointer, topmost first.
+pub fn ids_under(event: &PointerEvent) -> Vec<String> {
+    let hits = document().elements_from_point(event.client_x() as f32, event.client_y() as f32);
+    let elements = hits.iter().filter_map(|hit| hit.dyn_into::<Element>().ok()?.closest(".element[id]").ok()?);
+    let mut ids: Vec<String> = elements.map(|element| element.id()).collect();
+    ids.dedup();
+    ids
+}
+
+/// Sets the mouse cursor that indicates whether a drag would move or resize a fault.
+pub fn set_drag_cursor(container: &Element, handle: Option<DragHandle>) {
+    let _ = match handle {
+        None => container.remove_attribute("data-drag"),
+        Some(DragHandle::Body) => container.set_attribute("data-drag", "body"),
+        Some(DragHandle::End) => container.set_attribute("data-drag", "end"),
+    };
+}
+
+/// Returns whether the pointer is over a tooltip.
+pub fn is_on_tooltip(event: &PointerEvent) -> bool {
+    event_target::<Element>(event).is_some_and(|target| matches!(target.closest(".tooltip"), Ok(Some(_))))
+}
+
+/// Routes the pointer's events to `element` until it is released.
+pub fn capture_pointer(element: &Element, event: &PointerEvent) {
+    let _ = element.set_pointer_capture(event.pointer_id());
+}
+
+/// Positions a tooltip above a point in its parent, or below the point if it does not fit.
+pub fn position_tooltip(tooltip: &HtmlElement, x: i64, y: i64) {
+    let Some(parent) = tooltip.parent_element() else { return };
+    let (width, height) = (i64::from(tooltip.offset_width()), i64::from(tooltip.offset_height()));
+    let left = (x - width / 2).clamp(4, (i64::from(parent.client_width()) - width - 4).max(4));
+    let top = if y > height + 24 { y - height - 16 } else { y + 20 };
+    let _ = tooltip.style().set_property("transform", &format!("translate({left}px, {top}px)"));
+    let _ = tooltip.class_list().add_1("positioned");
+}
+
+/// Aligns the time slider with the plot (in pixels) and marks the visible range (in track units).
+pub fn align_slider(card: &Element, left: i64, width: i64, (from, length): (i64, i64)) {
+    let slider = card.query_selector(".time-slider").ok().flatten();
+    let Some(slider) = slider.and_then(|slider| slider.dyn_into::<HtmlElement>().ok()) else { return };
+    let percent = |units: i64| format!("{}%", units as f64 * 100.0 / f64::from(TRACK_LENGTH));
+    // The content security policy forbids `style` attributes but allows this API. Setting the variables on the card
+    // instead of the slider would restyle the whole SVG.
+    let style = slider.style();
+    let _ = style.set_property("--plot-left", &format!("{left}px"));
+    let _ = style.set_property("--plot-width", &format!("{width}px"));
+    let _ = style.set_property("--visible-from", &percent(from));
+    let _ = style.set_property("--visible-until", &percent(from + length));
+}
+
+/// Calls `handler` with the pointer's x position, the wheel delta in pixels and whether Ctrl is pressed.
+/// If it returns `true`, the page does not scroll.
+pub fn on_wheel(element: &Element, handler: impl Fn(i64, (i64, i64), bool) -> bool + 'static) -> EventListener {
+    let container = element.clone();
+    listen(element, "wheel", move |event: &WheelEvent| {
+        let (x, _) = pointer_position(&container, event);
+        let scale = if event.delta_mode() == WheelEvent::DOM_DELTA_PIXEL { 1.0 } else { 16.0 };
+        let (dx, dy) = ((event.delta_x() * scale) as i64, (event.delta_y() * scale) as i64);
+        // Not all browsers report Shift+wheel as horizontal.
+        let delta = if event.shift_key() && dx == 0 { (dy, 0) } else { (dx, dy) };
+        if handler(x, delta, event.ctrl_key() || event.meta_key()) {
+            event.prevent_default();
+        }
+    })
+}
+
+fn find(container: &Element, id: Option<&str>) -> Option<Element> {
+    document().get_element_by_id(id?).filter(|element| container.contains(Some(element)))
+}
+
+fn translate(element: &Element, x: i64) {
+    if let Some(element) = element.dyn_ref::<SvgElement>() {
+        let _ = element.style().set_property("transform", &format!("translateX({x}px)"));
+    }
+}

@@ -1,0 +1,100 @@
+//! Runs a `core::api` job on one thread, with throttled progress updates and a memory limit.
+
+use std::rc::Rc;
+
+use locklab_core::api::{self, Error, Step, StopReason};
+use locklab_core::api::compare::CompareCell;
+use locklab_core::compare::{self, Cell};
+use locklab_core::explore::Cost;
+use serde::{Deserialize, Serialize};
+
+use super::{CellKey, Message};
+
+/// The approximate memory limit of a job, in bytes. Mobile browsers kill pages that use much more.
+pub const MAX_MEMORY: usize = 512 << 20;
+
+const UPDATE_INTERVAL_MILLIS: u64 = 200;
+
+/// The progress of a running job.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Progress {
+    /// The completed work in the job's unit: states, points or runs.
+    pub work: u64,
+    /// The total work, if it is known in advance.
+    pub total: Option<u64>,
+    /// The frontier size of the current search task.
+    pub frontier: u64,
+    /// The cost below which a search has covered all runs.
+    pub reached: Cost,
+    /// The approximate memory use in bytes.
+    pub bytes: usize,
+    /// The time since the job started.
+    pub elapsed_millis: u64,
+}
+
+pub(super) struct Driver<'a> {
+    now: &'a dyn Fn() -> u64,
+    send: &'a mut dyn FnMut(Message),
+    last_update: u64,
+}
+
+impl<'a> Driver<'a> {
+    pub fn new(now: &'a dyn Fn() -> u64, send: &'a mut dyn FnMut(Message)) -> Driver<'a> {
+        Driver { last_update: now(), now, send }
+    }
+
+    pub fn run<J: api::Job>(mut self, mut job: J) -> Result<Rc<J::Report>, Error> {
+        let start = self.last_update;
+        let mut progress = Progress { total: job.total_work(), ..Progress::default() };
+        loop {
+            let batch = job.next_batch();
+            if batch.is_empty() {
+                return job.report().map(Rc::new);
+            }
+            let (job_bytes, is_split) = (job.bytes(), batch.len() > 1);
+            let mut checkpoint = |step: Step| {
+                progress.work += step.work;
+                progress.frontier = step.frontier;
+                progress.bytes = job_bytes + step.bytes;
+                // The cost reached by one part of a split search does not apply to the other parts.
+                if !is_split {
+                    progress.reached = step.reached;
+                }
+                if self.tick() {
+                    progress.elapsed_millis = self.last_update - start;
+                    (self.send)(Message::Progress(progress));
+                }
+                (progress.bytes >= MAX_MEMORY).then_some(StopReason::Memory)
+            };
+            let outputs: Vec<_> = batch.into_iter().map(|task| job.execute(task, &mut checkpoint)).collect();
+            for output in outputs {
+                job.record(output);
+            }
+        }
+    }
+
+    /// Sends cells in batches so that the matrix fills in gradually. Returns the last batch.
+    pub fn stream_cells(mut self, keys: Vec<CellKey>) -> Result<Message, Error> {
+        let mechanisms = compare::mechanisms();
+        let mut batch = Vec::new();
+        for (name, against) in keys {
+            let Some(&mechanism) = mechanisms.iter().find(|mechanism| mechanism.name() == name) else { continue };
+            let cell = CompareCell::evaluate(Cell { mechanism, threat: against })?;
+            batch.push(((name, against), Rc::new(cell)));
+            if self.tick() {
+                (self.send)(Message::Cells(std::mem::take(&mut batch)));
+            }
+        }
+        Ok(Message::Cells(batch))
+    }
+
+    /// Returns `true` at most once per update interval.
+    fn tick(&mut self) -> bool {
+        let now = (self.now)();
+        let is_due = now >= self.last_update + UPDATE_INTERVAL_MILLIS;
+        if is_due {
+            self.last_update = now;
+        }
+        is_due
+    }
+}

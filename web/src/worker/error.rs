@@ -1,0 +1,45 @@
+//! Job failures that are specific to the browser, and their messages.
+
+use locklab_core::api::Error;
+use locklab_core::tr;
+
+use super::Message;
+use super::history::{MAX_EVENTS, MAX_LANES};
+
+pub enum JobError {
+    Terminated,
+    Protocol(serde_json::Error),
+    UnknownLevel,
+    EmptyHistory,
+    HistoryTooLarge { events: usize, lanes: usize },
+}
+
+impl From<JobError> for Error {
+    fn from(error: JobError) -> Error {
+        Error::new(match error {
+            JobError::Terminated => tr!(
+                "the background worker stopped, possibly because it ran out of memory",
+                "后台任务已终止，可能是内存不足"
+            ),
+            JobError::Protocol(cause) => {
+                tr!("invalid worker message: {cause}", "后台任务的消息无效：{cause}", cause = cause.to_string())
+            }
+            JobError::UnknownLevel => tr!("unknown level", "未知的关卡"),
+            JobError::EmptyHistory => tr!("the history has no events to display", "历史记录中没有可显示的事件"),
+            JobError::HistoryTooLarge { events, lanes } => tr!(
+                "the history has {events} events and {lanes} lanes; the limits are {max_events} and {max_lanes}",
+                "历史记录有 {events} 个事件、{lanes} 条泳道，上限分别为 {max_events} 和 {max_lanes}",
+                events = events as u64,
+                lanes = lanes as u64,
+                max_events = MAX_EVENTS as u64,
+                max_lanes = MAX_LANES as u64
+            ),
+        })
+    }
+}
+
+impl From<JobError> for Message {
+    fn from(error: JobError) -> Message {
+        Message::Failed(error.into())
+    }
+}
