@@ -2,3 +2,4 @@
 
 mod command;
 mod hostile_servers;
+mod web_parity;

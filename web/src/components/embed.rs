@@ -19,14 +19,15 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
             <h1>{ title }{ " " }<span class="muted mono">{ &loaded.lock }</span></h1>
             { changed_here(&loaded, language, dispatch) }
             <p class={classes!("embed-links", verdict_class(&loaded))}>
-                <span class="headline">
+                <span class="verdict-text">
                     { outcome(&loaded, language) }
                 </span>
                 <a href={whole} target="_blank" rel="noopener">{ messages.open_full_page }</a>
             </p>
             <Timeline {language} theme={state.theme} width={state.width} loaded={loaded.clone()}
                 cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned} dispatch={dispatch.clone()} />
-            <Player {language} playing={state.playing} speed={state.speed} {loaded} {cursor} viewport={state.viewport} dispatch={dispatch.clone()} />
+            <Player {language} playing={state.playing} speed={state.speed} {loaded} {cursor} viewport={state.viewport}
+                dispatch={dispatch.clone()} />
         </main>
     }
 }

@@ -73,7 +73,8 @@ pub fn Player(properties: &PlayerProperties) -> Html {
                 } }
                 { go(messages.next, Icon::Next, "next", Action::MoveCursor(Move::Next), false) }
                 { go(messages.last, Icon::Last, "last", Action::MoveCursor(Move::Last), false) }
-                <select key={speed.sign()} class="speed" aria-label={messages.speed} title={messages.speed} onchange={hurry}>
+                <select key={speed.sign()} class="speed" aria-label={messages.speed} title={messages.speed}
+                    onchange={hurry}>
                     { for Speed::ALL.into_iter().map(|each| html! {
                         <option value={each.sign()} selected={each == *speed}>{ each.sign() }</option>
                     }) }
@@ -82,9 +83,11 @@ pub fn Player(properties: &PlayerProperties) -> Html {
                 <span class="muted count">{ format!("{} / {}", cursor.step + 1, run.steps.len()) }</span>
                 <span class="muted keys">{ messages.keys }</span>
                 <span class="zoom" role="group" aria-label={messages.zoom}>
-                    { go(messages.zoom_out, Icon::ZoomOut, "zoom-out", Action::Viewport(ViewportAction::ZoomOut), viewport.is_whole()) }
+                    { go(messages.zoom_out, Icon::ZoomOut, "zoom-out",
+                        Action::Viewport(ViewportAction::ZoomOut), viewport.is_whole()) }
                     { go(messages.zoom_in, Icon::ZoomIn, "zoom-in", Action::Viewport(ViewportAction::ZoomIn), false) }
-                    { go(messages.zoom_reset, Icon::ResetZoom, "zoom-reset", Action::Viewport(ViewportAction::ResetZoom), viewport.is_whole()) }
+                    { go(messages.zoom_reset, Icon::ResetZoom, "zoom-reset",
+                        Action::Viewport(ViewportAction::ResetZoom), viewport.is_whole()) }
                 </span>
             </div>
             <p class={classes!("step-description", step.is_some_and(|step| step.is_violation).then_some("is-violated"))}

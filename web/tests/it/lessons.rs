@@ -60,7 +60,7 @@ fn next_and_previous_visit_every_stage() {
         state = state.after(back.clone());
         assert_eq!((state.lessons.lesson, state.lessons.stage), (before.lessons.lesson, before.lessons.stage));
     }
-    assert_eq!(state.after(back).class.lesson, Some(0), "nothing comes before the first");
+    assert_eq!(state.after(back).lessons.lesson, Some(0), "nothing comes before the first");
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn an_answer_cannot_be_changed_after_the_reveal() {
     let state = first_lesson(Language::English)
         .after(Action::Lesson(LessonAction::SelectAnswer(2)))
         .after(Action::Lesson(LessonAction::Next));
-    assert_eq!(state.after(Action::Lesson(LessonAction::SelectAnswer(0))).class.picked, Some(2));
+    assert_eq!(state.after(Action::Lesson(LessonAction::SelectAnswer(0))).lessons.picked, Some(2));
 }
 
 #[test]

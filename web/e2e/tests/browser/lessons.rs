@@ -22,14 +22,14 @@ fn a_lesson_shows_the_question_run_and_variation() -> anyhow::Result<()> {
         page.query(By::Css(".timeline svg")).first().await?;
         assert_eq!((count(page, ".answer.is-correct").await?, count(page, ".answer.is-incorrect").await?), (1, 2));
         page.query(By::Css(".answer.is-incorrect.is-selected")).first().await?;
-        assert!(page.text_of(".compared .headline").await?.contains("Lock property violated"));
+        assert!(page.text_of(".compared .verdict-text").await?.contains("Lock property violated"));
 
         page.click(".stages button:last-child").await?;
         page.query(By::Css(".key-points")).first().await?;
-        assert!(page.text_of(".compared .headline").await?.contains("No violations"));
+        assert!(page.text_of(".compared .verdict-text").await?.contains("No violations"));
         page.element("body").await?.send_keys(PAGE_UP).await?;
         assert!(
-            page.text_of(".compared .headline").await?.contains("Lock property violated"),
+            page.text_of(".compared .verdict-text").await?.contains("Lock property violated"),
             "Page Up returns to the original run"
         );
         assert_eq!(count(page, ".key-points").await?, 0);

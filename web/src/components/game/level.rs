@@ -42,7 +42,9 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
         <>
             <nav class="lesson-nav" aria-label={messages.game}><a href="#game">{ messages.all_levels }</a></nav>
             <section class="intro">
-                <h2>{ level.title().in_language(language) }{ " " }<span class="muted mono">{ &*level.lock().name }</span></h2>
+                <h2>
+                    { level.title().in_language(language) }{ " " }<span class="muted mono">{ &*level.lock().name }</span>
+                </h2>
                 <p class="question">{ typeset(level.story().in_language(language)) }</p>
                 <p>
                     <span class="muted">{ messages.goal }{ " " }</span>
@@ -52,8 +54,10 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
             </section>
             <section class="card timeline-card" aria-label={messages.timeline}>
                 <Timeline {language} theme={state.theme} width={state.width} loaded={loaded.clone()}
-                    cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned} dispatch={dispatch.clone()} />
-                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()} cursor={cursor.clone()}
+                    cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned}
+                    dispatch={dispatch.clone()} />
+                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()}
+                    cursor={cursor.clone()}
                     viewport={state.viewport} dispatch={dispatch.clone()} />
             </section>
             <section class="card attack-panel">
@@ -82,7 +86,8 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                     </ol>
                 }
                 <p class="level-actions">
-                    <button type="button" class="restart" onclick={dispatch.reform(|_| Action::Game(GameAction::Restart))}>
+                    <button type="button" class="restart"
+                        onclick={dispatch.reform(|_| Action::Game(GameAction::Restart))}>
                         { messages.start_again }
                     </button>
                     { hint_button(properties) }
@@ -129,7 +134,9 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, OverBudget>) ->
         <div class={classes!("verdict", breaks.then_some("is-solved"))}>
             <p class="outcome" role="status">{ said }</p>
             <p class="score">
-                <span class="muted">{ format!("{}: {}", messages.faults_used, state.loaded.scenario.faults.len()) }</span>
+                <span class="muted">
+                    { format!("{}: {}", messages.faults_used, state.loaded.scenario.faults.len()) }
+                </span>
                 <span class="muted">{ " · " }{ par }</span>
                 if let Some(next) = next.filter(|_| is_solved) {
                     { " " }
@@ -144,7 +151,9 @@ fn strikes(properties: &LevelProperties, class: FaultClass, left: u8) -> Html {
     let LevelProperties { state, dispatch, .. } = properties;
     html! {
         <fieldset disabled={left == 0}>
-            <legend>{ fault_name(class, state.language) }{ " " }<span class="muted">{ format!("× {left}") }</span></legend>
+            <legend>
+                { fault_name(class, state.language) }{ " " }<span class="muted">{ format!("× {left}") }</span>
+            </legend>
             { for state.victims(class).into_iter().map(|victim| {
                 let struck = victim.clone();
                 html! {
@@ -166,7 +175,8 @@ fn hint_button(properties: &LevelProperties) -> Html {
         _ => false,
     };
     html! {
-        <button type="button" class="hint" disabled={!more} onclick={dispatch.reform(|_| Action::Game(GameAction::Hint))}>
+        <button type="button" class="hint" disabled={!more}
+            onclick={dispatch.reform(|_| Action::Game(GameAction::Hint))}>
             { messages.hint }
         </button>
     }
@@ -177,7 +187,9 @@ fn hints(properties: &LevelProperties) -> Html {
     let Some(Solution::Breakable { hints, .. }) = state.game.par().map(|par| &**par) else { return Html::default() };
     html! {
         <ul class="hints" aria-live="polite">
-            { for hints.iter().take(state.game.hints).map(|hint| html! { <li>{ hint.in_language(state.language) }</li> }) }
+            { for hints.iter().take(state.game.hints).map(|hint| html! {
+                <li>{ hint.in_language(state.language) }</li>
+            }) }
         </ul>
     }
 }

@@ -33,7 +33,8 @@ pub fn LessonView(properties: &LessonViewProperties) -> Html {
             <nav class="lesson-nav" aria-label={messages.course}>
                 <a href="#lessons">{ messages.all_lessons }</a>
                 <span class="muted keys">{ messages.lesson_keys }</span>
-                <button type="button" class="enlarge" aria-pressed={progress.large.to_string()} onclick={study(LessonAction::ToggleLargeText)}>
+                <button type="button" class="enlarge" aria-pressed={progress.large.to_string()}
+                    onclick={study(LessonAction::ToggleLargeText)}>
                     { messages.enlarge }
                 </button>
                 <a class="notes-link" href={format!("#lessons/{stem}/notes")} target="_blank" rel="noopener">
@@ -88,7 +89,8 @@ fn guess(properties: &LessonViewProperties) -> Html {
                             <span>{ inline(&answer.text) }</span>
                             if let Some(right) = verdict {
                                 <span class="mark">
-                                    { if right { format!("✓ {}", messages.correct) } else { format!("✕ {}", messages.incorrect) } }
+                                    { if right { format!("✓ {}", messages.correct) }
+                                        else { format!("✕ {}", messages.incorrect) } }
                                 </span>
                             }
                         </label>
@@ -132,8 +134,10 @@ fn scene(properties: &LessonViewProperties) -> Html {
             <section class="card timeline-card" aria-label={messages.timeline}>
                 <Outcome {language} loaded={loaded.clone()} dispatch={dispatch.clone()} />
                 <Timeline {language} theme={state.theme} width={state.width} loaded={loaded.clone()}
-                    cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned} dispatch={dispatch.clone()} />
-                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()} {cursor} viewport={state.viewport}
+                    cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned}
+                    dispatch={dispatch.clone()} />
+                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()} {cursor}
+                    viewport={state.viewport}
                     dispatch={dispatch.clone()} />
             </section>
             <section class="commentary">

@@ -36,7 +36,8 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                 <p class="matrix-toolbar">
                     <label>
                         <span class="muted label">{ messages.filter }</span>
-                        <input type="search" class="filter" value={matrix.filter.clone()} placeholder={messages.filter_hint}
+                        <input type="search" class="filter" value={matrix.filter.clone()}
+                            placeholder={messages.filter_hint}
                             oninput={filter} />
                     </label>
                     if done < total {
@@ -55,7 +56,8 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                 if rows.is_empty() {
                     <p>{ messages.no_rows }</p>
                 } else {
-                    <div class="scroll" role="region" tabindex="0" aria-label={messages.matrix_title} onkeydown={walk()}>
+                    <div class="scroll" role="region" tabindex="0" aria-label={messages.matrix_title}
+                        onkeydown={walk()}>
                         <table>
                             { head(language) }
                             <tbody>
@@ -63,7 +65,8 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                                     let name = mechanism.name();
                                     let open = matrix.open.as_ref().filter(|open| open.0 == name);
                                     html! {
-                                        <Row key={name} {language} mechanism={*mechanism} {index} entries={matrix.entries(mechanism)}
+                                        <Row key={name} {language} mechanism={*mechanism} {index}
+                                            entries={matrix.entries(mechanism)}
                                             open={open.cloned()} dispatch={dispatch.clone()} />
                                     }
                                 }) }
@@ -95,7 +98,7 @@ fn legend(language: Language) -> Html {
     let messages = messages(language);
     let signs = [
         ("✓", messages.legend_safe),
-        ("✕", messages.legend_unsafe),
+        ("✕", messages.legend_corrupted),
         ("○", messages.legend_unavailable),
         ("–", messages.legend_not_applicable),
         ("*", messages.legend_overlap),

@@ -47,7 +47,8 @@ pub fn Row(properties: &RowProperties) -> Html {
         if let Some((open, entry)) = explained {
             <tr>
                 <td class="detail-row" colspan={(Threat::ALL.len() + 1).to_string()}>
-                    <Detail language={*language} open={open.clone()} entry={entry.clone()} dispatch={dispatch.clone()} />
+                    <Detail language={*language} open={open.clone()} entry={entry.clone()}
+                        dispatch={dispatch.clone()} />
                 </td>
             </tr>
         }

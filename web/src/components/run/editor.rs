@@ -108,8 +108,11 @@ pub fn Editor(properties: &EditorProperties) -> Html {
                     }) }
                 </ol>
                 <div class="editor-body">
-                <pre class="highlighted" aria-hidden="true">{ for words_of(text).into_iter().map(painted) }{ "\n" }</pre>
-                <textarea ref={field} class="toml" aria-label={messages.editor} aria-invalid={error.is_some().to_string()} wrap="off"
+                <pre class="highlighted" aria-hidden="true">
+                    { for words_of(text).into_iter().map(painted) }{ "\n" }
+                </pre>
+                <textarea ref={field} class="toml" aria-label={messages.editor}
+                    aria-invalid={error.is_some().to_string()} wrap="off"
                     aria-autocomplete="list" aria-controls={suggestions.as_ref().map(|_| LIST)}
                     aria-activedescendant={suggestions.as_ref().map(|suggestions| id_of(suggestions.selected))}
                     spellcheck="false" autocapitalize="off" rows={lines.to_string()} value={text.clone()} oninput={edit}

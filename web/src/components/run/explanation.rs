@@ -33,7 +33,9 @@ pub fn Explanation(properties: &ExplanationProperties) -> Html {
             if !run.explanation.is_empty() {
                 <h3>{ messages.explanation }</h3>
                 <ol class="cause">
-                    { for run.explanation.iter().map(|said| html! { <li>{ typeset(said.in_language(*language)) }</li> }) }
+                    { for run.explanation.iter().map(|said| html! {
+                        <li>{ typeset(said.in_language(*language)) }</li>
+                    }) }
                 </ol>
             }
             if let Some(lesson) = lesson {

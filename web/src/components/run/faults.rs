@@ -70,7 +70,8 @@ fn fault(number: usize, properties: &FaultsProperties) -> Html {
             if let Some(struck) = struck {
                 { fault_controls(*language, struck, loaded, dispatch) }
             } else {
-                <button type="button" class="delete-fault" onclick={dispatch.reform(move |_| Action::RemoveFault(number))}>
+                <button type="button" class="delete-fault"
+                    onclick={dispatch.reform(move |_| Action::RemoveFault(number))}>
                     { messages(*language).delete }
                 </button>
             }

@@ -21,7 +21,9 @@ pub fn recorded(language: Language, loaded: &LoadedRun, can_go_back: bool, dispa
                 { header.played_on.words().in_language(language).to_owned() }
             </span>
             if can_go_back {
-                <button type="button" class="undo-file" onclick={dispatch.reform(|_| Action::Undo)}>{ messages.back_to_run }</button>
+                <button type="button" class="undo-file" onclick={dispatch.reform(|_| Action::Undo)}>
+                    { messages.back_to_run }
+                </button>
             }
         </p>
     }

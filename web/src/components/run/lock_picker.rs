@@ -36,12 +36,14 @@ pub fn LockPicker(properties: &LockPickerProperties) -> Html {
                 { for told.iter().map(|name| button(name, name == selected, dispatch)) }
                 <span class="lock-lists">
                     // A select ignores `selected` attributes after user input, so the key forces a new element.
-                    <select key={format!("other-{selected}")} class={if is_told { "other-lock" } else { "other-lock is-selected" }}
+                    <select key={format!("other-{selected}")}
+                        class={if is_told { "other-lock" } else { "other-lock is-selected" }}
                         aria-label={messages.other_lock_label} onchange={picked(dispatch, Action::SelectLock)}>
                         <option value="" disabled={true} selected={is_told}>{ messages.other_lock }</option>
                         { lock_options(others, selected, *language) }
                     </select>
-                    <select key={format!("compare-{selected}-{}", compared.len())} class="compare" aria-label={messages.compare} disabled={compared.len() == MAX_COMPARED}
+                    <select key={format!("compare-{selected}-{}", compared.len())} class="compare"
+                        aria-label={messages.compare} disabled={compared.len() == MAX_COMPARED}
                         onchange={picked(dispatch, Action::ToggleComparison)}>
                         <option value="" selected={true}>{ messages.compare }</option>
                         { lock_options(free, "", *language) }

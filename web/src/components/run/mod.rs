@@ -69,7 +69,8 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                 if loaded.is_imported() {
                     { recorded(language, &loaded, state.undo_tree.undo_options().0, dispatch) }
                 } else {
-                    <LockPicker {language} loaded={loaded.clone()} compared={state.compared.clone()} dispatch={dispatch.clone()} />
+                    <LockPicker {language} loaded={loaded.clone()} compared={state.compared.clone()}
+                        dispatch={dispatch.clone()} />
                 }
             </section>
             { match loaded.run() {
@@ -83,7 +84,8 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
             } }
             // Stays mounted when the lock is not applicable: a slider may be passing through an invalid value.
             if !loaded.is_imported() {
-                <Parameters {language} loaded={loaded.clone()} undo_options={state.undo_tree.undo_options()} has_invalid_draft={state.slip().is_some()}
+                <Parameters {language} loaded={loaded.clone()} undo_options={state.undo_tree.undo_options()}
+                    has_invalid_draft={state.slip().is_some()}
                     dispatch={dispatch.clone()} />
             }
             if let Ok(run) = loaded.run() {
@@ -110,7 +112,8 @@ fn played_out(state: &State, dispatch: &Callback<Action>) -> Html {
                     if until.is_none() { { messages(language).not_to_scale } }
                 </p>
                 <Timelines state={state.clone()} dispatch={dispatch.clone()} />
-                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()} cursor={cursor.clone()} {until}
+                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()}
+                    cursor={cursor.clone()} {until}
                     viewport={state.viewport}
                     dispatch={dispatch.clone()} />
                 if !loaded.is_imported() {

@@ -11,7 +11,9 @@ pub fn notice(language: Language, error: &Error, dispatch: &Callback<Action>) ->
     html! {
         <section class="card notice" role="alert">
             { error_message(error, language) }
-            <button type="button" onclick={dispatch.reform(|_| Action::DismissError)}>{ messages(language).close }</button>
+            <button type="button" onclick={dispatch.reform(|_| Action::DismissError)}>
+                { messages(language).close }
+            </button>
         </section>
     }
 }

@@ -40,7 +40,7 @@ pub fn Outcome(properties: &OutcomeProperties) -> Html {
     html! {
         <div class={classes!("compared", verdict_class(loaded))} data-compared={lock.clone()}>
             <strong class="mono">{ lock.clone() }</strong>
-            <span class="headline">{ outcome(loaded, *language) }</span>
+            <span class="verdict-text">{ outcome(loaded, *language) }</span>
             if let Some(consequence) = consequence {
                 <span class="data-summary">{ consequence.in_language(*language).to_owned() }</span>
             }
@@ -100,7 +100,8 @@ fn apart_from(properties: &OutcomeProperties, primary: &str) -> Html {
     let go = |at: &Time| {
         let at = *at;
         html! {
-            <button type="button" class="diff-time" onclick={dispatch.reform(move |_| Action::MoveCursor(Move::At(at)))}>
+            <button type="button" class="diff-time"
+                onclick={dispatch.reform(move |_| Action::MoveCursor(Move::At(at)))}>
                 { at.localize(*language) }
             </button>
         }
@@ -113,7 +114,10 @@ fn apart_from(properties: &OutcomeProperties, primary: &str) -> Html {
     html! {
         <p class="run-diff small">
             { for [kept, broken].into_iter().flatten().map(|said| html! {
-                <span class="verdict-diff"><span class="unequal" aria-hidden="true">{ "≠" }</span>{ " " }{ said.in_language(*language).to_owned() }</span>
+                <span class="verdict-diff">
+                    <span class="unequal" aria-hidden="true">{ "≠" }</span>
+                    { " " }{ said.in_language(*language).to_owned() }
+                </span>
             }) }
             <span class="diff-times">
                 if !instants.is_empty() {
@@ -122,7 +126,10 @@ fn apart_from(properties: &OutcomeProperties, primary: &str) -> Html {
                 { parts.in_language(*language).to_owned() }
                 { for instants.iter().take(MOST_INSTANTS).map(go) }
                 if more > 0 {
-                    <span class="muted">{ tr!("and {more} more", "等，另有 {more} 处", more = more as u64).in_language(*language).to_owned() }</span>
+                    <span class="muted">
+                        { tr!("and {more} more", "等，另有 {more} 处", more = more as u64)
+                            .in_language(*language).to_owned() }
+                    </span>
                 }
             </span>
         </p>

@@ -105,9 +105,11 @@ fn slider(parameter: &Parameter, language: Language, dispatch: &Callback<Action>
     html! {
         <div class="parameter" key={parameter.key.clone()}>
             <span class="muted" aria-hidden="true">{ name.clone() }</span>
-            <input type="text" class="parameter-value" data-value={parameter.key.clone()} aria-label={name.clone()} size="6" spellcheck="false"
+            <input type="text" class="parameter-value" data-value={parameter.key.clone()} aria-label={name.clone()}
+                size="6" spellcheck="false"
                 autocomplete="off" value={written} onchange={write} onblur={leave} />
-            <input type="range" data-key={parameter.key.clone()} min="0" max={(parameter.stops.len() - 1).to_string()} step="1"
+            <input type="range" data-key={parameter.key.clone()} min="0" max={(parameter.stops.len() - 1).to_string()}
+                step="1"
                 value={position} aria-label={name} aria-valuetext={value} oninput={turn} onchange={rest} />
         </div>
     }

@@ -78,7 +78,8 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
                 <div class="card topics">
                     <label class="search">
                         <span class="muted label">{ messages(*language).filter }</span>
-                        <input id={SEARCH} type="search" class="filter" value={(*filter).clone()} placeholder={messages(*language).scenario_hint}
+                        <input id={SEARCH} type="search" class="filter" value={(*filter).clone()}
+                            placeholder={messages(*language).scenario_hint}
                             oninput={write} />
                     </label>
                     if entries.is_empty() {

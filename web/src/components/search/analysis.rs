@@ -71,13 +71,15 @@ fn figures(properties: &AnalysisProperties) -> Html {
         <p class="form-row">
             <label>
                 <span class="muted label">{ messages.vary }</span>
-                <select key={format!("vary-{}", analysis.axis.name())} class="vary" onchange={pick(|axis| axis.map(AnalysisAction::SetAxis))}>
+                <select key={format!("vary-{}", analysis.axis.name())} class="vary"
+                    onchange={pick(|axis| axis.map(AnalysisAction::SetAxis))}>
                     { for Axis::ALL.map(|(_, axis)| option(axis, Some(analysis.axis))) }
                 </select>
             </label>
             <label>
                 <span class="muted label">{ messages.against }</span>
-                <select key={format!("against-{}-{}", analysis.axis.name(), analysis.against.map_or("", Axis::name))} class="against"
+                <select key={format!("against-{}-{}", analysis.axis.name(), analysis.against.map_or("", Axis::name))}
+                    class="against"
                     onchange={pick(|axis| Some(AnalysisAction::SetSecondAxis(axis)))}>
                     <option value="" selected={analysis.against.is_none()}>{ messages.no_second_axis }</option>
                     { for others.map(|axis| option(axis, analysis.against)) }
@@ -128,7 +130,8 @@ fn model(properties: &AnalysisProperties) -> Html {
             </p>
             <details class="model-editor">
                 <summary>{ messages.model_text }</summary>
-                <textarea class="model-text mono" aria-label={messages.model_text} rows="12" spellcheck="false" wrap="off"
+                <textarea class="model-text mono" aria-label={messages.model_text} rows="12" spellcheck="false"
+                    wrap="off"
                     value={analysis.model.clone()} oninput={write} />
             </details>
         </>
@@ -143,7 +146,9 @@ fn ask(properties: &AnalysisProperties, asked: AnalysisKind, label: &'static str
         false => ("primary start-analysis", label, AnalysisAction::Start(asked)),
     };
     html! {
-        <button type="button" {class} onclick={dispatch.reform(move |_| Action::Analysis(weigh.clone()))}>{ label }</button>
+        <button type="button" {class} onclick={dispatch.reform(move |_| Action::Analysis(weigh.clone()))}>
+            { label }
+        </button>
     }
 }
 

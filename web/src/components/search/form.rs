@@ -53,7 +53,9 @@ pub fn Form(properties: &FormProperties) -> Html {
                         }) }
                     </select>
                 </label>
-                <button type="button" {class} onclick={dispatch.reform(move |_| Action::Search(seek.clone()))}>{ label }</button>
+                <button type="button" {class} onclick={dispatch.reform(move |_| Action::Search(seek.clone()))}>
+                    { label }
+                </button>
             </p>
         </section>
     }

@@ -63,7 +63,8 @@ pub fn SearchView(properties: &SearchViewProperties) -> Html {
                                 </section>
                             },
                         } }
-                        <AnalysisCards {language} analysis={state.analysis()} width={state.width} dispatch={dispatch.clone()} />
+                        <AnalysisCards {language} analysis={state.analysis()} width={state.width}
+                            dispatch={dispatch.clone()} />
                         <section class="card bounds">
                             <h3>{ messages.bounds }</h3>
                             <ul>

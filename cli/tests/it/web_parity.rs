@@ -1,0 +1,91 @@
+//! Checks that the same request gives the same report in the CLI and in the web UI.
+
+use locklab_core::api::compare::CompareReport;
+use locklab_core::api::envelope::{EnvelopeRequest, SecondAxis};
+use locklab_core::api::explore::ExploreRequest;
+use locklab_core::api::risk::RiskRequest;
+use locklab_core::api::{self, RunSpec, ScenarioSource};
+use locklab_core::check::Property;
+use locklab_core::compare::Threat;
+use locklab_core::explore::envelope::Axis;
+use locklab_web::worker::{self, Job, Message};
+use locklab_web::{LoadedRun, MODELS, RunSource};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use crate::command::locklab;
+
+/// The command-line equivalent of [`spec`].
+const SPEC: &str = "expiry/gc-pause --lock token-lua --set ttl=4s";
+
+fn spec() -> RunSpec {
+    RunSpec {
+        lock: Some("token-lua".to_owned()),
+        overrides: api::parse_overrides(&["ttl=4s".to_owned()]).expect("valid override"),
+        ..RunSpec::new(ScenarioSource::built_in("expiry/gc-pause").expect("built-in scenario"))
+    }
+}
+
+fn cli<T: DeserializeOwned>(command_line: &str) -> T {
+    let args: Vec<&str> = command_line.split(' ').chain(["--format", "json"]).collect();
+    let output = locklab(&args);
+    serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}\n{}", output.err))
+}
+
+/// Runs a job through the worker's JSON protocol. With a stopped clock, the result is the only message.
+fn web(job: Job) -> Message {
+    let mut reply = String::new();
+    worker::execute(&json!(job).to_string(), || 0, |message| reply = message);
+    serde_json::from_str(&reply).expect("valid message")
+}
+
+/// The page executes single runs on the UI thread, so this test does not go through the worker.
+#[test]
+fn run_reports_match() {
+    let loaded = LoadedRun::new(&RunSource::Simulated(spec())).expect("valid spec");
+    let run = loaded.run().expect("the lock is applicable");
+    let expected = &cli::<Value>(&format!("run {SPEC}"))["runs"][0];
+    assert_eq!(json!(run.digest), expected["digest"]);
+    assert_eq!(json!(run.replay_code), expected["replay"]);
+    assert_eq!(json!(run.report.run_verdict), expected["conclusion"]);
+    assert_eq!(json!(run.explanation), expected["cause"]);
+    for (index, (property, verdict)) in run.report.verdicts.iter().enumerate() {
+        assert_eq!(property.name(), expected["verdicts"][index]["property"]);
+        assert_eq!(verdict.name(), expected["verdicts"][index]["verdict"]);
+    }
+}
+
+#[test]
+fn explore_reports_match() {
+    let mut output: Value = cli(&format!("explore {SPEC}"));
+    let expected = serde_json::from_value(output["searches"][0].take()).expect("valid report");
+    assert_eq!(web(Job::Explore(ExploreRequest::new(spec()))), Message::Explore(expected));
+}
+
+#[test]
+fn envelope_reports_match() {
+    let request = EnvelopeRequest {
+        against: Some(SecondAxis { rows: 2, ..SecondAxis::new(Axis::Ttl) }),
+        properties: vec![Property::NoOverrun],
+        ..EnvelopeRequest::new(spec(), Axis::Pause)
+    };
+    let expected = cli(&format!("envelope {SPEC} --vary pause --against ttl --rows 2 --property no-overrun"));
+    assert_eq!(web(Job::Envelope(request)), Message::Envelope(expected));
+}
+
+#[test]
+fn risk_reports_match() {
+    let (name, model) = MODELS[0];
+    let request = RiskRequest { runs: 1_000, ..RiskRequest::new(spec(), model.to_owned()) };
+    let expected = cli(&format!("risk {SPEC} --model docs/models/{name}.toml --runs 1000"));
+    assert_eq!(web(Job::Risk(request)), Message::Risk(expected));
+}
+
+#[test]
+fn compare_cells_match() {
+    let keys = [Threat::CrashHolding, Threat::Pause].map(|against| ("watchdog".to_owned(), against));
+    let report: CompareReport = cli("compare --locks watchdog --against crash-holding,pause");
+    let cells = report.cells().filter(|(row, _)| row.mechanism == "watchdog");
+    let expected = cells.map(|(row, cell)| ((row.mechanism.clone(), cell.against), cell.clone().into())).collect();
+    assert_eq!(web(Job::Compare(keys.into())), Message::Cells(expected));
+}
