@@ -1,4 +1,4 @@
-//! The run that a search has found, as a scenario's faults and choices: whoever plays them again needs no search.
+//! Converts a violation found by a search into scenario faults and choices, and confirms it by replaying them.
 
 use std::sync::Arc;
 
@@ -11,43 +11,43 @@ use crate::scenario::{Fault, FaultKind, Moment, Scenario, Trigger, written_fault
 use crate::sim::{MAX_STEPS, Model, Placed, Plan, Recorder, Sink, World, moment};
 use crate::time::{Span, Time};
 
-/// A run that breaks a property.
+/// A run that violates a property.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attack {
-    /// What it breaks.
+    /// The violated property.
     pub property: Property,
-    /// How simple it is; its length is the instant at which the violation begins.
+    /// The run's cost. Its time is the start of the violation.
     pub cost: Cost,
-    /// The faults, in the order in which they strike.
+    /// The faults, in injection order.
     pub faults: Vec<Fault>,
-    /// The choices that are not the default, as a run of the scenario with these faults makes them.
+    /// The non-default choices, numbered as in an ordinary run with these faults.
     pub taken: Vec<Taken>,
-    /// Where the run is cut; `None`: it ends by itself.
+    /// The time at which to stop the run, or `None` if it terminates.
     pub until: Option<Time>,
 }
 
-/// Why the run of a violation is not an attack.
+/// The reason why a replay did not confirm a violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unconfirmed {
-    /// An ordinary run with its faults and choices does not break the property.
+    /// The replay does not violate the property.
     Absent,
-    /// It shows behind more steps than a run is played.
+    /// The replay hit the step limit before the violation.
     TooLate,
 }
 
-/// A run that has not ended by itself after so many steps would not end.
+/// A run that exceeds this number of steps is assumed not to terminate.
 const BOUND: u64 = 50_000;
 
-/// As long as a fault can last in a scenario.
+/// The longest fault duration that a scenario can express.
 const EVER: Span = Span::from_secs(365 * 24 * 3_600);
 
 impl Attack {
-    /// Whether both are one run, and show in it at the same instant.
+    /// Returns whether both describe the same run and their violations start at the same time.
     pub fn is_run_of(&self, other: &Attack) -> bool {
         (self.cost, &self.faults, &self.taken) == (other.cost, &other.faults, &other.taken)
     }
 
-    /// The attack of what was placed and chosen in a world in which the violation shows. `layer`: how many faults and choices it counts as.
+    /// Extracts the counterexample from a world that violates `property`. `layer` gives its fault and choice counts.
     pub(super) fn new(
         plan: &Plan,
         property: Property,
@@ -55,7 +55,7 @@ impl Attack {
         world: &World<Model, Onlooker>,
     ) -> Result<Attack, Unconfirmed> {
         let (placed, taken) = (world.placed_faults(), world.choices().taken());
-        // Those of the scenario, where a search plays them.
+        // The plan has faults only if the search uses scripted faults.
         let mut faults = plan.faults.clone();
         for fault in placed {
             let at = match fault.by_clock {
@@ -69,6 +69,7 @@ impl Attack {
             };
             faults.push(Fault { kind: with_length(fault), at });
         }
+        // Prefer a run that terminates, then one that stops at a whole second, then one that stops at the violation.
         let shows = world.now();
         let whole = Time((shows.0 / 1_000_000 + 2) * 1_000_000);
         let cuts = [None, Some(whole), Some(shows)];
@@ -78,8 +79,10 @@ impl Attack {
         Ok(Attack { property, cost: layer.lasting(began), faults, taken: taken.to_vec(), until })
     }
 
-    /// What makes its scenario that run, key and value, as `--set` takes them: first the faults, then the end, where the run is cut or the scenario's
-    /// own end would come before the violation.
+    /// Returns the `--set` overrides that turn `scenario` into this run.
+    ///
+    /// The first sets `fault`. A second sets `until` if the run must be stopped or the scenario's own limit might hide
+    /// the violation.
     pub fn settings(&self, plan: &Plan, scenario: &Scenario) -> Vec<(String, String)> {
         let last = || self.play(plan).events.last().map(|event| event.at + Span::from_secs(1));
         let until = self.until.or_else(|| scenario.until.and_then(|_| last()));
@@ -88,7 +91,7 @@ impl Attack {
         [faults].into_iter().chain(until).collect()
     }
 
-    /// Plays the run again with models.
+    /// Replays the run in the simulator.
     pub fn play(&self, plan: &Plan) -> History {
         play(plan, &self.faults, &self.taken, self.until)
     }
@@ -104,9 +107,8 @@ fn play(plan: &Plan, faults: &[Fault], taken: &[Taken], until: Option<Time>) -> 
     History { header: plan.header.clone(), events }
 }
 
-/// Plays a run for whoever looks on, and tells how it ends.
 fn play_for<S: Sink>(sink: S, plan: &Plan, faults: &[Fault], taken: &[Taken], until: Option<Time>) -> (S, EndReason) {
-    // What shows only behind many steps, such as a wait for a long lease that asks again and again, is cut where it shows.
+    // A run with a time limit gets more steps, because polling through a long lease can take very many.
     let most = if until.is_some() { MAX_STEPS } else { BOUND };
     let plan = Arc::new(Plan { faults: faults.to_vec(), until, order_is_chosen: true, ..plan.clone() });
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, Choices::replayed(taken.to_vec()));
@@ -114,7 +116,7 @@ fn play_for<S: Sink>(sink: S, plan: &Plan, faults: &[Fault], taken: &[Taken], un
     (world.into_sink(), end)
 }
 
-/// When a run begins to break a property; without a cut it has to end by itself.
+/// Replays a run and returns the start of its violation. Without `until`, the run must terminate.
 fn broken_from(
     plan: &Plan,
     faults: &[Fault],
@@ -135,17 +137,18 @@ fn broken_from(
     }
 }
 
-/// A placed fault with the length that it came to have; one that was never lifted lasts for ever, or as long as a scenario can say.
+/// Fills in the duration of an injected fault. A fault that never ended becomes permanent, or lasts [`FOREVER`].
 fn with_length(placed: &Placed) -> FaultKind {
     let lasted = placed.ends.map(|ends| ends.since(placed.at));
     match placed.kind.clone() {
         FaultKind::Pause { client, task, .. } => FaultKind::Pause { client, task, length: lasted },
         FaultKind::Cut { from, to, .. } => FaultKind::Cut { from, to, length: lasted },
         FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: lasted.unwrap_or(EVER) },
-        // Without a restart, nothing would be kept.
+        // `data_kept` has no meaning without a restart.
         FaultKind::Down { node, data_kept, .. } => {
             FaultKind::Down { node, restart: Some(lasted.unwrap_or(EVER)), data_kept }
         }
         kind => kind,
     }
 }
+//@ Attack Counterexample, taken choices, Absent NotReproduced, TooLate StepLimit, BOUND TERMINATION_STEPS, EVER FOREVER, is_run_of is_same_run, placed injected, shows detected_at, whole rounded_up, cuts time_limits, played confirm, found confirmed, began start, settings overrides, play replay, play_for replay_into, most max_steps, broken_from violation_start, judge checker, with_length with_duration, lasted duration, last after_last_event

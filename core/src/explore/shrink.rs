@@ -1,11 +1,13 @@
-//! The smallest run that still breaks: a broken run made simpler, as long as it stays broken.
+//! Reduces a counterexample while preserving its violation.
 //!
-//! A [`Case`] is a scenario's text and the choices of a run. [`Shrink`] tries one simplification after another (fewer faults, fewer clients, fewer steps, default choices, nothing that is
-//! not needed, shorter times) and keeps each with which the same property is still broken, until none is left that helps: a fixed point. It is a resumable function.
+//! A [`Case`] is a scenario's text plus the choices of a run. The [`Shrinker`] tries default choices, removes faults,
+//! clients, steps and optional settings, and shortens durations. It keeps each change that still violates the property,
+//! until it reaches a fixed point.
 //!
 //! # Limits
 //!
-//! The result is minimal in single steps: nothing more can be left out or shortened *alone*. [The search](super::Search) finds the simplest run of all, where the space is small enough.
+//! The result is a local minimum: no single change reduces it further. If the state space is small enough,
+//! [`Search`](super::Search) finds the run with the lowest cost.
 
 use std::sync::Arc;
 
@@ -20,66 +22,64 @@ use crate::scenario::Scenario;
 use crate::sim::{Model, Plan, World};
 use crate::time::Span;
 
-/// A run that is not over by then is not looked at.
+/// The step limit for each candidate.
 const MOST_STEPS: u64 = 50_000;
 
-/// A run, as it can be written down.
+/// An editable description of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Case {
-    /// The scenario's text.
+    /// The scenario's TOML text.
     pub text: String,
-    /// Who makes its choices.
+    /// The run's choices.
     pub choices: CaseChoices,
 }
 
-/// Who makes the choices of a run.
+/// The source of a run's choices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CaseChoices {
-    /// A seed; simultaneous events come in file order.
+    /// Seeded random choices, with simultaneous events in file order.
     Seed(u64),
-    /// These, and defaults elsewhere; the order of simultaneous events is among them.
+    /// Recorded non-default choices, including the order of simultaneous events.
     Taken(Vec<Taken>),
 }
 
-/// Why a run cannot be shrunk.
+/// The reason why a run cannot be shrunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NotBroken {
-    /// It does not break the property.
+    /// The run does not violate the property.
     Holds,
-    /// The scenario cannot be played with the lock.
+    /// The scenario is invalid or incompatible with the lock.
     NotPlayed,
 }
 
-/// A broken run on its way to a smaller one.
+/// A resumable, greedy shrinker.
 #[derive(Clone, Debug)]
 pub struct Shrink {
     name: String,
     lock: Kind,
     property: Property,
-    /// Whether the run that it began with ends by itself: then so must all that follow.
+    /// If the original run terminates, every accepted candidate must terminate too.
     ends: bool,
     best: Case,
-    /// The next simplification to be tried.
+    /// The index of the next simplification to try.
     next: usize,
-    /// Whether one has helped since the first was tried.
+    /// Whether the current pass has accepted a candidate.
     helped: bool,
     tries: u64,
 }
 
-/// What a run comes to.
 struct Found {
-    /// It breaks the property.
     is_broken: bool,
-    /// It ends by itself, or where the scenario says.
+    /// Whether the run ended before the step limit.
     ends: bool,
 }
 
 impl Shrink {
-    /// A run that breaks a property, before anything has been tried. `name` is the scenario's.
+    /// Creates a shrinker for a run of the scenario called `name`.
     ///
     /// # Errors
     ///
-    /// The run does not break it.
+    /// Fails if the run is invalid or does not violate `property`.
     pub fn new(name: &str, lock: Kind, property: Property, case: &Case) -> Result<Shrink, NotBroken> {
         let text = normal(&case.text, &lock.name, property).ok_or(NotBroken::NotPlayed)?;
         let best = Case { text, choices: case.choices.clone() };
@@ -92,7 +92,7 @@ impl Shrink {
         }
     }
 
-    /// Tries so many simplifications more; false when none is left that helps.
+    /// Tries up to `attempts` more simplifications. Returns `false` at the fixed point.
     pub fn advance(&mut self, tries: u32) -> bool {
         for _ in 0..tries {
             let mut simpler = simplifications(&self.best, self.property);
@@ -115,22 +115,21 @@ impl Shrink {
         true
     }
 
-    /// The smallest run so far.
+    /// Returns the smallest counterexample so far.
     pub fn best(&self) -> &Case {
         &self.best
     }
 
-    /// How many runs have been tried.
+    /// Returns the number of candidates tried.
     pub fn tries(&self) -> u64 {
         self.tries
     }
 
-    /// Whether a run breaks the property as well as the first one does.
     fn breaks(&self, case: &Case) -> bool {
         self.play(case).is_some_and(|found| found.is_broken && (found.ends || !self.ends))
     }
 
-    /// What a run comes to; `None`: it cannot be played.
+    /// Simulates a candidate, or returns `None` if it is invalid.
     fn play(&self, case: &Case) -> Option<Found> {
         let scenario = Scenario::parse_for(&self.name, &case.text, &[&*self.lock.name]).ok()?;
         let (choices, order_is_chosen) = match &case.choices {
@@ -146,7 +145,7 @@ impl Shrink {
     }
 }
 
-/// The text with its faults as tables, and with nothing expected but the property: whatever else it expects may no longer be there.
+/// Converts inline faults to `[[fault]]` tables and replaces the expectations, which could refer to removed parts.
 fn normal(text: &str, lock: &str, property: Property) -> Option<String> {
     let mut document: DocumentMut = text.parse().ok()?;
     if let Some(list) = document.get("fault").and_then(Item::as_array) {
@@ -157,7 +156,9 @@ fn normal(text: &str, lock: &str, property: Property) -> Option<String> {
     Some(expecting(document, lock, &[property], None))
 }
 
-/// A scenario's text that is about this lock and expects just these breaks of its run; where there are none, that something happens which did. `None`: it is no scenario's text.
+/// Rewrites a scenario to use `lock` and expect exactly the `violated` properties. Returns `None` for invalid TOML.
+///
+/// If there are no violations, the scenario instead expects an event that occurs in `history`.
 pub fn with_expected(text: &str, lock: &str, broken: &[Property], history: &History) -> Option<String> {
     let names = happenings().map(|(name, _)| format!("any.{name}"));
     let happens = names.filter(|_| broken.is_empty()).find(|name| happened(history, name) == Ok(true));
@@ -182,7 +183,7 @@ fn expecting(mut document: DocumentMut, lock: &str, broken: &[Property], happens
     document.to_string()
 }
 
-/// Every run that is one step simpler, what saves a reader most first.
+/// Returns every case that is one change simpler, with the largest reductions first.
 fn simplifications(case: &Case, property: Property) -> Vec<Case> {
     let Ok(document) = case.text.parse::<DocumentMut>() else { return Vec::new() };
     let mut texts = Vec::new();
@@ -231,12 +232,12 @@ fn simplifications(case: &Case, property: Property) -> Vec<Case> {
     choices.into_iter().chain(texts.map(|text| Case { text, choices: case.choices.clone() })).collect()
 }
 
-/// What may stand in the place of a client's or a fault's value; `None`: nothing at all.
+/// Returns simpler values for a key of a client or fault. `None` removes the key.
 fn simpler_values(key: &str, item: &Item, property: Property) -> Vec<Option<Value>> {
     match (key, item.as_str()) {
         ("steps", _) => {
             let mut fewer = item.as_array().map_or(Vec::new(), fewer_steps);
-            // Whoever was never going to do a job has not left it undone.
+            // Removing the step that performs the job would violate exactly-once trivially.
             fewer.retain(|steps| property != Property::ExactlyOnce || steps.iter().any(takes_effect));
             fewer.into_iter().map(|steps| Some(Value::Array(steps))).collect()
         }
@@ -257,7 +258,7 @@ fn takes_effect(step: &Value) -> bool {
     matches!(step.as_str(), Some("write" | "atomic" | "call"))
 }
 
-/// The steps without one, or with one that takes less time.
+/// Returns the step lists with one step removed or shortened.
 fn fewer_steps(steps: &Array) -> Vec<Array> {
     let mut simpler = Vec::new();
     for index in (0..steps.len()).rev() {
@@ -279,7 +280,7 @@ fn shorter(text: &str) -> Vec<Value> {
     shorter_texts(text).into_iter().map(Value::from).collect()
 }
 
-/// Shorter spans of time: half of it, and less by a second, a tenth, a hundredth and a thousandth of one. What is finer than a millisecond goes first.
+/// Returns shorter durations in whole milliseconds, shortest first: half, minus fixed amounts, and rounded down.
 fn shorter_texts(text: &str) -> Vec<String> {
     let Ok(span) = text.parse::<Span>() else { return Vec::new() };
     let millis = span.as_millis();
@@ -294,7 +295,7 @@ fn shorter_texts(text: &str) -> Vec<String> {
     found.into_iter().map(|millis| Span::from_millis(millis).to_string()).collect()
 }
 
-/// Default choices in the place of all, of a half, of each.
+/// Resets chunks of choices to their defaults, halving the chunk size as in delta debugging.
 fn simpler_choices(choices: &CaseChoices) -> Vec<CaseChoices> {
     let taken = match choices {
         CaseChoices::Seed(_) => return vec![CaseChoices::Taken(Vec::new())],
@@ -321,8 +322,8 @@ mod tests {
     fn shrunk(scenario: &str, lock: &str, property: Property, choices: CaseChoices) -> Shrink {
         let found = library::find(scenario).expect("a built-in scenario");
         let case = Case { text: found.text.to_owned(), choices };
-        let lock = locks::find(lock).expect("a lock").clone();
-        let mut shrink = Shrink::new(found.name, lock, property, &case).expect("it is broken");
+        let lock = locks::find(lock).expect("built-in lock").clone();
+        let mut shrink = Shrink::new(found.name, lock, property, &case).expect("a violation");
         while shrink.advance(1_000) {}
         shrink
     }
@@ -330,25 +331,25 @@ mod tests {
     #[test]
     fn a_pause_is_shortened_to_the_edge_and_whatever_is_not_needed_is_gone() {
         let shrink = shrunk("expiry/gc-pause", "token-lua", Property::NoOverrun, CaseChoices::Taken(Vec::new()));
-        let scenario = Scenario::parse("small", &shrink.best().text).expect("it is a scenario");
+        let scenario = Scenario::parse("small", &shrink.best().text).expect("valid input");
         assert_eq!((scenario.clients.len(), scenario.faults.len()), (1, 1), "{}", shrink.best().text);
-        // One step less on any way, and it holds: that is what a fixed point is.
+        // At the fixed point, no further simplification is accepted.
         assert!(simplifications(shrink.best(), shrink.property).iter().all(|simpler| !shrink.breaks(simpler)));
-        // The lease ends 10.001 s after it began, and the pause begins 2 s after: 8.001 s are survived.
+        // The lease expires at 10.001 s and the pause starts at 2 s, so 8.001 s is the longest safe pause.
         assert!(shrink.best().text.contains("\"8.002s\""), "{}", shrink.best().text);
     }
 
     #[test]
     fn two_clients_stay_where_both_are_needed() {
         let shrink = shrunk("expiry/gc-pause", "token-lua", Property::MutualExclusion, CaseChoices::Taken(Vec::new()));
-        let scenario = Scenario::parse("small", &shrink.best().text).expect("it is a scenario");
+        let scenario = Scenario::parse("small", &shrink.best().text).expect("valid input");
         assert_eq!((scenario.clients.len(), scenario.faults.len()), (2, 1), "{}", shrink.best().text);
     }
 
     #[test]
     fn a_job_that_is_never_done_keeps_someone_who_would_do_it() {
         let shrink = shrunk("jobs/orphaned-digest", "setnx", Property::ExactlyOnce, CaseChoices::Taken(Vec::new()));
-        let scenario = Scenario::parse("small", &shrink.best().text).expect("it is a scenario");
+        let scenario = Scenario::parse("small", &shrink.best().text).expect("valid input");
         assert!(Milestone::Wrote.is_on_the_way_of(&scenario.clients[0].steps), "{}", shrink.best().text);
     }
 
@@ -362,7 +363,8 @@ mod tests {
     fn what_is_not_broken_is_not_shrunk() {
         let found = library::find("expiry/gc-pause").expect("a built-in scenario");
         let case = Case { text: found.text.to_owned(), choices: CaseChoices::Taken(Vec::new()) };
-        let lock = locks::find("fenced").expect("a lock").clone();
+        let lock = locks::find("fenced").expect("built-in lock").clone();
         assert_eq!(Shrink::new(found.name, lock, Property::NoStaleWrite, &case).err(), Some(NotBroken::Holds));
     }
 }
+//@ MOST_STEPS MAX_STEPS, CaseChoices.Taken Recorded, taken recorded, NotBroken ShrinkError, Holds NoViolation, NotPlayed InvalidScenario, Shrink Shrinker, shrink shrinker, ends terminates, helped improved, tries attempts, Found Trial, breaks.found trial, shorter_texts.found candidates, found entry, is_broken is_violated, breaks accepts, play simulate, normal normalize, with_expected with_expectation, broken violated, expecting set_expectation, edited add_candidate, takes_effect has_effect, fewer_steps simpler_steps, shorter_texts shorter_durations, less decrement, left remaining, shrunk shrink_fully, a_pause_is_shortened_to_the_edge_and_whatever_is_not_needed_is_gone shortens_a_pause_to_the_threshold_and_removes_unused_clients, two_clients_stay_where_both_are_needed keeps_both_clients_for_mutual_exclusion, a_job_that_is_never_done_keeps_someone_who_would_do_it keeps_the_write_step_of_a_missed_job, a_seed_gives_way_to_default_choices replaces_a_seed_with_default_choices, what_is_not_broken_is_not_shrunk rejects_a_run_without_the_violation

@@ -1,4 +1,4 @@
-//! Who looks on at a run that nobody will read.
+//! An event sink that checks properties without recording the history.
 
 use educe::Educe;
 
@@ -7,17 +7,16 @@ use crate::history::Event;
 use crate::sim::{Model, Sink, World, is_news, patience};
 use crate::time::{Span, Time};
 
-/// Judges what happens, and keeps nothing else but when something new last did.
+/// Feeds events to a checker and tracks the time of the last activity.
 #[derive(Educe, Debug)]
 #[educe(Clone)]
 pub(super) struct Onlooker {
     pub judge: Judge,
-    /// When something new last happened.
+    /// The time of the last event that was not routine, such as a retry or renewal.
     pub news: Time,
 }
 
 impl Onlooker {
-    /// Who has seen nothing yet.
     pub fn new(judge: Judge) -> Onlooker {
         Onlooker { judge, news: Time::START }
     }
@@ -34,7 +33,9 @@ impl Sink for Onlooker {
     }
 }
 
-/// Watches whether a run only repeats itself: nothing new has come, for long, of all that was pending when something last did.
+/// Detects a run that only repeats itself.
+///
+/// A run is idle once everything scheduled at its last activity is long past and has caused no further activity.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Watch {
     news: Time,
@@ -43,12 +44,12 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// A watch that begins here. `within`: how soon who waits for a free lock has to get it.
+    /// Starts observing `world`. `within` is the time limit of the progress property.
     pub fn new(world: &World<Model, Onlooker>, within: Span) -> Watch {
         Watch { news: world.sink().news, pending: world.last_pending(), patience: patience(within) }
     }
 
-    /// Whether the run only repeats itself by now. It has to be asked after each step.
+    /// Returns whether the run is idle. Must be called after every step.
     pub fn is_over(&mut self, world: &World<Model, Onlooker>) -> bool {
         if world.sink().news != self.news {
             (self.news, self.pending) = (world.sink().news, world.last_pending());
@@ -56,3 +57,4 @@ impl Watch {
         world.now().since(self.pending) > self.patience
     }
 }
+//@ Onlooker CheckerSink, judge checker, news last_activity, Watch IdleDetector, pending last_scheduled, patience limit, is_over is_idle

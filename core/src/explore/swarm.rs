@@ -1,7 +1,8 @@
-//! Seeded random search, for spaces that are too large to exhaust.
+//! Seeded random search, for state spaces that are too large to explore exhaustively.
 //!
-//! Each run lets an adversary strike at random, within an allowance. How often it does, how soon it lets a fault end and how often it turns the order of simultaneous events
-//! are drawn from the seed as well: a swarm of runs that are careless in different ways finds more than many runs of one kind. A run is a pure function of the seed and its number.
+//! Each run injects random faults within a budget. As in swarm testing, each run also draws its own rates for injecting
+//! faults, ending them and reordering events, which finds more violations than fixed rates do. A run depends only on
+//! the seed and its number.
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use crate::locks::Kind;
 use crate::scenario::Scenario;
 use crate::sim::{Allowance, Habits, Lengths, Model, NotApplicable, Plan, Progress, World};
 
-/// A run that has not ended by then is left.
+/// Longer runs are abandoned.
 const MOST_STRIDES: u32 = 5_000;
 
 /// A random search.
@@ -27,11 +28,11 @@ pub struct Swarm {
 }
 
 impl Swarm {
-    /// A random search of a scenario with a lock. The scenario's own faults are not played: faults are what the allowance says.
+    /// Creates a random search with a fault budget. The scenario's faults and `until` are ignored.
     ///
     /// # Errors
     ///
-    /// [`NotApplicable`] where the scenario cannot be told with this lock.
+    /// Fails if the lock or the faults are incompatible with the scenario.
     pub fn new(scenario: &Scenario, lock: &Kind, allowance: Allowance, seed: u64) -> Result<Swarm, NotApplicable> {
         let scenario = Scenario { faults: Vec::new(), until: None, ..scenario.clone() };
         let plan = Plan { order_is_chosen: true, ..Plan::new(&scenario, lock)? };
@@ -40,12 +41,12 @@ impl Swarm {
         Ok(Swarm { plan, allowance, habits, seed })
     }
 
-    /// What is played, without faults: an [`Attack`] is played on it.
+    /// Returns the plan on which a [`Counterexample`] can be replayed.
     pub fn plan(&self) -> &Plan {
         &self.plan
     }
 
-    /// Plays one run: an attack for each of these properties that it breaks, each confirmed by an ordinary run.
+    /// Executes one run and returns a confirmed counterexample for each property that it violates.
     pub fn run(&self, number: u64, properties: &[Property]) -> Vec<Attack> {
         let plan = Arc::new(self.plan.clone());
         let judge = Judge::start(&plan.header, properties.iter().copied());
@@ -56,7 +57,7 @@ impl Swarm {
         let mut watch = Watch::new(&world, plan.header.within);
         for _ in 0..MOST_STRIDES {
             let Ok(progress) = world.stride();
-            // Somebody may ask for ever for a lock that nobody gives back.
+            // A client can retry forever if the lock is never released.
             let why = match progress {
                 Progress::Over(why) => Some(why),
                 Progress::Going => watch.is_over(&world).then_some(EndReason::Until),
@@ -68,7 +69,7 @@ impl Swarm {
             }
             let now = world.now();
             world.sink_mut().judge.advance(now);
-            // A lost update can come back while the run goes on.
+            // A later write can restore a lost update, so that property is decided at the end.
             let is_final = |property: &Property| is_over || *property != Property::NoLostUpdate;
             let broken: Vec<Property> = world.sink().judge.broken().filter(is_final).collect();
             for property in broken {
@@ -91,7 +92,7 @@ mod tests {
     use crate::explore::parse_allowance;
     use crate::locks;
 
-    /// A works for less than half its lease: only a pause that strikes early enough and ends late enough, while B waits, breaks anything.
+    /// A works for less than half its lease, so a violation needs a long, well-timed pause while B is waiting.
     const RARE: &str = r#"
 title = "rare"
 [lock]
@@ -113,41 +114,42 @@ happens = ["A.acquired"]
 "#;
 
     fn swarm(seed: u64) -> Swarm {
-        let scenario = Scenario::parse("rare", RARE).expect("it is right");
-        let lock = locks::find("token-lua").expect("a lock");
-        let allowance = parse_allowance("pause=1,crash=1").expect("an allowance");
-        Swarm::new(&scenario, lock, allowance, seed).expect("they go together")
+        let scenario = Scenario::parse("rare", RARE).expect("valid input");
+        let lock = locks::find("token-lua").expect("built-in lock");
+        let allowance = parse_allowance("pause=1,crash=1").expect("valid budget");
+        Swarm::new(&scenario, lock, allowance, seed).expect("compatible lock")
     }
 
-    /// The first run that breaks mutual exclusion.
+    /// Returns the first run that violates mutual exclusion.
     fn first(swarm: &Swarm) -> (u64, Attack) {
         let broken = |run| swarm.run(run, &[Property::MutualExclusion]).into_iter().next().map(|attack| (run, attack));
-        (0..10_000).find_map(broken).expect("it is found")
+        (0..10_000).find_map(broken).expect("a counterexample")
     }
 
     #[test]
     fn who_waits_for_ever_is_found() {
-        let scenario = Scenario::parse("rare", RARE).expect("it is right");
-        let lock = locks::find("setnx-del").expect("a lock");
-        let allowance = parse_allowance("crash=1").expect("an allowance");
-        let swarm = Swarm::new(&scenario, lock, allowance, 1).expect("they go together");
+        let scenario = Scenario::parse("rare", RARE).expect("valid input");
+        let lock = locks::find("setnx-del").expect("built-in lock");
+        let allowance = parse_allowance("crash=1").expect("valid budget");
+        let swarm = Swarm::new(&scenario, lock, allowance, 1).expect("compatible lock");
         let found = (0..1_000).find_map(|run| swarm.run(run, &[Property::NoDeadlock]).into_iter().next());
-        assert_eq!(found.expect("a crash leaves the lock taken").faults.len(), 1);
+        assert_eq!(found.expect("a crash should cause a deadlock").faults.len(), 1);
     }
 
     #[test]
     fn a_rare_break_is_found_by_a_seed_and_the_same_seed_finds_the_same() {
         let (run, attack) = first(&swarm(1));
-        assert!(run > 0, "it is not rare");
+        assert!(run > 0, "the violation should be rare");
         assert_eq!(first(&swarm(1)), (run, attack.clone()));
-        // A run depends on the seed and its number, not on what was played before.
+        // A run does not depend on earlier runs.
         assert_eq!(swarm(1).run(run, &[Property::MutualExclusion]), std::slice::from_ref(&attack));
         let firsts: Vec<u64> = (2..6).map(|seed| first(&swarm(seed)).0).collect();
         assert!(firsts.iter().any(|other| *other != run), "{run} {firsts:?}");
-        // What was found breaks as an ordinary run.
+        // An ordinary replay reproduces the violation.
         let history = attack.play(swarm(1).plan());
         let mut judge = Judge::start(&history.header, [Property::MutualExclusion]);
         history.events.iter().for_each(|event| judge.step(event));
         assert!(judge.verdict(Property::MutualExclusion).is_broken());
     }
 }
+//@ MOST_STRIDES MAX_STEPS, allowance budget, habits profile, judge checker, attacks counterexamples, attack counterexample, watch idle, why end_reason, is_over is_finished, broken violated, first first_violation, firsts other_seeds, who_waits_for_ever_is_found finds_a_deadlock, a_rare_break_is_found_by_a_seed_and_the_same_seed_finds_the_same finds_a_rare_violation_deterministically

@@ -1,28 +1,28 @@
-//! Work divided over machines: the shards of a search, a sample and a comparison, put together by `locklab merge`.
+//! Tests of `--shard`, `locklab merge` and the interruption of long jobs.
 
 use std::path::{Path, PathBuf};
 
 use super::{GC_PAUSE, command, locklab, workspace};
 
-/// Long pauses, often: enough to be seen in a thousand runs.
-const MODEL: &str = "title = \"a test\"\nsource = \"nobody's figures\"\n[pause]\nper_minute = 0.5\n\
+/// Frequent long pauses, so that 1,000 runs include violations.
+const MODEL: &str = "title = \"a test\"\nsource = \"synthetic\"\n[pause]\nper_minute = 0.5\n\
                      percentiles = { p50 = \"1s\", p90 = \"9s\", max = \"20s\" }\n[load]\nacquisitions_per_second = 2\n";
 
-/// Something that is divided, as it is typed.
+/// A long-running command with a temporary directory.
 struct Work {
     arguments: Vec<String>,
-    /// How it ends as a whole.
+    /// The expected exit code without sharding.
     code: i32,
     folder: tempfile::TempDir,
 }
 
 impl Work {
     fn new(arguments: &[&str], code: i32) -> Work {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("temporary directory");
         Work { arguments: arguments.iter().map(ToString::to_string).collect(), code, folder }
     }
 
-    /// A small space, divided so early that it has parts.
+    /// A small search that is split early enough to have parts.
     fn explore() -> Work {
         let lease = ["--set", "ttl=1s", "--set", "A.work=300ms", "--set", "B.work=200ms"];
         Work::new(&[&["explore", GC_PAUSE, "--lock", "token-lua", "--split-after", "300"][..], &lease].concat(), 1)
@@ -31,7 +31,7 @@ impl Work {
     fn risk() -> Work {
         let work = Work::new(&["risk", GC_PAUSE, "--set", "retry=2s", "--runs", "1003"], 0);
         let model = work.folder.path().join("model.toml");
-        std::fs::write(&model, MODEL).expect("it is written");
+        std::fs::write(&model, MODEL).expect("writable file");
         let more = ["--property", "no-stale-write", "--model", &model.display().to_string()].map(str::to_owned);
         Work { arguments: [work.arguments, more.to_vec()].concat(), ..work }
     }
@@ -40,9 +40,9 @@ impl Work {
         Work::new(&["compare", "--locks", "token-lua,fenced+fencing", "--against", "pause,crash-holding"], 0)
     }
 
-    /// A run of so many clients and faults that it takes long to find out what can be left out.
+    /// A run with enough clients and faults to make shrinking slow.
     fn of_many() -> Work {
-        let mut text = std::fs::read_to_string(workspace().join(GC_PAUSE)).expect("it is there");
+        let mut text = std::fs::read_to_string(workspace().join(GC_PAUSE)).expect("readable scenario");
         for number in 0..25 {
             let client = format!("\n[[client]]\nname = \"C{number}\"\nstarts = \"{number}s\"\nwork = \"3s\"\n");
             let fault = format!("[[fault]]\npause = \"C{number}\"\nat = \"{}s\"\nfor = \"12s\"\n", number + 20);
@@ -50,7 +50,7 @@ impl Work {
         }
         let work = Work::new(&["shrink"], 0);
         let file = work.file("many.toml");
-        std::fs::write(&file, text).expect("it is written");
+        std::fs::write(&file, text).expect("writable file");
         Work { arguments: [work.arguments, vec![file]].concat(), ..work }
     }
 
@@ -65,7 +65,7 @@ impl Work {
         said.out
     }
 
-    /// Makes all shards, and names their files.
+    /// Runs every shard and returns the file paths.
     fn shards(&self, of: u32) -> Vec<String> {
         let shard = |index: u32| {
             let file = self.file(&format!("{index}-of-{of}.json"));
@@ -87,7 +87,7 @@ fn merged(more: &[&str], files: &[String]) -> super::Said {
     locklab(&arguments)
 }
 
-/// Shards in another order than they were made, and one of them twice.
+/// Reverses the files and duplicates one.
 fn mixed_up(mut files: Vec<String>) -> Vec<String> {
     files.reverse();
     files.push(files[0].clone());
@@ -133,14 +133,14 @@ fn the_shards_of_a_comparison_merge_to_the_bytes_of_one_run() {
     }
 }
 
-/// What Slurm runs, with as many local processes.
+/// Runs the Slurm script as local processes.
 #[cfg(unix)]
 #[test]
 fn a_shard_that_was_killed_is_missed_and_made_again() {
     for work in [Work::explore(), Work::risk(), Work::compare()] {
         let folder = work.folder.path().join("shards");
         let shard = |index: u32| {
-            let program = Path::new(env!("CARGO_BIN_EXE_locklab")).parent().expect("it is in a folder");
+            let program = Path::new(env!("CARGO_BIN_EXE_locklab")).parent().expect("a parent directory");
             let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
             let mut slurm = std::process::Command::new("sh");
             slurm.arg("docs/deploy/slurm.sh").arg(&folder).args(&work.arguments);
@@ -149,15 +149,15 @@ fn a_shard_that_was_killed_is_missed_and_made_again() {
             slurm
         };
         let mut all: Vec<_> = (1..=3).map(|index| shard(index).spawn().expect("locklab starts")).collect();
-        all[1].kill().expect("it can be killed");
-        let codes: Vec<_> = all.iter_mut().map(|shard| shard.wait().expect("it ends").code()).collect();
+        all[1].kill().expect("a running process");
+        let codes: Vec<_> = all.iter_mut().map(|shard| shard.wait().expect("an exit status").code()).collect();
         assert_eq!(codes, [Some(0), None, Some(0)]);
         let file = |index: u32| -> PathBuf { folder.join(format!("{index}.json")) };
         let name = |index: u32| file(index).display().to_string();
         let missed = merged(&[], &[name(1), name(3)]);
         assert_eq!(missed.code, Some(2), "{}", missed.out);
-        assert!(missed.err.contains("shards are missing: 2/3"), "{}", missed.err);
-        assert!(!file(2).exists(), "a file is there as a whole or not at all");
+        assert!(missed.err.contains("missing shards: 2/3"), "{}", missed.err);
+        assert!(!file(2).exists(), "a killed shard should leave no partial file");
         assert!(shard(2).status().expect("locklab starts").success());
         let said = merged(&["--format", "json"], &[name(1), name(2), name(3)]);
         assert_eq!(said.out, work.whole(&["--format", "json"]), "{}", said.err);
@@ -174,27 +174,27 @@ fn files_that_do_not_belong_together_are_refused() {
         assert!(said.err.contains(words), "{}", said.err);
     };
     let two = compare.shards(2);
-    refused(&[two[0].clone(), Work::explore().shards(1)[0].clone()], "one of locklab explore");
+    refused(&[two[0].clone(), Work::explore().shards(1)[0].clone()], "is from locklab explore");
     refused(&[two[0].clone(), other.shards(2)[1].clone()], "scenario and options must be the same");
-    refused(&[two[0].clone(), compare.shards(1)[0].clone()], "it is one of 1 shards");
-    refused(&[GC_PAUSE.to_owned()], "is no shard: it is not JSON (line 1, column ");
-    // Written by somebody else, or by hand.
+    refused(&[two[0].clone(), compare.shards(1)[0].clone()], "the shard counts differ: 1 and 2");
+    refused(&[GC_PAUSE.to_owned()], "is not a valid shard file: invalid JSON (line 1, column");
+    // Modified files are rejected too.
     let changed = |name: &str, from: &str, to: &str| {
         let file = compare.file(name);
-        let text = std::fs::read_to_string(&two[1]).expect("it was written");
+        let text = std::fs::read_to_string(&two[1]).expect("readable file");
         assert!(text.contains(from), "{text}");
-        std::fs::write(&file, text.replace(from, to)).expect("it is written");
+        std::fs::write(&file, text.replace(from, to)).expect("writable file");
         file
     };
     let version = concat!("\"locklab\": \"", env!("CARGO_PKG_VERSION"), "\"");
     let newer = changed("newer.json", version, "\"locklab\": \"99.0.0\"");
-    refused(&[two[0].clone(), newer], "it was written by locklab 99.0.0");
+    refused(&[two[0].clone(), newer], "the locklab versions differ: 99.0.0");
     let wrong = changed("wrong.json", "\"runs\": ", "\"runs\": 9");
-    refused(&[two[0].clone(), two[1].clone(), wrong], "is damaged");
+    refused(&[two[0].clone(), two[1].clone(), wrong], "is corrupt");
     let elsewhere = changed("elsewhere.json", "\"cells\": {", "\"cells\": { \"77\": null,");
-    refused(&[two[0].clone(), elsewhere], "is no shard: a shard does not say this, or says more (line ");
-    let old = changed("old.json", "\"format\": 2", "\"format\": 1");
-    refused(&[old], "its format is version 1");
+    refused(&[two[0].clone(), elsewhere], "is not a valid shard file: missing or invalid field (line");
+    let old = changed("old.json", "\"format\": 3", "\"format\": 1");
+    refused(&[old], "format version 1");
 }
 
 #[test]
@@ -212,24 +212,23 @@ fn a_shard_or_a_form_that_there_is_not_is_refused() {
     refused(Work::explore().run(&["--shard", "-1/3"]), "such as 3/8");
 }
 
-/// Ctrl-C and what an engine sends before it kills: every long command ends with what it knows.
 #[cfg(unix)]
 #[test]
 fn whatever_is_interrupted_tells_what_is_known_so_far() {
     use rustix::process::{Pid, Signal, kill_process};
     let risk = Work::risk();
     let mut sample: Vec<&str> = risk.arguments.iter().map(String::as_str).collect();
-    let runs = sample.iter().position(|argument| *argument == "1003").expect("it says how many");
+    let runs = sample.iter().position(|argument| *argument == "1003").expect("the --runs value");
     sample[runs] = "10000000000";
     let swarm = ["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write", "--swarm", "1000000000"];
     let envelope = ["envelope", "redlock/uncontended", "--vary", "pause", "--faults", "pause=2,crash=1"];
     let many = Work::of_many();
     let shrink = ["shrink", &*many.arguments[1]];
     let long: [(&[&str], &str); 5] = [
-        (&shrink, "smaller runs: it may become smaller still"),
-        (&sample, "interrupted: 10,000,000,000 runs were asked for"),
-        (&swarm, "random runs broke nothing; interrupted"),
-        (&envelope, "interrupted: what is unknown above was not decided"),
+        (&shrink, "a smaller counterexample may exist"),
+        (&sample, "Incomplete (interrupted): 10,000,000,000 runs were requested"),
+        (&swarm, "random runs (interrupted)"),
+        (&envelope, "Incomplete (interrupted): some points"),
         (&["compare"], "cells were not played"),
     ];
     let children = long.map(|(arguments, words)| {
@@ -237,14 +236,15 @@ fn whatever_is_interrupted_tells_what_is_known_so_far() {
         (child, words)
     });
     std::thread::sleep(std::time::Duration::from_secs(2));
-    // All at once: none is to come to the end of its budget while another is still ending.
+    // Signal all children before waiting, so that none reaches its time limit in the meantime.
     for (child, _) in &children {
-        kill_process(Pid::from_child(child), Signal::INT).expect("it is there");
+        kill_process(Pid::from_child(child), Signal::INT).expect("a running process");
     }
     for (child, words) in children {
         let output = child.wait_with_output().expect("locklab ends");
-        let out = String::from_utf8(output.stdout).expect("a report is text");
+        let out = String::from_utf8(output.stdout).expect("UTF-8 output");
         assert_eq!(output.status.code(), Some(1), "{out}");
         assert!(out.contains(words), "{out}");
     }
 }
+//@ Work TestJob, work job, said output, more extra, of_many slow_shrink, whole run_unsharded, of count, merged merge, mixed_up shuffle_and_duplicate, one expected, form format, missed incomplete, refused assert_rejected, words message, changed modified_copy, wrong corrupt, elsewhere malformed, a_shard_is_told_in_no_other_form shard_conflicts_with_format, the_shards_of_a_search_merge_to_the_bytes_of_one_run merged_explore_shards_match_the_unsharded_output, the_shards_of_a_sample_merge_to_the_bytes_of_one_run merged_risk_shards_match_the_unsharded_output, the_shards_of_a_comparison_merge_to_the_bytes_of_one_run merged_compare_shards_match_the_unsharded_output, a_shard_that_was_killed_is_missed_and_made_again killed_shard_is_reported_and_can_be_rerun, files_that_do_not_belong_together_are_refused rejects_mismatched_or_corrupt_files, a_shard_or_a_form_that_there_is_not_is_refused rejects_invalid_shard_numbers_and_formats, whatever_is_interrupted_tells_what_is_known_so_far interrupted_commands_report_partial_results

@@ -1,48 +1,46 @@
-//! A figure of a scenario along which an envelope is looked for.
+//! The parameters that an envelope can vary.
 
 use serde::{Deserialize, Serialize};
 use toml_edit::{DocumentMut, Item};
 
-use super::{Outcome, Stretch};
-use crate::i18n::{Language, Localize, Text, nearest_or_all};
+use super::messages;
+use crate::i18n::{Language, Text};
 use crate::scenario::{Scenario, Topology};
 use crate::sim::{FaultClass, Plan};
 use crate::time::Span;
-use crate::tr;
 
-/// A figure of a scenario that can be varied.
+/// A parameter that can be varied. Values are in microseconds, except for drift.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Axis {
-    /// How long a client stops.
+    /// The duration of a client pause.
     Pause,
-    /// The lease.
+    /// The lease TTL.
     Ttl,
-    /// How long a message takes, one way, on every link that is not named.
+    /// The one-way latency of every link without its own setting.
     Latency,
-    /// How much too fast every server's clock runs, while the clients' run right: parts per million.
+    /// The rate at which every server clock runs fast relative to the clients, in parts per million (ppm).
     Drift,
-    /// How far a wall clock jumps, forward or back.
+    /// The size of a wall-clock jump in either direction.
     ClockStep,
-    /// How far every replica is behind.
+    /// The replication lag of every replica.
     Lag,
 }
 
-/// Why an axis, or a value on it, is none.
+/// An invalid axis or value.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", message.in_language(Language::English))]
 pub struct AxisError {
-    /// What is wrong.
+    /// A description of the problem.
     pub message: Text,
-    /// What to do.
+    /// A suggested fix.
     pub hint: Text,
 }
 
-/// The greatest drift: 20 %.
 const MOST_DRIFT: u64 = 200_000;
 
 impl Axis {
-    /// Every axis with its name.
+    /// All axes with their names.
     pub const ALL: [(&'static str, Axis); 6] = [
         ("pause", Axis::Pause),
         ("ttl", Axis::Ttl),
@@ -52,37 +50,22 @@ impl Axis {
         ("lag", Axis::Lag),
     ];
 
-    /// Its canonical name, such as `clock-step`.
+    /// Returns the canonical name, such as `clock-step`.
     pub fn name(self) -> &'static str {
         Axis::ALL[self as usize].0
     }
 
-    /// What it is, for a reader.
-    pub fn title(self) -> Text {
-        match self {
-            Axis::Pause => tr!("a client's pause", "客户端停顿时长"),
-            Axis::Ttl => tr!("the time to live", "租约时长 ttl"),
-            Axis::Latency => tr!("the latency, one way", "单程网络延迟"),
-            Axis::Drift => tr!("the drift of every server's clock", "所有服务器时钟的漂移"),
-            Axis::ClockStep => tr!("the step of a clock, forward or back", "时钟跳变幅度（向前或向后）"),
-            Axis::Lag => tr!("the lag of every replica", "所有副本的复制延迟"),
-        }
-    }
-
-    /// The axis of a name.
+    /// Looks up an axis by name.
     ///
     /// # Errors
     ///
-    /// The name is none.
+    /// Fails if the name is unknown.
     pub fn from_name(name: &str) -> Result<Axis, AxisError> {
         let found = Axis::ALL.iter().find(|(known, _)| *known == name).map(|(_, axis)| *axis);
-        found.ok_or_else(|| AxisError {
-            message: tr!("\"{name}\" cannot be varied", "\"{name}\" 不能作为变化的量", name),
-            hint: nearest_or_all(name, &Axis::ALL.map(|(known, _)| known)),
-        })
+        found.ok_or_else(|| messages::unknown_axis(name))
     }
 
-    /// The class of fault whose length it is, where it is one's.
+    /// Returns the fault class whose duration or size this axis varies, if any.
     pub fn class(self) -> Option<FaultClass> {
         match self {
             Axis::Pause => Some(FaultClass::Pause),
@@ -91,44 +74,26 @@ impl Axis {
         }
     }
 
-    /// Whether it counts microseconds; else parts per million.
+    /// Returns whether values are in microseconds rather than ppm.
     pub fn is_time(self) -> bool {
         self != Axis::Drift
     }
 
-    /// The finest difference: a millisecond, or a part per million.
+    /// Returns the precision of thresholds: 1 ms or 1 ppm.
     pub fn unit(self) -> u64 {
         if self.is_time() { 1_000 } else { 1 }
     }
 
-    /// The finest difference in this scenario: a second for the lease of a lock that takes whole seconds only. `is_possible` says whether the
-    /// scenario can have a value.
+    /// Returns the resolution for a scenario, which is 1 s for the TTL of a lock that accepts only whole seconds.
+    ///
+    /// `is_valid` checks whether the scenario accepts a value.
     pub fn unit_in(self, scenario: &Scenario, is_possible: impl FnOnce(u64) -> bool) -> u64 {
         const SECOND: u64 = 1_000_000;
         let broken_second = scenario.lock.ttl.0 / SECOND * SECOND + self.unit();
         if self == Axis::Ttl && !is_possible(broken_second) { SECOND } else { self.unit() }
     }
 
-    /// What is known along the axis, in a sentence.
-    pub fn tell(self, stretches: &[Stretch]) -> Text {
-        let parts = stretches.iter().map(|Stretch { from, to, outcome }| {
-            let word = match outcome {
-                Outcome::Held => tr!("holds", "成立"),
-                Outcome::Broken => tr!("broken", "被破坏"),
-                Outcome::Unknown => tr!("unknown", "无法判定"),
-            };
-            tr!(
-                "{word} from {from} to {to}",
-                "{from}到 {to}{word}",
-                word,
-                from = self.words(*from),
-                to = self.words(*to)
-            )
-        });
-        Text::joined(parts)
-    }
-
-    /// What the scenario itself says of it, where it says one thing.
+    /// Returns the scenario's value for this parameter, if it has exactly one.
     pub fn own_value(self, scenario: &Scenario) -> Option<u64> {
         match self {
             Axis::Ttl => Some(scenario.lock.ttl.0),
@@ -137,70 +102,42 @@ impl Axis {
         }
     }
 
-    /// Where one looks unless told: from, to.
+    /// Returns the default inclusive range.
     pub fn usual_range(self, plan: &Plan) -> (u64, u64) {
         let ttl = plan.params.iter().map(|params| params.ttl.0).max().unwrap_or(0);
         match self {
             Axis::Pause | Axis::ClockStep | Axis::Lag => (self.unit(), ttl.saturating_mul(2)),
             Axis::Ttl => (ttl / 10, ttl.saturating_mul(3)),
-            // Beyond, a request and its reply take longer than the lease.
+            // Above this value, a round trip takes longer than the lease.
             Axis::Latency => (0, ttl / 2),
             Axis::Drift => (0, MOST_DRIFT),
         }
     }
 
-    /// A value as a reader types and sees it: `12s`, `200ppm`.
+    /// Formats a value in the syntax of [`Axis::parse_value`], such as `12s` or `200ppm`.
     pub fn show(self, value: u64) -> String {
         if self.is_time() { Span(value).to_string() } else { format!("{value}ppm") }
     }
 
-    /// A value in a sentence.
-    fn words(self, value: u64) -> Text {
-        let shown = self.show(value);
-        let zh = if self.is_time() { Span(value).localize(Language::Chinese) } else { format!("{shown} ") };
-        Text::new(shown, zh)
-    }
-
-    /// The figure with a value: `latency 2s`.
-    pub fn at(self, value: u64) -> Text {
-        let zh = match self {
-            Axis::Pause => "停顿",
-            Axis::Ttl => "租约",
-            Axis::Latency => "延迟",
-            Axis::Drift => "漂移",
-            Axis::ClockStep => "时钟跳变",
-            Axis::Lag => "复制延迟",
-        };
-        let shown = self.words(value);
-        Text::new(format!("{} {}", self.name(), shown.en), format!("{zh} {}", shown.zh.trim_end()))
-    }
-
-    /// Reads such a value.
+    /// Parses a value such as `12s` or `200ppm`.
     ///
     /// # Errors
     ///
-    /// It is no span of time; for a drift, no whole number of parts per million up to 200,000.
+    /// Fails unless the text is a duration or, for drift, a whole number of ppm up to 200,000.
     pub fn read(self, text: &str) -> Result<u64, AxisError> {
-        let wrong = |hint| AxisError {
-            message: tr!("\"{text}\" is no value of {name}", "\"{text}\" 不是 {name} 的取值", text, name = self.name()),
-            hint,
+        let value = if self.is_time() {
+            text.parse::<Span>().ok().map(Span::micros)
+        } else {
+            text.strip_suffix("ppm").and_then(|number| number.trim().parse().ok()).filter(|ppm| *ppm <= MOST_DRIFT)
         };
-        if self.is_time() {
-            return text
-                .parse::<Span>()
-                .map(Span::micros)
-                .map_err(|_| wrong(tr!("write a span of time, such as 250ms or 12s", "请写时长，例如 250ms 或 12s")));
-        }
-        let ppm = text.strip_suffix("ppm").and_then(|number| number.trim().parse().ok());
-        ppm.filter(|ppm| *ppm <= MOST_DRIFT)
-            .ok_or_else(|| wrong(tr!("write 0ppm to 200000ppm", "请写 0ppm 到 200000ppm")))
+        value.ok_or_else(|| messages::invalid_value(self, text))
     }
 
-    /// What has to be set in a scenario for it to have this value, as `--set` takes it. The length of a fault that a search places is set nowhere.
+    /// Returns the `--set` overrides for a value. Faults that the search injects need none.
     ///
     /// # Errors
     ///
-    /// The scenario has nothing of the kind.
+    /// Fails if the axis is replication lag and the scenario has no replicas.
     pub fn settings(self, value: u64, scenario: &Scenario, plan: &Plan) -> Result<Vec<(String, String)>, AxisError> {
         let shown = self.show(value);
         Ok(match self {
@@ -214,24 +151,16 @@ impl Axis {
                 Some(Topology::Replicated { lags }) => {
                     vec![("servers.replicas".into(), lags.len().to_string()), ("servers.lag".into(), shown)]
                 }
-                _ => {
-                    return Err(AxisError {
-                        message: tr!("this scenario has no replicas", "这个场景没有副本"),
-                        hint: tr!(
-                            "take one with redis = \"replicated\", such as failover/before-replication",
-                            "请选用 redis = \"replicated\" 的场景，例如 failover/before-replication"
-                        ),
-                    });
-                }
+                _ => return Err(messages::no_replicas()),
             },
         })
     }
 
-    /// What has to be set for the scenario's own faults, written in `text`, to have this length.
+    /// Returns the `--set` overrides that give the matching faults in the scenario `text` this duration or size.
     ///
     /// # Errors
     ///
-    /// The scenario has no such fault.
+    /// Fails if the scenario has no matching fault.
     pub fn own_settings(self, value: u64, text: &str) -> Result<Vec<(String, String)>, AxisError> {
         let document: Option<DocumentMut> = text.parse().ok();
         let faults = document.as_ref().and_then(|document| document.get("fault")).and_then(Item::as_array_of_tables);
@@ -254,12 +183,9 @@ impl Axis {
             })
             .collect();
         if settings.is_empty() && self.class().is_some() {
-            let name = self.name();
-            return Err(AxisError {
-                message: tr!("this scenario has no {name} of its own", "这个场景自己没有 {name} 故障", name),
-                hint: tr!("leave --own-moments out: the search places one", "去掉 --own-moments，由搜索来安排"),
-            });
+            return Err(messages::no_scripted_fault(self.name()));
         }
         Ok(settings)
     }
 }
+//@ MOST_DRIFT MAX_DRIFT_PPM, class fault_class, unit resolution, unit_in resolution_for, is_possible is_valid, broken_second fractional_ttl, own_value scenario_value, usual_range default_range, show format_value, read parse_value, settings overrides, own_settings scripted_fault_overrides, shown formatted

@@ -1,19 +1,21 @@
-//! The edge between held and broken, along one figure of a scenario: how long a pause a lock survives, how far a clock may step.
+//! Finds the thresholds at which a verdict changes along one parameter, such as the longest pause that a lock
+//! tolerates.
 //!
-//! Each point is a whole [`Search`](super::Search) with that figure fixed. An [`Envelope`] says which points to decide next, in any order and on any number of threads:
-//! first a grid and every instant that the plan knows (ends of leases, deadlines, the distances between what happens), each with its neighbours; then, between two
-//! neighbours that came out differently, the point half-way, until they are one unit apart. So every edge that separates two samples is found to the unit.
+//! Each point is a full [`Search`](super::Search) with the parameter fixed. An [`Envelope`] selects the points. It
+//! starts with a grid, plus the [`candidate_thresholds`] and their neighbors. It then bisects between adjacent points
+//! with different verdicts until they are one resolution step apart.
 //!
 //! # Limits
 //!
-//! Where two neighbouring samples agree, what lies between them is taken to agree as well.
+//! If two adjacent points have the same verdict, the values between them are assumed to have it too.
 
 mod axis;
-mod critical;
+mod candidates;
+mod messages;
 mod point;
 
 pub use axis::{Axis, AxisError};
-pub use critical::critical;
+pub use candidates::critical;
 pub use point::point;
 
 use std::collections::BTreeMap;
@@ -21,16 +23,16 @@ use std::collections::BTreeMap;
 use super::{Answer, Search};
 use serde::{Deserialize, Serialize};
 
-/// What one point came to for one property.
+/// The verdict for one property at one point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Outcome {
-    /// Nothing breaks it there; or nothing puts it to the test.
+    /// No run violates the property, or no run exercises it.
     #[serde(rename = "holds")]
     Held,
-    /// Something breaks it there.
+    /// A counterexample exists.
     #[serde(rename = "broken")]
     Broken,
-    /// The search did not come to its end.
+    /// The search was inconclusive.
     #[serde(rename = "unknown")]
     Unknown,
 }
@@ -45,23 +47,23 @@ impl From<&Answer> for Outcome {
     }
 }
 
-/// The answers of a search, property by property, as outcomes of its point.
+/// Returns a search's outcome for each property.
 pub fn outcomes(search: &Search) -> Vec<Outcome> {
     search.answers().map(|(_, answer)| Outcome::from(&answer)).collect()
 }
 
-/// Neighbouring points that came out alike for one property. The next stretch begins one unit after it, or where the next sample lies.
+/// A range of values with the same verdict for one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stretch {
-    /// Its first point.
+    /// The first value, inclusive.
     pub from: u64,
-    /// Its last point.
+    /// The last value, inclusive.
     pub to: u64,
-    /// What it came to.
+    /// The verdict.
     pub outcome: Outcome,
 }
 
-/// Points along an axis, as far as they are decided.
+/// The points along an axis and their outcomes so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Envelope {
     unit: u64,
@@ -69,8 +71,9 @@ pub struct Envelope {
 }
 
 impl Envelope {
-    /// An envelope from `from` to `to` in steps of `step`, with these critical values, told apart down to `unit`. All are in the axis' own unit
-    /// (microseconds, or parts per million); `unit` and `step` count as 1 at least.
+    /// Creates a grid over `from..=to` with spacing `step`, and adds the `candidates` and their neighbors.
+    ///
+    /// All values are in the axis's unit. A `step` or `resolution` of zero is treated as one.
     pub fn new(from: u64, to: u64, step: u64, unit: u64, critical: &[u64]) -> Envelope {
         let (unit, step) = (unit.max(1), step.max(1));
         let on_grid = |value: u64| from + value.saturating_sub(from) / unit * unit;
@@ -93,28 +96,28 @@ impl Envelope {
         Envelope { unit, points }
     }
 
-    /// The points that can be decided now, the least first; none when all is known.
+    /// Returns the next points to search, in increasing order, or none if the envelope is complete.
     pub fn pending(&self) -> Vec<u64> {
         let open: Vec<u64> = self.points.iter().filter(|(_, known)| known.is_none()).map(|(value, _)| *value).collect();
         if open.is_empty() { self.between() } else { open }
     }
 
-    /// Takes in what a point came to: one outcome a property, always in the same order.
+    /// Records a point's outcome for each property. The order of the properties must not change.
     pub fn settle(&mut self, value: u64, outcomes: Vec<Outcome>) {
         self.points.insert(value, Some(outcomes));
     }
 
-    /// How many points have been decided, for every property.
+    /// Returns the number of points with a known outcome for every property.
     pub fn decided(&self) -> usize {
         self.points.values().flatten().filter(|outcomes| !outcomes.contains(&Outcome::Unknown)).count()
     }
 
-    /// The finest difference that it tells apart.
+    /// Returns the precision to which thresholds are located.
     pub fn unit(&self) -> u64 {
         self.unit
     }
 
-    /// What is known of one property, given by its place among the outcomes. While an edge is looked for, what lies between the points on either side of it is unknown.
+    /// Returns the intervals of the property with this index. A gap that has not been bisected yet is unknown.
     pub fn stretches(&self, property: usize) -> Vec<Stretch> {
         let mut stretches: Vec<Stretch> = Vec::new();
         for (value, known) in &self.points {
@@ -137,7 +140,7 @@ impl Envelope {
         stretches
     }
 
-    /// Half-way between neighbours that came out differently. Next to what is unknown no edge is looked for.
+    /// Returns the midpoints between adjacent points whose known outcomes differ.
     fn between(&self) -> Vec<u64> {
         let pairs = self.points.iter().zip(self.points.iter().skip(1));
         let differ = |one: &Option<Vec<Outcome>>, other: &Option<Vec<Outcome>>| {
@@ -210,3 +213,4 @@ mod tests {
         assert_eq!(envelope.decided(), 1);
     }
 }
+//@ Held Holds, Broken Violated, Stretch Interval, stretch interval, stretches intervals, unit resolution, new.critical candidates, on_grid align, settle record, decided completed_points, Envelope.between midpoints, stretches.between gap, open unsearched, one left, other right, decide sweep, broken is_violated, every_edge_between_samples_is_found_to_the_unit bisection_finds_every_threshold_exactly, a_gap_narrower_than_the_grid_is_found_by_its_critical_value candidates_reveal_intervals_narrower_than_the_grid, an_edge_that_is_still_looked_for_lies_in_the_unknown unbisected_gaps_are_unknown, what_is_unknown_is_not_bisected unknown_points_are_not_bisected

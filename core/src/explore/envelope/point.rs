@@ -1,4 +1,4 @@
-//! One point of an envelope: figures of a scenario that are given values.
+//! Configures the search at one point of an envelope.
 
 use super::{Axis, AxisError};
 use crate::explore::Adversity;
@@ -6,13 +6,14 @@ use crate::scenario::Scenario;
 use crate::sim::Plan;
 use crate::time::Span;
 
-/// What a search has to play for some figures to have these values: its faults, and the changes of the scenario as `--set` takes them.
+/// Returns the fault model and the `--set` overrides that fix the given parameters.
 ///
-/// Faults that a search places get their length, and at least one of the kind may strike. The scenario's own faults, written in `text`, get theirs by a change.
+/// For searched faults, the duration is fixed and the budget is raised to at least one. Scripted faults are changed by
+/// overriding the scenario `text`.
 ///
 /// # Errors
 ///
-/// The scenario has nothing of the kind.
+/// Fails if a parameter does not apply to the scenario.
 pub fn point(
     settings: &[(Axis, u64)],
     faults: Adversity,
@@ -33,3 +34,4 @@ pub fn point(
     }
     Ok((faults, changes))
 }
+//@ point configure_point, settings values, changes overrides, allowance budget, lengths durations

@@ -1,36 +1,39 @@
-//! How likely a lock breaks, on somebody's own figures: a sample of runs, stratified by what strikes them.
+//! Estimates the probability of a violation by stratified sampling.
 //!
-//! A [`Model`] says how often a client stops and for how long, how long messages take, how often servers fail. A run of a scenario is then a random thing; most runs
-//! meet nothing at all, so sampling blindly would show nothing. Instead runs are cut into [strata](Stratum): nothing strikes, one pause between two percentiles, one failover,
-//! several things at once. The chance of each stratum is computed, runs within it are sampled, and the sum is weighted.
+//! A [`RiskModel`] gives the rates and durations of pauses and server failures, and the distribution of latency. Most
+//! runs have no fault, so plain Monte Carlo sampling would rarely see a violation. Runs are therefore divided into
+//! [strata](Stratum): no fault, one pause from a percentile band, one failover, one restart, or several faults. Each
+//! stratum is sampled separately and weighted by its computed probability.
 //!
-//! Where no message's delay is a matter of chance, a stratum that [the search](super::Search) shows to be harmless (nothing strikes; one pause of at most so long) counts as nothing, not as "not seen".
+//! If network and retry timing are deterministic, a [`Search`] can rule out violations in the fault-free and
+//! single-pause strata. Those strata then add nothing to the upper bound.
 //!
-//! Run `i` belongs to stratum `i` modulo their number and draws from a generator made of the seed and `i` alone: the result does not depend on threads or order.
+//! A run depends only on the seed and its number, so results are independent of threads and execution order.
 //!
 //! # Limits
 //!
-//! Faults strike by the clock, at instants that are even over the run: a program that is stopped between two lines takes no time there, so a pause just between a lock's last look at its
-//! clock and its caller is a matter for [the search](super::Search). Strikes are independent of each other and of what the clients do.
+//! Fault times are uniform over the run, and independent of each other and of client activity. Client code takes no
+//! simulated time, so a sampled pause never falls between a lock's validity check and its return. Use [`Search`] for
+//! such cases.
 
+mod messages;
 mod model;
 mod quantiles;
 mod statistics;
 mod strata;
-mod messages;
 
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
-use rand_core::{RngCore, SeedableRng};
+use rand::{Rng, SeedableRng};
 use rand_xoshiro::Xoshiro256PlusPlus;
 use serde::{Deserialize, Serialize};
 
+pub use messages::shown;
 pub use model::{Model, SECONDS_OF_A_YEAR};
 pub use quantiles::{Band, Quantiles};
 pub use statistics::{Count, Estimate, decades, wilson};
 pub use strata::{Kind, Stratum, Strike};
-pub use messages::shown;
 
 use super::sink::Onlooker;
 use super::{Adversity, Answer, Search};
@@ -42,29 +45,30 @@ use crate::locks;
 use crate::scenario::{Fault, LinkSetting, Scenario};
 use crate::sim::{self, Allowance, FaultClass, Lengths, Plan, Recorder, World};
 use crate::time::{Span, Time};
-use crate::tr;
 use strata::Strikes;
 
-/// A run that has not ended by then is not judged.
+/// The step limit for each sampled run.
 const MOST_STEPS: u64 = 50_000;
 
-/// A search for what a stratum excludes looks at so many states.
+/// The state limit for the search that tries to rule out a stratum.
 const MOST_STATES: usize = 100_000;
 
-/// The most strikes that are expected in a run: more is no model of rare things.
+/// The limit on the expected number of faults per run. The method assumes that faults are rare.
 const MOST_STRIKES: f64 = 500.0;
 
-/// Why a scenario and a model do not go together.
+/// An incompatibility between a scenario, a lock and a risk model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoRisk {
-    /// Why.
+    /// A description of the problem.
     pub why: Text,
 }
 
-/// 2^64 over the golden ratio: its multiples fall evenly over all numbers, however many there are.
+/// 2^64 divided by the golden ratio. Its multiples form a low-discrepancy sequence.
 const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// A scenario, a lock and a model, ready to be sampled.
+/// Samples runs of a scenario under a risk model.
+///
+/// Methods identify a property by its index in [`Sampler::properties`].
 #[derive(Clone, Debug)]
 pub struct Risk {
     plan: Plan,
@@ -74,7 +78,8 @@ pub struct Risk {
     strata: Vec<Stratum>,
     scenario: Scenario,
     lock: locks::Kind,
-    /// For each stratum and each property, whether a search has excluded that it breaks there. Searched for when it is first asked for: who only samples needs it not.
+    /// Whether a search ruled out a violation, by stratum and property. Computed lazily, since sampling does not need
+    /// it.
     excluded: OnceLock<Vec<Vec<bool>>>,
     delays: Option<Arc<[(u32, u32)]>>,
     seeds: u64,
@@ -82,36 +87,37 @@ pub struct Risk {
     acquisitions: u64,
 }
 
-/// What was seen, stratum by stratum. Tallies of different runs add up, in any order.
+/// The counts from a set of runs. Tallies can be added in any order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// Runs of each stratum.
+    /// The number of runs in each stratum.
     pub runs: Vec<u64>,
-    /// Of these, how many broke each property.
+    /// The number of violating runs, by stratum and property.
     pub broken: Vec<Vec<u64>>,
-    /// Of each property the first run that broke it.
+    /// The lowest-numbered violating run for each property.
     pub first: Vec<Option<u64>>,
-    /// Runs that did not come to an end.
+    /// The number of runs that hit the step limit.
     pub endless: u64,
 }
 
-/// A run of the sample, as a scenario would tell it.
+/// The inputs that reproduce a sampled run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drawn {
-    /// Its faults.
+    /// The sampled faults.
     pub faults: Vec<Fault>,
-    /// Its choices.
+    /// The non-default choices.
     pub taken: Vec<Taken>,
-    /// The latency range from which its delays are chosen; `None`: the scenario's.
+    /// The latency range that the choices refer to, or `None` for the scenario's latency.
     pub latency: Option<(Span, Span)>,
 }
 
 impl Risk {
-    /// A scenario with a lock, under a model. The scenario's own faults are not played: what strikes is what the model says.
+    /// Creates a sampler. The model's faults replace those of the scenario.
     ///
     /// # Errors
     ///
-    /// They cannot be told together, nobody gets the lock, or too much strikes.
+    /// Fails if the lock is incompatible, the fault-free run has no acquisition, or more than 500 faults are expected
+    /// per run.
     pub fn new(
         scenario: &Scenario,
         lock: &locks::Kind,
@@ -130,22 +136,14 @@ impl Risk {
         let delays = model.latency.as_ref().map(|latency| Arc::from(latency.table()));
         let (acquisitions, window) = plain_run(&plan);
         if acquisitions == 0 || window == Span::ZERO {
-            return Err(NoRisk {
-                why: tr!("nobody gets the lock in this scenario without faults", "这个场景没有故障时也没有人拿到锁"),
-            });
+            return Err(messages::no_acquisition());
         }
         let strikes = Strikes::new(&model, &plan, window);
         if strikes.mean() > MOST_STRIKES {
-            return Err(NoRisk {
-                why: tr!(
-                    "the model lets more than 500 faults strike in a run of {window}",
-                    "按这个模型，一次 {window}的运行里会有 500 次以上的故障",
-                    window
-                ),
-            });
+            return Err(messages::too_many_faults(MOST_STRIKES as u64, window));
         }
         let strata = strikes.strata();
-        let seeds = Xoshiro256PlusPlus::seed_from_u64(seed).next_u64();
+        let seeds = Xoshiro256PlusPlus::seed_from_u64(seed).random();
         let properties = properties.to_vec();
         let (lock, excluded) = (lock.clone(), OnceLock::new());
         Ok(Risk {
@@ -164,12 +162,12 @@ impl Risk {
         })
     }
 
-    /// The strata.
+    /// Returns the strata.
     pub fn strata(&self) -> &[Stratum] {
         &self.strata
     }
 
-    /// Whether a search has excluded that a property, given by its place, breaks in a stratum.
+    /// Returns whether a search ruled out violations of a property in a stratum.
     pub fn is_excluded(&self, stratum: usize, place: usize) -> bool {
         self.excluded()[stratum][place]
     }
@@ -185,27 +183,27 @@ impl Risk {
         })
     }
 
-    /// The properties in question.
+    /// Returns the checked properties.
     pub fn properties(&self) -> &[Property] {
         &self.properties
     }
 
-    /// What is played: the scenario without faults, under the model's latency.
+    /// Returns the fault-free plan, with the model's latency.
     pub fn plan(&self) -> &Plan {
         &self.plan
     }
 
-    /// How many acquisitions a run without faults has.
+    /// Returns the number of acquisitions in the fault-free run.
     pub fn acquisitions(&self) -> u64 {
         self.acquisitions
     }
 
-    /// How long a run without faults is: what strikes, strikes within.
+    /// Returns the duration of the fault-free run. Faults start within this window.
     pub fn window(&self) -> Span {
         self.window
     }
 
-    /// An empty tally.
+    /// Returns an empty tally.
     pub fn tally(&self) -> Tally {
         let strata = self.strata.len();
         Tally {
@@ -216,7 +214,7 @@ impl Risk {
         }
     }
 
-    /// Whether a tally has this risk's strata and properties, as one that was read from a file may not have.
+    /// Returns whether a tally has the right dimensions, which is not guaranteed for one read from a file.
     pub fn has_tally(&self, tally: &Tally) -> bool {
         let (strata, properties) = (self.strata.len(), self.properties.len());
         tally.runs.len() == strata
@@ -225,7 +223,7 @@ impl Risk {
             && tally.first.len() == properties
     }
 
-    /// Plays some runs and adds up what they came to.
+    /// Simulates the runs with these numbers and counts their violations.
     pub fn sample(&self, runs: Range<u64>) -> Tally {
         let mut tally = self.tally();
         for index in runs {
@@ -245,7 +243,7 @@ impl Risk {
         tally
     }
 
-    /// One run of the sample, in full.
+    /// Returns the faults and choices of one run.
     pub fn drawn(&self, index: u64) -> Drawn {
         let (faults, mut world) = self.world(index, Onlooker::new(self.judge()));
         let Ok(_) = world.play(MOST_STEPS);
@@ -253,12 +251,12 @@ impl Risk {
         Drawn { faults, taken: world.choices().taken().to_vec(), latency }
     }
 
-    /// The chance that a run breaks a property, given by its place.
+    /// Estimates the probability that a run violates a property.
     pub fn of_a_run(&self, tally: &Tally, place: usize) -> Estimate {
         statistics::stratified(&self.counts(tally, place))
     }
 
-    /// The stratum in which most of a property's risk may lie unseen; `None`: there is none.
+    /// Returns the stratum that could hide the most unobserved risk, if any could.
     pub fn least_known(&self, tally: &Tally, place: usize) -> Option<usize> {
         let unseen = self.counts(tally, place).into_iter().map(Count::unseen).enumerate();
         unseen
@@ -277,23 +275,24 @@ impl Risk {
         self.strata.iter().enumerate().map(count).collect()
     }
 
-    /// The chance for each acquisition: a run's, shared among its acquisitions.
+    /// Estimates the probability of a violation per acquisition.
     pub fn of_an_acquisition(&self, tally: &Tally, place: usize) -> Estimate {
         self.of_a_run(tally, place).times(1.0 / self.acquisitions as f64)
     }
 
-    /// How many violations are expected in a year.
+    /// Estimates the number of violations per year.
     pub fn of_a_year(&self, tally: &Tally, place: usize) -> Estimate {
         self.of_an_acquisition(tally, place).times(self.exposed(self.properties[place]))
     }
 
-    /// How many acquisitions of a year can break a property: where it takes two clients, those for which somebody waits.
+    /// Returns the acquisitions per year that can violate a property. If that takes two clients, only contended ones
+    /// count.
     pub fn exposed(&self, property: Property) -> f64 {
         let share = if property.takes_two() { self.model.contended } else { 1.0 };
         self.model.acquisitions * share * SECONDS_OF_A_YEAR
     }
 
-    /// Which part of what is known of a property's risk comes from a stratum, 0 to 1; `None`: it was not seen.
+    /// Returns a stratum's fraction of a property's observed risk, from 0 to 1, or `None` if no violation was observed.
     pub fn share(&self, tally: &Tally, stratum: usize, place: usize) -> Option<f64> {
         let part = |index: usize| {
             self.strata[index].weight * tally.broken[index][place] as f64 / tally.runs[index].max(1) as f64
@@ -302,7 +301,10 @@ impl Risk {
         (whole > 0.0).then(|| part(stratum) / whole)
     }
 
-    /// The stratum of a run: of each two runs one goes to the strata in turn, so that rare ones are known too; the other where most runs are, since little is excluded there by few.
+    /// Assigns a run to a stratum.
+    ///
+    /// Even-numbered runs go round-robin, to cover rare strata. Odd-numbered runs are assigned by weight, because
+    /// likely strata need many runs for a tight upper bound.
     fn stratum(&self, index: u64) -> usize {
         let turn = index / 2;
         if index.is_multiple_of(2) {
@@ -324,7 +326,7 @@ impl Risk {
         let mut generator = Xoshiro256PlusPlus::seed_from_u64(self.seeds.wrapping_add(index));
         let kind = &self.strata[self.stratum(index)].kind;
         let faults = self.strikes.draw(kind, &self.model, &self.plan, self.window, &mut generator);
-        let seed = generator.next_u64();
+        let seed = generator.random();
         let choices = match &self.delays {
             Some(delays) => Choices::sampled(seed, delays.clone()),
             None => Choices::seeded(seed),
@@ -336,7 +338,7 @@ impl Risk {
 }
 
 impl Tally {
-    /// Adds another tally of the same risk.
+    /// Adds another tally from the same sampler.
     pub fn add(&mut self, other: &Tally) {
         self.runs.iter_mut().zip(&other.runs).for_each(|(runs, more)| *runs = runs.saturating_add(*more));
         let pairs = self.broken.iter_mut().flatten().zip(other.broken.iter().flatten());
@@ -348,14 +350,14 @@ impl Tally {
     }
 }
 
-/// Whether a run without faults can go in more ways than the order of simultaneous events: a search tries only the ends of a range.
+/// Returns whether latency, loss, duplication or jitter is random. A search tries only the extremes of those.
 fn has_chances(plan: &Plan) -> bool {
     let links = std::iter::once(&plan.network.default).chain(plan.network.links.iter().map(|(_, _, link)| link));
     let mut chances = links.map(|link| link.latency_max > link.latency || link.loss_ppm + link.duplicate_ppm > 0);
     chances.any(|chance| chance) || plan.params.iter().any(|params| params.jitter > Span::ZERO)
 }
 
-/// Which properties cannot break in a stratum, as far as a short search shows: in no order, and with no pause of the band anywhere.
+/// Returns, for each property, whether a short search rules out a violation in a stratum.
 fn excluded(scenario: &Scenario, lock: &locks::Kind, kind: &Kind, properties: &[Property]) -> Vec<bool> {
     let adversity = match kind {
         Kind::Nothing => Adversity::Placed(Allowance::default(), Lengths::default()),
@@ -372,7 +374,7 @@ fn excluded(scenario: &Scenario, lock: &locks::Kind, kind: &Kind, properties: &[
     search.answers().map(|(_, answer)| matches!(answer, Answer::Holds | Answer::NotApplicable)).collect()
 }
 
-/// How many grants a run without faults has, and how long it is.
+/// Returns the number of grants in the fault-free run and its duration.
 fn plain_run(plan: &Plan) -> (u64, Span) {
     let plan = Arc::new(plan.clone());
     let Ok(mut world) = World::new(plan.clone(), sim::Model::new(plan), Recorder::default(), Choices::scripted());
@@ -382,3 +384,4 @@ fn plain_run(plan: &Plan) -> (u64, Span) {
     let grants = events.iter().filter(is_grant).count();
     (grants as u64, events.last().map_or(Span::ZERO, |event| event.at.since(Time::START)))
 }
+//@ MOST_STEPS MAX_STEPS, MOST_STATES MAX_STATES, MOST_STRIKES MAX_MEAN_FAULTS, NoRisk RiskError, why reason, Risk Sampler, strikes fault_rates, seeds base_seed, Tally.broken violations, sample.broken violated, broken violations, Tally.first first_violation, endless unfinished, Drawn SampledRun, drawn sampled_run, taken choices, new.whole range, share.whole total, stratum.place position, place property_index, is_fixed is_deterministic, of_one search_stratum, Risk.tally empty_tally, has_tally is_valid_tally, judge checker, of_a_run per_run, of_an_acquisition per_acquisition, of_a_year per_year, least_known most_uncertain_stratum, most bound, one a, known definition, exposed exposed_acquisitions, part contribution, turn round, falls_here contains_position, generator rng, has_chances has_randomness, chances random_links, chance is_random, adversity fault_model, plain_run measure_fault_free_run, unseen unobserved

@@ -1,4 +1,4 @@
-//! How often what strikes, in the user's own figures: a TOML file.
+//! Parses risk models, which are TOML files with the fault rates of a deployment.
 
 use toml::de::{DeTable, DeValue};
 
@@ -9,42 +9,41 @@ use crate::scenario::SLOWEST;
 use crate::time::Span;
 use crate::tr;
 
-/// The figures of a place where locks are used.
+/// The fault rates, latency and load of a deployment.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Model {
-    /// What it describes.
+    /// The name of the deployment.
     pub title: String,
-    /// Where its figures are from.
+    /// The origin of the data.
     pub source: String,
-    /// How often a client's process stops, a second, and for how long.
+    /// The pauses per second of each client, and the distribution of their durations.
     pub pauses: Option<(f64, Quantiles)>,
-    /// How long a message takes, one way; `None`: as the scenario says.
+    /// The distribution of one-way latency, or `None` to use the scenario's latency.
     pub latency: Option<Quantiles>,
-    /// How often the master fails over, a second, and how long until its replica is promoted.
+    /// The failovers per second, and the time until a replica is promoted.
     pub failovers: Option<(f64, Span)>,
-    /// How often a server dies, a second, how long it stays away, and whether it comes back with its data.
+    /// The restarts per second of each server, the downtime, and whether data survives.
     pub restarts: Option<(f64, Span, bool)>,
-    /// How many acquisitions a second there are, everywhere together.
+    /// The acquisitions per second over the whole deployment.
     pub acquisitions: f64,
-    /// For which part of them somebody else waits, 0 to 1.
+    /// The fraction of acquisitions that are contended, from 0 to 1.
     pub contended: f64,
 }
 
-/// The seconds of a month: a twelfth of 365.25 days.
 const MONTH: f64 = SECONDS_OF_A_YEAR / 12.0;
 
-/// The seconds of a year.
+/// The number of seconds in 365.25 days.
 pub const SECONDS_OF_A_YEAR: f64 = 31_557_600.0;
 
-/// The highest rate of anything, in its own unit.
+/// The maximum of any rate, in the unit of its key.
 const OFTEN: f64 = 1e9;
 
 impl Model {
-    /// Reads a model, called `name`; `log` gives the text of a file that it names, or why it cannot be read.
+    /// Parses a model. `name` labels the diagnostics, and `read_log` loads a pause log by path.
     ///
     /// # Errors
     ///
-    /// Everything that is wrong with it: no TOML, an unknown key, a figure that is missing or out of range.
+    /// Returns all syntax errors, unknown keys, and missing or out-of-range values.
     pub fn parse(
         name: &str,
         text: &str,
@@ -102,13 +101,13 @@ fn model(
     })
 }
 
-/// How often something comes, a second; the key counts it in so many seconds.
+/// Parses a count per `seconds` seconds and returns the rate per second.
 fn rate(fields: &Fields, key: &str, seconds: f64, problems: &mut Problems) -> Option<f64> {
     let value = fields.needed(key, &format!("{key} = 0.5"), problems)?;
     Some(real(value, OFTEN, problems)? / seconds)
 }
 
-/// How often a server fails, a second, and how long that takes.
+/// Parses the rate per second and the duration of a server failure.
 fn strikes(fields: &Fields, problems: &mut Problems) -> Option<(f64, Span)> {
     let rate = rate(fields, "per_month", MONTH, problems);
     let takes = fields.needed("takes", "takes = \"10s\"", problems);
@@ -116,7 +115,7 @@ fn strikes(fields: &Fields, problems: &mut Problems) -> Option<(f64, Span)> {
     Some((rate?, takes?))
 }
 
-/// `p50 = "9ms", p999 = "1.1s", max = "14s"`, each at most `most`.
+/// Parses a table such as `{ p50 = "9ms", p999 = "1.1s", max = "14s" }`.
 fn percentiles(fields: &Fields, most: Span, problems: &mut Problems) -> Option<Quantiles> {
     let example = "percentiles = { p50 = \"9ms\", p99 = \"120ms\", max = \"4s\" }";
     let value = fields.needed("percentiles", example, problems)?;
@@ -132,22 +131,23 @@ fn percentiles(fields: &Fields, most: Span, problems: &mut Problems) -> Option<Q
     }
     knots.sort_unstable_by_key(|(share, ..)| *share);
     for pair in knots.windows(2).filter(|pair| pair[1].0 == pair[0].0) {
-        problems.add(pair[1].2.clone(), tr!("this percentile is there twice", "这个百分位写了两次"));
+        problems.add(pair[1].2.clone(), tr!("duplicate percentile", "百分位重复"));
     }
     for pair in knots.windows(2).filter(|pair| pair[1].1 < pair[0].1) {
         let (shorter, longer) = (pair[1].1.to_string(), pair[0].1.to_string());
         let message = tr!(
-            "{shorter} is shorter than {longer}, which a smaller share stays below",
-            "{shorter} 比更小的百分位的 {longer} 还短",
+            "percentiles must not decrease: {shorter} follows {longer}",
+            "百分位的值不能递减：{longer} 之后是 {shorter}",
             shorter,
             longer
         );
         problems.add(pair[1].2.clone(), message);
     }
     if problems.count() == before && knots.last().is_none_or(|(share, ..)| *share < WHOLE) {
-        problems
-            .add(value.span(), tr!("`max` is missing", "缺少 `max`"))
-            .hint(tr!("the tail decides: say how long it can be at most", "尾部起决定作用：请写明最长可能有多久"));
+        problems.add(value.span(), tr!("`max` is missing", "缺少 `max`")).hint(tr!(
+            "the risk depends on the tail, so specify the longest possible duration",
+            "风险取决于分布的尾部，请指定可能的最长时长"
+        ));
     }
     if problems.count() > before {
         return None;
@@ -159,7 +159,7 @@ fn percentiles(fields: &Fields, most: Span, problems: &mut Problems) -> Option<Q
     Quantiles::by_percentiles(knots)
 }
 
-/// How often a client stops, a second, and for how long: by percentiles, or by a log.
+/// Parses the pause rate per second and the duration distribution, from percentiles or a log.
 fn pauses(
     pause: &Fields,
     log: &mut impl FnMut(&str) -> Result<String, Text>,
@@ -167,8 +167,8 @@ fn pauses(
 ) -> Option<(f64, Quantiles)> {
     for (one, other) in [("log", "percentiles"), ("log_covers", "per_minute")] {
         if pause.value(one).is_some() && pause.value(other).is_some() {
-            let message = tr!("`{one}` says the same as `{other}`", "`{one}` 与 `{other}` 说的是同一件事", one, other);
-            problems.add(pause.key_at(other), message).hint(tr!("leave one of them out", "请去掉其中一个"));
+            let message = tr!("`{one}` conflicts with `{other}`", "`{one}` 与 `{other}` 冲突", one, other);
+            problems.add(pause.key_at(other), message).hint(tr!("remove one of them", "请去掉其中一个"));
         }
     }
     let Some(path) = pause.word("log", problems) else {
@@ -180,16 +180,17 @@ fn pauses(
         Err(why) => {
             problems
                 .add(path.at, why)
-                .hint(tr!("a log is named from the model's own folder", "日志路径相对于模型文件所在的文件夹"));
+                .hint(tr!("the path is relative to the model's directory", "日志路径相对于模型文件所在的文件夹"));
             return None;
         }
     };
     let pauses = pauses_of_log(&text);
     let count = pauses.len() as f64;
     let Some(quantiles) = Quantiles::of_sample(pauses).filter(|quantiles| quantiles.at(WHOLE) <= YEAR) else {
-        let message = tr!("there are no pauses of up to a year in this log", "这个日志里没有一年以内的停顿记录");
+        let message =
+            tr!("this log has no pauses, or has one longer than a year", "日志中没有暂停记录，或有超过一年的暂停");
         problems.add(path.at, message).hint(tr!(
-            "a line is one span such as 12.3ms, or says Pause and ends in one",
+            "each line must be a duration such as 12.3ms, or contain \"Pause\" and end with a duration",
             "每行一个时长（如 12.3ms），或含 Pause 字样并以时长结尾"
         ));
         return None;
@@ -201,14 +202,14 @@ fn pauses(
     Some((often, quantiles))
 }
 
-/// The share of all that stays below a percentile: `p05` is 5 %, `p50` 50 %, `p999` 99.9 %.
+/// Parses a percentile name into parts per billion: `p05` is 5%, `p50` is 50% and `p999` is 99.9%.
 fn share(name: &str) -> Option<u64> {
     let digits = match name {
         "min" => return Some(0),
         "max" => return Some(WHOLE),
         name => name.strip_prefix('p')?,
     };
-    // Nobody means 10 % by p100.
+    // Reject `p100`, which would otherwise mean 10.0%.
     let is_one = digits.len() == 2 || ((3..=9).contains(&digits.len()) && digits.starts_with('9'));
     let number: u64 = digits.parse().ok().filter(|_| is_one && digits.bytes().all(|byte| byte.is_ascii_digit()))?;
     Some(number * 10_u64.pow(9 - digits.len() as u32))
@@ -217,15 +218,15 @@ fn share(name: &str) -> Option<u64> {
 fn not_a_percentile(at: std::ops::Range<usize>, name: &str, problems: &mut Problems) {
     let given = short(name);
     problems
-        .add(at, tr!("`{given}` is no percentile", "`{given}` 不是百分位", given))
+        .add(at, tr!("invalid percentile `{given}`", "`{given}` 不是百分位", given))
         .names(&given, ["min", "p50", "p90", "p99", "p999", "max"])
         .allowed(tr!(
-            "min, max, p01 to p99; from p90 on, more digits follow the point: p999 is 99.9 %",
+            "min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)",
             "min、max、p01 到 p99；从 p90 起，更多的数字是小数位：p999 即 99.9%"
         ));
 }
 
-/// A number from 0 to `most`.
+/// Parses a number in `0..=max`.
 fn real(value: &Value, most: f64, problems: &mut Problems) -> Option<f64> {
     let number = match value.get_ref() {
         DeValue::Float(number) => number.as_str().replace('_', "").parse().ok(),
@@ -237,7 +238,7 @@ fn real(value: &Value, most: f64, problems: &mut Problems) -> Option<f64> {
     };
     let number = number.filter(|number| (0.0..=most).contains(number));
     if number.is_none() {
-        problems.add(value.span(), tr!("this is out of range", "超出范围")).allowed(tr!(
+        problems.add(value.span(), tr!("value out of range", "超出范围")).allowed(tr!(
             "0 to {most}",
             "0 到 {most}",
             most = most as u64
@@ -270,17 +271,18 @@ acquisitions_per_second = 20
 contended_percent = 50
 "#;
 
-    /// What is wrong with the whole model after a change.
+    /// Returns the diagnostics for the full model with one substitution.
     fn error(from: &str, to: &str) -> String {
         let text = WHOLE_MODEL.replacen(from, to, 1);
-        let errors = Model::parse("our.toml", &text, |_| Ok("5ms\n7ms\n".into())).expect_err("it is wrong");
+        let errors = Model::parse("our.toml", &text, |_| Ok("5ms\n7ms\n".into())).expect_err("invalid model");
         errors.to_string()
     }
 
     #[test]
     fn a_model_is_read_with_its_units() {
-        let model = Model::parse("our.toml", WHOLE_MODEL, |_| unreachable!("it names no log")).expect("it is right");
-        let (rate, pauses) = model.pauses.expect("it has pauses");
+        let model =
+            Model::parse("our.toml", WHOLE_MODEL, |_| unreachable!("the model has no log")).expect("valid input");
+        let (rate, pauses) = model.pauses.expect("a pause distribution");
         assert_eq!((rate, pauses.at(WHOLE / 1_000 * 999), pauses.at(0)), (0.1, Span::from_millis(1_100), Span::ZERO));
         assert_eq!(
             (model.acquisitions, model.contended, model.restarts.map(|(_, takes, kept)| (takes, kept))),
@@ -291,8 +293,8 @@ contended_percent = 50
     #[test]
     fn a_log_gives_the_pauses_and_how_often_they_come() {
         let text = "[pause]\nlog = \"gc.log\"\nlog_covers = \"10s\"\n[load]\nacquisitions_per_second = 1";
-        let model = Model::parse("our.toml", text, |path| Ok(format!("{}ms\n7ms\n", path.len()))).expect("it is right");
-        let (rate, pauses) = model.pauses.expect("it has pauses");
+        let model = Model::parse("our.toml", text, |path| Ok(format!("{}ms\n7ms\n", path.len()))).expect("valid input");
+        let (rate, pauses) = model.pauses.expect("a pause distribution");
         assert_eq!((rate, pauses.at(0)), (0.2, Span::from_millis(6)));
     }
 
@@ -433,3 +435,4 @@ contended_percent = 50
         .assert_eq(&told);
     }
 }
+//@ Model RiskModel, acquisitions acquisitions_per_second, MONTH SECONDS_PER_MONTH, SECONDS_OF_A_YEAR SECONDS_PER_YEAR, OFTEN MAX_RATE, log read_log, problems diagnostics, words string_field, takes duration, kept keeps_data, strikes server_failure, most max, often per_second, one key, why reason, is_one is_valid, not_a_percentile report_invalid_percentile, real parse_number, whole integer, share quantile, WHOLE_MODEL FULL_MODEL, told rendered, a_model_is_read_with_its_units converts_rates_to_seconds, a_log_gives_the_pauses_and_how_often_they_come derives_pause_rate_and_durations_from_a_log, what_is_wrong_is_told_at_its_place reports_errors_with_their_locations

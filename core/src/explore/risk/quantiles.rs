@@ -1,41 +1,43 @@
-//! A distribution of spans of time as its user knows it: percentiles, or the pauses of a log.
+//! Distributions of durations, built from percentiles or from a pause log.
 
-use rand_core::RngCore;
+use rand::Rng;
 use rand_xoshiro::Xoshiro256PlusPlus;
 
 use crate::time::Span;
 
-/// Parts of a whole: a probability of 1 is a thousand million.
+/// A probability of 1. Quantiles are integers in parts per billion.
 pub const WHOLE: u64 = 1_000_000_000;
 
-/// Spans of time and the share of all that is shorter: between two of them it is even.
+/// A piecewise-uniform distribution of durations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Quantiles {
-    /// (share below, in [`WHOLE`]; span), both rising; the first share is 0, the last is [`WHOLE`].
+    /// Pairs of quantile and duration in increasing order, from quantile 0 to [`BILLION`].
     knots: Vec<(u64, Span)>,
-    /// The shares at which it is cut into bands; from 0 to [`WHOLE`].
+    /// The quantiles that delimit the bands, from 0 to [`BILLION`].
     cuts: Vec<u64>,
 }
 
-/// A band of a distribution: what lies between two percentiles.
+/// The part of a distribution between two quantiles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Band {
-    /// The share below it, in [`WHOLE`].
+    /// The lower quantile, in parts per billion.
     pub from: u64,
-    /// The share up to its end.
+    /// The upper quantile, in parts per billion.
     pub to: u64,
-    /// Its shortest span.
+    /// The shortest duration.
     pub least: Span,
-    /// Its longest span.
+    /// The longest duration.
     pub most: Span,
 }
 
-/// Where a log's pauses are cut into bands.
+/// The band boundaries for a sample: min, p50, p90, p99, p99.9, p99.99 and max.
 const CUTS: [u64; 7] =
     [0, WHOLE / 2, WHOLE / 10 * 9, WHOLE / 100 * 99, WHOLE / 1_000 * 999, WHOLE / 10_000 * 9_999, WHOLE];
 
 impl Quantiles {
-    /// A distribution by percentiles, `None` where they do not rise or do not reach from 0 to [`WHOLE`]. Each is the end of a band.
+    /// Creates a distribution with one band between each pair of adjacent knots.
+    ///
+    /// Returns `None` unless the quantiles increase from 0 to 10⁹ and the durations never decrease.
     pub fn by_percentiles(knots: Vec<(u64, Span)>) -> Option<Quantiles> {
         let rises = knots.windows(2).all(|pair| pair[0].0 < pair[1].0 && pair[0].1 <= pair[1].1);
         let is_whole =
@@ -44,7 +46,7 @@ impl Quantiles {
         (rises && is_whole && knots.len() > 1).then_some(Quantiles { knots, cuts })
     }
 
-    /// The distribution of a sample; `None` where it is empty.
+    /// Creates the empirical distribution of a sample, or returns `None` if the sample is empty.
     pub fn of_sample(mut sample: Vec<Span>) -> Option<Quantiles> {
         sample.sort_unstable();
         let (first, last) = (*sample.first()?, *sample.last()?);
@@ -56,7 +58,7 @@ impl Quantiles {
         Some(Quantiles { knots, cuts: CUTS.to_vec() })
     }
 
-    /// The bands, the shortest first.
+    /// Returns the bands in increasing order.
     pub fn bands(&self) -> impl Iterator<Item = Band> + '_ {
         self.cuts.windows(2).map(|pair| Band {
             from: pair[0],
@@ -66,12 +68,12 @@ impl Quantiles {
         })
     }
 
-    /// Everything as one band.
+    /// Returns a single band that covers the distribution.
     pub fn whole(&self) -> Band {
         Band { from: 0, to: WHOLE, least: self.at(0), most: self.at(WHOLE) }
     }
 
-    /// The span below which a share lies.
+    /// Returns the duration at a quantile, given in parts per billion.
     pub fn at(&self, share: u64) -> Span {
         let above = self.knots.partition_point(|knot| knot.0 <= share);
         let Some((from, low)) = above.checked_sub(1).map(|index| self.knots[index]) else { return self.knots[0].1 };
@@ -80,12 +82,12 @@ impl Quantiles {
         low + Span(part as u64)
     }
 
-    /// A span drawn from a band.
+    /// Samples a duration from a band.
     pub fn draw(&self, band: Band, generator: &mut Xoshiro256PlusPlus) -> Span {
-        self.at(band.from + below(generator, band.to - band.from))
+        self.at(generator.random_range(band.from..band.to))
     }
 
-    /// The knots as choices take them: shares in units of 2^-32, microseconds above the shortest.
+    /// Returns the knots for `Choices::sampled`: quantiles in units of 2⁻³², and microseconds above the minimum.
     pub fn table(&self) -> Vec<(u32, u32)> {
         let least = self.at(0);
         let scaled = |(share, span): &(u64, Span)| {
@@ -96,13 +98,10 @@ impl Quantiles {
     }
 }
 
-/// A number below `count`, 0 where that is 0.
-pub(super) fn below(generator: &mut Xoshiro256PlusPlus, count: u64) -> u64 {
-    ((u128::from(generator.next_u64()) * u128::from(count)) >> 64) as u64
-}
-
-/// The pauses of a log: of each line the last span of time, where the line is nothing else or speaks of a pause. Java's `[gc] GC(3) Pause Young (Normal) 24M->4M(256M) 3.456ms`
-/// is read, so is Java 8's `[GC pause (young), 0.0035 secs]`, and a plain list, a span a line.
+/// Extracts pauses from lines that consist of a duration, or that contain "pause" and end with one.
+///
+/// This covers plain lists, Java's `[gc] GC(3) Pause Young (Normal) 24M->4M(256M) 3.456ms` and Java 8's `[GC pause
+/// (young), 0.0035 secs]`.
 pub fn pauses_of_log(log: &str) -> Vec<Span> {
     log.lines().filter_map(|line| line_of_log(line.trim())).collect()
 }
@@ -115,7 +114,7 @@ fn line_of_log(line: &str) -> Option<Span> {
         return None;
     }
     match last {
-        // The unit stands apart.
+        // A space separates the number from its unit.
         "secs" | "sec" | "s" | "ms" | "us" => {
             let number = before.rsplit(|char: char| char.is_whitespace()).next()?;
             finely(&format!("{number}{}", if last.starts_with('s') { "s" } else { last }))
@@ -124,7 +123,7 @@ fn line_of_log(line: &str) -> Option<Span> {
     }
 }
 
-/// A span that may say more than microseconds, which are cut off.
+/// Parses a duration, truncating it to whole microseconds.
 fn finely(text: &str) -> Option<Span> {
     let unit = text.find(|char: char| char.is_ascii_alphabetic())?;
     let (number, unit) = text.split_at(unit);
@@ -153,7 +152,7 @@ mod tests {
     #[test]
     fn between_two_percentiles_it_is_even() {
         let knots = vec![(0, Span(0)), (WHOLE / 2, Span(100)), (WHOLE, Span(1_100))];
-        let quantiles = Quantiles::by_percentiles(knots).expect("it rises");
+        let quantiles = Quantiles::by_percentiles(knots).expect("increasing knots");
         assert_eq!(
             [WHOLE / 4, WHOLE / 2, WHOLE / 4 * 3, WHOLE].map(|share| quantiles.at(share).0),
             [50, 100, 600, 1_100]
@@ -180,3 +179,4 @@ mod tests {
         assert_eq!(Quantiles::of_sample(Vec::new()), None);
     }
 }
+//@ WHOLE BILLION, cuts boundaries, CUTS SAMPLE_BOUNDARIES, least min, most max, by_percentiles from_percentiles, rises is_increasing, is_whole is_complete, of_sample from_sample, share quantile, Quantiles.whole full_range, draw sample, generator rng, pauses_of_log parse_pause_log, line_of_log parse_log_line, finely parse_truncated, kept decimals, finely.part fraction, at.part offset, between_two_percentiles_it_is_even interpolates_linearly_between_percentiles, a_log_of_java_or_a_plain_list_is_read parses_java_gc_logs_and_plain_lists

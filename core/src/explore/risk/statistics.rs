@@ -1,22 +1,22 @@
-//! Estimates and what they are worth: only + - * / and square roots, so that every machine computes the same.
+//! Estimates and confidence intervals. Uses only `+ - * /` and `sqrt`, which give the same result on every platform.
 
 use serde::{Deserialize, Serialize};
-/// An estimated probability with its 95 % interval.
+/// An estimate with its 95% confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Estimate {
-    /// The estimate; `None`: it was never seen, and only a bound is known.
+    /// The point estimate, or `None` if no violation was observed.
     #[serde(rename = "estimate")]
     pub probability: Option<f64>,
     /// The lower bound.
     pub low: f64,
-    /// The upper bound of what was seen; where nothing was, zero.
+    /// The upper bound for the strata with observed violations, or zero if there are none.
     pub high: f64,
-    /// At most so much more, from strata in which it was never seen and not excluded either.
+    /// An additional upper bound for the strata in which violations were neither observed nor ruled out.
     pub unseen: f64,
 }
 
 impl Estimate {
-    /// The same estimate of so many times as much.
+    /// Multiplies the estimate and its bounds by `factor`.
     pub fn times(self, factor: f64) -> Estimate {
         Estimate {
             probability: self.probability.map(|probability| probability * factor),
@@ -26,32 +26,32 @@ impl Estimate {
         }
     }
 
-    /// The upper bound of all of it, seen or not.
+    /// Returns the upper bound over all strata.
     pub fn most(self) -> f64 {
         self.high + self.unseen
     }
 
-    /// Whether most of it may lie where it was never seen: then what was seen says little.
+    /// Returns whether the unobserved risk could exceed the observed risk.
     pub fn is_vague(self) -> bool {
         self.unseen > self.high
     }
 }
 
-/// How often something was seen in a stratum, and how much of everything the stratum is.
+/// The observations in one stratum.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Count {
     /// The stratum's probability.
     pub weight: f64,
-    /// How many runs.
+    /// The number of sampled runs.
     pub runs: u64,
-    /// In how many it was seen.
+    /// The number of violating runs.
     pub seen: u64,
-    /// Whether an exhaustive search has shown that it cannot happen there.
+    /// Whether an exhaustive search ruled out violations.
     pub excluded: bool,
 }
 
 impl Count {
-    /// At most so much of everything may lie here, where it was never seen: the rule of three.
+    /// Returns the weighted rule-of-three bound, or zero if violations were observed or ruled out.
     pub fn unseen(self) -> f64 {
         let three = if self.runs == 0 { 1.0 } else { (THREE / self.runs as f64).min(1.0) };
         if self.seen > 0 || self.excluded { 0.0 } else { self.weight * three }
@@ -61,10 +61,10 @@ impl Count {
 /// The two-sided 95 % quantile of the normal distribution.
 const Z: f64 = 1.959_963_985;
 
-/// -ln 0.05: whoever has seen nothing in n runs excludes more than 3/n (the rule of three).
+/// -ln 0.05. After n runs without a violation, the probability is below about 3/n with 95% confidence.
 const THREE: f64 = 2.995_732_274;
 
-/// Wilson's interval for a proportion.
+/// Returns the 95% Wilson score interval for a proportion.
 pub fn wilson(seen: u64, runs: u64) -> (f64, f64) {
     if runs == 0 {
         return (0.0, 1.0);
@@ -77,8 +77,11 @@ pub fn wilson(seen: u64, runs: u64) -> (f64, f64) {
     (low, high)
 }
 
-/// The weighted sum over strata. Where something was seen, the interval combines Wilson's intervals by the square-and-add rule (Zou and Donner, 2008: MOVER). For the
-/// strata in which nothing was, the bound is exact: the greatest sum of w p for which seeing nothing had a chance of 5 %, which is the rule of three in the worst of them.
+/// Combines the strata into a weighted estimate.
+///
+/// Wilson intervals of strata with violations are combined with the MOVER method (Zou and Donner, 2008). For the other
+/// strata, the bound is the largest weighted risk under which observing nothing has a probability of 5%. That equals
+/// the rule of three in the worst stratum.
 pub fn stratified(counts: &[Count]) -> Estimate {
     let (mut sum, mut below, mut above, mut unseen) = (0.0, 0.0, 0.0, 0.0_f64);
     for count in counts {
@@ -97,7 +100,7 @@ pub fn stratified(counts: &[Count]) -> Estimate {
     Estimate { probability: was_seen.then_some(sum), low, high, unseen }
 }
 
-/// e to the -x, for x from 0 to 700, by halving and Taylor's series.
+/// Computes e^-x for x in `0..=700`, by range reduction and a Taylor series.
 pub fn exp_minus(x: f64) -> f64 {
     let (mut halvings, mut small) = (0, x);
     while small > 0.5 {
@@ -112,7 +115,7 @@ pub fn exp_minus(x: f64) -> f64 {
     (0..halvings).fold(1.0 / sum, |power, _| power * power)
 }
 
-/// The chances of 0, 1, 2, ... events when `mean` are expected, up to where less than 10^-15 is left.
+/// Returns the Poisson probabilities of 0, 1, 2, ... events, until the tail terms fall below 10⁻¹⁵.
 pub fn poisson(mean: f64) -> Vec<f64> {
     let mut chances = vec![exp_minus(mean)];
     let mut count = 0.0;
@@ -127,7 +130,7 @@ pub fn poisson(mean: f64) -> Vec<f64> {
     chances
 }
 
-/// The logarithm to base ten in thousandths, rounded down; of 0 and less: -300,000.
+/// Returns `floor(1000 * log10(value))`, or -300,000 for values up to 10⁻³⁰⁰.
 pub fn decades(value: f64) -> i64 {
     if value <= 1e-300 {
         return -300_000;
@@ -141,7 +144,7 @@ pub fn decades(value: f64) -> i64 {
         rest *= 10.0;
         whole -= 1;
     }
-    // The tenth power of the rest shows the next digit.
+    // Raising the mantissa to the tenth power yields the next decimal digit of its logarithm.
     let mut part = 0;
     for _ in 0..3 {
         let (mut power, mut digit) = (1.0, 0);
@@ -180,7 +183,7 @@ mod tests {
     fn what_was_never_seen_is_bounded_by_the_rule_of_three() {
         let estimate = stratified(&[count(1.0, 300, 0)]);
         assert!(estimate.probability.is_none() && near(estimate.unseen, 2.995_732 / 300.0));
-        // A rare stratum, looked at as often, adds nothing to the worst.
+        // A rare stratum with the same sample size does not raise the bound.
         let strata = [count(0.001, 300, 0), count(0.999, 300, 0)];
         assert!(near(stratified(&strata).unseen, 0.999 * 2.995_732 / 300.0));
         let excluded = Count { excluded: true, ..strata[1] };
@@ -190,7 +193,7 @@ mod tests {
     #[test]
     fn a_rare_stratum_makes_a_rare_event_well_known() {
         let estimate = stratified(&[count(0.000_001, 1_000, 500), count(0.999_999, 1_000_000, 0)]);
-        assert!(near(estimate.probability.expect("seen"), 5e-7));
+        assert!(near(estimate.probability.expect("a point estimate"), 5e-7));
         assert!(estimate.low > 4.6e-7 && estimate.high < 5.4e-7, "{estimate:?}");
         assert!(near(estimate.unseen, 2.995_729e-6));
     }
@@ -213,3 +216,4 @@ mod tests {
         }
     }
 }
+//@ unseen unobserved, times scale, most upper_bound, is_vague is_imprecise, Count StratumCount, seen violations, three bound, THREE RULE_OF_THREE, share proportion, centre center, was_seen was_observed, chances probabilities, decades log10_thousandths, whole exponent, rest mantissa, part fraction, wanted expected, wilsons_interval_is_as_in_the_tables wilson_interval_matches_published_values, what_was_never_seen_is_bounded_by_the_rule_of_three unobserved_risk_is_bounded_by_the_rule_of_three, a_rare_stratum_makes_a_rare_event_well_known stratification_estimates_rare_events_precisely, chances_of_counts_sum_to_one poisson_probabilities_sum_to_one

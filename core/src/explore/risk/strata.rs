@@ -1,54 +1,54 @@
-//! What may strike in a run, cut into strata: rare things get as many runs as common ones, and each counts for what it is worth.
+//! Divides runs into strata by their faults, and samples the faults of a run. Faults arrive as a Poisson process.
 
+use rand::Rng;
+use rand::distr::weighted::WeightedIndex;
 use rand_xoshiro::Xoshiro256PlusPlus;
 
 use super::model::Model;
-use super::quantiles::{Band, below};
+use super::quantiles::Band;
 use super::statistics::poisson;
-use crate::i18n::Text;
 use crate::scenario::{Fault, FaultKind, Moment, Trigger};
 use crate::sim::Plan;
 use crate::time::Span;
-use crate::tr;
 use crate::wire::{ClientId, NodeId};
 
-/// One thing that may strike.
+/// A kind of fault in a risk model.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Strike {
-    /// A client stops for a time out of this band.
+    /// A client pause with a duration from this band.
     Pause(Band),
-    /// The master fails over.
+    /// A failover that takes this long.
     Failover(Span),
-    /// A server dies and comes back.
+    /// A server restart, with its downtime and whether data survives.
     Restart(Span, bool),
 }
 
-/// How many things strike in a stratum's runs, and which.
+/// The faults that define a stratum.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Kind {
-    /// Nothing does.
+    /// No fault.
     Nothing,
-    /// One of these, in proportion: all bands of one thing are strata of their own.
+    /// Exactly one fault. Each pause band is a separate stratum.
     One(Strike),
-    /// So many or more, of anything; the chances of each count are summed up, relative to the stratum.
+    /// Two or more faults of any kind. Contains the conditional probabilities of 2, 3, ... faults.
     Several(Vec<f64>),
 }
 
-/// A stratum: its runs are alike in what strikes them.
+/// A class of runs with similar faults.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Stratum {
-    /// The chance that a run is of this stratum.
+    /// The probability that a run belongs to this stratum.
     pub weight: f64,
-    /// What strikes.
+    /// The faults in its runs.
     pub kind: Kind,
 }
 
-/// Everything that may strike, with how often it does in a run.
+/// The expected number of faults per run from each source.
 #[derive(Clone, Debug)]
 pub(super) struct Strikes(Vec<(Strike, f64)>);
 
 impl Strikes {
-    /// What a model lets strike in a run of this length.
+    /// Scales the model's rates to a run of duration `window`.
     pub fn new(model: &Model, plan: &Plan, window: Span) -> Strikes {
         let seconds = window.0 as f64 / 1e6;
         let mut all = Vec::new();
@@ -70,12 +70,12 @@ impl Strikes {
         Strikes(all)
     }
 
-    /// How many are expected in a run.
+    /// Returns the expected total number of faults per run.
     pub fn mean(&self) -> f64 {
         self.0.iter().map(|(_, mean)| mean).sum()
     }
 
-    /// The strata, whose weights sum to one.
+    /// Returns the strata. Their weights sum to one.
     pub fn strata(&self) -> Vec<Stratum> {
         let chances = poisson(self.mean());
         let mut strata = vec![Stratum { weight: chances[0], kind: Kind::Nothing }];
@@ -86,17 +86,13 @@ impl Strikes {
         }
         let several: f64 = chances.iter().skip(2).sum();
         if several > 0.0 && !self.0.is_empty() {
-            let mut sum = 0.0;
-            let summed = chances.iter().skip(2).map(|chance| {
-                sum += chance / several;
-                sum
-            });
-            strata.push(Stratum { weight: several, kind: Kind::Several(summed.collect()) });
+            let conditional = chances.iter().skip(2).map(|chance| chance / several);
+            strata.push(Stratum { weight: several, kind: Kind::Several(conditional.collect()) });
         }
         strata
     }
 
-    /// The faults of one run of a stratum.
+    /// Samples the faults of one run in a stratum.
     pub fn draw(
         &self,
         kind: &Kind,
@@ -108,12 +104,13 @@ impl Strikes {
         match kind {
             Kind::Nothing => Vec::new(),
             Kind::One(strike) => vec![fault(*strike, model, plan, window, generator)],
-            Kind::Several(summed) => {
-                let drawn = even(generator);
-                let count = 2 + summed.iter().take_while(|sum| **sum < drawn).count().min(summed.len() - 1);
+            Kind::Several(chances) => {
+                let counts = WeightedIndex::new(chances).expect("the probabilities sum to one");
+                let sources = WeightedIndex::new(self.0.iter().map(|(_, mean)| *mean)).expect("the rates are positive");
+                let count = 2 + generator.sample(counts);
                 let mut faults: Vec<Fault> = (0..count)
                     .map(|_| {
-                        let strike = self.any(generator);
+                        let (strike, _) = self.0[generator.sample(&sources)];
                         fault(strike, model, plan, window, generator)
                     })
                     .collect();
@@ -122,49 +119,13 @@ impl Strikes {
             }
         }
     }
-
-    fn any(&self, generator: &mut Xoshiro256PlusPlus) -> Strike {
-        let mut left = even(generator) * self.mean();
-        for (strike, mean) in &self.0 {
-            left -= mean;
-            if left < 0.0 {
-                return *strike;
-            }
-        }
-        self.0[self.0.len() - 1].0
-    }
 }
 
-impl Kind {
-    /// What it is, for a reader.
-    pub fn title(&self) -> Text {
-        match self {
-            Kind::Nothing => tr!("nothing strikes", "没有故障"),
-            Kind::One(Strike::Pause(band)) if band.least == band.most => {
-                tr!("one pause of {length}", "一次停顿，{length}", length = band.most)
-            }
-            Kind::One(Strike::Pause(band)) => tr!(
-                "one pause of {least} to {most}",
-                "一次停顿，{least} 到 {most}",
-                least = band.least,
-                most = band.most
-            ),
-            Kind::One(Strike::Failover(_)) => tr!("one failover", "一次主从切换"),
-            Kind::One(Strike::Restart(..)) => tr!("one restart of a server", "一次服务器重启"),
-            Kind::Several(_) => tr!("two or more of these", "以上的两次或更多"),
-        }
-    }
-}
-
-/// A number from 0 to below 1.
-fn even(generator: &mut Xoshiro256PlusPlus) -> f64 {
-    below(generator, 1 << 53) as f64 / (1_u64 << 53) as f64
-}
-
-/// A fault at some instant of the run, on one of the machines that it can strike.
+/// Samples a fault with a uniform start time and a uniformly chosen target.
 fn fault(strike: Strike, model: &Model, plan: &Plan, window: Span, generator: &mut Xoshiro256PlusPlus) -> Fault {
-    let plus = Span(below(generator, window.0));
-    let mut one_of = |count: usize| below(generator, count as u64);
+    let plus = Span(generator.random_range(0..window.0));
+    // Sampling `u64` instead of `usize` keeps the result independent of the pointer width.
+    let mut one_of = |count: usize| generator.random_range(0..count.max(1) as u64);
     let kind = match strike {
         Strike::Pause(band) => {
             let client = ClientId(one_of(plan.clients.len()) as u16);
@@ -183,3 +144,4 @@ fn fault(strike: Strike, model: &Model, plan: &Plan, window: Span, generator: &m
     };
     Fault { kind, at: Moment { trigger: Trigger::Start, occurrence: 1, plus } }
 }
+//@ Strike FaultSource, strike source, Kind StratumKind, Nothing FaultFree, Strikes FaultRates, all rates, each pauses_per_run, takes duration, chances probabilities, chance probability, draw sample, generator rng, plus offset, one_of random_index, length duration

@@ -1,4 +1,4 @@
-//! What a search is asked, and what it answers.
+//! Tracks the result for each property during a search.
 
 use super::replayer::Judged;
 use crate::check::Property;
@@ -7,45 +7,44 @@ use crate::explore::{Attack, Cost};
 use crate::history::EndReason;
 use serde::{Deserialize, Serialize};
 
-/// One property in question.
+/// The search's knowledge about one property.
 #[derive(Clone, Debug)]
 pub(super) struct Question {
     pub property: Property,
-    /// Whether anything has happened that could break it.
+    /// Whether any run has exercised the property.
     pub tested: bool,
-    /// The simplest that was found.
+    /// The cheapest counterexample so far.
     pub attack: Option<Box<Attack>>,
-    /// Nothing simpler can be found.
+    /// Whether the search has stopped looking for a cheaper counterexample.
     pub is_settled: bool,
-    /// Violations that the same run, played again as a scenario, did not show.
+    /// The number of violations that a replay did not confirm.
     pub unconfirmed: u32,
 }
 
-/// The answer for one property.
+/// The result of a search for one property. `C` is the representation of a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Answer<C = Attack> {
-    /// It can be broken: so, at the simplest.
+    /// The property is violated. Contains the cheapest counterexample found.
     #[serde(rename = "broken")]
     Broken(Box<C>),
-    /// It holds in every state within the bounds.
+    /// The property holds in every state within the bounds.
     Holds,
-    /// In no state was it put to the test.
+    /// No run exercised the property.
     NotApplicable,
-    /// The search is not over.
+    /// The search is unfinished or could not confirm a violation.
     Unknown,
 }
 
-/// How many unconfirmed violations of one property are looked at before the search stops trying.
+/// The search stops replaying violations of a property after this many failed confirmations.
 const MOST_UNCONFIRMED: u32 = 20;
 
 impl Question {
-    /// A property of which nothing is known yet.
     pub fn new(property: Property) -> Question {
         Question { property, tested: false, attack: None, is_settled: false, unconfirmed: 0 }
     }
 
-    /// The answer so far; `is_over`: nothing is left to look at.
+    /// Returns the current answer. `is_complete` means that the frontier is empty.
     pub fn answer(&self, is_over: bool) -> Answer {
         let attack = self.attack.as_ref().filter(|_| self.is_settled);
         match (attack, is_over && self.unconfirmed == 0, self.tested) {
@@ -56,31 +55,32 @@ impl Question {
         }
     }
 
-    /// Takes note of an attack, or of a violation that was not confirmed.
+    /// Records the result of replaying a violation.
     pub fn take(&mut self, attack: Result<Attack, Unconfirmed>) {
         match attack {
             Ok(attack) if self.is_answered_by(attack.cost) => {}
             Ok(attack) => (self.attack, self.unconfirmed) = (Some(Box::new(attack)), 0),
             Err(_) if self.attack.is_some() => {}
             Err(Unconfirmed::Absent) => self.unconfirmed += 1,
-            // Playing so many steps again and again takes longer than the search.
+            // Repeating such a long replay would take more time than the search itself.
             Err(Unconfirmed::TooLate) => self.unconfirmed = MOST_UNCONFIRMED,
         }
     }
 
-    /// Whether so many violations were not confirmed that no more are looked at.
+    /// Returns whether too many violations were unconfirmed to try any more.
     pub fn is_given_up(&self) -> bool {
         self.unconfirmed >= MOST_UNCONFIRMED
     }
 
-    /// Whether a run of this cost can give no simpler answer.
+    /// Returns whether a counterexample of at most this cost is known.
     pub fn is_answered_by(&self, cost: Cost) -> bool {
         self.attack.as_ref().is_some_and(|attack| attack.cost <= cost)
     }
 
-    /// Whether the end of a run of this layer, here, would break it more simply than is known.
+    /// Returns whether ending the run now would give a cheaper counterexample than the best one.
     pub fn would_break(&self, world: &Judged, layer: Cost) -> bool {
         let began = world.sink().judge.began(self.property, EndReason::Until);
         began.is_some_and(|began| !self.is_answered_by(layer.lasting(began)))
     }
 }
+//@ Question PropertyState, attack counterexample, is_settled is_final, Broken Violated, MOST_UNCONFIRMED MAX_UNCONFIRMED, is_over is_complete, take record, is_given_up is_abandoned, is_answered_by has_counterexample_within, would_break would_improve_at_end, began start

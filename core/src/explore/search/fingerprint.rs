@@ -1,13 +1,15 @@
-//! A short number for a long state.
+//! The hash function for search states.
 
 use std::hash::Hasher;
 
-/// A hasher of 64 bits that is the same on every machine. What is written stands one behind the other, and is mixed in whenever there is no more room.
+/// A non-cryptographic 64-bit hasher whose result is independent of pointer width and byte order.
+///
+/// States consist of many small fields, so writes are buffered and mixed in one block at a time.
 #[derive(Clone, Copy, Debug)]
 pub struct Fingerprint {
-    /// Each takes in half of what is written, so that neither has to wait for the other.
+    /// Two independent accumulators, which the CPU can update in parallel.
     halves: [u64; 2],
-    /// What has not been mixed in, and how many bytes it is; behind it is what was there before.
+    /// The first `length` bytes are pending input. The rest is left over from earlier writes.
     kept: [u8; ROOM],
     length: usize,
 }
@@ -18,16 +20,15 @@ const WORD: usize = size_of::<u64>();
 const START: [u64; 2] = [0x243f_6a88_85a3_08d3, 0x1319_8a2e_0370_7344];
 const FACTORS: [u64; 2] = [0x9e37_79b9_7f4a_7c15, 0xd6e8_feb8_6659_fd93];
 
-/// The least length that does not fit into a byte: the byte that stands before it.
+/// A `usize` below this value takes one byte. Any other is written as this marker and a `u64`.
 const LARGE: usize = u8::MAX as usize;
 
 impl Fingerprint {
-    /// Before the first word.
     pub fn new() -> Fingerprint {
         Fingerprint { halves: START, kept: [0; ROOM], length: 0 }
     }
 
-    /// Keeps the first bytes of a word; the others are zeros.
+    /// Appends the low `bytes` bytes of `word`. Its other bytes must be zero.
     #[inline(always)]
     fn keep(&mut self, word: u64, bytes: usize) {
         if self.length > ROOM - WORD {
@@ -41,7 +42,7 @@ impl Fingerprint {
     #[inline(never)]
     fn mix_kept(&mut self) {
         let [mut one, mut other] = self.halves;
-        // Spread over the whole word: by itself it could be made up for by a small difference in what was written.
+        // Spread the length over all bits, so that a small change in the input cannot cancel it.
         one ^= (self.length as u64).wrapping_mul(FACTORS[0]);
         for words in self.kept.chunks_exact(4 * WORD) {
             let word = |index: usize| {
@@ -55,7 +56,7 @@ impl Fingerprint {
     }
 }
 
-/// Both halves of a wide product.
+/// Returns the XOR of the two halves of the 128-bit product.
 #[inline(always)]
 fn multiplied(one: u64, other: u64) -> u64 {
     let wide = u128::from(one) * u128::from(other);
@@ -91,7 +92,7 @@ impl Hasher for Fingerprint {
         self.keep(word, WORD);
     }
 
-    /// Lengths and variants, which are small and many.
+    /// Uses a compact encoding, because lengths and enum discriminants are frequent and small.
     #[inline]
     fn write_usize(&mut self, word: usize) {
         self.keep(word.min(LARGE) as u64, 1);
@@ -133,6 +134,10 @@ mod tests {
     fn the_number_is_the_same_for_ever() {
         let mut hasher = Fingerprint::new();
         hasher.write(b"a lease, a holder, a token");
-        expect_test::expect!["5"].assert_eq(&format!("{:x}", hasher.finish() % 251));
+        hasher.write_usize(3);
+        hasher.write_usize(1_000);
+        (0..16).for_each(|word| hasher.write_u64(word));
+        expect_test::expect![""].assert_eq(&format!("{:016x}", hasher.finish()));
     }
 }
+//@ halves lanes, kept buffer, ROOM BLOCK_BYTES, WORD WORD_BYTES, START SEEDS, LARGE USIZE_ESCAPE, keep push, mix_kept mix_block, multiplied folded_multiply, one a, other b, of hash, small_differences_give_different_numbers similar_inputs_do_not_collide, the_number_is_the_same_for_ever hash_is_stable

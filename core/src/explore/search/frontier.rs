@@ -1,33 +1,34 @@
-//! What a search has not looked at yet: stretches of runs, at whose steps other runs turn off.
+//! The unexplored branches of a search.
 //!
-//! A run goes on by default answers. Wherever it was asked for something else, it could have turned off. Nothing of such a turn is kept but a bit for its step. A turn that costs a
-//! fault or a choice leads into a dearer layer of the search and waits until everything cheaper is done; one that costs nothing is taken next, so that a layer is searched depth first.
+//! The search follows each run with default choices and sets one bit for every step that offered an alternative. A
+//! branch that adds a fault or a choice waits in a more expensive layer. A free branch is explored next, so each layer
+//! is searched depth-first.
 
 use std::collections::BTreeMap;
 
-use crate::explore::Cost;
 use super::replayer::Place;
 use crate::choices::{Asked, ChoiceLabel};
+use crate::explore::Cost;
 
-/// What turning off costs.
+/// The kind of a branch, which determines its cost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Turn {
-    /// There is none: the run goes on.
+    /// Continues a deferred run. Free.
     None,
-    /// Nothing: a fault ends sooner or later.
+    /// Ends a fault at a different time. Free.
     Free,
-    /// One choice that is not the default.
+    /// Makes a non-default choice. Costs one choice.
     Choice,
-    /// One choice: the client that has just come first comes first once more.
+    /// Schedules the same client first again. Costs one choice.
     Again,
-    /// One fault.
+    /// Injects a fault. Costs one fault.
     Fault,
 }
 
-/// The most steps of a stretch: one bit each.
+/// The number of steps that fit in a bit mask.
 const LONGEST: u32 = u32::BITS;
 
-/// Some steps of a run from which turns of one kind have not been taken.
+/// Unexplored branches of one kind. Bit `i` of the mask refers to step `from + i`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Stretch {
     from: Place,
@@ -35,7 +36,7 @@ pub(super) struct Stretch {
     pub turn: Turn,
 }
 
-/// The steps of a run that were gone last, and at which of them it could have turned off.
+/// The most recent steps of a run, with a mask of branch points for each kind.
 #[derive(Clone, Debug)]
 pub(super) struct Trail {
     from: Place,
@@ -45,22 +46,22 @@ pub(super) struct Trail {
     faults: u32,
 }
 
-/// What waits, by layers: as many faults and as many choices.
+/// The unexplored branches, grouped into layers by number of faults and choices.
 #[derive(Clone, Debug)]
 pub(super) struct Frontier {
-    /// The layer that is searched, as the cost of a run without length.
+    /// The current layer.
     layer: Cost,
-    /// What waits in it; the last is next.
+    /// A stack of the branches in the current layer.
     next: Vec<Stretch>,
-    /// How much of that was there before what was taken last turned off.
+    /// The stack height after the last pop. New branches are inserted here, so that they are popped in order of
+    /// discovery.
     earlier: usize,
-    /// What waits behind that, in the order of its making.
+    /// The deferred branches of each layer, in order of discovery.
     later: BTreeMap<Cost, Vec<Stretch>>,
     waiting: usize,
 }
 
 impl Turn {
-    /// The turn that another answer to a question is.
     pub fn of(asked: &Asked) -> Turn {
         match asked.label {
             ChoiceLabel::Length => Turn::Free,
@@ -74,7 +75,7 @@ impl Turn {
         }
     }
 
-    /// The layer into which it leads.
+    /// Returns the layer reached by taking this branch from `layer`.
     pub fn from(self, layer: Cost) -> Cost {
         let (faults, choices) = match self {
             Turn::None | Turn::Free => (0, 0),
@@ -86,12 +87,12 @@ impl Turn {
 }
 
 impl Stretch {
-    /// Where its first turn is.
+    /// Returns the position of the first branch point.
     pub fn first(self) -> Place {
         Place { step: self.from.step + self.marks.trailing_zeros(), ..self.from }
     }
 
-    /// What is left of it behind its first turn.
+    /// Returns the branch points after the first, if any.
     pub fn rest(self) -> Option<Stretch> {
         let marks = self.marks & (self.marks - 1);
         (marks != 0).then_some(Stretch { marks, ..self })
@@ -99,17 +100,16 @@ impl Stretch {
 }
 
 impl Trail {
-    /// The trail of a run that goes on from a place.
-    pub fn from(from: Place) -> Trail {
+    pub fn new(from: Place) -> Trail {
         Trail { from, steps: 0, free: 0, choices: 0, faults: 0 }
     }
 
-    /// Where the run has come.
+    /// Returns the position of the next step.
     pub fn place(&self) -> Place {
         Place { step: self.from.step + self.steps, ..self.from }
     }
 
-    /// Takes note of a step and of what was asked in it; gives whether a turn in it is taken soon: in this layer of the search, or in the next.
+    /// Appends a step with its choice points. Returns whether it has a branch in this layer or the next.
     pub fn step<'a>(&mut self, asked: impl Iterator<Item = &'a Asked>) -> bool {
         for asked in asked {
             match Turn::of(asked) {
@@ -123,17 +123,15 @@ impl Trail {
         (self.free | self.choices) >> (self.steps - 1) != 0
     }
 
-    /// Whether a turn along it is taken soon.
+    /// Returns whether any step has a branch in this layer or the next.
     pub fn turns_soon(&self) -> bool {
         self.free | self.choices != 0
     }
 
-    /// Whether it has no room for another step.
     pub fn is_full(&self) -> bool {
         self.steps == LONGEST
     }
 
-    /// What could have been done otherwise along it.
     fn stretches(&self) -> impl Iterator<Item = Stretch> + use<> {
         let from = self.from;
         let marked = [(Turn::Free, self.free), (Turn::Choice, self.choices), (Turn::Fault, self.faults)];
@@ -142,27 +140,24 @@ impl Trail {
 }
 
 impl Frontier {
-    /// Where nothing waits.
     pub fn new() -> Frontier {
         Frontier { layer: Cost::NOTHING, next: Vec::new(), earlier: 0, later: BTreeMap::new(), waiting: 0 }
     }
 
-    /// The layer that is searched.
     pub fn layer(&self) -> Cost {
         self.layer
     }
 
-    /// The least that can be found yet; `None`: nothing waits.
+    /// Returns the cheapest layer with unexplored branches, if any.
     pub fn least(&self) -> Option<Cost> {
         if self.next.is_empty() { self.later.keys().next().copied() } else { Some(self.layer) }
     }
 
-    /// How much waits.
     pub fn waiting(&self) -> usize {
         self.waiting
     }
 
-    /// Takes the stretch that is next.
+    /// Removes the next entry, moving to the next layer if the current one is exhausted.
     pub fn take(&mut self) -> Option<Stretch> {
         if self.next.is_empty() {
             (self.layer, self.next) = self.later.pop_first()?;
@@ -174,14 +169,14 @@ impl Frontier {
         stretch
     }
 
-    /// Puts back what is left of the stretch that was taken last. What turns off from it now is before that.
+    /// Puts back the remainder of the last popped entry. Branches added afterwards are explored before it.
     pub fn put_back(&mut self, rest: Stretch) {
         self.next.push(rest);
         self.waiting += 1;
         self.earlier = self.next.len();
     }
 
-    /// Adds the turns along a trail in the layer that is searched.
+    /// Adds the branch points of a run in the current layer.
     pub fn add(&mut self, trail: &Trail) {
         for stretch in trail.stretches() {
             self.waiting += 1;
@@ -192,7 +187,7 @@ impl Frontier {
         }
     }
 
-    /// Adds the rest of a run, which goes on with this turn: with none when the rest of its layer is done.
+    /// Defers the rest of a run to the end of the layer that `kind` leads to.
     pub fn put_off(&mut self, from: Place, turn: Turn) {
         self.waiting += 1;
         self.add_later(Stretch { from, marks: 1, turn });
@@ -202,12 +197,11 @@ impl Frontier {
         self.later.entry(stretch.turn.from(self.layer)).or_default().push(stretch);
     }
 
-    /// Nothing waits any more.
     pub fn clear(&mut self) {
         *self = Frontier { layer: self.layer, ..Frontier::new() };
     }
 
-    /// One of `of` parts of what waits.
+    /// Returns part `index` of `count`, assigning entries round-robin.
     pub fn part(&self, index: u32, of: u32) -> Frontier {
         let mut part = Frontier { layer: self.layer, ..Frontier::new() };
         let next = self.next.iter().rev().map(|stretch| (self.layer, stretch));
@@ -220,9 +214,10 @@ impl Frontier {
         part
     }
 
-    /// How many bytes it takes.
+    /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         let places: usize = self.later.values().map(Vec::capacity).sum();
         (self.next.capacity() + places) * size_of::<Stretch>()
     }
 }
+//@ Turn BranchKind, None Continue, Again SameClient, LONGEST MAX_STEPS, Stretch BranchPoints, marks mask, marked masks, turn kind, Trail PathSuffix, trail suffix, next current, earlier insert_at, later deferred, Frontier.waiting len, part.waiting entries, Turn.of for_choice, asked point, step.asked points, Turn.from target_layer, Trail.place end, Trail.step push, turns_soon has_cheap_branch, stretches branch_points, stretch branches, least min_cost, take pop, put_off defer, add_later add_deferred, part.of count, places owners, part.place owner, bytes.places capacity

@@ -1,4 +1,22 @@
-//! The exhaustive search.
+//! A bounded, explicit-state model checker.
+//!
+//! A state is a [`World`] with an adversary that injects faults and a checker that evaluates properties. Each step has
+//! choice points: the order of simultaneous events, whether to inject a fault, and whether to end one. The search
+//! follows a run with default choices and records the alternatives in a `frontier`. Fingerprints use relative times, so
+//! an endless retry loop has finitely many states.
+//!
+//! Alternatives are explored in layers of increasing [`Cost`]: fewest faults first, then fewest non-default choices.
+//! The earliest violation in the first layer that has any is a minimal counterexample.
+//!
+//! # Parallelism
+//!
+//! [`Search::part`] splits the frontier into independent searches, and [`Summary::merge`] combines their results. Parts
+//! do not share newly visited states, so a state that two parts reach is explored and counted twice.
+//!
+//! # Limits
+//!
+//! A property holds only within [`Search::bounds`]. A fingerprint collision can also hide states. For an ideal 64-bit
+//! hash and n states, its probability is about n²/2⁶⁵, or one in 40 million for a million states.
 
 mod answer;
 mod bounds;
@@ -24,7 +42,7 @@ use crate::history::{EndReason, Event, What};
 use crate::locks::Kind;
 use crate::scenario::Scenario;
 use crate::sim::{
-    Allowance, Habits, Lengths, Model, NotApplicable, Plan, ProfileTruncation, Progress as Stride, World, patience,
+    Allowance, Habits, Lengths, Model, NotApplicable, Plan, ProfileTruncation, Progress as StepStatus, World, patience,
 };
 use answer::Question;
 use frontier::{Frontier, Stretch, Trail, Turn};
@@ -32,7 +50,7 @@ use replayer::{Judged, Place, Run, Runs, Walker, step};
 use state::State;
 use visited::Visited;
 
-/// A search over every order of simultaneous events and every placement of some faults.
+/// A resumable, exhaustive search over event orders and fault timings, within [`Search::bounds`].
 #[derive(Clone, Debug)]
 pub struct Search {
     plan: Arc<Plan>,
@@ -41,66 +59,65 @@ pub struct Search {
     truncation: ProfileTruncation,
     runs: Runs,
     walker: Walker,
-    /// Turns that have not been taken.
     frontier: Frontier,
-    /// How many states have been looked at.
     taken: u64,
     visited: Visited,
-    /// Of some states whether they go on by default for ever.
+    /// Caches, by fingerprint, whether a state runs forever under default choices.
     futures: BTreeMap<u64, bool>,
-    /// Whether anybody has got the lock in any run.
+    /// Whether a client acquired the lock in any run.
     is_ever_got: bool,
-    /// The properties in question, with what is known of each.
     questions: Vec<Question>,
 }
 
-/// Whether a search leaves out what leads to nothing new: dominated states, orders of independent steps, states between two steps that could not have gone otherwise, ends
-/// of faults among questions that were asked before.
+/// Whether to reduce the state space.
+///
+/// The reductions skip dominated states, reorderings of independent steps (partial-order reduction), states between
+/// forced steps, and fault end times in repeated rounds of a retry loop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reductions {
-    /// It does.
+    /// Applies all reductions.
     On,
-    /// It keeps every state and tries every order: for comparison, at several times the cost.
+    /// Applies none. Several times slower, and used to test the reductions.
     Off,
 }
 
-/// Which faults a search plays.
+/// The faults that a search considers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(clippy::large_enum_variant, reason = "a search has one of them")]
+#[expect(clippy::large_enum_variant, reason = "there is only one value per search")]
 pub enum Adversity {
-    /// At most so many of each class, struck wherever a scenario's fault could; those with a length are just so long, the others as long as they like.
+    /// The search injects faults up to a budget, and chooses every duration that is not fixed.
     Placed(Allowance, Lengths),
-    /// The scenario's own, at their own moments.
+    /// The scenario's faults occur at their scripted times.
     Own,
 }
 
-/// Whether a search goes on.
+/// The status of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
-    /// There are states left to look at.
+    /// Unexplored states remain.
     Going,
-    /// Every question is answered.
+    /// The frontier is empty, or every property has a minimal counterexample.
     Over,
 }
 
-/// How many steps a run is followed before others of its layer; then twice as many, and so on.
+/// A run yields to the rest of its layer after this many steps, and again at each power of two.
 const LONGEST_RUN: u32 = 256;
 
-/// How many steps it is followed at once, however long it is: who asks the search to stop is not to wait for its end.
+/// A run also yields at each multiple of this many steps, to keep cancellation prompt.
 const LONGEST_PIECE: u32 = 4_096;
 
-/// How many steps a run is followed that goes on for ever: by then nearly all have come back to where they were.
+/// A run that is known to be endless is abandoned at this step. Nearly all such runs revisit a state earlier.
 const LONGEST_WAIT: u32 = 4_096;
 
-/// How many steps by default are gone to find out whether a run ever ends.
+/// The number of steps to look ahead when deciding whether a run is endless.
 const LONGEST_CIRCLE: usize = 20_000;
 
 impl Search {
-    /// A search at its start. The scenario's own faults and its end are not played: faults are what the allowance says.
+    /// Creates a search with a fault budget. The scenario's faults and `until` are ignored.
     ///
     /// # Errors
     ///
-    /// [`NotApplicable`] where the scenario cannot be told with this lock.
+    /// Fails if the lock or the faults are incompatible with the scenario.
     pub fn new(
         scenario: &Scenario,
         lock: &Kind,
@@ -110,11 +127,11 @@ impl Search {
         Search::against(scenario, lock, Adversity::Placed(allowance, Lengths::default()), properties)
     }
 
-    /// A search against any faults. The scenario's end is not played.
+    /// Creates a search with any fault model. The scenario's `until` is ignored.
     ///
     /// # Errors
     ///
-    /// [`NotApplicable`] where the scenario cannot be told with this lock.
+    /// Fails if the lock or the faults are incompatible with the scenario.
     pub fn against(
         scenario: &Scenario,
         lock: &Kind,
@@ -124,11 +141,11 @@ impl Search {
         Search::with(scenario, lock, adversity, properties, Reductions::On)
     }
 
-    /// A search against any faults, with reductions or without. The answers are the same.
+    /// Creates a search with or without reductions, which do not affect the answers.
     ///
     /// # Errors
     ///
-    /// [`NotApplicable`] where the scenario cannot be told with this lock.
+    /// Fails if the lock or the faults are incompatible with the scenario.
     pub fn with(
         scenario: &Scenario,
         lock: &Kind,
@@ -167,12 +184,13 @@ impl Search {
             is_ever_got: false,
             questions: properties.iter().copied().map(Question::new).collect(),
         };
-        search.follow(&mut world, Stride::Going, Trail::from(Place { run: Run::DEFAULT, step: 0 }), false);
+        search.follow(&mut world, StepStatus::Going, Trail::new(Place { run: Run::DEFAULT, step: 0 }), false);
         Ok(search)
     }
 
-    /// Looks at about so many states more, or fewer where it is over before or there are few new ones among many. Whatever is asked for at once,
-    /// the search can stop where so many have been taken, at the first place after it.
+    /// Expands roughly `states` more states, or fewer if the search finishes or mostly revisits known states.
+    ///
+    /// The search pauses only between frontier entries, so the size of the increments does not affect the result.
     pub fn advance(&mut self, states: usize) -> Progress {
         let enough = self.taken + states as u64;
         for _ in 0..states {
@@ -187,25 +205,26 @@ impl Search {
         if self.waiting() == 0 { Progress::Over } else { Progress::Going }
     }
 
-    /// Takes what has been found so far for the answer, though something simpler might be found yet.
+    /// Accepts the counterexamples found so far, even though cheaper ones may exist.
     pub fn give_up(&mut self) {
         for question in &mut self.questions {
             question.is_settled = question.attack.is_some();
         }
     }
 
-    /// How many different states have been met.
+    /// Returns the number of distinct states visited.
     pub fn states(&self) -> usize {
         self.visited.count()
     }
 
-    /// How many states have been looked at so far: what [`Search::advance`] counts.
+    /// Returns the number of state expansions, which is the unit of [`Search::advance`].
     pub fn taken(&self) -> u64 {
         self.taken
     }
 
-    /// One of `of` parts of what is still to be searched. The parts need nothing of each other and together search everything: a state that waits is
-    /// in one part, and what has been met so far is known to all. Which states are in which part depends on nothing but the search so far.
+    /// Returns part `index` of `count` independent searches that together cover the frontier.
+    ///
+    /// Each part starts with a copy of the visited set. The split is deterministic.
     pub fn part(&self, index: u32, of: u32) -> Search {
         Search {
             plan: self.plan.clone(),
@@ -219,7 +238,7 @@ impl Search {
         }
     }
 
-    /// What has been found so far.
+    /// Returns the results so far.
     pub fn summary(&self) -> Summary {
         Summary {
             answers: self.answers().collect(),
@@ -230,21 +249,21 @@ impl Search {
         }
     }
 
-    /// How much waits to be looked at: stretches of runs from which turns can be taken.
+    /// Returns the number of frontier entries. Each stands for one or more unexplored branches.
     pub fn waiting(&self) -> usize {
         self.frontier.waiting()
     }
 
-    /// How far the search has come: everything with fewer faults, or as many and fewer choices, has been looked at.
+    /// Returns the current cost layer. All cheaper layers have been explored.
     pub fn reached(&self) -> Cost {
         self.frontier.layer()
     }
 
-    /// About how many bytes of memory it takes.
+    /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
-        /// A world with all that it shares with no other. Measured at about 7,100 bytes with two clients on one Redis, and rounded up.
+        /// The unshared size of a world, rounded up from 7,100 bytes measured with two clients and one Redis.
         const WORLD: usize = 8 * 1_024;
-        /// A number, whether it goes on, and its share of a tree.
+        /// Includes the B-tree overhead.
         const FUTURE: usize = 16;
         self.visited.bytes()
             + self.futures.len() * FUTURE
@@ -253,28 +272,28 @@ impl Search {
             + self.walker.worlds() * WORLD
     }
 
-    /// The answers so far, in the order of the questions.
+    /// Returns the current answers, in the order in which the properties were given.
     pub fn answers(&self) -> impl Iterator<Item = (Property, Answer)> + '_ {
         let is_over = self.waiting() == 0;
         self.questions.iter().map(move |question| (question.property, question.answer(is_over)))
     }
 
-    /// The faults that it plays.
+    /// Returns the fault model.
     pub fn adversity(&self) -> Adversity {
         self.adversity
     }
 
-    /// What is played, without faults: an [`Attack`] is played on it.
+    /// Returns the plan on which a [`Counterexample`] can be replayed.
     pub fn plan(&self) -> &Plan {
         &self.plan
     }
 
-    /// What the search covers, sentence by sentence: an answer "holds" means these, and nothing beyond.
+    /// Returns the bounds. [`Answer::Holds`] covers only runs within them.
     pub fn bounds(&self) -> Vec<Bound> {
         bounds::bounds(&self.plan, self.adversity, self.truncation)
     }
 
-    /// Settles the questions to which nothing that waits can give a simpler answer; with the last one, the search is over.
+    /// Finalizes the counterexamples that no remaining branch can beat. Ends the search if every property has one.
     fn settle(&mut self) {
         let least = self.frontier.least();
         for question in &mut self.questions {
@@ -286,28 +305,28 @@ impl Search {
         }
     }
 
-    /// The cost of a run of the layer that is searched, here.
+    /// Returns the cost of the current run so far.
     fn cost(&self, world: &Judged) -> Cost {
         self.frontier.layer().lasting(world.now())
     }
 
-    /// The same for one property: what breaks it may have begun long before it shows, and counts from there.
+    /// Returns the cost for one property. A violation counts from its start, which can be long before it is detected.
     fn cost_of(&self, question: &Question, world: &Judged) -> Cost {
         let began = world.sink().judge.began(question.property, EndReason::Quiet);
         self.frontier.layer().lasting(began.unwrap_or(world.now()))
     }
 
-    /// Whether a run can give no simpler answer to a question any more from here on.
+    /// Returns whether this run can no longer give a cheaper counterexample for a property.
     fn is_too_dear_for(&self, question: &Question, world: &Judged) -> bool {
         question.is_answered_by(self.cost(world)) && question.is_answered_by(self.cost_of(question, world))
     }
 
-    /// Whether it can give none to any.
+    /// Returns whether this run can no longer improve the result for any property.
     fn is_too_dear(&self, world: &Judged) -> bool {
         self.questions.iter().all(|question| self.is_too_dear_for(question, world))
     }
 
-    /// Takes the turns in the first marked step of a stretch.
+    /// Explores all alternatives at the first of the given branch points.
     fn turn_off(&mut self, stretch: Stretch) {
         let place = stretch.first();
         let base = self.walker.world(&self.runs, place);
@@ -328,7 +347,8 @@ impl Search {
             }
             None => self.walker.leave(place.next(), ahead),
         }
-        // The last question first: of two attacks that come to the same, the one that strikes behind an event is easier to tell than the one by the clock.
+        // The first counterexample wins a tie. Reverse order prefers a fault triggered by an event, which is easier to
+        // read than one at a fixed time.
         let Some((first, others)) = turns.split_first() else { return };
         for other in others.iter().rev() {
             let base = self.walker.copy(&base);
@@ -337,25 +357,25 @@ impl Search {
         self.deviate(base, place, stretch.turn, *first);
     }
 
-    /// Lets a world take a step; gives the turns of one kind that there are in it: which question gets which answer.
+    /// Advances the world by one step and returns its branches of one kind as `(choice point, alternative)`.
     fn turns(&self, world: &mut Judged, place: Place, turn: Turn) -> Vec<(u32, u32)> {
         let given = self.runs.answers(place);
         step(world, &given);
-        let asked = world.choices().asked().iter().zip(0..).skip(given.len());
-        let asked = asked.filter(|(asked, _)| Turn::of(asked) == turn);
-        asked.flat_map(|(asked, question)| alternatives(*asked).map(move |answer| (question, answer))).collect()
+        let points = world.choices().asked().iter().zip(0..).skip(given.len());
+        let points = points.filter(|(point, _)| Turn::of(point) == turn);
+        points.flat_map(|(point, index)| alternatives(*point).map(move |alternative| (index, alternative))).collect()
     }
 
-    /// Lets the next step go with another answer to one question, and follows the run.
-    fn deviate(&mut self, mut world: Judged, at: Place, turn: Turn, (question, answer): (u32, u32)) {
+    /// Takes one alternative and follows the resulting run.
+    fn deviate(&mut self, mut world: Judged, at: Place, turn: Turn, (choice_point, alternative): (u32, u32)) {
         for question in self.questions.iter().filter(|question| question.is_settled) {
             world.sink_mut().judge.forget(question.property);
         }
         let waiting = self.waiting();
-        let start = Place { run: self.runs.turn(at, question, answer), step: 0 };
+        let start = Place { run: self.runs.turn(at, choice_point, alternative), step: 0 };
         let answers = self.runs.answers(start);
         let progress = step(&mut world, &answers);
-        let mut trail = Trail::from(start);
+        let mut trail = Trail::new(start);
         trail.step(self.open(&world, answers.len()));
         if matches!(turn, Turn::Choice | Turn::Again) && self.reductions == Reductions::On && world.is_private() {
             self.put_forward(world, &trail);
@@ -368,7 +388,9 @@ impl Search {
         }
     }
 
-    /// After a step that only one client noticed, and that would have come later by default: it is worth its choice only if others notice what the client does next.
+    /// Handles a step that was moved earlier but is local to one client.
+    ///
+    /// The reordering matters only if the client goes on to a visible step, so the run continues only with that client.
     fn put_forward(&mut self, world: Judged, trail: &Trail) {
         if world.has_more_of_the_same() {
             self.frontier.add(trail);
@@ -379,29 +401,30 @@ impl Search {
         }
     }
 
-    /// Lets a run go on that was put off because it is long.
+    /// Resumes a long run that yielded to the rest of its layer.
     fn go_on(&mut self, mut world: Judged, place: Place) {
-        let mut trail = Trail::from(place);
+        let mut trail = Trail::new(place);
         let progress = step(&mut world, &[]);
         trail.step(self.open(&world, 0));
         self.follow(&mut world, progress, trail, true);
         self.walker.give_up(world);
     }
 
-    /// Follows a run by default to its end, or to a state that was met before.
-    fn follow(&mut self, world: &mut Judged, mut progress: Stride, mut trail: Trail, mut by_default: bool) {
+    /// Follows a run with default choices until it ends or reaches a visited state.
+    fn follow(&mut self, world: &mut Judged, mut progress: StepStatus, mut trail: Trail, mut by_default: bool) {
         let mut looked_at = None;
         let mut is_kept = false;
         let mut rested = None;
         let mut is_endless = None;
         loop {
             let cost = self.cost(world);
-            if let Stride::Over(_) = progress {
+            if let StepStatus::Over(_) = progress {
                 self.frontier.add(&trail);
                 return self.end(world, EndReason::Quiet);
             }
-            // Between two steps that could not have gone otherwise no run turns off, and those that meet there meet at the next instant too. Only runs in
-            // which the same clock was set a little earlier or later are so many that it pays to look where they meet.
+            // Skip fingerprinting after a forced step: nothing branches there, and runs that converge will still match
+            // at the next instant. Clock jumps are the exception, because they create enough similar runs to justify
+            // the check.
             let was_forced = self.open(world, 0).next().is_none() && !world.follows_clock_step();
             if self.reductions == Reductions::Off || !was_forced || looked_at != Some(world.now()) {
                 looked_at = world.has_begun_instant().then_some(world.now());
@@ -415,7 +438,7 @@ impl Search {
                     let would_break = |question: &Question| question.would_break(world, self.frontier.layer());
                     if by_default && self.questions.iter().any(would_break) {
                         match self.is_endless(world, fingerprint) {
-                            // Nothing but this happens for ever: whatever is judged at the end can be judged now.
+                            // The run repeats forever, so end-of-run properties can be checked now.
                             Some(true) => self.end(world, EndReason::Until),
                             Some(false) => {}
                             None => self.leave_open(world),
@@ -429,7 +452,7 @@ impl Search {
                 return self.frontier.add(&trail);
             }
             let place = trail.place();
-            // Nobody waits for ever to see that a run goes on for ever.
+            // A cycle can be very long, so look ahead as soon as the run appears idle.
             if is_endless.is_none() && world.now().since(world.sink().news) > patience(self.plan.header.within) {
                 let state = State::of(world, false).fingerprint(world);
                 is_endless = Some(self.is_endless(world, state) == Some(true));
@@ -442,18 +465,18 @@ impl Search {
             }
             let is_piece = place.step.is_power_of_two() || place.step.is_multiple_of(LONGEST_PIECE);
             if place.step >= LONGEST_RUN && is_piece {
-                // A run may never end, nor come back to where it was.
+                // Yield, because the run might neither end nor revisit a state.
                 self.frontier.add(&trail);
                 self.walker.keep(place, world.clone());
                 return self.frontier.put_off(place, Turn::None);
             }
             if trail.is_full() {
-                // A long way without a turn is not gone once more for the next one.
+                // Take a snapshot to avoid replaying a long sequence of steps without branches.
                 rested = (is_kept && !trail.turns_soon()).then(|| (place, self.walker.copy(world)));
                 self.frontier.add(&trail);
-                trail = Trail::from(place);
+                trail = Trail::new(place);
             }
-            // The first place from which a turn is taken soon: only then is the world worth its memory.
+            // A snapshot is worth its memory only at the first branch point that will be explored soon.
             let keeps = !is_kept && (world.has_lasting_fault() || (world.is_at_a_fork() && self.walker.has_room()));
             let before = keeps.then(|| self.walker.copy(world));
             progress = step(world, &[]);
@@ -473,7 +496,7 @@ impl Search {
         }
     }
 
-    /// A world in which nothing is left to happen, or nothing new.
+    /// Checks the end-of-run properties of a run that has terminated or repeats forever.
     fn end(&mut self, world: &mut Judged, why: EndReason) {
         let at = world.now();
         world.sink_mut().judge.step(&Event { at, what: What::End(why) });
@@ -484,16 +507,16 @@ impl Search {
         }
     }
 
-    /// Takes note of what is broken here and what was tested.
+    /// Records the properties that this state exercises or violates.
     fn judge(&mut self, world: &mut Judged, is_over: bool) {
         self.taken += 1;
-        // Before somebody has got the lock, nothing has been asked of it; where nobody wants one, it is the resource that is asked.
+        // A lock is not exercised until a client acquires it. A scenario without locking tests only the resource.
         let is_got = world.sink().judge.has_been_got() || !self.plan.wants_lock();
         self.is_ever_got |= is_got;
         for index in 0..self.questions.len() {
             let question = &self.questions[index];
             let (is_tested, is_broken) = world.sink().judge.found(question.property);
-            // A lost update can come back while the run goes on.
+            // A later write can restore a lost update, so that property is decided at the end.
             let is_final = is_over || question.property != Property::NoLostUpdate;
             let is_simpler = || !question.is_answered_by(self.cost_of(question, world));
             let found = (is_broken && is_final && !question.is_given_up() && is_simpler())
@@ -504,7 +527,7 @@ impl Search {
                 question.take(attack);
             }
         }
-        // What comes later in this run is no simpler.
+        // Stop tracking properties for which the rest of this run cannot give a cheaper counterexample.
         for question in self.questions.iter().filter(|question| question.attack.is_some()) {
             if self.is_too_dear_for(question, world) {
                 world.sink_mut().judge.forget(question.property);
@@ -512,7 +535,7 @@ impl Search {
         }
     }
 
-    /// Of what was asked in a world's last step after so many answers: what is worth another answer.
+    /// Returns the choice points of the last step that need exploring, skipping the first `given`.
     fn open<'a>(&self, world: &'a Judged, given: usize) -> impl Iterator<Item = &'a Asked> + use<'a> {
         let any_order = self.reductions == Reductions::On && world.is_private();
         let asked = world.choices().asked().iter().skip(given);
@@ -528,7 +551,7 @@ impl Search {
         }
     }
 
-    /// Nobody knows how a run ends whose end would break something: what that is, is not answered.
+    /// Marks properties as unknown if their verdict depends on a run whose termination could not be decided.
     fn leave_open(&mut self, world: &Judged) {
         let layer = self.frontier.layer();
         for question in self.questions.iter_mut().filter(|question| question.would_break(world, layer)) {
@@ -536,8 +559,9 @@ impl Search {
         }
     }
 
-    /// Whether a world goes on by itself for ever without anything new: it comes back to where it was, or to where another one goes on so, or nothing new has come of all that was pending for long.
-    /// `None`: it neither does so nor ends in so many steps.
+    /// Returns whether the run continues forever under default choices, or `None` if the lookahead limit is reached.
+    ///
+    /// A run is endless if it returns to `start`, reaches another endless state or becomes idle.
     fn is_endless(&mut self, world: &Judged, start: u64) -> Option<bool> {
         let mut ahead = world.clone();
         let mut watch = Watch::new(&ahead, self.plan.header.within);
@@ -545,7 +569,7 @@ impl Search {
         let mut future = self.futures.get(&start).copied();
         while future.is_none() && passed.len() < LONGEST_CIRCLE {
             ahead.choices_mut().prepare(&[]);
-            if ahead.stride() != Ok(Stride::Going) {
+            if ahead.stride() != Ok(StepStatus::Going) {
                 future = Some(false);
             } else if watch.is_over(&ahead) {
                 future = Some(true);
@@ -562,13 +586,14 @@ impl Search {
     }
 }
 
-/// The answers to a question other than the default, as far as a search gives them.
+/// Returns the non-default alternatives that the search tries at a choice point.
 fn alternatives(asked: Asked) -> std::ops::Range<u32> {
     match asked.label {
         ChoiceLabel::Order | ChoiceLabel::NodeOrder | ChoiceLabel::Fault | ChoiceLabel::Length => 1..asked.count,
-        // A range of spans, or a chance: its other end.
+        // For ranges and probabilities, only the opposite extreme is tried.
         ChoiceLabel::Delay | ChoiceLabel::Jitter | ChoiceLabel::Loss | ChoiceLabel::Duplicate => {
             asked.count - 1..asked.count
         }
     }
 }
+//@ adversity fault_model, Adversity FaultModel, Placed Searched, Own Scripted, walker replayer, taken expanded, futures endless_cache, future endless, is_ever_got lock_acquired, is_got is_acquired, questions properties, question tracked, Going Running, Over Done, LONGEST_RUN FIRST_YIELD_STEP, LONGEST_PIECE YIELD_INTERVAL, LONGEST_WAIT MAX_ENDLESS_STEPS, LONGEST_CIRCLE MAX_LOOKAHEAD_STEPS, allowance budget, allowed budget, lengths durations, habits profile, against with_fault_model, with with_reductions, with.judge checker, Search.judge check_state, enough target, stretch branches, give_up accept_best, of count, waiting frontier_len, WORLD WORLD_BYTES, FUTURE CACHE_ENTRY_BYTES, settle finalize_minimal, least min_cost, attack counterexample, cost_of property_cost, began start, is_too_dear_for exceeds_best_cost_for, is_too_dear exceeds_best_cost, turn_off expand, place position, Search.turns list_branches, turn_off.turns options, follow.turns has_branch, turn kind, deviate take_branch, deviate.answers choices, trail suffix, put_forward defer_local_step, go_on resume, looked_at fingerprinted_at, is_kept has_snapshot, rested late_snapshot, would_break would_improve, is_piece should_yield, keeps wants_snapshot, Search.end check_end, why reason, is_over is_finished, is_broken is_violated, is_simpler is_cheaper, Search.open open_choice_points, open.asked points, alternatives.asked point, leave_open mark_undecided, watch idle, passed path, here current

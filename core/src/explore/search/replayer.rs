@@ -1,30 +1,32 @@
-//! The runs of a search: each goes as an earlier one does up to a step, answers a question there otherwise, and goes on by default.
+//! Stores runs compactly and reconstructs their states by replay.
 //!
-//! Nothing of a run is kept for long but where it turned off. From where turns are to be taken soon a walker keeps a world, as long as it has room for it; any other world has to be walked
-//! to once more. Runs are walked to in the order in which they were made: a run's turns one after another, and what turned off there before the next. So a walker that also keeps one
-//! world for each turn of the way that it has gone last, and is sent to the neighbour of where it is, mostly has a step to go.
+//! A run equals its parent up to one step, makes a different choice there, and then continues with default choices. The
+//! [`RunTree`] stores only that difference. To reach a state, the [`Replayer`] starts from the nearest snapshot. It
+//! keeps snapshots near branch points that will be needed soon, and one for each ancestor of the last replayed run. The
+//! search visits runs in tree order, so most replays take a single step.
 
 use std::collections::BTreeMap;
 
 use crate::explore::sink::Onlooker;
 use crate::sim::{Model, Progress, World};
 
-/// A world that a judge looks on at. It is large, and changes hands often.
+/// A world with a checker. Boxed because it is large and moved often.
 pub(super) type Judged = Box<World<Model, Onlooker>>;
 
-/// A run of a search, by its number.
+/// The index of a run in the [`RunTree`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Run(u32);
 
-/// A step of a run: step 0 is the one in which it turned off.
+/// A step of a run. Step 0 is the step in which the run branches from its parent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Place {
     pub run: Run,
     pub step: u32,
 }
 
-/// Where a run turned off: which question of the step got which answer. The questions before it got the default, or what the earlier run answered in the step in which it turned off
-/// itself.
+/// The difference between a run and its parent: an alternative at one choice point of one step.
+///
+/// Earlier choice points of that step are resolved as in the parent.
 #[derive(Clone, Copy, Debug)]
 struct Turned {
     at: Place,
@@ -32,56 +34,55 @@ struct Turned {
     answer: u32,
 }
 
-/// The runs that anything can turn off from, behind the one that takes every default.
+/// The branch that created each run, except for the root.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Runs(Vec<Turned>);
 
-/// Brings worlds to where they are wanted.
+/// Reconstructs the world at any position.
 #[derive(Clone, Debug)]
 pub(super) struct Walker {
-    /// The world before the first step of all.
+    /// The initial state.
     origin: Judged,
-    /// The way that it has gone last: a world for each run on it, all but the last just before the turn of the next one.
+    /// One snapshot for each ancestor of the last replayed run, taken just before its child branches off.
     way: Vec<(Place, Judged)>,
-    /// Worlds from which it will go on, each once.
+    /// Single-use snapshots near pending branch points.
     kept: BTreeMap<Place, Judged>,
-    /// The world that was left last.
+    /// The most recently used world.
     left: Option<(Place, Judged)>,
-    /// Worlds that nobody needs: the next copies take their memory.
+    /// Unused worlds whose allocations can be reused.
     spare: Vec<Judged>,
 }
 
-/// How many worlds may be kept for the next layer of the search: about 16 MB.
+/// The maximum number of optional snapshots, about 16 MB.
 const ROOM: usize = 2_048;
 
-/// How many worlds are kept for their memory alone: a few are copied before one is done with.
+/// A few copies are made before any is recycled, so the pool needs more than one world.
 const SPARE: usize = 4;
 
 impl Run {
-    /// The run that takes every default.
+    /// The run that makes only default choices.
     pub const DEFAULT: Run = Run(0);
 }
 
 impl Place {
-    /// The next step of the run.
     pub fn next(self) -> Place {
         Place { step: self.step + 1, ..self }
     }
 }
 
 impl Runs {
-    /// A new run, which turns off at a place.
+    /// Adds a run that takes `alternative` at a choice point of step `at`.
     pub fn turn(&mut self, at: Place, question: u32, answer: u32) -> Run {
         self.0.push(Turned { at, question, answer });
         Run(self.0.len() as u32)
     }
 
-    /// Forgets the latest run.
+    /// Removes the most recently added run.
     pub fn forget_latest(&mut self) {
         self.0.pop();
     }
 
-    /// The answers that make a step of a run, before the defaults.
+    /// Returns the explicit choices of a step. Any further choice points take the default.
     pub fn answers(&self, place: Place) -> Vec<u32> {
         let Some(turned) = self.turned(place.run).filter(|_| place.step == 0) else { return Vec::new() };
         let mut answers = self.answers(turned.at);
@@ -90,12 +91,12 @@ impl Runs {
         answers
     }
 
-    /// The question and the answer that let the client come first once more that came first when the run turned off.
+    /// Returns the choice point and alternative that schedule the same client first as when `run` branched.
     pub fn again(&self, run: Run) -> (u32, u32) {
         (0, self.turned(run).map_or(0, |turned| turned.answer))
     }
 
-    /// How many bytes they take.
+    /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         self.0.capacity() * size_of::<Turned>()
     }
@@ -104,7 +105,7 @@ impl Runs {
         (run.0 as usize).checked_sub(1).map(|index| self.0[index])
     }
 
-    /// The places of a way: where each run on it turns off to the next, and its end.
+    /// Returns the branch positions from the root to `to`, followed by `to`.
     fn way(&self, to: Place) -> Vec<Place> {
         let mut way: Vec<Place> =
             std::iter::successors(Some(to), |place| self.turned(place.run).map(|turned| turned.at)).collect();
@@ -114,17 +115,16 @@ impl Runs {
 }
 
 impl Walker {
-    /// A walker that sets out from this world.
     pub fn new(origin: Judged) -> Walker {
         Walker { origin, way: Vec::new(), kept: BTreeMap::new(), left: None, spare: Vec::new() }
     }
 
-    /// A walker that sets out from the same world.
+    /// Returns a replayer with the same initial state and no snapshots.
     pub fn anew(&self) -> Walker {
         Walker::new(self.origin.clone())
     }
 
-    /// The world just before a step.
+    /// Returns the world just before the step at `position`.
     pub fn world(&mut self, runs: &Runs, place: Place) -> Judged {
         let Some((mut have, mut world)) = self.nearest(place) else { return self.walk(runs, place) };
         while have < place {
@@ -134,37 +134,39 @@ impl Walker {
         world
     }
 
-    /// A copy of a world.
+    /// Clones a world, reusing pooled allocations if possible.
     pub fn copy(&mut self, world: &Judged) -> Judged {
         let Some(mut copy) = self.spare.pop() else { return world.clone() };
         copy.clone_from(world);
         copy
     }
 
-    /// Takes a world that is done with.
+    /// Returns a world to the pool.
     pub fn give_up(&mut self, world: Judged) {
         if self.spare.len() < SPARE {
             self.spare.push(world);
         }
     }
 
-    /// Keeps a world for who wants a later one of its run.
+    /// Saves a snapshot for reaching this or a later step of the same run.
     pub fn keep(&mut self, place: Place, world: Judged) {
         self.kept.insert(place, world);
     }
 
-    /// Whether it may keep a world until the next layer of the search.
+    /// Returns whether another optional snapshot fits.
     pub fn has_room(&self) -> bool {
         self.kept.len() < ROOM
     }
 
-    /// Leaves a world where it is, until another one is left: the next that is wanted may be just behind it.
+    /// Replaces the most recently used world. The next request is often for a slightly later step.
     pub fn leave(&mut self, place: Place, world: Judged) {
         self.kept.remove(&place);
         self.left = Some((place, world));
     }
 
-    /// The last world of a run that is there, up to a place. It is no longer kept then, nor is one before it: a run's turns are taken one after another.
+    /// Takes the latest snapshot of the run at or before `position`.
+    ///
+    /// Earlier snapshots are dropped, because a run's branch points are visited in order.
     fn nearest(&mut self, place: Place) -> Option<(Place, Judged)> {
         let run = Place { step: 0, ..place }..=place;
         let mut kept = None;
@@ -179,7 +181,7 @@ impl Walker {
         let wanted = runs.way(place);
         let is_passed = |((have, _), want): (&(Place, Judged), &Place)| have.run == want.run && have.step == want.step;
         let common = self.way.iter().zip(&wanted).take_while(|pair| is_passed(*pair)).count();
-        // The next world may be on the right run, though not far enough.
+        // The first mismatching snapshot is still usable if it is an earlier step of the right run.
         let is_before = |have: Place, want: Place| have.run == want.run && have.step < want.step;
         let is_on_run =
             self.way.get(common).zip(wanted.get(common)).is_some_and(|((have, _), want)| is_before(*have, *want));
@@ -195,19 +197,20 @@ impl Walker {
                 *have = have.next();
             }
         }
-        // Whoever asked takes the last one, and leaves it further on: nobody else sets out from here.
+        // The caller advances the last world, and no other replay starts from it, so it need not be cloned.
         self.way.pop().map_or_else(|| self.origin.clone(), |(_, world)| world)
     }
 
-    /// How many worlds it keeps.
+    /// Returns the number of worlds held in memory.
     pub fn worlds(&self) -> usize {
         self.way.len() + self.kept.len() + self.spare.len() + usize::from(self.left.is_some()) + 1
     }
 }
 
-/// Lets a world take a step with these answers.
+/// Advances a world by one step with the given explicit choices.
 pub(super) fn step(world: &mut Judged, answers: &[u32]) -> Progress {
     world.choices_mut().prepare(answers);
     let Ok(progress) = world.stride();
     progress
 }
+//@ Judged CheckedWorld, Run RunId, DEFAULT ROOT, Place Position, place position, Turned Branch, turned branch, question choice_point, answer alternative, answers choices, Runs RunTree, Walker Replayer, origin initial, way path, Walker.kept snapshots, nearest.kept snapshot, left last_used, spare pool, ROOM MAX_SNAPSHOTS, SPARE POOL_SIZE, turn push, forget_latest pop, again same_client_choice, anew without_snapshots, Walker.world world_at, have current, want target, wanted targets, give_up recycle, keep save, leave set_last_used, nearest take_nearest, is_behind is_later, walk replay_path, is_passed is_same, is_on_run can_reuse, turns depth, worlds world_count

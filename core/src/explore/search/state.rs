@@ -1,8 +1,8 @@
-//! How a search knows a state again, and which states it need not look at.
+//! State fingerprints and dominance pruning.
 //!
-//! *Dominance*: a state that was met while more faults were left to the adversary is worth no second look with fewer. Whatever can happen from the second can happen from the first, with
-//! the same faults and choices from there on, and at a lesser cost, since the first had struck fewer. So a pause that changed nothing, a crash of somebody who had nothing left to do, a step of
-//! a clock by which nobody counts do not make the search go over the rest of the run again.
+//! A state is *dominated* if it was already visited with a larger remaining fault budget. Every continuation is also
+//! possible from that visit, at a lower cost. The search therefore skips the rest of a run after a fault without
+//! effect, such as the crash of a finished client or the jump of an unused clock.
 
 use std::hash::{Hash, Hasher};
 
@@ -11,12 +11,12 @@ use super::replayer::Judged;
 use super::visited::Visited;
 use crate::sim::Allowance;
 
-/// What a world and its judge come to, but for the faults that are left to the adversary.
+/// The hash of a world and its checker, excluding the remaining fault budget.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct State(Fingerprint);
 
 impl State {
-    /// The state of a world; `is_over`: nothing is left to happen.
+    /// Hashes a world. `is_finished` distinguishes the final state of a run.
     pub fn of(world: &mut Judged, is_over: bool) -> State {
         let now = world.now();
         world.sink_mut().judge.advance(now);
@@ -27,12 +27,12 @@ impl State {
         State(hasher)
     }
 
-    /// Its fingerprint, with the faults that are left.
+    /// Returns the fingerprint, including the remaining fault budget.
     pub fn fingerprint(self, world: &Judged) -> u64 {
         self.with(world, world.allowance_left().unwrap_or_default())
     }
 
-    /// Whether it was met when more faults of those allowed at first were left.
+    /// Returns whether this state was visited with more of the `initial` budget remaining.
     pub fn is_dominated(self, world: &Judged, allowed: Allowance, visited: &Visited) -> bool {
         let left = world.allowance_left().unwrap_or(allowed);
         left.richer(allowed).any(|richer| visited.has(self.with(world, richer)))
@@ -44,3 +44,4 @@ impl State {
         hasher.finish()
     }
 }
+//@ State StateHash, of new, is_over is_finished, allowed initial, left remaining, richer larger, with with_budget

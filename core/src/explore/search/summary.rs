@@ -1,31 +1,33 @@
-//! What a search has found, or all the parts of one.
+//! Search results, and merging the results of a split search.
 
 use crate::check::Property;
 use crate::explore::{Answer, Attack, Cost};
 use serde::{Deserialize, Serialize};
 
-/// How many parts a search is divided into, however many threads or machines there are: what is found must not depend on them.
+/// The number of parts of a split search. It is fixed so that results do not depend on the number of threads or
+/// machines.
 pub const PARTS: u32 = 16;
 
-/// What a search has found, or a part of one.
+/// The result of a search or of one part. `C` is the representation of a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary<C = Attack> {
-    /// The answers, in the order of the questions.
+    /// The answers, in the order in which the properties were given.
     pub answers: Vec<(Property, Answer<C>)>,
-    /// How many different states were met, those before the division included.
+    /// The number of states visited, including those before the split.
     pub states: u64,
-    /// How many of them were not looked at.
+    /// The number of unexplored frontier entries.
     pub waiting: u64,
-    /// Everything simpler was looked at.
+    /// The last cost layer. All cheaper layers have been explored.
     pub reached: Cost,
-    /// Whether anybody has got the lock in any run.
+    /// Whether a client acquired the lock in any run.
     pub is_ever_got: bool,
 }
 
 impl<C: Clone + AsRef<Cost>> Summary<C> {
-    /// What a search has found that was at `self` when it was divided, and whose parts, all of them and in their order, have found this.
+    /// Combines the results of all `parts`, in order. `self` is the summary at the time of the split.
     ///
-    /// Broken: by the simplest run of all parts, the first of several as simple. Holds: in all parts. Unknown: in any.
+    /// The cheapest counterexample wins, and ties go to the earlier part. A property without a counterexample is
+    /// unknown if it is unknown in any part.
     pub fn joined(self, parts: &[Self]) -> Self {
         let before = self.states;
         let whole = parts.iter().cloned().reduce(|one, other| Summary {
@@ -58,7 +60,6 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
 }
 
 impl<C: AsRef<Cost>> Answer<C> {
-    /// The answer of two parts together.
     fn or(self, other: Self) -> Self {
         match (self, other) {
             (Answer::Broken(one), Answer::Broken(other)) if C::as_ref(&other) < C::as_ref(&one) => {
@@ -71,3 +72,4 @@ impl<C: AsRef<Cost>> Answer<C> {
         }
     }
 }
+//@ waiting frontier_len, is_ever_got lock_acquired, joined merge, or merge, before shared_states, whole merged, one left, other right, of property, broken violated

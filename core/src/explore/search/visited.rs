@@ -1,10 +1,10 @@
-//! The states that have been met, each with the least cost at which it was.
+//! The set of visited states, with the lowest cost at which each was reached.
 
 use crate::explore::Cost;
 
-/// A table of fingerprints: 16 bytes a slot, four fifths of them taken at most, and about two thirds at least once it has grown.
+/// An open-addressing hash table with 16-byte slots and, once it has grown, a load factor of 64% to 80%.
 ///
-/// It is made of segments that grow one by one, each by a quarter: while one is copied, all the others stay as they are.
+/// Its segments grow independently by 25%, so resizing needs little extra memory.
 #[derive(Clone, Debug)]
 pub(super) struct Visited {
     segments: Vec<Segment>,
@@ -12,10 +12,10 @@ pub(super) struct Visited {
     slots: usize,
 }
 
-/// The fingerprints with the same low bits.
+/// The fingerprints that share their low bits.
 #[derive(Clone, Debug)]
 struct Segment {
-    /// Fingerprint 0 means an empty slot. A fingerprint stands as near as possible behind the place that its high bits give it.
+    /// Uses linear probing from the slot selected by the high bits. Fingerprint 0 marks an empty slot.
     slots: Vec<(u64, Cost)>,
     taken: usize,
 }
@@ -29,24 +29,22 @@ impl Visited {
         Visited { segments: vec![segment; SEGMENTS], count: 0, slots: SEGMENTS * FIRST }
     }
 
-    /// How many states there are.
     pub fn count(&self) -> usize {
         self.count
     }
 
-    /// How many bytes it takes.
+    /// Returns the memory use in bytes.
     pub fn bytes(&self) -> usize {
         self.slots * size_of::<(u64, Cost)>()
     }
 
-    /// Whether a state was met, at whatever cost.
     pub fn has(&self, fingerprint: u64) -> bool {
         let fingerprint = fingerprint.max(1);
         let segment = &self.segments[fingerprint as usize % SEGMENTS];
         segment.slots[segment.slot(fingerprint)].0 != 0
     }
 
-    /// Notes that a state was met at this cost; false if it had been met at this or a lesser one.
+    /// Records a visit. Returns `false` if the state was already visited at the same or a lower cost.
     pub fn meet(&mut self, fingerprint: u64, cost: Cost) -> bool {
         let fingerprint = fingerprint.max(1);
         let segment = &mut self.segments[fingerprint as usize % SEGMENTS];
@@ -68,7 +66,7 @@ impl Visited {
 }
 
 impl Segment {
-    /// The slot of a fingerprint, or the empty one where it would go.
+    /// Returns the slot that contains the fingerprint, or the empty slot where it belongs.
     fn slot(&self, fingerprint: u64) -> usize {
         let mut slot = ((u128::from(fingerprint) * self.slots.len() as u128) >> 64) as usize;
         while self.slots[slot].0 != 0 && self.slots[slot].0 != fingerprint {
@@ -80,7 +78,7 @@ impl Segment {
         slot
     }
 
-    /// Grows by a quarter; gives how many slots there are more.
+    /// Grows by 25% and returns the number of slots added.
     fn grow(&mut self) -> usize {
         let more = self.slots.len() / 4;
         let larger = vec![(0, Cost::NOTHING); self.slots.len() + more];
@@ -116,3 +114,4 @@ mod tests {
         assert!(visited.bytes() < 5_000 * 26, "{}", visited.bytes());
     }
 }
+//@ Segment.taken occupied, meet.taken stored, FIRST INITIAL_SLOTS, has contains, meet insert, known best, more added, length micros, a_state_is_met_anew_only_at_a_lesser_cost states_are_revisited_only_at_a_lower_cost

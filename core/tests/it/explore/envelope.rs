@@ -1,4 +1,4 @@
-//! Envelopes with known answers: what a lock's own arithmetic promises, found again from its behaviour alone.
+//! Compares envelope thresholds with values derived from each lock's timing rules.
 
 use locklab_core::check::Property;
 use locklab_core::explore::envelope::{Envelope, Outcome, Stretch, critical, outcomes};
@@ -10,7 +10,7 @@ use locklab_core::time::Span;
 
 const MS: u64 = 1_000;
 
-/// One client alone: whether it stays within its own lease is all that is asked.
+/// Builds a single-client scenario, which is enough to check for lease overruns.
 fn scenario(lock: &str, ttl_ms: u64, latency_ms: u64, steps: &str, more: &str) -> Scenario {
     let text = format!(
         r#"
@@ -33,13 +33,13 @@ happens = ["A.acquired"]
     Scenario::parse("alone", &text).unwrap_or_else(|errors| panic!("{text}\n{errors:?}"))
 }
 
-/// The stretches of no-overrun between these values.
+/// Sweeps a range and returns the intervals of `no-overrun`.
 fn stretches(
     (from, to, unit): (u64, u64, u64),
     lock: &str,
     point: impl Fn(u64) -> (Scenario, Adversity),
 ) -> Vec<Stretch> {
-    let plan = Plan::new(&point(from).0, locks::find(lock).expect("a lock")).expect("they go together");
+    let plan = Plan::new(&point(from).0, locks::find(lock).expect("built-in lock")).expect("compatible lock");
     let mut envelope = Envelope::new(from, to, (to - from) / 8, unit, &critical(&plan, Lengths::default()));
     loop {
         let pending = envelope.pending();
@@ -48,9 +48,9 @@ fn stretches(
         }
         for value in pending {
             let (scenario, adversity) = point(value);
-            let lock = locks::find(lock).expect("a lock");
+            let lock = locks::find(lock).expect("built-in lock");
             let mut search =
-                Search::against(&scenario, lock, adversity, &[Property::NoOverrun]).expect("they go together");
+                Search::against(&scenario, lock, adversity, &[Property::NoOverrun]).expect("compatible lock");
             while search.advance(10_000) == Progress::Going {}
             envelope.settle(value, outcomes(&search));
         }
@@ -68,7 +68,7 @@ fn edges(stretches: &[Stretch]) -> Vec<(Outcome, u64)> {
 
 #[test]
 fn a_token_lock_survives_a_pause_of_its_ttl_less_what_has_elapsed() {
-    // The lease is counted from the execution, one latency before its holder hears of it; Redis keeps a key through its last millisecond.
+    // The lease starts one latency before the reply arrives, and Redis keeps a key through its last millisecond.
     for (latency, work) in [(0, 100), (5, 100), (5, 250)] {
         let scenario = scenario("token-lua", 400, latency, &format!(r#"["lock", "{work}ms", "unlock"]"#), "");
         let found = stretches((MS, 800 * MS, MS), "token-lua", |value| (scenario.clone(), pause_of(value)));
@@ -81,7 +81,7 @@ fn a_token_lock_survives_a_pause_of_its_ttl_less_what_has_elapsed() {
     }
 }
 
-/// Redlock on three nodes, with its own allowance for drift: a hundredth of the ttl and 2 ms.
+/// Builds a three-node Redlock scenario with the default drift margin of 1% of the TTL plus 2 ms.
 fn redlock(ttl: u64, latency: u64, work: u64, fault: &str) -> Scenario {
     let servers = "[servers]\nredis = \"independent\"\nnodes = 3\n";
     let steps = format!(r#"["lock", "{work}ms", "unlock"]"#);
@@ -97,12 +97,13 @@ fn redlock_is_valid_for_its_ttl_less_what_has_elapsed_and_its_allowance_for_drif
     for (ttl, latency) in [(1_000, 0), (1_000, 3), (2_000, 10)] {
         let drift = ttl / 100 + 2;
         let lease_ends = latency + ttl + 1;
-        // It works for 8 ms more than its allowance leaves: whoever is told "acquired" with next to nothing left overruns, and whoever is refused does not.
+        // The work exceeds the margin by 8 ms, so an acquisition with almost no validity left overruns. A failed one
+        // does not.
         let work = drift + latency + 1 + 8;
         let found = stretches((MS, 2 * ttl * MS, MS), "redlock", |value| {
             (redlock(ttl, latency, work, &pause_at("A.acquire-sent #3", value)), Adversity::Own)
         });
-        // The last look at the clock comes after the pause, so all of the pause has elapsed: valid as long as ttl - elapsed - drift is above 0.
+        // The validity check follows the pause and passes while ttl - elapsed - drift > 0.
         let last_valid = ttl - drift - 1;
         let expected = [
             (Outcome::Held, (lease_ends - work) * MS),
@@ -122,7 +123,7 @@ fn after_its_last_look_redlock_survives_what_its_validity_and_its_allowance_leav
         let elapsed = 2 * latency;
         let drift = ttl / 100 + 2;
         let validity = ttl - elapsed - drift;
-        // The lease is counted from the execution, one latency after the client's clock, and kept through its last millisecond.
+        // The lease starts one latency after the client reads its clock, and includes its last millisecond.
         let edge = validity + drift + latency + 1 - work;
         assert_eq!(
             edges(&found),
@@ -144,10 +145,11 @@ fn redlock_that_works_for_its_whole_validity_survives_drift_of_its_allowance_and
         else {
             panic!("{found:?}")
         };
-        // The lease is over when a fast clock has counted it, in whole milliseconds; the work is over after the validity.
+        // The lease expires by the fast server clock, in whole milliseconds. The work lasts for the full validity.
         let (lease, work) = (latency + ttl + 1, 2 * latency + validity);
         let exact = (lease - work) * 1_000_000 / work;
-        assert!(edge >= 10_000, "a hundredth is allowed for: {edge}");
+        assert!(edge >= 10_000, "a drift of 1% should be tolerated: {edge}");
         assert!(edge.abs_diff(exact) <= 1_000_000 / ttl, "{edge} {exact}");
     }
 }
+//@ stretches intervals, stretch interval, unit resolution, adversity fault_model, pause_of fixed_pause, lengths durations, edges interval_ends, edge threshold, more extra, moment trigger, a_token_lock_survives_a_pause_of_its_ttl_less_what_has_elapsed token_lock_tolerates_a_pause_up_to_the_remaining_ttl, redlock_is_valid_for_its_ttl_less_what_has_elapsed_and_its_allowance_for_drift redlock_validity_is_ttl_minus_elapsed_time_and_drift, after_its_last_look_redlock_survives_what_its_validity_and_its_allowance_leave redlock_tolerates_a_pause_after_its_check_up_to_validity_plus_margin, redlock_that_works_for_its_whole_validity_survives_drift_of_its_allowance_and_no_more redlock_tolerates_drift_up_to_its_margin

@@ -1,5 +1,4 @@
-//! The search against a naive one: every pause or crash at every tick, by the clock, each played as an ordinary run. No adversary, no states, no
-//! fingerprints, no cost: only scenarios with one fault each.
+//! Compares the search with brute force, which simulates one scripted fault at every tick and shares no search code.
 
 use std::sync::Arc;
 
@@ -13,7 +12,7 @@ use locklab_core::sim::{FaultClass, Lengths, Model, Plan, Recorder, World};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, NodeId};
 
-/// A lease of six ticks of a millisecond, and a network that takes one. B starts between two ticks, so that nothing is simultaneous.
+/// A 6 ms lease and 1 ms latency. B is offset by half a millisecond to avoid simultaneous events.
 const TICKS: &str = r#"
 title = "ticks"
 [lock]
@@ -36,10 +35,9 @@ broken = []
 happens = ["A.acquired"]
 "#;
 
-/// The steps at which the naive search places things: half a tick, since the two clients' clocks are half a tick apart.
+/// The brute-force time step, equal to the offset between the clients.
 const TICK: Span = Span(500);
 
-/// How many of them a run lasts, and a pause at most.
 const RUN: u64 = 70;
 const PAUSE: u64 = 30;
 
@@ -52,11 +50,11 @@ const PROPERTIES: [Property; 6] = [
     Property::NoDeadlock,
 ];
 
-/// For each property the earliest instant at which any of these runs begins to break it.
+/// Returns the earliest start of a violation of each property over all runs.
 fn naive(scenario: &Scenario, lock: &Kind, faults: &[FaultKind]) -> Vec<Option<Time>> {
-    let base = Plan::new(scenario, lock).expect("they go together");
+    let base = Plan::new(scenario, lock).expect("compatible lock");
     let mut earliest = vec![None; PROPERTIES.len()];
-    // Just after each tick, too: a fault at the tick itself strikes before whatever happens then.
+    // A fault at a tick precedes that tick's events, so also try 1 µs later.
     let instants = (0..RUN / 2).flat_map(|tick| [TICK.0 * tick, TICK.0 * tick + 1]);
     for at in instants {
         for kind in faults {
@@ -73,7 +71,7 @@ fn naive(scenario: &Scenario, lock: &Kind, faults: &[FaultKind]) -> Vec<Option<T
                 judge.step(&event);
                 let is_over = matches!(event.what, What::End(_));
                 for broken in judge.broken().filter(|property| is_over || *property != Property::NoLostUpdate) {
-                    let place = PROPERTIES.iter().position(|property| *property == broken).expect("it was asked for");
+                    let place = PROPERTIES.iter().position(|property| *property == broken).expect("a checked property");
                     let known: &mut Option<Time> = &mut earliest[place];
                     let began = judge.violations(broken).into_iter().map(|violation| violation.from).min();
                     *known = known.iter().copied().chain(began).min();
@@ -85,21 +83,21 @@ fn naive(scenario: &Scenario, lock: &Kind, faults: &[FaultKind]) -> Vec<Option<T
 }
 
 fn searched(scenario: &Scenario, lock: &Kind, faults: &str, lengths: Lengths) -> Vec<Option<Time>> {
-    let allowance = parse_allowance(faults).expect("an allowance");
+    let allowance = parse_allowance(faults).expect("valid budget");
     let adversity = Adversity::Placed(allowance, lengths);
-    let mut search = Search::against(scenario, lock, adversity, &PROPERTIES).expect("they go together");
+    let mut search = Search::against(scenario, lock, adversity, &PROPERTIES).expect("compatible lock");
     while search.advance(10_000) == Progress::Going {}
     let answers = search.answers().map(|(_, answer)| match answer {
         Answer::Broken(attack) => Some(attack.cost.length()),
         Answer::Holds | Answer::NotApplicable => None,
-        Answer::Unknown => panic!("the search came to its end"),
+        Answer::Unknown => panic!("the search should be conclusive"),
     });
     answers.collect()
 }
 
 fn compare(lock: &str, faults: &str, kinds: &[FaultKind]) {
-    let scenario = Scenario::parse("ticks", TICKS).expect("the scenario is right");
-    let lock = locks::find(lock).expect("a lock");
+    let scenario = Scenario::parse("ticks", TICKS).expect("valid input");
+    let lock = locks::find(lock).expect("built-in lock");
     let (naive, searched) = (naive(&scenario, lock, kinds), searched(&scenario, lock, faults, Lengths::default()));
     for ((property, naive), searched) in PROPERTIES.iter().zip(naive).zip(searched) {
         let both = format!("{} {property}: naive {naive:?}, searched {searched:?}", lock.name);
@@ -156,9 +154,9 @@ fn a_naive_search_finds_the_same_steps_of_a_clock_that_nobody_reads() {
 
 #[test]
 fn a_naive_search_agrees_on_which_pauses_of_one_length_break_what() {
-    let scenario = Scenario::parse("ticks", TICKS).expect("the scenario is right");
+    let scenario = Scenario::parse("ticks", TICKS).expect("valid input");
     let mut broken = 0;
-    for lock in ["token-lua", "fenced"].map(|name| locks::find(name).expect("a lock")) {
+    for lock in ["token-lua", "fenced"].map(|name| locks::find(name).expect("built-in lock")) {
         for ticks in [3, 8, 9, 10, 12, 19] {
             let length = Span(TICK.0 * ticks);
             let breaks = |length| {
@@ -171,7 +169,7 @@ fn a_naive_search_agrees_on_which_pauses_of_one_length_break_what() {
             };
             let lengths = Lengths::default().with(FaultClass::Pause, length);
             let searched = searched(&scenario, lock, "pause=1", lengths);
-            // Where a pause ends just when something else happens, the naive search lets it end first; to let it end second, it takes a microsecond more.
+            // A scripted pause ends before simultaneous events. Adding 1 µs gives the other order.
             let naive = breaks(length).zip(breaks(length + Span(1)));
             for ((property, (first, second)), searched) in PROPERTIES.iter().zip(naive).zip(searched) {
                 let both = format!("{} for {length}: {property} {first} {second} {searched:?}", lock.name);
@@ -183,3 +181,4 @@ fn a_naive_search_agrees_on_which_pauses_of_one_length_break_what() {
     }
     assert!(broken > 20, "{broken}");
 }
+//@ RUN RUN_TICKS, PAUSE MAX_FAULT_TICKS, parts backend, judge checker, is_over is_finished, broken violated, place index, began start, searched exhaustive, lengths durations, length duration, allowance budget, adversity fault_model, attack counterexample, both context, late delays, breaks violations, a_naive_search_finds_the_same_pauses_and_the_same_shortest_lengths brute_force_agrees_on_pauses, a_naive_search_finds_the_same_crashes brute_force_agrees_on_crashes, a_naive_search_finds_the_same_late_messages brute_force_agrees_on_message_delays, a_naive_search_finds_the_same_steps_of_a_clock_that_nobody_reads brute_force_agrees_on_clock_jumps, a_naive_search_agrees_on_which_pauses_of_one_length_break_what brute_force_agrees_on_fixed_duration_pauses

@@ -1,4 +1,4 @@
-//! The search with its reductions against the same search without: the same verdicts, and attacks of the same cost, on many small scenarios.
+//! Checks that state-space reductions preserve verdicts and counterexample costs.
 
 use locklab_core::check::Property;
 use locklab_core::explore::{Adversity, Answer, Cost, Progress, Reductions, Search, parse_allowance};
@@ -7,7 +7,7 @@ use locklab_core::locks;
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::Lengths;
 
-/// Two clients of one Redis; what begins with `@` is filled in.
+/// A scenario template with two clients and one Redis node. Placeholders start with `@`.
 const SINGLE: &str = r#"
 title = "one node"
 [lock]
@@ -30,7 +30,7 @@ broken = []
 happens = ["A.acquired"]
 "#;
 
-/// Two clients of three Redis.
+/// A scenario template with two clients and three Redis nodes.
 const THREE: &str = r#"
 title = "three nodes"
 [servers]
@@ -56,16 +56,15 @@ broken = []
 happens = ["A.acquired"]
 "#;
 
-/// A search that has met so many states is not followed to its end.
 const MOST: usize = 60_000;
 
-/// The states that were met, and for each property what it came to: the cost of its simplest attack, or which other answer.
+/// Returns the state count and the verdict for each property.
 fn searched(text: &str, lock: &str, faults: &str, reductions: Reductions) -> (usize, Vec<(Property, Found)>) {
     let scenario = Scenario::parse("small", text).map_err(|errors| errors.render(Language::English));
-    let scenario = scenario.expect("the scenario is right");
-    let lock = locks::find(lock).expect("a lock");
-    let adversity = Adversity::Placed(parse_allowance(faults).expect("an allowance"), Lengths::default());
-    let mut search = Search::with(&scenario, lock, adversity, &Property::ALL, reductions).expect("they go together");
+    let scenario = scenario.expect("valid input");
+    let lock = locks::find(lock).expect("built-in lock");
+    let adversity = Adversity::Placed(parse_allowance(faults).expect("valid budget"), Lengths::default());
+    let mut search = Search::with(&scenario, lock, adversity, &Property::ALL, reductions).expect("compatible lock");
     while search.advance(1_000) == Progress::Going {
         assert!(search.states() < MOST, "too large for a test: {faults} in {text}");
     }
@@ -86,7 +85,7 @@ enum Found {
     Unknown,
 }
 
-/// Compares both searches; gives how many states each has met, and how many properties are broken.
+/// Asserts that both searches agree. Returns the unreduced and reduced state counts and the number of violations.
 fn compare(text: &str, lock: &str, faults: &str) -> [usize; 3] {
     let (all, plain) = searched(text, lock, faults, Reductions::Off);
     let (few, reduced) = searched(text, lock, faults, Reductions::On);
@@ -100,7 +99,7 @@ fn reductions_change_no_answer_on_one_node() {
     const FAULTS: [&str; 8] =
         ["none", "pause=1", "crash=1", "clock-step=1", "lost-reply=1", "duplicate=1", "partition=1", "restart-empty=1"];
     let (mut all, mut few, mut broken) = (0, 0, 0);
-    // What a waiter is told by the holder (Redisson publishes its release) comes to it by another's step.
+    // Redisson publishes its release, so one client's step can wake another.
     for (lock, latency, faults) in [
         ("token-lua", "0ms", &FAULTS[..]),
         ("token-lua", "1ms", &FAULTS),
@@ -116,7 +115,7 @@ fn reductions_change_no_answer_on_one_node() {
             }
         }
     }
-    assert!(few < all && broken > 0, "{few} of {all} states, {broken} broken");
+    assert!(few < all && broken > 0, "{few} of {all} states, {broken} violations");
 }
 
 #[test]
@@ -138,14 +137,14 @@ fn reductions_change_no_answer_where_a_lock_is_asked_for_a_dozen_times_before_a_
     assert!(few * 3 < all * 2, "{few} of {all} states");
 }
 
-/// While one client is stopped and another works, a third asks again and again: what the worker does next is news for both.
+/// With one client paused and one polling, the next step of a third client affects both.
 #[test]
 fn reductions_change_no_answer_where_one_works_while_another_asks() {
     let third = "[[client]]\nname = \"C\"\nstarts = \"3100us\"\nwork = \"1ms\"\n[expect";
     let text = SINGLE.replace("[expect", third).replace("@lock", "get-then-del").replace("@latency", "300us");
     let text = text.replace("@starts", "2500us").replace("@ttl", "8ms").replace("@retry", "1ms");
     let [all, few, violations] = compare(&text, "get-then-del", "pause=1");
-    assert!(few < all && violations > 0, "{few} of {all} states, {violations} broken");
+    assert!(few < all && violations > 0, "{few} of {all} states, {violations} violations");
 }
 
 #[test]
@@ -160,5 +159,6 @@ fn reductions_change_no_answer_on_three_nodes() {
             (all, few, broken) = (all + unreduced, few + reduced, broken + violations);
         }
     }
-    assert!(few < all && broken > 0, "{few} of {all} states, {broken} broken");
+    assert!(few < all && broken > 0, "{few} of {all} states, {broken} violations");
 }
+//@ MOST MAX_STATES, searched run_search, adversity fault_model, attack counterexample, Found Verdict, found verdict, Broken Violated, all full_states, few reduced_states, plain unreduced, broken violated, wrong_clock skewed_clock, reductions_change_no_answer_where_a_lock_is_asked_for_a_dozen_times_before_a_lease_ends reductions_change_no_answer_with_frequent_polling, reductions_change_no_answer_where_one_works_while_another_asks reductions_change_no_answer_with_three_clients

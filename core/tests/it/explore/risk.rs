@@ -1,11 +1,11 @@
-//! Risks with known answers, and that a sample is the same however it is cut.
+//! Compares risk estimates with exact values and checks that sampling is deterministic.
 
 use locklab_core::check::Property;
 use locklab_core::explore::risk::{Estimate, Model, Risk, SECONDS_OF_A_YEAR, Tally};
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
 
-/// One client, 3 s of work under a lease of 10 s: a run of 3 s.
+/// One client works for 3 s under a 10 s lease.
 const ALONE: &str = r#"
 title = "alone"
 [lock]
@@ -22,35 +22,36 @@ happens = ["A.acquired"]
 const LOAD: &str = "[load]\nacquisitions_per_second = 10\n";
 
 fn risk(model: &str, seed: u64) -> Risk {
-    let scenario = Scenario::parse("alone", ALONE).expect("the scenario is right");
-    let model = Model::parse("model", &format!("{model}\n{LOAD}"), |_| unreachable!("it names no log"))
-        .expect("the model is right");
-    let lock = locks::find("token-lua").expect("a lock");
-    Risk::new(&scenario, lock, model, &[Property::NoOverrun], seed).expect("they go together")
+    let scenario = Scenario::parse("alone", ALONE).expect("valid input");
+    let model = Model::parse("model", &format!("{model}\n{LOAD}"), |_| unreachable!("the model has no log"))
+        .expect("valid input");
+    let lock = locks::find("token-lua").expect("built-in lock");
+    Risk::new(&scenario, lock, model, &[Property::NoOverrun], seed).expect("compatible lock")
 }
 
 fn near(estimate: Estimate, exact: f64) {
-    let probability = estimate.probability.expect("it was seen");
+    let probability = estimate.probability.expect("a point estimate");
     assert!((probability - exact).abs() < exact * 0.08, "{estimate:?} {exact}");
     assert!(estimate.low < exact && exact < estimate.high, "{estimate:?} {exact}");
 }
 
 #[test]
 fn the_chance_of_a_pause_that_is_too_long_is_found_at_one_in_a_hundred_million() {
-    // Far less than one pause in a thousand years, even from 5 s to 9 s. It is too long where it ends after 10.001 s, and it begins in the first 3 s.
+    // Very rare pauses, uniform from 5 s to 9 s. A pause starts in the first 3 s and overruns if it ends after 10.001
+    // s.
     let rate = 6e-9;
     let risk = risk(&format!("[pause]\nper_minute = {rate}\npercentiles = {{ min = \"5s\", max = \"9s\" }}"), 1);
     let tally = risk.sample(0..6_000);
     let exact = rate / 60.0 * 3.0 * (1.999 * 1.999 / 2.0) / (3.0 * 4.0);
     near(risk.of_an_acquisition(&tally, 0), exact);
     near(risk.of_a_year(&tally, 0), exact * 10.0 * SECONDS_OF_A_YEAR);
-    // That nothing happens where nothing strikes is known, not only not seen: two pauses in one run are all that is left.
+    // The fault-free stratum is ruled out, so only runs with several pauses could hide risk.
     assert!(risk.of_a_run(&tally, 0).unseen < 1e-20);
 }
 
 #[test]
 fn pauses_that_are_common_add_up() {
-    // Two a second, each of 1 s: a run breaks when its pauses, which do not overlap, last longer than 7.001 s together. Seldom; but not never.
+    // Two 1 s pauses per second. An overrun needs more than 7.001 s of pauses in total.
     let risk = risk("[pause]\nper_minute = 120\npercentiles = { min = \"1s\", max = \"1s\" }", 1);
     let blind = risk.of_a_run(&risk.sample(0..3_000), 0);
     assert!(blind.high < 0.2 && blind.unseen < 0.01, "{blind:?}");
@@ -63,9 +64,10 @@ fn what_is_never_seen_has_an_upper_bound_and_no_estimate() {
     let excluded = risk(pauses, 1);
     let estimate = excluded.of_a_run(&excluded.sample(0..3_000), 0);
     assert_eq!((estimate.probability, estimate.low, estimate.high), (None, 0.0, 0.0));
-    // A search knows that one pause of 4 s is harmless; of two it was not asked.
+    // The search rules out a single pause of up to 4 s, but does not cover several pauses.
     assert!(estimate.unseen > 0.0 && estimate.unseen < 1e-11, "{estimate:?}");
-    // Where latency is a matter of chance nothing is excluded: then it is the rule of three, for a sixth of the runs and the half that goes where most are.
+    // With random latency nothing is ruled out. The rule of three applies to the fault-free stratum, which gets 1/6 +
+    // 1/2 of the runs.
     let network = "[network]\npercentiles = { min = \"1ms\", max = \"3ms\" }";
     let open = risk(&format!("{pauses}\n{network}"), 1);
     let estimate = open.of_a_run(&open.sample(0..3_000), 0);
@@ -87,3 +89,4 @@ fn a_sample_is_the_same_however_it_is_cut_and_another_with_another_seed() {
     assert!(whole.first[0].is_some() && whole.endless == 0);
     assert_ne!(whole, self::risk(model, 8).sample(0..600));
 }
+//@ risk sampler, near assert_near, blind estimate, open with_latency, cut split, the_chance_of_a_pause_that_is_too_long_is_found_at_one_in_a_hundred_million estimates_an_extremely_rare_overrun, pauses_that_are_common_add_up handles_many_pauses_per_run, what_is_never_seen_has_an_upper_bound_and_no_estimate unobserved_violations_have_only_an_upper_bound, a_sample_is_the_same_however_it_is_cut_and_another_with_another_seed sample_depends_on_the_seed_but_not_on_the_split

@@ -1,4 +1,4 @@
-//! A search never says "holds" of what the scenario itself breaks: its story is one of those that are searched.
+//! Checks that a search never reports "holds" for a property that the scripted scenario violates.
 
 use locklab_core::check::{self, Verdict};
 use locklab_core::choices::Choices;
@@ -6,10 +6,10 @@ use locklab_core::explore::{Answer, Progress, Search, allowance_of};
 use locklab_core::scenario::{FaultKind, Scenario, library};
 use locklab_core::sim;
 
-/// How far each search goes: a larger one does not say "holds" here, and proves nothing.
+/// Searches that need more states are skipped.
 const STATES: usize = 4_000;
 
-/// What no search of these bounds can be asked for: a client that crashed stays away, and a pause stops a whole process.
+/// Returns whether the scenario restarts a client or pauses a single task, which a search never does.
 fn is_beyond(scenario: &Scenario) -> bool {
     let beyond = |kind: &FaultKind| {
         matches!(kind, FaultKind::Crash { restart: Some(_), .. } | FaultKind::Pause { task: true, .. })
@@ -21,13 +21,13 @@ fn is_beyond(scenario: &Scenario) -> bool {
 fn what_a_scenario_breaks_is_never_said_to_hold() {
     let (mut searched, mut wrong) = (0, Vec::new());
     for found in library::all() {
-        let scenario = Scenario::parse(found.name, found.text).expect("it is built in");
+        let scenario = Scenario::parse(found.name, found.text).expect("built-in scenario");
         let Ok(allowance) = allowance_of(&scenario) else { continue };
         if is_beyond(&scenario) {
             continue;
         }
         for expectation in &scenario.expectations {
-            let lock = sim::kind(&scenario, &expectation.lock).expect("it is the scenario's or built in");
+            let lock = sim::kind(&scenario, &expectation.lock).expect("known lock");
             let Ok(run) = sim::run(&scenario, &lock, Choices::scripted()) else { continue };
             let broken: Vec<_> = check::check(&run.history)
                 .verdicts
@@ -47,5 +47,6 @@ fn what_a_scenario_breaks_is_never_said_to_hold() {
         }
     }
     assert!(wrong.is_empty(), "{searched} searched\n{}", wrong.join("\n"));
-    assert!(searched > 50, "only {searched} were searched to their end");
+    assert!(searched > 50, "only {searched} searches completed");
 }
+//@ STATES MAX_STATES, is_beyond is_out_of_bounds, beyond is_unsupported, wrong failures, found entry, allowance budget, broken violated, held missed, what_a_scenario_breaks_is_never_said_to_hold search_misses_no_violation_of_a_built_in_scenario

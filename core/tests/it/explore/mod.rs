@@ -1,13 +1,14 @@
-//! The exhaustive search: known answers, witnesses that play again, counts of states.
+//! Tests of the exhaustive search: known verdicts, replayable counterexamples and state counts.
 
+mod api;
 mod envelope;
 mod naive;
-mod names;
-mod quiet;
 mod reductions;
 mod risk;
+mod scenarios;
 mod state_hash;
-mod stories;
+mod symmetry;
+mod timers;
 
 use locklab_core::check::{Property, check};
 use locklab_core::explore::{Answer, Progress, Search, parse_allowance};
@@ -15,7 +16,7 @@ use locklab_core::locks;
 use locklab_core::scenario::{self, Scenario, library};
 use locklab_core::time::Time;
 
-/// For a lock whose lease is in whole seconds.
+/// A scenario for locks that require a TTL in whole seconds.
 const SECONDS: &str = r#"
 title = "seconds"
 [lock]
@@ -36,7 +37,7 @@ broken = []
 happens = ["A.acquired"]
 "#;
 
-/// Two clients and a short lease: small enough to exhaust in a test.
+/// Two clients and a short lease, which keeps the state space small.
 const SMALL: &str = r#"
 title = "small"
 [lock]
@@ -59,14 +60,14 @@ happens = ["A.acquired"]
 
 #[test]
 fn who_waits_for_ever_is_found_though_the_run_comes_back_to_no_state_for_minutes() {
-    // Renewals every 3,333 ms and tries every 100 ms fall together again after 333 s.
-    let text = library::find("pitfalls/re-entry").expect("it is built in").text;
+    // Renewals every 3,333 ms and retries every 100 ms give a cycle of 333 s.
+    let text = library::find("pitfalls/re-entry").expect("built-in scenario").text;
     let search = search_in(text, "watchdog", "none", &[Property::NoDeadlock]);
     let Some((_, Answer::Broken(attack))) = search.answers().next() else { panic!("{}", told(&search)) };
     assert!(attack.faults.is_empty() && attack.cost.length() < Time(70_000_000), "{}", told(&search));
 }
 
-/// D holds the lock for a moment, and once more three seconds later; B and C try once each and do the job if they get it.
+/// D holds the lock briefly twice, three seconds apart. B and C each try once and run the job if they succeed.
 const TWO_WHO_TRY_ONCE: &str = r#"
 title = "two late workers that try once"
 [lock]
@@ -100,7 +101,7 @@ fn a_pause_ends_where_a_client_then_meets_what_another_does_by_its_own_clock() {
     assert!(matches!(answer, Some((_, Answer::Broken(_)))), "{}", told(&search));
 }
 
-/// One works for a minute with a lock that is renewed every second, the other only waits for it: nothing new happens for long.
+/// A works for a minute and renews every second while B waits, so the run appears idle for a long time.
 const LONG_WORK: &str = r#"
 title = "long work"
 [lock]
@@ -125,7 +126,7 @@ fn work_that_outlasts_everybodys_patience_is_waited_for() {
     while search.advance(1_000) == Progress::Going {}
     let answers: Vec<bool> = search.answers().map(|(_, answer)| matches!(answer, Answer::Holds)).collect();
     assert_eq!(answers, [true, true], "{}", told(&search));
-    // A watchdog that gives up lets the other in, long after the last thing that was new.
+    // With a renewal limit, B acquires the lock long after the last activity.
     let tired = LONG_WORK.replace("ttl =", "max_renewals = 40\nttl =");
     let mut search = search_in(&tired, "watchdog", "", &[Property::MutualExclusion]);
     while search.advance(1_000) == Progress::Going {}
@@ -137,15 +138,15 @@ fn search(lock: &str, faults: &str, properties: &[Property]) -> Search {
 }
 
 fn search_in(text: &str, lock: &str, faults: &str, properties: &[Property]) -> Search {
-    let scenario = Scenario::parse("small", text).expect("the scenario is right");
-    let lock = locks::find(lock).expect("a lock");
-    let allowance = parse_allowance(faults).expect("an allowance");
-    let mut search = Search::new(&scenario, lock, allowance, properties).expect("they go together");
+    let scenario = Scenario::parse("small", text).expect("valid input");
+    let lock = locks::find(lock).expect("built-in lock");
+    let allowance = parse_allowance(faults).expect("valid budget");
+    let mut search = Search::new(&scenario, lock, allowance, properties).expect("compatible lock");
     while search.advance(10_000) == Progress::Going {}
     search
 }
 
-/// The answers in words, and the simplest attack on each property as a scenario writes it.
+/// Formats the state count, the answers and the counterexamples.
 fn told(search: &Search) -> String {
     let mut told = format!("{} states\n", search.states());
     for (property, answer) in search.answers() {
@@ -155,7 +156,8 @@ fn told(search: &Search) -> String {
             Answer::Unknown => "unknown".into(),
             Answer::Broken(attack) => {
                 let faults = scenario::written_faults(&attack.faults, &search.plan().header);
-                format!("broken at {} by {faults} {:?} until {:?}", attack.cost.length(), attack.taken, attack.until)
+                let choices: Vec<_> = attack.taken.iter().map(|choice| (choice.at, choice.index)).collect();
+                format!("violated at {} by {faults} {choices:?} until {:?}", attack.cost.length(), attack.until)
             }
         };
         told += &format!("{property}: {answer}\n");
@@ -168,12 +170,12 @@ fn a_pause_breaks_a_lease_and_the_run_plays_again() {
     let search = search("token-lua", "pause=1", &Property::ALL);
     expect_test::expect![[r#"
         948 states
-        mutual-exclusion: broken at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
-        no-overrun: broken at 0.401s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
-        no-stale-write: broken at 0.450001s by [{ pause = "A", for = "300.001ms", at = "A.before-write" }] [] until None
-        no-lost-update: broken at 0.55s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
+        mutual-exclusion: violated at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
+        no-overrun: violated at 0.401s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
+        no-stale-write: violated at 0.450001s by [{ pause = "A", for = "300.001ms", at = "A.before-write" }] [] until None
+        no-lost-update: violated at 0.55s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
         no-foreign-release: holds
-        no-false-success: broken at 0.401s by [{ pause = "A", for = "401ms", at = "A.acquire-sent" }] [] until None
+        no-false-success: violated at 0.401s by [{ pause = "A", for = "401ms", at = "A.acquire-sent" }] [] until None
         continuity: holds
         no-deadlock: holds
         progress: holds
@@ -217,17 +219,17 @@ fn a_crash_alone_does_not_break_a_lock_with_a_lease() {
 fn a_crash_leaves_a_lock_without_a_lease_taken_for_ever() {
     expect_test::expect![[r#"
         49 states
-        no-deadlock: broken at 0.05s by [{ crash = "A", at = "A.acquire-sent" }] [] until Some(Time(2000000))
+        no-deadlock: violated at 0.05s by [{ crash = "A", at = "A.acquire-sent" }] [] until Some(Time(2000000))
     "#]]
     .assert_eq(&told(&search("setnx-del", "crash=1", &[Property::NoDeadlock])));
     expect_test::expect![[r#"
         59 states
-        no-deadlock: broken at 0.1s by [{ crash = "A", at = "A.acquire-sent" }] [] until Some(Time(2000000))
+        no-deadlock: violated at 0.1s by [{ crash = "A", at = "A.acquire-sent" }] [] until Some(Time(2000000))
     "#]]
     .assert_eq(&told(&search_in(SECONDS, "setnx-expire", "crash=1", &[Property::NoDeadlock])));
 }
 
-/// A's work ends, and with it its connection, at the instant at which B asks.
+/// A finishes and closes its connection at the instant of one of B's requests.
 const SESSIONS: &str = r#"
 title = "sessions"
 [lock]
@@ -253,8 +255,9 @@ happens = ["A.acquired"]
 fn a_crash_that_ends_a_session_may_come_behind_what_falls_on_its_instant() {
     expect_test::expect![[r#"
         137 states
-        no-stale-write: broken at 0.004s by [{ crash = "A", at = "4ms" }] [Taken { at: 0, index: 1 }, Taken { at: 2, index: 1 }, Taken { at: 3, index: 1 }] until None
-    "#]].assert_eq(&told(&search_in(SESSIONS, "advisory-lock", "crash=1", &[Property::NoStaleWrite])));
+        no-stale-write: violated at 0.004s by [{ crash = "A", at = "4ms" }] [(0, 1), (2, 1), (3, 1)] until None
+    "#]]
+    .assert_eq(&told(&search_in(SESSIONS, "advisory-lock", "crash=1", &[Property::NoStaleWrite])));
 }
 
 #[test]
@@ -264,8 +267,8 @@ fn a_fenced_resource_keeps_its_data_whatever_stops() {
         6673 states
         no-stale-write: holds
         no-lost-update: holds
-        mutual-exclusion: broken at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
-        no-overrun: broken at 0.401s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
+        mutual-exclusion: violated at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
+        no-overrun: violated at 0.401s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
     "#]]
     .assert_eq(&told(&search("fenced", "pause=1,crash=1", &data)));
 }
@@ -282,10 +285,10 @@ fn a_fenced_resource_keeps_its_data_whatever_comes_late_or_by_a_wrong_clock() {
 #[test]
 fn a_search_that_is_interrupted_or_repeated_says_the_same() {
     let whole = search("token-lua", "pause=1", &Property::ALL);
-    let scenario = Scenario::parse("small", SMALL).expect("the scenario is right");
-    let lock = locks::find("token-lua").expect("a lock");
-    let allowance = parse_allowance("pause=1").expect("an allowance");
-    let mut pieces = Search::new(&scenario, lock, allowance, &Property::ALL).expect("they go together");
+    let scenario = Scenario::parse("small", SMALL).expect("valid input");
+    let lock = locks::find("token-lua").expect("built-in lock");
+    let allowance = parse_allowance("pause=1").expect("valid budget");
+    let mut pieces = Search::new(&scenario, lock, allowance, &Property::ALL).expect("compatible lock");
     while pieces.advance(7) == Progress::Going {}
     assert_eq!(told(&whole), told(&pieces));
 }
@@ -297,26 +300,25 @@ fn a_question_that_is_asked_twice_has_the_same_answer_twice() {
     assert!(matches!(answers[0], Answer::Broken(_)) && answers[0] == answers[1], "{}", told(&search));
 }
 
-/// What is found of `expiry/gc-pause` with a lock.
 fn asked(lock: &str, faults: &str, properties: &[Property]) -> Vec<(Property, Answer)> {
     asked_of("expiry/gc-pause", "", lock, faults, properties)
 }
 
-/// What is found of a built-in scenario with a change.
+/// Searches a built-in scenario with an optional override.
 fn asked_of(name: &str, change: &str, lock: &str, faults: &str, properties: &[Property]) -> Vec<(Property, Answer)> {
-    let text = library::find(name).expect("it is shipped").text;
-    let text = if change.is_empty() { text.to_owned() } else { scenario::set(text, change).expect("it can be set") };
-    let scenario = Scenario::parse(name, &text).expect("it is right");
-    let allowance = parse_allowance(faults).expect("an allowance");
-    let lock = locks::find(lock).expect("a lock");
-    let mut search = Search::new(&scenario, lock, allowance, properties).expect("they go together");
+    let text = library::find(name).expect("built-in scenario").text;
+    let text = if change.is_empty() { text.to_owned() } else { scenario::set(text, change).expect("valid override") };
+    let scenario = Scenario::parse(name, &text).expect("valid input");
+    let allowance = parse_allowance(faults).expect("valid budget");
+    let lock = locks::find(lock).expect("built-in lock");
+    let mut search = Search::new(&scenario, lock, allowance, properties).expect("compatible lock");
     while search.advance(10_000) == Progress::Going {}
     search.answers().collect()
 }
 
 #[test]
 fn the_simplest_run_is_the_same_whatever_else_is_asked() {
-    // A lock that stays taken is known of when the run is over; that nobody gets it in time, long before.
+    // A deadlock is detected at the end of the run, long after the progress violation.
     for (property, beside) in asked("setnx-del", "crash=1", &[Property::NoDeadlock, Property::Progress]) {
         let alone = asked("setnx-del", "crash=1", &[property]);
         let (Answer::Broken(beside), [(_, Answer::Broken(alone))]) = (beside, &alone[..]) else { panic!("{alone:?}") };
@@ -332,7 +334,7 @@ fn who_waits_for_a_lost_reply_waits_while_the_lock_is_free_again() {
 
 #[test]
 fn what_shows_only_behind_tens_of_thousands_of_steps_is_found() {
-    // A waits for its own lease of 30 s, and asks every millisecond.
+    // A polls every millisecond while waiting for its own 30 s lease.
     let name = "redisson/inner-unlock-sets-the-lease";
     let answers = asked_of(name, "", "fixed-value", "pause=0", &[Property::NoOverrun, Property::NoDeadlock]);
     assert!(matches!(answers[..], [(_, Answer::Broken(_)), (_, Answer::Broken(_))]), "{answers:?}");
@@ -353,18 +355,19 @@ fn a_wrong_clock_by_which_nobody_counts_changes_no_answer() {
 
 #[test]
 fn a_master_without_replicas_cannot_fail_over() {
-    let scenario = Scenario::parse("small", SMALL).expect("the scenario is right");
-    let allowance = parse_allowance("failover=1").expect("an allowance");
-    let lock = locks::find("token-lua").expect("a lock");
+    let scenario = Scenario::parse("small", SMALL).expect("valid input");
+    let allowance = parse_allowance("failover=1").expect("valid budget");
+    let lock = locks::find("token-lua").expect("built-in lock");
     assert!(Search::new(&scenario, lock, allowance, &Property::ALL).is_err());
 }
 
 #[test]
 fn a_search_that_is_not_over_holds_nothing() {
-    let scenario = Scenario::parse("small", SMALL).expect("the scenario is right");
-    let lock = locks::find("fenced").expect("a lock");
-    let allowance = parse_allowance("pause=1").expect("an allowance");
-    let mut search = Search::new(&scenario, lock, allowance, &[Property::NoStaleWrite]).expect("they go together");
+    let scenario = Scenario::parse("small", SMALL).expect("valid input");
+    let lock = locks::find("fenced").expect("built-in lock");
+    let allowance = parse_allowance("pause=1").expect("valid budget");
+    let mut search = Search::new(&scenario, lock, allowance, &[Property::NoStaleWrite]).expect("compatible lock");
     assert_eq!(search.advance(10), Progress::Going);
     assert_eq!(search.answers().map(|(_, answer)| answer).collect::<Vec<_>>(), [Answer::Unknown]);
 }
+//@ told summary, attack counterexample, allowance budget, TWO_WHO_TRY_ONCE SINGLE_ATTEMPTS, tired limited, pieces incremental, asked search_gc_pause, asked_of search_built_in, beside combined, wrong skewed, who_waits_for_ever_is_found_though_the_run_comes_back_to_no_state_for_minutes finds_a_deadlock_with_a_very_long_cycle, a_pause_ends_where_a_client_then_meets_what_another_does_by_its_own_clock pause_end_times_align_with_other_clients_timers, work_that_outlasts_everybodys_patience_is_waited_for long_work_is_not_mistaken_for_an_idle_run, a_pause_breaks_a_lease_and_the_run_plays_again pause_gives_replayable_counterexamples, a_crash_alone_does_not_break_a_lock_with_a_lease lease_tolerates_a_crash, a_crash_leaves_a_lock_without_a_lease_taken_for_ever crash_deadlocks_a_lock_without_a_lease, a_crash_that_ends_a_session_may_come_behind_what_falls_on_its_instant session_ending_crash_is_reordered_with_simultaneous_events, a_fenced_resource_keeps_its_data_whatever_stops fencing_protects_data_from_pauses_and_crashes, a_fenced_resource_keeps_its_data_whatever_comes_late_or_by_a_wrong_clock fencing_protects_data_from_message_faults_and_clock_jumps, a_search_that_is_interrupted_or_repeated_says_the_same increment_size_does_not_affect_the_result, a_question_that_is_asked_twice_has_the_same_answer_twice duplicate_properties_get_the_same_answer, the_simplest_run_is_the_same_whatever_else_is_asked minimal_counterexample_is_independent_of_other_properties, who_waits_for_a_lost_reply_waits_while_the_lock_is_free_again lost_reply_violates_progress, what_shows_only_behind_tens_of_thousands_of_steps_is_found finds_violations_after_tens_of_thousands_of_steps, a_server_may_die_while_a_client_is_inside_and_nothing_is_on_its_way server_can_restart_while_no_message_is_in_flight, a_wrong_clock_by_which_nobody_counts_changes_no_answer skew_of_an_unused_clock_changes_no_answer, a_search_that_is_not_over_holds_nothing unfinished_search_answers_unknown

@@ -1,4 +1,4 @@
-//! Machines with equal parameters are not taken for each other, whoever a fault names, and in whatever order they stand in the scenario.
+//! Checks that the search distinguishes identical machines and does not depend on their names.
 
 use locklab_core::check::Property;
 use locklab_core::explore::{Adversity, Answer, Cost, Progress, Search, parse_allowance};
@@ -7,7 +7,7 @@ use locklab_core::locks;
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::Lengths;
 
-/// Two clients that differ in their names only, or three nodes; what begins with `@` is filled in.
+/// A scenario template with two identical clients. Placeholders start with `@`.
 const EQUAL: &str = r#"
 title = "equal"
 [servers]
@@ -40,7 +40,7 @@ struct Case<'a> {
 }
 
 impl Case<'_> {
-    /// What the search finds with these faults, or with the scenario's own.
+    /// Returns the cost of each minimal counterexample. Without a budget, uses the scripted faults.
     fn search(&self, faults: Option<&str>, properties: &[Property]) -> Vec<Option<Cost>> {
         let text = EQUAL.replace("@lock", self.lock).replace("@servers", self.servers);
         let text =
@@ -48,15 +48,15 @@ impl Case<'_> {
         let scenario = Scenario::parse("equal", &text).map_err(|errors| errors.render(Language::English));
         let scenario = scenario.unwrap_or_else(|error| panic!("{error}\n{text}"));
         let adversity = faults.map_or(Adversity::Own, |faults| {
-            Adversity::Placed(parse_allowance(faults).expect("an allowance"), Lengths::default())
+            Adversity::Placed(parse_allowance(faults).expect("valid budget"), Lengths::default())
         });
-        let lock = locks::find(self.lock).expect("a lock");
-        let mut search = Search::against(&scenario, lock, adversity, properties).expect("they go together");
+        let lock = locks::find(self.lock).expect("built-in lock");
+        let mut search = Search::against(&scenario, lock, adversity, properties).expect("compatible lock");
         while search.advance(10_000) == Progress::Going {}
         let costs = search.answers().map(|(property, answer)| match answer {
             Answer::Broken(attack) => Some(attack.cost),
             Answer::Holds | Answer::NotApplicable => None,
-            Answer::Unknown => panic!("{property}: the search came to its end"),
+            Answer::Unknown => panic!("{property}: the search should be conclusive"),
         });
         costs.collect()
     }
@@ -66,33 +66,33 @@ const ONE: Case<'static> = Case { lock: "token-lua", servers: "", clients: ["A",
 
 #[test]
 fn a_trigger_that_names_one_of_two_equal_clients_strikes_that_one() {
-    // Whoever is listed first gets the lock, and whoever gets it last has nobody to disturb: to do harm, the other one must be quicker, which costs choices of order.
+    // By default the first client acquires first. Pausing the second is harmful only if events are reordered.
     let paused = |client: &str, clients| {
         let fault = format!("[[fault]]\npause = \"{client}\"\nat = \"{client}.acquired\"\nfor = \"600ms\"\n");
-        Case { fault: &fault, clients, ..ONE }.search(None, &[Property::MutualExclusion])[0].expect("it breaks")
+        Case { fault: &fault, clients, ..ONE }.search(None, &[Property::MutualExclusion])[0].expect("a violation")
     };
     let (first, second) = (paused("A", ["A", "B"]), paused("B", ["A", "B"]));
     assert!(first.choices() == 0 && second.choices() > 0, "{first:?} {second:?}");
     assert_eq!(
         (paused("A", ["B", "A"]), paused("B", ["B", "A"])),
         (second, first),
-        "the names themselves decide nothing"
+        "swapping the names should swap the results"
     );
 }
 
 #[test]
 fn a_trigger_that_names_one_of_three_equal_nodes_strikes_that_one() {
-    // A node that comes back empty forgets whose lease it kept; the order in which nodes are asked decides who had it.
+    // A node that restarts empty loses its lease. The request order determines which client held it.
     let emptied = |node: u32, count: u32| {
         let faults: String = (node..node + count)
             .map(|node| format!("[[fault]]\ncrash = \"node-{node}\"\nat = \"A.acquired\"\nrestart_after = \"1ms\"\ndata = \"lost\"\n"))
             .collect();
         Case { lock: "redlock", servers: NODES, fault: &faults, ..ONE }.search(None, &[Property::MutualExclusion])[0]
     };
-    assert_eq!(emptied(1, 2).map(Cost::choices), Some(0), "two of three have forgotten");
+    assert_eq!(emptied(1, 2).map(Cost::choices), Some(0), "a majority lost the lease");
     for node in 1..=3 {
-        let cost = emptied(node, 1).expect("somebody else may have had one of the three");
-        assert!(cost.choices() > 0, "it takes a message that is overtaken: {cost:?}");
+        let cost = emptied(node, 1).expect("the other client can already hold one node");
+        assert!(cost.choices() > 0, "the violation should require reordering: {cost:?}");
     }
 }
 
@@ -104,3 +104,4 @@ fn the_order_in_which_equal_clients_are_listed_changes_no_answer() {
         assert_eq!(of(["A", "B"]), of(["B", "A"]), "{lock} {faults}");
     }
 }
+//@ EQUAL TEMPLATE, ONE SINGLE_NODE, adversity fault_model, attack counterexample, paused cost_with_pause, emptied cost_with_restarts, of costs, a_trigger_that_names_one_of_two_equal_clients_strikes_that_one faults_distinguish_identical_clients, a_trigger_that_names_one_of_three_equal_nodes_strikes_that_one faults_distinguish_identical_nodes, the_order_in_which_equal_clients_are_listed_changes_no_answer order_of_identical_clients_changes_no_answer

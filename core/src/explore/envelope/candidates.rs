@@ -1,4 +1,4 @@
-//! The values at which something may change: what the plan itself knows.
+//! Predicts where thresholds may lie, so that an envelope does not miss intervals narrower than its grid.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,14 +8,16 @@ use crate::history::{ClientEvent, Event, GrantEvent, LockEvent, What};
 use crate::sim::{Lengths, Model, Plan, Recorder, World};
 use crate::time::Time;
 
-/// A run of the plan is looked at for so many steps.
+/// The number of steps of the fault-free run that are inspected.
 const STEPS: u64 = 2_000;
 
-/// The most critical values: beyond, they are thinned out evenly.
+/// Larger sets of gaps are subsampled evenly.
 const MOST: usize = 24;
 
-/// The critical lengths of time of a plan, in microseconds, rising: its lease, its time-outs and delays, and the distances between the instants of its run without
-/// faults at which a section begins or ends, a step begins, the resource answers, a lease ends or a client's validity does. `lengths` are those of faults that are not varied.
+/// Returns likely thresholds in microseconds, in increasing order.
+///
+/// These are the TTL, retry interval and timeout of each client, and the gaps between key events of the fault-free run.
+/// Each gap is also shifted by the fixed fault `durations`.
 pub fn critical(plan: &Plan, lengths: Lengths) -> Vec<u64> {
     let instants: Vec<Time> = instants(plan).into_iter().collect();
     let mut found = BTreeSet::new();
@@ -36,7 +38,7 @@ pub fn critical(plan: &Plan, lengths: Lengths) -> Vec<u64> {
     found.into_iter().collect()
 }
 
-/// The instants of the plain run that a reader would name.
+/// Returns the times of client starts and steps, critical section boundaries, resource accesses, grants and expiries.
 fn instants(plan: &Plan) -> BTreeSet<Time> {
     let plan = Arc::new(Plan { faults: Vec::new(), ..plan.clone() });
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), Recorder::default(), Choices::scripted());
@@ -70,3 +72,4 @@ fn thinned(values: BTreeSet<u64>) -> Vec<u64> {
     let every = values.len().div_ceil(MOST).max(1);
     values.into_iter().step_by(every).collect()
 }
+//@ STEPS MAX_STEPS, MOST MAX_GAPS, critical candidate_thresholds, lengths durations, length duration, instants key_times, found candidates, distances gaps, distance gap, place index, own fixed, thinned subsample, every stride, ends expiry, what kind

@@ -1,0 +1,82 @@
+//! User-visible text for axes and intervals.
+
+use super::{Axis, AxisError, Outcome, Stretch};
+use crate::i18n::{Language, Localize, Text, nearest_or_all};
+use crate::time::Span;
+use crate::tr;
+
+impl Axis {
+    /// Returns the display name.
+    pub fn title(self) -> Text {
+        match self {
+            Axis::Pause => tr!("pause duration", "暂停时长"),
+            Axis::Ttl => tr!("lease TTL", "租约时长"),
+            Axis::Latency => tr!("one-way latency", "单程延迟"),
+            Axis::Drift => tr!("server clock drift", "服务器时钟漂移"),
+            Axis::ClockStep => tr!("clock jump size", "时钟跳变幅度"),
+            Axis::Lag => tr!("replication lag", "复制延迟"),
+        }
+    }
+
+    /// Describes intervals, such as "holds from 1ms to 8s, violated from 8.001s to 20s".
+    pub fn tell(self, intervals: &[Stretch]) -> Text {
+        Text::joined(intervals.iter().map(|interval| {
+            let verdict = match interval.outcome {
+                Outcome::Held => tr!("holds", "成立"),
+                Outcome::Broken => tr!("violated", "违反"),
+                Outcome::Unknown => tr!("unknown", "无法判定"),
+            };
+            let (from, to) = (self.localize_value(interval.from), self.localize_value(interval.to));
+            tr!("{verdict} from {from} to {to}", "{from}到 {to}{verdict}", verdict, from, to)
+        }))
+    }
+
+    /// Formats the parameter with a value, such as "latency 2s".
+    pub fn at(self, value: u64) -> Text {
+        let name = Text::new(self.name(), self.title().in_language(Language::Chinese));
+        let value = self.localize_value(value);
+        Text::from_fn(|language| format!("{} {}", name.in_language(language), value.in_language(language).trim_end()))
+    }
+
+    fn localize_value(self, value: u64) -> Text {
+        let english = self.show(value);
+        let chinese = if self.is_time() { Span(value).localize(Language::Chinese) } else { format!("{english} ") };
+        Text::new(english, chinese)
+    }
+}
+
+pub(super) fn unknown_axis(name: &str) -> AxisError {
+    AxisError {
+        message: tr!("cannot vary \"{name}\"", "无法扫描参数 \"{name}\"", name),
+        hint: nearest_or_all(name, &Axis::ALL.map(|(known, _)| known)),
+    }
+}
+
+pub(super) fn invalid_value(axis: Axis, text: &str) -> AxisError {
+    AxisError {
+        message: tr!("invalid value \"{text}\" for {name}", "{name} 的取值 \"{text}\" 无效", text, name = axis.name()),
+        hint: if axis.is_time() {
+            tr!("use a duration such as 250ms or 12s", "请使用时长，例如 250ms 或 12s")
+        } else {
+            tr!("use 0ppm to 200000ppm", "请使用 0ppm 到 200000ppm")
+        },
+    }
+}
+
+pub(super) fn no_replicas() -> AxisError {
+    AxisError {
+        message: tr!("this scenario has no replicas", "此场景没有副本"),
+        hint: tr!(
+            "use a scenario with redis = \"replicated\", such as failover/before-replication",
+            "请选用 redis = \"replicated\" 的场景，例如 failover/before-replication"
+        ),
+    }
+}
+
+pub(super) fn no_scripted_fault(name: &str) -> AxisError {
+    AxisError {
+        message: tr!("this scenario has no {name} fault", "此场景没有 {name} 故障", name),
+        hint: tr!("omit --scripted-faults to let the search inject one", "去掉 --scripted-faults，即可由搜索注入"),
+    }
+}
+//@ tell describe_intervals, at label

@@ -1,0 +1,74 @@
+//! Tests of the jobs in `api`: scheduling, stopping, serialization and conclusions.
+
+use std::fmt::Debug;
+
+use locklab_core::api::envelope::{EnvelopeJob, EnvelopeRequest};
+use locklab_core::api::explore::{ExploreJob, ExploreRequest};
+use locklab_core::api::risk::{RiskJob, RiskRequest};
+use locklab_core::api::{Job, RunSpec, ScenarioSource, StopReason, run_job};
+use locklab_core::check::{Property, RunVerdict};
+use locklab_core::explore::envelope::Axis;
+use locklab_core::explore::parse_allowance;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+fn spec(lock: &str) -> RunSpec {
+    RunSpec { lock: Some(lock.into()), ..RunSpec::new(ScenarioSource::new("small", super::SMALL)) }
+}
+
+fn one_pause(lock: &str) -> ExploreRequest {
+    ExploreRequest { faults: parse_allowance("pause=1").ok(), ..ExploreRequest::new(spec(lock)) }
+}
+
+fn envelope() -> EnvelopeJob {
+    let request = EnvelopeRequest::new(spec("token-lua"), Axis::Pause);
+    EnvelopeJob::new(&EnvelopeRequest { from: Some(240_000), to: Some(320_000), ..request }).unwrap()
+}
+
+fn complete<J: Job>(mut job: J) -> J::Report {
+    run_job(&mut job, &mut |_| None);
+    job.report().unwrap()
+}
+
+/// Asserts that executing each batch backwards and serializing the report do not change the result.
+fn assert_reproducible<J: Job<Report: Debug + PartialEq + Serialize + DeserializeOwned>>(new_job: impl Fn() -> J) {
+    let mut job = new_job();
+    while let Some(batch) = Some(job.next_batch()).filter(|batch| !batch.is_empty()) {
+        let outputs: Vec<_> = batch.into_iter().rev().map(|task| job.execute(task, &mut |_| None)).collect();
+        outputs.into_iter().rev().for_each(|output| job.record(output));
+    }
+    let json = serde_json::to_string(&job.report().unwrap()).unwrap();
+    assert_eq!(serde_json::from_str::<J::Report>(&json).unwrap(), complete(new_job()));
+}
+
+#[test]
+fn reports_are_independent_of_task_order_and_round_trip_through_json() {
+    assert_reproducible(|| ExploreJob::new(&ExploreRequest { split_after: 100, ..one_pause("token-lua") }).unwrap());
+    assert_reproducible(envelope);
+    let model = "pause = { per_minute = 6, percentiles.max = '1s' }\nload.acquisitions_per_second = 1";
+    let request = RiskRequest { runs: 200, ..RiskRequest::new(spec("token-lua"), model.into()) };
+    assert_reproducible(|| RiskJob::new(&request).unwrap());
+}
+
+#[test]
+fn envelope_retries_points_that_time_out() {
+    let (mut job, mut checkpoints) = (envelope(), 0);
+    run_job(&mut job, &mut |_| {
+        checkpoints += 1;
+        (checkpoints < 30 && checkpoints % 3 == 0).then_some(StopReason::Time)
+    });
+    assert_eq!(job.report().unwrap(), complete(envelope()));
+}
+
+#[test]
+fn data_is_reported_safe_only_if_every_data_property_was_checked() {
+    let search = |lock, properties: &[Property]| {
+        complete(ExploreJob::new(&ExploreRequest { properties: properties.to_vec(), ..one_pause(lock) }).unwrap())
+    };
+    let unfenced = search("token-lua", &[]);
+    assert_eq!(unfenced.conclusion, RunVerdict::DataCorrupted);
+    assert_eq!(unfenced.properties[0].property, Property::NoStaleWrite, "corruption ranks before earlier violations");
+    assert_eq!(search("fenced", &[]).conclusion, RunVerdict::DataSafe);
+    assert_eq!(search("fenced", &[Property::NoOverrun, Property::NoStaleWrite]).conclusion, RunVerdict::LockViolated);
+    assert_eq!(search("fenced", &[Property::NoStaleWrite]).conclusion, RunVerdict::NoViolations);
+}
