@@ -7,11 +7,10 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
+use locklab_core::api::Shard;
 use locklab_core::explore::PARTS;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
-
-use crate::jobs::shard::Shard;
 
 /// Output options for commands that report runs.
 #[derive(Debug, Args)]

@@ -6,5 +6,4 @@ pub use executor::Executor;
 pub mod interrupt;
 mod messages;
 pub mod request;
-pub mod shard;
 pub mod shard_file;

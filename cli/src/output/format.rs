@@ -4,11 +4,11 @@ use std::path::Path;
 
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
+use locklab_core::api::Shard;
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
 use crate::error::Failure;
-use crate::jobs::shard::Shard;
 
 /// File extensions and the formats that they imply.
 const ENDINGS: [(&str, &str); 9] = [

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use locklab_core::api::Shard;
 
 use crate::input::options::shard;
-use crate::jobs::shard::Shard;
 use crate::output::compare::CompareFormat;
 
 /// Options for a comparison.

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use locklab_core::api::Shard;
 use locklab_core::time::Span;
 
 use crate::input::options::{ListFormat, integer_in, search_shard, size};
-use crate::jobs::shard::Shard;
 
 /// Options for a search.
 #[derive(Debug, Args)]

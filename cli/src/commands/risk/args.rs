@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use locklab_core::api::Shard;
 
 use crate::input::options::{ChartFormat, integer_in, shard};
-use crate::jobs::shard::Shard;
 
 /// Options for a risk estimate.
 #[derive(Debug, Args)]

@@ -1,1 +1,0 @@
-pub use locklab_core::api::Shard;
