@@ -1,4 +1,4 @@
-# An image with `locklab` in it: docker build -f deploy/Dockerfile -t locklab:latest .
+# Build from the repository root: docker build -f docs/deploy/Dockerfile -t locklab:latest .
 FROM rust:1-slim AS build
 WORKDIR /source
 COPY . .

@@ -1,5 +1,5 @@
-# Puts the shards together, once the Job of kubernetes.yaml is complete. Its log is the report; its exit code is that of the command, for a search:
-# 0 holds, 1 broken or unknown, 2 shards are missing. It is not repeated: the answer would be the same.
+# Merges the shards after the Job in kubernetes.yaml completes, and writes the report to the log. See README.md for
+# exit codes. Retries are disabled because the result is deterministic.
 apiVersion: batch/v1
 kind: Job
 metadata:

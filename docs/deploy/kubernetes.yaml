@@ -1,7 +1,7 @@
-# One search, sample or comparison on many machines, as an Indexed Job: each pod does one shard and writes it to the shared volume.
-# A pod that is killed or evicted is started again and does its shard anew; its file is there as a whole or not at all.
+# Runs explore, risk or compare as an Indexed Job. Each pod writes one shard file, atomically, to the shared volume.
+# A pod that is killed or evicted restarts its shard from the beginning.
 #
-# Needs an image with `locklab` in it (deploy/Dockerfile builds one) and a storage class that several pods can write to.
+# Requires a Locklab image (see docs/deploy/Dockerfile) and a ReadWriteMany storage class.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -18,7 +18,7 @@ metadata:
   name: locklab-shards
 spec:
   completionMode: Indexed
-  # As many shards: at most 16 for a search. SHARDS below is the same number.
+  # The number of shards (at most 16 for explore). Must equal SHARDS below.
   completions: 8
   parallelism: 8
   backoffLimit: 24
@@ -33,7 +33,7 @@ spec:
             - name: SHARDS
               value: "8"
           command: [sh, -c]
-          # The index counts from 0, shards count from 1. Instead of the search:
+          # Job indexes start at 0 and shards at 1. To run another command, replace explore with:
           #   exec locklab risk expiry/gc-pause --model /model/model.toml --runs 100000000 --threads 2
           #   exec locklab compare
           args:
@@ -52,6 +52,6 @@ spec:
       volumes:
         - name: shards
           persistentVolumeClaim: {claimName: locklab-shards}
-        # The model of a sample of runs.
+        # The model file for risk.
         - name: model
           configMap: {name: locklab-model, optional: true}

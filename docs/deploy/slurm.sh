@@ -1,9 +1,9 @@
 #!/bin/sh
-# One search, sample or comparison on many machines, as a Slurm array: each task does one shard and writes it into FOLDER.
+# Runs explore, risk or compare as a Slurm array job. Each task writes one shard file to FOLDER.
 #
-#   sbatch deploy/slurm.sh FOLDER explore SCENARIO [OPTION]...
-#   sbatch deploy/slurm.sh FOLDER risk SCENARIO --model FILE [OPTION]...
-#   sbatch deploy/slurm.sh FOLDER compare [OPTION]...
+#   sbatch docs/deploy/slurm.sh FOLDER explore SCENARIO [OPTION]...
+#   sbatch docs/deploy/slurm.sh FOLDER risk SCENARIO --model FILE [OPTION]...
+#   sbatch docs/deploy/slurm.sh FOLDER compare [OPTION]...
 #
 #SBATCH --job-name=locklab
 #SBATCH --array=1-8
@@ -13,7 +13,7 @@
 #SBATCH --requeue
 set -eu
 
-# As many as the array has, also where only some of them are submitted again. At most 16 for a search.
+# The size of the full array, even when resubmitting only some tasks. At most 16 for explore.
 shards=${SHARDS:-8}
 
 folder=$1
@@ -21,12 +21,12 @@ command=$2
 shift 2
 mkdir -p "$folder"
 
-# What the machine can give. A comparison takes every processor that the task has.
+# Match the limits to the allocation above. compare uses all CPUs of the task by default.
 case $command in
     explore) set -- "$@" --budget 80000s --memory 3GB --threads "${SLURM_CPUS_PER_TASK:-1}" ;;
     risk) set -- "$@" --threads "${SLURM_CPUS_PER_TASK:-1}" ;;
     compare) ;;
-    *) echo "slurm.sh: explore, risk or compare, not $command" >&2; exit 2 ;;
+    *) echo "slurm.sh: expected explore, risk or compare, got $command" >&2; exit 2 ;;
 esac
 
 exec locklab "$command" "$@" --shard "$SLURM_ARRAY_TASK_ID/$shards" --output "$folder/$SLURM_ARRAY_TASK_ID.json"
