@@ -20,11 +20,11 @@ pub fn append(doc: &mut Document, markdown: &Text) {
             event,
             Event::Start(Tag::List(_) | Tag::CodeBlock(_)) | Event::End(TagEnd::Paragraph | TagEnd::Item)
         ) {
-            doc.item(&take(&mut marker), &Text::same(take(&mut text)));
+            doc.item(&take(&mut marker), &Text::same(take(&mut text).trim_end()));
         }
         match event {
             // Placeholders such as `<key>` parse as HTML.
-            Event::Text(fragment) | Event::InlineHtml(fragment) => text.push_str(&fragment),
+            Event::Text(fragment) | Event::InlineHtml(fragment) | Event::Html(fragment) => text.push_str(&fragment),
             Event::Code(code) => text.push_str(&format!("`{code}`")),
             // Chinese lines are joined without a space.
             Event::SoftBreak if !text.ends_with(|last: char| last.width() == Some(2)) => text.push(' '),

@@ -95,7 +95,7 @@ mod tests {
     fn what_every_run_misses_is_told_without_names() {
         let told = |played| {
             let mut missed = Missed::default();
-            missed.note("server errors are recorded".to_owned(), missing("no Redis")).expect("the pass goes on");
+            missed.note("a".to_owned(), missing("no Redis")).expect("server errors are recorded");
             match missed.failure(played) {
                 Some(Failure::Server { message, .. }) => message.en,
                 other => panic!("{other:?}"),

@@ -40,7 +40,7 @@ fn compare_mixes_custom_and_built_in_locks() {
 fn explore_finds_a_counterexample() {
     let result = locklab(&["explore", GC_PAUSE, "--lock", OURS, "--property", "no-foreign-release"]);
     assert_eq!((result.code, result.err.as_str()), (Some(1), ""), "{}", result.out);
-    assert!(result.out.contains("A REMOVES B's lease"), "{}", result.out);
+    assert!(result.out.contains("A deletes B's lease"), "{}", result.out);
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn unconditional_renewal_steals_the_lock() {
     fs::write(&path, listing).unwrap();
     let result = locklab(&["run", GC_PAUSE, "--lock", path.to_str().unwrap(), "--set", "fault.1.for=9s"]);
     assert_eq!((result.code, result.err.as_str()), (Some(0), ""), "{}", result.out);
-    for part in ["A TAKES OVER B's lease", "A's lease until 21.001s", "it wrote over B's"] {
+    for part in ["A takes over B's lease", "A's lease expires at 21.001s", "renewal overwrote B's"] {
         assert!(result.out.contains(part), "{part}: {}", result.out);
     }
     assert!(!result.out.contains("B's lease now runs"), "{}", result.out);
@@ -123,7 +123,7 @@ fn unconditional_renewal_steals_the_lock() {
 fn explain_warns_about_a_ttl_unit_mismatch() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("unit.lock");
-    for (life, unit) in [("EX {ttl_ms}", ": milliseconds are given"), ("PX {ttl_s}", ": seconds are given")] {
+    for (life, unit) in [("EX {ttl_ms}", ": milliseconds were passed"), ("PX {ttl_s}", ": seconds were passed")] {
         let listing = format!(
             "acquire:\n    SET {{key}} {{token}} NX {life} -> OK: next, nil: retry\nrelease:\n    DEL {{key}}\n"
         );
