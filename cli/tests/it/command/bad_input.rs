@@ -25,12 +25,13 @@ fn malformed_toml_is_reported_with_its_location() {
     refused(
         &locklab_with(&["run", "-"], &[], b"title = \"a\n"),
         expect![[r#"
-        error: this is not TOML: invalid basic string, expected `"`
-         --> -:1:11
-          |
-        1 | title = "a
-          |           ^
-    "#]],
+            error: invalid TOML: invalid basic string, expected `"`
+             --> -:1:11
+              |
+             ::: 
+            1 | title = "a
+              |           ^
+        "#]],
     );
 }
 
@@ -92,13 +93,15 @@ fn typo_in_a_lock_definition_is_reported_with_its_location() {
     refused(
         &with("kind = \"token-lua\"", listing),
         expect![[r#"
-        error: unknown command "STE"
-          --> -:12:5
-           |
-        12 |     STE {key} {token} NX -> OK: next, nil: retry
-           |     ^^^
-           = hint: did you mean "SET"?
-    "#]],
+            error: unknown command "STE"
+              --> -:12:5
+               |
+              ::: 
+            12 |     STE {key} {token} NX -> OK: next, nil: retry
+               |     ^^^
+               |
+               = hint: did you mean "SET"?
+        "#]],
     );
 }
 
@@ -143,12 +146,13 @@ fn lua_syntax_error_is_reported_with_its_location() {
     refused(
         &scripted("retrun 1"),
         expect![[r#"
-        error: this is not Lua 5.1: '=' expected near '1'
-          --> -:17:5
-           |
-        17 |     retrun 1
-           |     ^^^^^^
-    "#]],
+            error: Lua 5.1 syntax error: '=' expected near '1'
+              --> -:17:5
+               |
+              ::: 
+            17 |     retrun 1
+               |     ^^^^^^
+        "#]],
     );
 }
 
@@ -157,13 +161,15 @@ fn invalid_utf8_is_rejected() {
     refused(
         &locklab_with(&["run", "-"], &[], &[b'a', 0xff, 0, 0x1b]),
         expect![[r#"
-        error: this is not text in UTF-8
-         --> -:1:2
-          |
-        1 | a
-          |  ^
-          = hint: a scenario is a TOML file
-    "#]],
+            error: invalid UTF-8
+             --> -:1:2
+              |
+             ::: 
+            1 | a
+              |  ^
+              |
+              = hint: a scenario is a TOML file
+        "#]],
     );
 }
 
@@ -172,21 +178,21 @@ fn every_invalid_scenario_argument_is_reported() {
     refused(
         &locklab(&["run", "nope.toml", "gc-pause", "scenarios/expiry", "nope/**/*.toml", "scenarios/no*.toml"]),
         expect![[r#"
-        error: there is no file nope.toml, and no built-in scenario of that name
-        hint: built-in scenarios: locklab list scenarios
+            error: no file or built-in scenario named nope.toml
+            hint: to see the built-in scenarios: locklab list scenarios
 
-        error: there is no file gc-pause, and no built-in scenario of that name
-        hint: did you mean "expiry/gc-pause"?
+            error: no file or built-in scenario named gc-pause
+            hint: did you mean "expiry/gc-pause"?
 
-        error: scenarios/expiry is a dir, not a scenario
-        hint: to run every scenario in it: locklab run scenarios/expiry/**/*.toml
+            error: scenarios/expiry is a directory, not a scenario
+            hint: to run every scenario in it: locklab run scenarios/expiry/**/*.toml
 
-        error: no file matches nope/**/*.toml
-        hint: built-in scenarios: locklab list scenarios
+            error: no file matches nope/**/*.toml
+            hint: to see the built-in scenarios: locklab list scenarios
 
-        error: no file matches scenarios/no*.toml
-        hint: scenarios/ is a dir of Locklab's sources, and this is another place. Everywhere, built-in scenarios go by name, such as expiry/gc-pause: locklab list scenarios
-    "#]],
+            error: no file matches scenarios/no*.toml
+            hint: outside the Locklab repository, use a built-in name such as expiry/gc-pause (see locklab list scenarios)
+        "#]],
     );
 }
 
@@ -216,9 +222,9 @@ fn single_run_format_rejects_multiple_runs() {
     refused(
         &locklab(&["run", GC_PAUSE, "--format", "svg"]),
         expect![[r#"
-        error: this form tells one run, but 2 were asked for
-        hint: name one scenario, and one lock with --lock
-    "#]],
+            error: this format supports only one run, but 2 were selected
+            hint: pass one scenario and select one lock with --lock
+        "#]],
     );
 }
 
@@ -227,16 +233,16 @@ fn unwritable_output_path_is_reported() {
     refused(
         &locklab(&["run", GC_PAUSE, "-o", "nope/report.txt"]),
         expect![[r#"
-        error: nope/report.txt cannot be written: there is no such file or dir
-        hint: make its dir first
-    "#]],
+            error: cannot write to nope/report.txt: no such file or directory
+            hint: create the parent directory first
+        "#]],
     );
     refused(
         &locklab(&["run", GC_PAUSE, "-o", "scenarios"]),
         expect![[r#"
-        error: scenarios cannot be written: it is a dir
-        hint: name a file in it, such as scenarios/report.txt
-    "#]],
+            error: cannot write to scenarios: is a directory
+            hint: specify a file, such as scenarios/report.txt
+        "#]],
     );
 }
 
@@ -271,9 +277,9 @@ fn full_disk_is_reported() {
     refused(
         &locklab(&["run", GC_PAUSE, "-o", "/dev/full"]),
         expect![[r#"
-        error: /dev/full cannot be written: the disk is full
-        hint: make room, or write to another disk
-    "#]],
+            error: cannot write to /dev/full: the disk is full
+            hint: free some space or use another disk
+        "#]],
     );
 }
 
@@ -359,16 +365,16 @@ fn invalid_advise_option_lists_allowed_values() {
     refused(
         &locklab(&["advise", "--task", "foo"]),
         expect![[r#"
-        error: --task <TASK> has no value "foo"
-        hint: allowed: update, once, counter, several and job
-    "#]],
+            error: invalid value "foo" for --task <TASK>
+            hint: expected one of: update, once, counter, several and job
+        "#]],
     );
     refused(
         &locklab(&["advise", "--servers", "redis,databse"]),
         expect![[r#"
-        error: --servers <NAME,...> has no value "databse"
-        hint: did you mean "database"?
-    "#]],
+            error: invalid value "databse" for --servers <NAME,...>
+            hint: did you mean "database"?
+        "#]],
     );
 }
 
@@ -390,9 +396,9 @@ fn invalid_replay_code_is_rejected() {
     refused(
         &locklab(&["replay", "expiry/gc-pause"]),
         expect![[r#"
-        error: this is not the address of a run
-        hint: an address begins with L1- and is the last line of a report, or the end of the page's link
-    "#]],
+            error: not a replay code
+            hint: a replay code starts with L1-; copy it from the last line of a report or the end of a shared link
+        "#]],
     );
 }
 
@@ -414,9 +420,9 @@ fn errors_follow_the_locale() {
     refused(
         &result,
         expect![[r#"
-        错误：没有文件 nope.toml，也没有这个名字的内置场景
-        提示：查看内置场景：locklab list scenarios
-    "#]],
+            错误：找不到名为 nope.toml 的文件或内置场景
+            提示：查看内置场景：locklab list scenarios
+        "#]],
     );
 }
 
@@ -448,9 +454,9 @@ fn usage_errors_are_translated() {
     refused(
         &result,
         expect![[r#"
-        错误：没有参数 --fromat
-        提示：是不是想写 --format？
-    "#]],
+            错误：未知参数 --fromat
+            提示：是不是想写 "--format"？
+        "#]],
     );
 }
 //@ refused assert_rejected, with run_edited, piece from, other to, scripted run_script, listing definition, opening edited, twice conflicting, words prefix, harmful hostile
