@@ -104,8 +104,6 @@ impl Reporter {
                 let scene = view::scene(&run.history, Highlight::of(&run.report, &run.history.header));
                 let options =
                     svg::Options { language, headline: Some(run.report.headline()), ..svg::Options::default() };
-                let options =
-                    svg::Options { language, headline: Some(run.report.headline()), ..svg::Options::default() };
                 self.output.write(&svg::svg(&scene, &options))?;
             }
             Format::Html => {

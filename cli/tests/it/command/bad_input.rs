@@ -28,7 +28,6 @@ fn malformed_toml_is_reported_with_its_location() {
             error: invalid TOML: invalid basic string, expected `"`
              --> -:1:11
               |
-             ::: 
             1 | title = "a
               |           ^
         "#]],
@@ -47,11 +46,11 @@ fn unknown_lock_kind_lists_allowed_values_and_a_suggestion() {
     let result = with("kind = \"token-lua\"", "kind = \"tokn-lua\"");
     assert_eq!((result.code, result.out.as_str()), (Some(2), ""));
     let lines: Vec<&str> = result.err.lines().collect();
-    assert_eq!(lines[0], "error: \"tokn-lua\" is not a lock");
-    assert!(lines[5].starts_with("  = allowed: token-lua, "), "{}", result.err);
-    assert_eq!(lines[6], "  = hint: did you mean \"token-lua\"?");
+    assert_eq!(lines[0], "error: unknown lock \"tokn-lua\"");
+    assert!(lines[6].starts_with("  = allowed: token-lua, "), "{}", result.err);
+    assert_eq!(lines[7], "  = hint: did you mean \"token-lua\"?");
     let result = with("kind = \"token-lua\"", "kind = \"our-own-way\"");
-    assert!(result.err.contains("= hint: a lock of your own stands in the scenario"), "{}", result.err);
+    assert!(result.err.contains("= hint: to define a custom lock"), "{}", result.err);
 }
 
 #[test]
@@ -96,7 +95,6 @@ fn typo_in_a_lock_definition_is_reported_with_its_location() {
             error: unknown command "STE"
               --> -:12:5
                |
-              ::: 
             12 |     STE {key} {token} NX -> OK: next, nil: retry
                |     ^^^
                |
@@ -149,7 +147,6 @@ fn lua_syntax_error_is_reported_with_its_location() {
             error: Lua 5.1 syntax error: '=' expected near '1'
               --> -:17:5
                |
-              ::: 
             17 |     retrun 1
                |     ^^^^^^
         "#]],
@@ -164,7 +161,6 @@ fn invalid_utf8_is_rejected() {
             error: invalid UTF-8
              --> -:1:2
               |
-             ::: 
             1 | a
               |  ^
               |
@@ -332,7 +328,7 @@ fn value_constraints_are_described_in_chinese() {
         (&["run", GC_PAUSE, "--seed", "-1"], "提示：应为 64 位无符号整数"),
         (&["run", GC_PAUSE, "--live=yes"], "--live 不接受值，但收到了 \"yes\""),
         (&["advise", "--work", "long"], "提示：应为时长"),
-        (&["advise", "--task", "foo"], "提示：可用的有：update、once、counter、several 和 job"),
+        (&["advise", "--task", "foo"], "提示：可选值：update、once、counter、several 和 job"),
         (&["advise", "--servers", "reids"], "提示：是不是想写 \"redis\"？"),
     ] {
         let result = locklab(&[args, &["--lang", "zh"]].concat());
@@ -409,7 +405,7 @@ fn invalid_history_is_rejected() {
     assert!(result.err.starts_with("error: invalid history in -: line 1: "), "{}", result.err);
     let chinese = [("LANG", "zh_CN.UTF-8")];
     let result = locklab_with(&["check-history", "-"], &chinese, b"{\"version\":99}\n");
-    assert!(result.err.starts_with("错误：- 不是有效的历史记录：第 1 行：版本 99 比本程序能读的"), "{}", result.err);
+    assert!(result.err.starts_with("错误：- 不是有效的历史记录：第 1 行：不支持格式版本 99"), "{}", result.err);
     let result = locklab_with(&["check-history", "-"], &chinese, b"ab\xff\n");
     assert!(result.err.starts_with("错误：- 不是有效的历史记录：第 3 个字节不是有效的 UTF-8"), "{}", result.err);
 }

@@ -63,7 +63,7 @@ fn explain_shows_code_timeline_and_next_steps() {
 fn comparison_cell_has_a_replay_code() {
     let result = locklab(&["compare", "--locks", OURS, "--against", "pause"]);
     assert_eq!((result.code, result.err.as_str()), (Some(0), ""));
-    assert!(result.out.starts_with("our-lock against client pauses: broken in "), "{}", result.out);
+    assert!(result.out.starts_with("our-lock: client pauses (GC)\n  data corrupted in "), "{}", result.out);
     let again = locklab(&["replay", &address(&result)]);
     assert_eq!((again.code, again.err.as_str()), (Some(0), ""));
     assert!(again.out.contains("lock: our-lock\n"), "{}", again.out);
@@ -113,10 +113,12 @@ fn unconditional_renewal_steals_the_lock() {
     fs::write(&path, listing).unwrap();
     let result = locklab(&["run", GC_PAUSE, "--lock", path.to_str().unwrap(), "--set", "fault.1.for=9s"]);
     assert_eq!((result.code, result.err.as_str()), (Some(0), ""), "{}", result.out);
-    for part in ["A takes over B's lease", "A's lease expires at 21.001s", "renewal overwrote B's"] {
+    for part in
+        ["A takes over B's lease", "A-1 PX 10000 → OK; A's lease expires at", " 21.001s", "renewal overwrote B's"]
+    {
         assert!(result.out.contains(part), "{part}: {}", result.out);
     }
-    assert!(!result.out.contains("B's lease now runs"), "{}", result.out);
+    assert!(!result.out.contains("B's lease now"), "{}", result.out);
 }
 
 #[test]
@@ -157,7 +159,7 @@ fn lock_that_is_never_acquired_does_not_pass() {
     fs::write(&path, "acquire:\n    GET {key} -> \"free\": next, nil: retry\nrelease:\n    DEL {key}\n").unwrap();
     let path = path.to_str().unwrap();
     let question = ["explore", GC_PAUSE, "--lock", path, "--faults", "none", "--property", "no-foreign-release"];
-    for (language, words) in [("en", "nobody ever got the lock"), ("zh", "从来没有人拿到过锁")] {
+    for (language, words) in [("en", "no client ever acquired the lock"), ("zh", "没有客户端获取到锁")] {
         let result = locklab(&[&question[..], &["--lang", language]].concat());
         assert_eq!((result.code, result.err.as_str()), (Some(1), ""), "{}", result.out);
         assert!(first_line(&result).contains(words), "{}", result.out);

@@ -87,9 +87,14 @@ fn unmet_expectation_exits_with_1_and_lists_the_mismatch() {
         "{}",
         result.out
     );
-    assert!(result.out.contains("Mismatch:  mutual-exclusion is broken, and was expected to hold\n"), "{}", result.out);
+    assert!(
+        result.out.contains("Mismatch:  expected mutual-exclusion to hold, but it was violated\n"),
+        "{}",
+        result.out
+    );
     let result = locklab_with(&["run", "-", "--lock", "token-lua", "--format", "junit"], &[], text.as_bytes());
-    let failure = "<failure message=\"mutual-exclusion is broken, and was expected to hold\">At 0s A acquired the lock";
+    let failure =
+        "<failure message=\"expected mutual-exclusion to hold, but it was violated\">At 0s, A acquired the lock";
     assert!(result.out.contains(failure), "missing mismatch or cause: {}", result.out);
 }
 
