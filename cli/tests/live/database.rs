@@ -12,7 +12,7 @@ use crate::support::{command, locklab, locklab_with};
 fn assert_runs_on(database: &str, arguments: &[&str]) {
     let output = locklab(&[&["run", "--live", "-v"][..], arguments].concat());
     assert_eq!(output.code, Some(0), "{arguments:?}: {}{}", output.stdout, output.stderr);
-    assert!(output.stdout.contains(&format!("Played on {database} ")), "{arguments:?}: {}", output.stdout);
+    assert!(output.stdout.contains(&format!("Ran on {database} ")), "{arguments:?}: {}", output.stdout);
 }
 
 #[test]

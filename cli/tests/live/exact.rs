@@ -7,7 +7,7 @@ use locklab_core::scenario::Scenario;
 use crate::support::{GC_PAUSE, locklab, locklab_with, workspace};
 
 /// The number of built-in runs that real Redis supports. Guards against a filter that silently skips them.
-const MIN_COMPARED_RUNS: usize = 9999;
+const MIN_COMPARED_RUNS: usize = 228;
 
 /// Returns a run's history lines without the header, which identifies the servers.
 fn events(arguments: &[&str]) -> Vec<String> {

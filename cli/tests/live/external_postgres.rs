@@ -81,7 +81,7 @@ fn run_drops_its_schema_and_preserves_other_data() {
     ] {
         let output = locklab(&["run", scenario, "--lock", lock, "--postgres", &url, "--time-scale", scale, "-v"]);
         assert_eq!(output.code, Some(0), "{scenario} {lock}: {}{}", output.stdout, output.stderr);
-        assert!(output.stdout.contains("Played on PostgreSQL "), "{}", output.stdout);
+        assert!(output.stdout.contains("Ran on PostgreSQL "), "{}", output.stdout);
         let clean_up = format!("psql {} -c 'DROP SCHEMA IF EXISTS locklab_", orders.url("app", "orders"));
         assert!(output.stderr.contains(&clean_up), "{}", output.stderr);
         assert_eq!(orders.leftovers(), 0, "{scenario} {lock}");

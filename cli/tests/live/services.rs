@@ -15,9 +15,9 @@ fn assert_as_expected(arguments: &[&str], server: &str) {
     let output = locklab(&[&["run", "--live"], arguments].concat());
     assert_eq!(output.code, Some(0), "{arguments:?}: {}{}", output.stdout, output.stderr);
     assert!(output.stdout.contains("as expected"), "{}", output.stdout);
-    assert!(output.stdout.contains(&format!("Played on {server} ")), "{}", output.stdout);
+    assert!(output.stdout.contains(&format!("Ran on {server} ")), "{}", output.stdout);
     let clock = match arguments {
-        [_, "--time-scale", times] => format!(", wall clock, {times} times as fast as the scenario says."),
+        [_, "--time-scale", times] => format!(", wall clock at {times}x speed."),
         _ => ", wall clock.".to_owned(),
     };
     assert!(output.stdout.contains(&clock), "{}", output.stdout);
@@ -82,7 +82,7 @@ fn missing_server_is_reported_with_an_install_hint() {
 fn unsupported_live_run_fails_with_a_reason() {
     for (arguments, reason) in [
         (&["kubernetes/pause-outlives-the-lease"][..], "Kubernetes and Consul are simulated only"),
-        (&["etcd/the-stalled-primary-carries-on"], "up to half a second later"),
+        (&["etcd/the-stalled-primary-carries-on"], "up to 500 ms late"),
         (&["etcd/contended", "--clock", "virtual"], "only Redis supports the virtual clock"),
     ] {
         let output = locklab(&[&["run", "--live"], arguments].concat());

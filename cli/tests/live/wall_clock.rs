@@ -17,11 +17,11 @@ fn excessive_time_scale_is_rejected() {
     let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--live", "--time-scale", "500"]);
     assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
     assert!(
-        output.stdout.contains("NOT APPLICABLE") && output.stdout.contains("use --time-scale 20"),
+        output.stdout.contains("Not applicable") && output.stdout.contains("use --time-scale 20"),
         "{}",
         output.stdout
     );
-    assert!(output.stderr.contains("nothing could be played live"), "{}", output.stderr);
+    assert!(output.stderr.contains("none of these runs supports live mode"), "{}", output.stderr);
 }
 
 #[test]
@@ -35,9 +35,9 @@ fn inapplicable_runs_are_skipped_and_counted() {
         assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""), "{}", output.stdout);
         let lines: Vec<&str> = output.stdout.lines().collect();
         let lines_for = |file: &str| lines.iter().filter(|line| line.contains(file)).copied().collect::<Vec<_>>();
-        assert!(lines_for(files[0]).iter().any(|line| line.contains("not applicable: ")), "{}", output.stdout);
+        assert!(lines_for(files[0]).iter().any(|line| line.contains("Not applicable: ")), "{}", output.stdout);
         assert!(lines_for(files[1]).iter().all(|line| line.starts_with('✓')), "{}", output.stdout);
-        assert!(output.stdout.contains("not applicable (-v tells each in full)"), "{}", output.stdout);
+        assert!(output.stdout.contains("not applicable (2 scenarios; use -v for details)"), "{}", output.stdout);
     }
 }
 
