@@ -6,7 +6,7 @@ use super::Mechanism;
 use super::cell::Stage;
 use super::judgement::{BYSTANDER, STRUCK};
 use super::scene;
-use crate::check::{self, Amount};
+use crate::check::{self, Ratio};
 use crate::history::{ClientEvent, History, LockEvent, What};
 use crate::sim::NotApplicable;
 use crate::time::{Span, Time};
@@ -19,7 +19,8 @@ pub const ROUND_TRIP: Span = Span::from_millis(2);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cost {
     /// The requests and replies per uncontended acquisition, including its renewals and release.
-    pub messages: Amount,
+    #[serde(rename = "messages_per_acquisition")]
+    pub messages: Ratio,
     /// The time to acquire a free lock.
     #[serde(rename = "acquire_micros")]
     pub acquire: Span,
@@ -44,7 +45,7 @@ impl Cost {
         let entered = first(&alone.calm, STRUCK, is_entry);
         let hand_over = contended.iter().map(|stage| hand_over(&stage.calm)).max();
         Ok(Cost {
-            messages: Amount::from(totals.messages_per_acquisition),
+            messages: totals.messages_per_acquisition,
             acquire: entered.zip(asked).map_or(Span::ZERO, |(entered, asked)| entered.since(asked)),
             hand_over: hand_over.flatten(),
         })

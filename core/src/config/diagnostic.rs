@@ -20,7 +20,7 @@ pub struct Problem {
     pub column: usize,
     /// The length of the erroneous text in characters, at least 1.
     pub length: usize,
-    /// The part of the source line around the error.
+    /// The source line, truncated to 1,000 characters.
     pub excerpt: String,
     /// The byte range of the erroneous text in `excerpt`.
     pub highlight: Range<usize>,
@@ -85,16 +85,11 @@ impl Problem {
             Some(Level::HELP.with_name(label).message(text.as_ref()?.in_language(language)))
         });
         let snippet = Snippet::source(&self.excerpt)
-            .line_start(self.line)
+            .path(path).line_start(self.line)
             .annotation(AnnotationKind::Primary.span(self.highlight.clone()));
-        // The origin is explicit because the excerpt may start in the middle of the line.
-        let report = Level::ERROR
-            .with_name(error)
-            .primary_title(self.message.in_language(language))
-            .element(Origin::path(path).line(self.line).char_column(self.column))
-            .element(snippet)
-            .elements(notes);
-        renderer.clone().term_width(4 * WIDTH).render(&[report])
+let title = Level::ERROR.with_name(error).primary_title(self.message.in_language(language));
+let report = if self.column <= WIDTH { title.element(snippet) } else { title.element(Origin::path(path).line(self.line).char_column(self.column)) };
+Renderer::plain().render(&[report.elements(notes)])
     }
 }
 
@@ -111,7 +106,7 @@ pub(crate) struct Problems<'t> {
 const MOST: usize = 50;
 
 /// The maximum length of an excerpt in characters. A line of hostile input can be a megabyte long.
-const WIDTH: usize = 100;
+const WIDTH: usize = 1_000;
 
 impl<'t> Problems<'t> {
     /// Creates an empty collector for the source `text`.
@@ -169,11 +164,10 @@ impl<'t> Problems<'t> {
         let before = &self.text[line_start..start];
         let column = before.chars().count() + 1;
         let length = self.text[start..end].chars().count().max(1);
-        let skipped = (column - 1).saturating_sub(WIDTH / 2);
         let printable = |char: char| if char.width().unwrap_or(0) == 0 { ' ' } else { char };
         let excerpt: String =
-            self.text[line_start..line_end].chars().skip(skipped).take(WIDTH).map(printable).collect();
-        let offset = |column: usize| excerpt.chars().take(column - 1 - skipped).map(char::len_utf8).sum();
+            self.text[line_start..line_end].chars().take(WIDTH).map(printable).collect();
+        let offset = |column: usize| excerpt.chars().take(column - 1).map(char::len_utf8).sum();
         Problem {
             line: self.text[..line_start].matches('\n').count() + 1,
             column,

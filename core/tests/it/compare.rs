@@ -7,7 +7,7 @@ use locklab_core::compare::{
     Answer, Cell, Cost, Found, Inapplicable, Mechanism, Threat, Witness, mechanisms, mechanisms_named,
 };
 use locklab_core::history::History;
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::locks::{self, Standing};
 use locklab_core::scenario::{library, set};
 
@@ -140,7 +140,7 @@ fn the_cost_of_a_lock_is_measured_where_nothing_goes_wrong() {
     let (one, many, checked) = (cost("token-lua"), cost("redlock"), cost("none+version"));
     // SET, EVAL and their replies. Redlock sends five times as many, in parallel.
     assert_eq!((one.round_trips(), many.round_trips(), checked.round_trips()), (100, 100, 0));
-    let messages = |cost: &Cost| locklab_core::i18n::Localize::localize(&cost.messages, Language::English);
+    let messages = |cost: &Cost| check::Amount::from(cost.messages).localize(Language::English);
     assert_eq!((messages(&one), messages(&many), messages(&checked)), ("4".into(), "20".into(), "0".into()));
     // A client that polls every 200 ms can wait almost that long for a free lock.
     assert!(one.hand_over.is_some_and(|span| span.0 > 150_000 && span.0 <= 204_000));

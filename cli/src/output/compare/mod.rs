@@ -8,6 +8,7 @@ mod messages;
 mod text;
 
 use clap::ValueEnum;
+use locklab_core::check::Amount;
 use locklab_core::api::compare::{CompareReport, CompareRequest, CompareRow};
 use locklab_core::compare::{Answer, workload_note};
 use locklab_core::i18n::{Language, Localize, Text};
@@ -101,7 +102,7 @@ impl View<'_> {
     fn overhead(&self, row: &CompareRow) -> [String; 3] {
         let Some(cost) = &row.cost else { return ["-"; 3].map(String::from) };
         [
-            cost.messages.localize(self.language),
+            Amount::from(cost.messages).localize(self.language),
             (cost.round_trips() as f64 / 100.0).to_string(),
             cost.hand_over.map_or("-".to_owned(), |span| span.localize(self.language)),
         ]
