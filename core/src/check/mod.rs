@@ -34,6 +34,6 @@ pub use ineffective_fault::Unstruck;
 pub use property::Property;
 pub use report::{Report, check};
 pub use run_verdict::RunVerdict;
-pub use totals::{Amount, Interval, TOTALS, TotalInfo, Totals};
+pub use totals::{Amount, Interval, Ratio, TOTALS, TotalInfo, Totals};
 pub use unknown_name::UnknownName;
 pub use verdict::{Verdict, Violation};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::judgement::{Judgement, STRUCK, Severity};
-use super::moments::{Place, moments};
-use super::placement::{Placements, placements};
-use super::scene::{self, Settings};
+use super::injection::{Placements, placements};
+use super::injection_point::{Place, moments};
+use super::outcome::{Judgement, STRUCK, Severity};
+use super::workload::{self, Settings};
 use super::{Answer, Found, Inapplicable, Mechanism, Scene, Threat, Witness, messages};
 use crate::choices::Choices;
 use crate::history::{ClientEvent, History, What};
@@ -48,7 +48,7 @@ impl Cell {
 
     /// Like [`Cell::play`], but skips the threshold search.
     pub(super) fn trial(&self) -> Found {
-        let (scene, variants) = scene::variants(&self.mechanism, self.threat);
+        let (scene, variants) = workload::variants(&self.mechanism, self.threat);
         let mut tally = Tally::default();
         for settings in variants {
             let stage = match Stage::new(scene, settings, self.mechanism.lock) {
@@ -80,8 +80,8 @@ impl Stage {
     /// # Errors
     /// Fails if the lock is incompatible with the workload or is never acquired.
     pub fn new(scene: Scene, settings: Settings, lock: &Kind) -> Result<Stage, NotApplicable> {
-        let replicated = if lock.needs == Needs::Redis { scene::replicated() } else { Settings::new() };
-        for needed in [Settings::new(), replicated, scene::longer()] {
+        let replicated = if lock.needs == Needs::Redis { workload::replicated() } else { Settings::new() };
+        for needed in [Settings::new(), replicated, workload::longer()] {
             let stage = Stage::plain(scene, settings.iter().cloned().chain(needed).collect(), lock)?;
             if stage.acquired() {
                 return Ok(stage);

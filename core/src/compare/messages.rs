@@ -1,7 +1,7 @@
 //! Localized messages for the comparison.
 
 use super::cell::Stage;
-use super::placement::{OUTAGE, leap, lengths};
+use super::injection::{OUTAGE, leap, lengths};
 use super::{Answer, Edge, Found, Inapplicable, LONGER_LEASE, Means, Mechanism, Scene, Threat, UnknownMechanism, WORK};
 use crate::i18n::{Text, nearest_or_all};
 use crate::tr;

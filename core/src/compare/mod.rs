@@ -16,25 +16,25 @@
 //! that holds here can fail with longer work or simultaneous acquisitions. `locklab explore` searches further.
 
 pub mod advice;
-mod answer;
-#[cfg(test)]
-mod causes;
 mod cell;
-mod cost;
-mod edge;
-mod judgement;
+mod failure_mode;
+mod injection;
+mod injection_point;
 mod mechanism;
 mod messages;
-mod moments;
-mod placement;
-mod scene;
-mod threat;
+mod outcome;
+mod overhead;
+mod result;
+#[cfg(test)]
+mod tests;
+mod threshold;
+mod workload;
 
-pub use answer::{Answer, Found, Inapplicable, Witness};
 pub use cell::Cell;
-pub use cost::{Cost, ROUND_TRIP};
-pub use edge::Edge;
+pub use failure_mode::Threat;
 pub use mechanism::{Means, Mechanism, UnknownMechanism, mechanisms, mechanisms_named, rows};
 pub use messages::workload_note;
-pub use scene::{LONGER_LEASE, Scene, WORK};
-pub use threat::Threat;
+pub use overhead::{Cost, ROUND_TRIP};
+pub use result::{Answer, Found, Inapplicable, Witness};
+pub use threshold::Edge;
+pub use workload::{LONGER_LEASE, Scene, WORK};

@@ -85,11 +85,16 @@ impl Problem {
             Some(Level::HELP.with_name(label).message(text.as_ref()?.in_language(language)))
         });
         let snippet = Snippet::source(&self.excerpt)
-            .path(path).line_start(self.line)
+            .path(path)
+            .line_start(self.line)
             .annotation(AnnotationKind::Primary.span(self.highlight.clone()));
-let title = Level::ERROR.with_name(error).primary_title(self.message.in_language(language));
-let report = if self.column <= WIDTH { title.element(snippet) } else { title.element(Origin::path(path).line(self.line).char_column(self.column)) };
-Renderer::plain().render(&[report.elements(notes)])
+        let title = Level::ERROR.with_name(error).primary_title(self.message.in_language(language));
+        let report = if self.column <= WIDTH {
+            title.element(snippet)
+        } else {
+            title.element(Origin::path(path).line(self.line).char_column(self.column))
+        };
+        renderer.render(&[report.elements(notes)])
     }
 }
 
@@ -165,8 +170,7 @@ impl<'t> Problems<'t> {
         let column = before.chars().count() + 1;
         let length = self.text[start..end].chars().count().max(1);
         let printable = |char: char| if char.width().unwrap_or(0) == 0 { ' ' } else { char };
-        let excerpt: String =
-            self.text[line_start..line_end].chars().take(WIDTH).map(printable).collect();
+        let excerpt: String = self.text[line_start..line_end].chars().take(WIDTH).map(printable).collect();
         let offset = |column: usize| excerpt.chars().take(column - 1).map(char::len_utf8).sum();
         Problem {
             line: self.text[..line_start].matches('\n').count() + 1,

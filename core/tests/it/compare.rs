@@ -11,7 +11,7 @@ use locklab_core::i18n::{Language, Localize};
 use locklab_core::locks::{self, Standing};
 use locklab_core::scenario::{library, set};
 
-use crate::stage;
+use crate::support;
 
 fn mechanism(name: &str) -> Mechanism {
     let rows = mechanisms_named(name).expect("a mechanism");
@@ -29,7 +29,7 @@ fn replayed(witness: &Witness) -> History {
         .changes
         .iter()
         .fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("valid override"));
-    stage::run(&stage::scenario(&witness.scenario, &text), &witness.lock).history
+    support::run(&support::scenario(&witness.scenario, &text), &witness.lock).history
 }
 
 #[test]

@@ -4,7 +4,7 @@ use locklab_core::check::{Property, Report, Verdict, check, happened};
 use locklab_core::history::History;
 use locklab_core::time::Span;
 
-use crate::stage;
+use crate::support;
 
 /// Runs a scenario in which A holds the lock for 3 s, while B starts `steps` at 1 s and never waits for the lock.
 fn played(steps: &str) -> (History, Report) {
@@ -26,7 +26,7 @@ fn played(steps: &str) -> (History, Report) {
         broken = ["mutual-exclusion"]
         "#
     );
-    let run = stage::run(&stage::scenario("test/fail-open", &text), "token-lua");
+    let run = support::run(&support::scenario("test/fail-open", &text), "token-lua");
     let report = check(&run.history);
     (run.history, report)
 }

@@ -3,7 +3,7 @@
 use locklab_core::check::{Report, check};
 use locklab_core::scenario::Scenario;
 
-use crate::stage;
+use crate::support;
 
 /// Builds a two-client scenario with the given faults and extra expectations.
 fn scenario(faults: &str, expected: &str) -> Scenario {
@@ -30,13 +30,13 @@ fn scenario(faults: &str, expected: &str) -> Scenario {
         {expected}
         "#
     );
-    stage::scenario("fault", &text)
+    support::scenario("fault", &text)
 }
 
 /// Returns the run's report and its differences from the expectations.
 fn played(faults: &str, expected: &str) -> (Report, Vec<String>) {
     let scenario = scenario(faults, expected);
-    let run = stage::run(&scenario, "token-lua");
+    let run = support::run(&scenario, "token-lua");
     let report = check(&run.history);
     let differences = scenario.expectations[0].compare(&report, &run.history).differences;
     (report, differences.into_iter().map(|difference| difference.en).collect())
@@ -71,7 +71,7 @@ fn who_begins_another_run_can_be_stopped_again() {
         [expect]
         happens = ["A.acquired"]
     "#;
-    let run = stage::run(&stage::scenario("again", again), "token-lua");
+    let run = support::run(&support::scenario("again", again), "token-lua");
     assert_eq!(check(&run.history).unstruck, []);
 }
 
@@ -89,7 +89,7 @@ fn a_run_without_its_fault_is_as_expected_only_where_the_scenario_says_so() {
     let (report, differences) = played(pause, "");
     assert!(report.broken().next().is_none());
     assert_eq!(report.headline().en, "No violations (fault 1 had no effect)");
-    let explanation = locklab_core::explain::explain(&stage::run(&scenario(pause, ""), "token-lua").history, &report);
+    let explanation = locklab_core::explain::explain(&support::run(&scenario(pause, ""), "token-lua").history, &report);
     assert!(explanation.iter().any(|said| said.en.contains("fault 1 was not injected")), "{explanation:?}");
     assert_eq!(differences.len(), 1, "{differences:?}");
     assert!(differences[0].starts_with("fault 1 had no effect; if this is intended"), "{differences:?}");

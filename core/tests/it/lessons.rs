@@ -10,7 +10,7 @@ use locklab_core::lesson::{COURSE, Lesson, Scene};
 use locklab_core::scenario::library;
 use locklab_core::sim::Run;
 
-use crate::stage;
+use crate::support;
 
 fn folder(language: Language) -> PathBuf {
     let docs = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../docs");
@@ -33,10 +33,10 @@ fn lesson(stem: &str, language: Language) -> Lesson {
 
 fn play(scene: &Scene) -> Run {
     let built_in = library::find(&scene.scenario).unwrap_or_else(|| panic!("no scenario {}", scene.scenario));
-    let scenario = stage::scenario(built_in.name, built_in.text);
+    let scenario = support::scenario(built_in.name, built_in.text);
     let expected = scenario.expectations.iter().any(|expectation| *expectation.lock == *scene.lock);
     assert!(expected, "{} has no expectation for {}", scene.scenario, scene.lock);
-    stage::run(&scenario, &scene.lock)
+    support::run(&scenario, &scene.lock)
 }
 
 #[test]

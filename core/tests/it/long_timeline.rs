@@ -3,7 +3,7 @@
 use locklab_core::i18n::Language;
 use locklab_core::{scenario, view};
 
-use crate::stage;
+use crate::support;
 
 #[test]
 fn a_long_story_is_told_without_its_middle() {
@@ -12,7 +12,7 @@ fn a_long_story_is_told_without_its_middle() {
     let text = settings
         .iter()
         .fold(built_in.text.to_owned(), |text, setting| scenario::set(&text, setting).expect("a valid override"));
-    let run = stage::run(&stage::scenario(built_in.name, &text), "token-lua");
+    let run = support::run(&support::scenario(built_in.name, &text), "token-lua");
     let scene = view::scene(&run.history, Vec::new());
     let lines = view::timeline(&scene, Language::English, 100).lines;
     let left_out = lines.iter().filter(|line| line.to_string().contains("rows omitted")).count();
@@ -29,7 +29,7 @@ fn a_client_that_refuses_itself_again_and_again_is_told_once() {
         .iter()
         .fold(built_in.text.to_owned(), |text, setting| scenario::set(&text, setting).expect("a valid override"));
     // The Consul client rejects re-entry locally, without a request, while it keeps renewing its session.
-    let run = stage::run(&stage::scenario(built_in.name, &text), "consul");
+    let run = support::run(&support::scenario(built_in.name, &text), "consul");
     let timeline = view::timeline(&view::scene(&run.history, Vec::new()), Language::English, 100).lines;
     let told = timeline.iter().filter(|line| line.to_string().contains("A fails to acquire")).count();
     assert_eq!(told, 2, "one row for the first failure and one for the repeats");

@@ -23,8 +23,8 @@ fn the_whiteboard_of_the_design_is_a_scenario() {
 
 #[test]
 fn expectations_are_optional() {
-let (text, _) = GC_PAUSE.split_once("[expect").expect("the scenario has expectations");
-assert_eq!(crate::stage::scenario("custom.toml", text).expectations, []);
+    let (text, _) = GC_PAUSE.split_once("[expect").expect("the scenario has expectations");
+    assert_eq!(crate::support::scenario("custom.toml", text).expectations, []);
 }
 
 #[test]
@@ -33,7 +33,12 @@ fn figures_are_expected_by_any_of_their_names_and_one_stretch_needs_no_list() {
         let text = GC_PAUSE.replacen("overlap = \"2s\"", written, 1);
         let scenario = Scenario::parse("expiry/gc-pause", &text).unwrap_or_else(|errors| panic!("{errors}"));
         let written = TotalInfo::find(written.split(' ').next().unwrap_or_default()).expect("known metric");
-        scenario.expectations[0].totals.iter().find(|total| total.0 == written.name).cloned().expect("the metric was parsed")
+        scenario.expectations[0]
+            .totals
+            .iter()
+            .find(|total| total.0 == written.name)
+            .cloned()
+            .expect("the metric was parsed")
     };
     let stretch = |from: u64, until: Time| (Time(from * 1_000_000), until);
     let never = Amount::Intervals(vec![stretch(2, Time::NEVER)]);

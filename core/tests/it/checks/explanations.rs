@@ -8,7 +8,7 @@ use locklab_core::history::{
 use locklab_core::wire::NodeId;
 
 use crate::run::{A, B, C, REDIS, Run, gc_pause};
-use crate::stage;
+use crate::support;
 
 fn tells(history: &History, english: Expect, chinese: Expect) {
     let cause = explanation(history);
@@ -328,7 +328,7 @@ fn nothing_to_tell() {
 
 #[test]
 fn who_gave_back_another_lock_has_not_made_this_one_free() {
-    let scenario = stage::scenario(
+    let scenario = support::scenario(
         "two locks",
         r#"
         title = "Two locks"
@@ -350,7 +350,7 @@ fn who_gave_back_another_lock_has_not_made_this_one_free() {
         happens = ["C.finished"]
         "#,
     );
-    let told = explanation(&stage::run(&scenario, "token-lua").history);
+    let told = explanation(&support::run(&scenario, "token-lua").history);
     let taken = told.iter().filter(|sentence| sentence.en.starts_with("After ")).map(|sentence| &*sentence.en);
     let taken: Vec<&str> = taken.collect();
     assert_eq!(

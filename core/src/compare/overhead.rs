@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Mechanism;
 use super::cell::Stage;
-use super::judgement::{BYSTANDER, STRUCK};
-use super::scene;
+use super::outcome::{BYSTANDER, STRUCK};
+use super::workload;
 use crate::check::{self, Ratio};
 use crate::history::{ClientEvent, History, LockEvent, What};
 use crate::sim::NotApplicable;
@@ -35,7 +35,7 @@ impl Cost {
     /// # Errors
     /// Fails if the lock cannot run the workload.
     pub fn of(mechanism: &Mechanism) -> Result<Cost, NotApplicable> {
-        let (scene, alone, contended) = scene::for_cost(mechanism);
+        let (scene, alone, contended) = workload::for_cost(mechanism);
         let alone = Stage::new(scene, alone, mechanism.lock)?;
         let contended = contended.into_iter().map(|settings| Stage::new(scene, settings, mechanism.lock));
         let contended = contended.collect::<Result<Vec<Stage>, NotApplicable>>()?;

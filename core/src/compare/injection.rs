@@ -5,8 +5,8 @@ use std::slice;
 use std::sync::Arc;
 
 use super::cell::Stage;
-use super::judgement::STRUCK;
-use super::moments::{ClientPhase, Just, Place};
+use super::injection_point::{ClientPhase, Just, Place};
+use super::outcome::STRUCK;
 use super::{Inapplicable, Threat, messages};
 use crate::history::{Machine, Trouble, What};
 use crate::i18n::Text;

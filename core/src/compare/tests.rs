@@ -1,9 +1,9 @@
 //! Checks across the whole matrix that each counterexample's explanation names the injected fault.
 
 use super::cell::Stage;
-use super::judgement::Severity;
-use super::placement::placements;
-use super::{Mechanism, Threat, Witness, mechanisms, scene};
+use super::injection::placements;
+use super::outcome::Severity;
+use super::{Mechanism, Threat, Witness, mechanisms, workload};
 use crate::check::{Property, check};
 use crate::choices::Choices;
 use crate::locks;
@@ -35,7 +35,7 @@ const TRIED: usize = 8;
 
 /// Returns the first run of a cell that corrupts data.
 fn witness(mechanism: &Mechanism, threat: Threat) -> Option<Witness> {
-    let (scene, variants) = scene::variants(mechanism, threat);
+    let (scene, variants) = workload::variants(mechanism, threat);
     variants.into_iter().take(TRIED).find_map(|settings| {
         let stage = Stage::new(scene, settings, mechanism.lock).ok()?;
         let all = placements(threat, &stage).ok()?.all;

@@ -6,9 +6,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::cell::Stage;
-use super::judgement::Severity;
-use super::placement::lasting;
-use super::{Cell, Threat, scene};
+use super::injection::lasting;
+use super::outcome::Severity;
+use super::{Cell, Threat, workload};
 use crate::scenario::Fault;
 use crate::time::Span;
 
@@ -31,7 +31,7 @@ pub struct Edge {
 impl Cell {
     /// Returns the lowest threshold, or `None` if the failure mode has no duration or no duration is safe.
     pub(super) fn edge(&self) -> Option<Edge> {
-        let (scene, variants) = scene::variants(&self.mechanism, self.threat);
+        let (scene, variants) = workload::variants(&self.mechanism, self.threat);
         let stage = match self.threat {
             Threat::Pause
             | Threat::PauseAfterCheck
@@ -52,7 +52,7 @@ impl Cell {
     fn breaks(&self, stage: &Stage, length: Span, suspect: &mut usize) -> bool {
         let is_broken = |stage: &Stage, faults: &[Fault]| stage.play(faults, self.threat).severity == Severity::Broken;
         if self.threat == Threat::LongWork {
-            let (scene, settings) = scene::working(&self.mechanism, length);
+            let (scene, settings) = workload::working(&self.mechanism, length);
             return Stage::new(scene, settings, self.mechanism.lock).is_ok_and(|stage| is_broken(&stage, &[]));
         }
         let runs = lasting(self.threat, stage, length);
