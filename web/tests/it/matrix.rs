@@ -54,13 +54,15 @@ fn filtered_rows_are_computed_first() {
 fn cells_have_labels_and_details() {
     let state = with_one_cell();
     let html = render(state.clone());
-    assert!(html.contains("token-lua, client pauses: data corrupted in") && html.contains("data-cell=\"token-lua-pause\""));
+    assert!(
+        html.contains("token-lua, client pauses: data corrupted in") && html.contains("data-cell=\"token-lua-pause\"")
+    );
     let cell = ("token-lua".to_owned(), Threat::Pause);
     let open = update(&state, MatrixAction::ToggleDetails(Some(cell.clone())));
     let run = open.matrix.entry(&cell).and_then(|entry| entry.replay_code.clone()).expect("a pause causes a violation");
     let html = render(open.clone());
     assert!(
-        html.contains("moments of A&#x27;s run") || html.contains("moments of A's run"),
+        html.contains("client A&#x27;s events") || html.contains("client A's events"),
         "the tested faults are described"
     );
     assert!(html.contains(&format!("href=\"#{run}\"")) && html.contains("class=\"cause\""));

@@ -63,8 +63,8 @@ fn a_wrong_model_is_told_with_a_hint() {
     for (model, words) in [
         ("[load]\n", "`acquisitions_per_second` is missing"),
         ("[pause]\nlog = \"none.log\"\n[load]\nacquisitions_per_second = 2\n", "none.log cannot be read"),
-        ("\n[[", "this is not TOML"),
-        (&"\0".repeat(100_000), "this is not TOML"),
+        ("\n[[", "invalid TOML"),
+        (&"\0".repeat(100_000), "invalid TOML"),
         (&"#".repeat(2 << 20), "is too large: at most 1,048,576 bytes are read"),
     ] {
         let said = with_model(model, &[]);

@@ -229,7 +229,7 @@ fn whatever_is_interrupted_tells_what_is_known_so_far() {
         (&sample, "Incomplete (interrupted): 10,000,000,000 runs were requested"),
         (&swarm, "random runs (interrupted)"),
         (&envelope, "Incomplete (interrupted): some points"),
-        (&["compare"], "cells were not played"),
+        (&["compare", "--all"], "cells were skipped"),
     ];
     let children = long.map(|(arguments, words)| {
         let child = command(arguments).stdout(std::process::Stdio::piped()).spawn().expect("locklab starts");
