@@ -78,22 +78,25 @@ fn every_mistake_is_shown_at_its_place() {
            |
         10 | tll  = "10s"
            | ^^^
+           |
            = allowed: kind, listing, key, keys, ttl, retry, backoff, jitter, timeout, wait, token
            = hint: did you mean "ttl"?
 
-        error: "3" is not a length of time
+        error: invalid duration "3"
           --> wrong.toml:17:8
            |
         17 | work = "3"
            |        ^^^
+           |
            = allowed: a number with a unit: us, ms, s, m, h or d, such as "250ms"
-           = hint: say the unit: "3s" or "3ms"?
+           = hint: add a unit, as in "3s" or "3ms"
 
-        error: "aquired" is not something that a client comes to
+        error: unknown milestone "aquired"
           --> wrong.toml:26:12
            |
         26 | at    = "A.aquired + 2s"
            |            ^^^^^^^
+           |
            = allowed: started, acquire-sent, acquire-executed, checked, acquired, refused, renew-sent, renew-executed, renewed, renew-failed, lost, looked, before-read, read, before-write, write-sent, wrote, before-unlock, release-sent, release-executed, released, finished, sent, got
            = hint: did you mean "acquired"?"#]].assert_eq(&errors.to_string());
 }
@@ -140,14 +143,14 @@ fn what_cannot_be_set_is_explained() {
         page.push_str(&format!("{setting}: {said}\n"));
     }
     expect![[r#"
-        ttl: "ttl" is not KEY=VALUE; write, for example, ttl=5s
-        lok.ttl=3s: nothing is called "lok.ttl" in this scenario; did you mean "lock.ttl"?
-        C.work=3s: nothing is called "C.work" in this scenario; did you mean "A.work"?
-        fault.2.for=1s: there is no fault "2"; faults are numbered 1 to 1 in file order: fault.1.for
-        fault.for=1s: nothing is called "fault.for" in this scenario; did you mean "fault.1.for"?
-        a.b.c=1: nothing is called "a.b.c" in this scenario; a key is written ttl, lock.ttl, A.work for the client A, or fault.1.for
-        client.1.work=3s: nothing is called "client.1.work" in this scenario; did you mean "A.work"?
-        expect.none=1: what is expected cannot be set: a changed scenario is judged against nothing; write `[expect]` in the scenario's file
+        ttl: expected KEY=VALUE, found "ttl"; for example: ttl=5s
+        lok.ttl=3s: unknown scenario key "lok.ttl"; did you mean "lock.ttl"?
+        C.work=3s: unknown scenario key "C.work"; did you mean "A.work"?
+        fault.2.for=1s: unknown fault number "2"; faults are numbered 1 to 1 in file order: fault.1.for
+        fault.for=1s: unknown scenario key "fault.for"; did you mean "fault.1.for"?
+        a.b.c=1: unknown scenario key "a.b.c"; example keys: ttl, lock.ttl, A.work (for client A), fault.1.for
+        client.1.work=3s: unknown scenario key "client.1.work"; did you mean "A.work"?
+        expect.none=1: cannot override expectations: they are ignored when a scenario has overrides; edit `[expect]` in the scenario file
         tll=3s: the lock `token-lua` has no parameter `tll`
     "#]]
     .assert_eq(&page);
