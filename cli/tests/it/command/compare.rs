@@ -147,7 +147,7 @@ fn a_scenario_is_changed_before_its_locks_are_compared() {
     };
     assert!(compared(&[]).contains("violated"));
     let longer = compared(&["--set", "ttl=30s"]);
-    assert!(longer.starts_with("A pause outlives the lease (expiry/gc-pause, ttl=30s)"), "{longer}");
+    assert!(longer.starts_with("GC pause longer than the lease (expiry/gc-pause, ttl=30s)"), "{longer}");
     assert!(!longer.contains("violated"), "{longer}");
     let matrix = locklab(&["compare", "--set", "ttl=30s", "--lang", "en"]);
     assert_eq!(matrix.code, Some(2));
