@@ -3,7 +3,7 @@
 use locklab_core::api::{Error, RunSpec};
 use locklab_core::explore::class_of;
 use locklab_core::i18n::Text;
-use locklab_core::replay::{Change, ChoicesAddress};
+use locklab_core::replay::ChoicesAddress;
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::sim::FaultClass;
 use locklab_core::tr;
@@ -20,7 +20,7 @@ pub fn changes(spec: &RunSpec, scenario: &Scenario) -> Text {
     if parts.is_empty() && matches!(spec.choices, Some(ChoicesAddress::Taken(_))) {
         parts.push(tr!("the order of simultaneous events", "同时发生的事件的顺序"));
     }
-    Change::told(&Text::joined(parts))
+    tr!("Modified: {changes}", "已修改：{changes}", changes = Text::joined(parts))
 }
 
 /// Lists the changed fault counts, or a generic note if there are none.

@@ -100,7 +100,7 @@ fn editing_the_text_reruns_the_scenario() {
 fn a_pasted_scenario_gets_a_new_name() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let name = |state: &State| state.loaded.source.name().to_owned();
-    let renamed = edited(&state, "A pause outlives the lease", "Our lock");
+    let renamed = edited(&state, "GC pause longer than the lease", "Our lock");
     assert_eq!(name(&renamed), "expiry/gc-pause", "a new title alone keeps the name");
     let text = "title = \"Ours\"\nquestion = \"Is it right?\"\nlesson = \"We shall see.\"\n[servers]\nredis = \"single\"\n\
                 [lock]\nkind = \"token-lua\"\nttl = \"2s\"\n[[client]]\nname = \"A\"\nwork = \"3s\"\n\

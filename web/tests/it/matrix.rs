@@ -55,7 +55,8 @@ fn cells_have_labels_and_details() {
     let state = with_one_cell();
     let html = render(state.clone());
     assert!(
-        html.contains("token-lua, client pauses: data corrupted in") && html.contains("data-cell=\"token-lua-pause\"")
+        html.contains("token-lua, client pauses (GC): data corrupted in")
+            && html.contains("data-cell=\"token-lua-pause\"")
     );
     let cell = ("token-lua".to_owned(), Threat::Pause);
     let open = update(&state, MatrixAction::ToggleDetails(Some(cell.clone())));

@@ -128,8 +128,8 @@ fn the_chinese_page_has_no_english_text() {
     };
     // Exclude the editor, because the scenario source contains both languages.
     let html = render(state).split("class=\"highlighted\"").next().expect("a split has a first part").to_owned();
-    assert!(html.contains("停顿比租约更长") && html.contains("数据已损坏"));
-    for english in ["A pause outlives the lease", "Key point", "Client state", "waits for the lock"] {
+    assert!(html.contains("GC 暂停超过租约") && html.contains("数据已损坏"));
+    for english in ["GC pause longer than the lease", "Key point", "Client state", "waits for the lock"] {
         assert!(!html.contains(english), "{english}");
     }
 }

@@ -58,7 +58,7 @@ fn a_search_without_violations_shows_its_bounds() {
     let state = update(&start_search("fenced", Property::NoStaleWrite), SearchAction::SetBudget(FaultClass::Pause, 0));
     assert_eq!(state.search_job(), None, "changing the budget cancels the search");
     let html = render(finish_search(&update(&state, SearchAction::Start)));
-    assert!(html.contains("No violations within the search bounds") && html.contains("no faults"));
+    assert!(html.contains("No violations within the search bounds") && html.contains("Faults: none"));
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn invalid_route_options_are_ignored() {
 #[test]
 fn the_title_follows_the_view() {
     let state = with_run("expiry/gc-pause", "fenced");
-    assert_eq!(state.title(), "A pause outlives the lease · Locklab");
+    assert_eq!(state.title(), "GC pause longer than the lease · Locklab");
     let state = state.after(Action::SetLanguage(Language::Chinese)).after(Action::Navigate("matrix".into()));
     assert_eq!(state.title(), "矩阵 · Locklab");
 }

@@ -227,7 +227,7 @@ fn a_run_can_be_downloaded_linked_and_embedded() -> anyhow::Result<()> {
         page.click("button.copy-embed").await?;
         let code: String = page.execute("return copied.at(-1)", vec![]).await?.convert()?;
         assert!(
-            code.starts_with("<iframe src=\"http") && code.contains("title=\"A pause outlives the lease\""),
+            code.starts_with("<iframe src=\"http") && code.contains("title=\"GC pause longer than the lease\""),
             "{code}"
         );
         let link = code.split('"').nth(1).expect("the iframe has a src").replace("&amp;", "&");

@@ -106,7 +106,7 @@ fn teachers_notes_have_their_own_url() -> anyhow::Result<()> {
         assert!(page.text_of(".answer-key .is-correct").await?.contains("Never."));
         page.click("button.language").await?;
         page.query(By::Css("html[lang=zh]")).first().await?;
-        page.query(By::XPath("//li[@class='is-correct'][contains(., '永远进不去')]")).first().await?;
+        page.query(By::XPath("//li[@class='is-correct'][contains(., '永远不能')]")).first().await?;
         let route = page.current_url().await?.fragment().unwrap_or_default().to_owned();
         assert_eq!(route, "lessons/01-setnx/notes");
         page.ensure_clean_console().await

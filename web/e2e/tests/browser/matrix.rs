@@ -17,7 +17,12 @@ fn the_matrix_fills_in_and_cells_link_to_runs() -> anyhow::Result<()> {
         page.active_element().await?.send_keys(RIGHT).await?;
         let reached = page.active_element().await?;
         assert_eq!(reached.attr("data-cell").await?.as_deref(), Some("token-lua-pause"));
-        assert!(reached.prop("textContent").await?.is_some_and(|label| label.contains("client pauses: data corrupted in")));
+        assert!(
+            reached
+                .prop("textContent")
+                .await?
+                .is_some_and(|label| label.contains("client pauses (GC): data corrupted in"))
+        );
         reached.click().await?;
         assert!(page.text_of(".detail .cell-result").await?.contains("data corrupted in"));
         page.save_screenshot("matrix").await?;

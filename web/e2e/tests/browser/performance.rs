@@ -14,7 +14,7 @@ use serde_json::json;
 const LONG_RUN: &str = r#"
 title = "A busy lock"
 question = "How long does it take to draw?"
-lesson = "Draw only what is observer."
+lesson = "Draw only the visible range."
 [servers]
 redis = "single"
 [lock]

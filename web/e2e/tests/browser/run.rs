@@ -73,7 +73,7 @@ fn the_verdict_and_explanation_are_shown() -> anyhow::Result<()> {
         assert_eq!(violated, ["mutual-exclusion", "no-overrun", "no-stale-write", "no-lost-update"]);
         let overlap = page.text_of(".violation-list [data-property=mutual-exclusion]").await?;
         assert!(overlap.contains("A and B overlap for 2s"), "the badge describes the violation: {overlap}");
-        assert!(page.text_of(".cause").await?.contains("The resource cannot resolve an old grant from a new one"));
+        assert!(page.text_of(".cause").await?.contains("The resource has no fencing check"));
         Ok(())
     })
 }
@@ -194,7 +194,7 @@ fn switching_language_keeps_the_cursor() -> anyhow::Result<()> {
         let count = page.text_of(".count").await?;
         page.click("button.language").await?;
         page.query(By::Css("html[lang=zh]")).first().await?;
-        assert_eq!(page.text_of(".intro h2").await?, "停顿比租约更长");
+        assert_eq!(page.text_of(".intro h2").await?, "GC 暂停超过租约");
         assert!(page.text_of(".outcome").await?.contains("数据已损坏"));
         assert!(page.text_of(".timeline svg").await?.contains("租约（服务端视角）"));
         assert!(page.text_of(".clients").await?.contains("在临界区内"));

@@ -18,7 +18,7 @@ fn a_counterexample_opens_as_a_timeline() -> anyhow::Result<()> {
         page.click("select.property option[value=no-stale-write]").await?;
         page.click("button.start").await?;
         page.query(By::Css(".verdict.verdict-error .tags.is-violated [data-property=no-stale-write]")).first().await?;
-        assert!(page.text_of(".cause").await?.contains("The resource cannot resolve an old grant from a new one"));
+        assert!(page.text_of(".cause").await?.contains("The resource has no fencing check"));
         page.save_screenshot("search-broken").await?;
         page.click("a.open-counterexample").await?;
         page.query(By::Css(".timeline svg")).first().await?;

@@ -13,7 +13,7 @@ fn the_page_loads_without_console_errors() -> anyhow::Result<()> {
 #[test]
 fn the_page_uses_the_browser_language() -> anyhow::Result<()> {
     visit(Appearance { language: Language::Chinese, ..Appearance::default() }, async |page| {
-        assert_eq!(page.title().await?, "停顿比租约更长 · Locklab");
+        assert_eq!(page.title().await?, "GC 暂停超过租约 · Locklab");
         assert_eq!(page.element("html").await?.attr("lang").await?.as_deref(), Some("zh"));
         Ok(())
     })
@@ -35,7 +35,7 @@ fn the_language_is_saved_and_the_url_overrides_it() -> anyhow::Result<()> {
 #[test]
 fn the_title_follows_the_view() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        assert_eq!(page.title().await?, "A pause outlives the lease · Locklab");
+        assert_eq!(page.title().await?, "GC pause longer than the lease · Locklab");
         page.click(".views a[href='#matrix']").await?;
         page.query(By::Css(".matrix-card")).first().await?;
         assert_eq!(page.title().await?, "Matrix · Locklab");
