@@ -37,6 +37,7 @@ pub const MOST_TEXT: usize = 256 * 1024;
 
 /// A decoded replay code. Use `Display` and `FromStr` to convert it to and from text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
 pub struct Address {
     /// The scenario.
     pub scenario: ScenarioAddress,
@@ -48,6 +49,20 @@ pub struct Address {
     pub choices: ChoicesAddress,
     /// The checksum of the original run's history.
     pub check: Check,
+}
+
+impl From<Address> for String {
+    fn from(code: Address) -> String {
+        code.to_string()
+    }
+}
+
+impl TryFrom<String> for Address {
+    type Error = AddressError;
+
+    fn try_from(text: String) -> Result<Address, AddressError> {
+        text.parse()
+    }
 }
 
 /// A parameter override: `--set KEY=VALUE`.

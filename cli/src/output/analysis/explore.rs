@@ -13,7 +13,7 @@ use crate::error::{Ending, Failure};
 use crate::input::options::ListFormat;
 use crate::output::Output;
 use crate::output::document::{Document, pad};
-use crate::output::report::{listed, story};
+use crate::output::report::{cause_and_timeline, listed};
 use crate::output::subject::subject;
 use crate::output::terminal::{ALARM, FAINT, FINE, WARNING};
 
@@ -75,7 +75,10 @@ fn render(report: &ExploreReport, source: &ScenarioSource, language: Language) -
     if let Some((property, counterexample)) = report.counterexamples().next() {
         let (heading, name) = (report.counterexample_heading(), property.violation());
         doc.heading(&tr!("{heading}: {name}", "{heading}：{name}", heading, name));
-        doc.line(story(&counterexample.replay(source)?, language).trim_end());
+        doc.item("  ", &counterexample.summary());
+        if let Some(run) = counterexample.replay(source)?.checked() {
+            cause_and_timeline(&mut doc, run);
+        }
         counterexamples(&mut doc, report);
     }
     doc.heading(&tr!("Search bounds (the verdicts cover only these runs)", "搜索范围（结论仅适用于以下运行）"));

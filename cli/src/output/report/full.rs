@@ -27,15 +27,20 @@ pub fn render(result: &RunResult, options: &Options) -> String {
         Outcome::Checked(run) => {
             setup(&mut doc, run);
             findings(&mut doc, run, options.verbose);
-            explanation(&mut doc, run);
-            doc.heading(&tr!("Timeline", "时间线"));
-            doc.timeline(run);
+            cause_and_timeline(&mut doc, run);
             metrics(&mut doc, run, options);
             key_point(&mut doc, result);
             replay_command(&mut doc, run, options);
         }
     }
     doc.finish()
+}
+
+/// Appends the explanation and the timeline of a run.
+pub fn cause_and_timeline(doc: &mut Document, run: &CheckedRun) {
+    explanation(doc, run);
+    doc.heading(&tr!("Timeline", "时间线"));
+    doc.timeline(run);
 }
 
 fn headline(doc: &mut Document, result: &RunResult) {

@@ -2,6 +2,8 @@
 
 mod brief;
 mod full;
+pub use full::cause_and_timeline;
+
 mod json;
 mod junit;
 

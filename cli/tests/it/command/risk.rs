@@ -61,11 +61,11 @@ fn pauses_come_from_a_log() {
 #[test]
 fn a_wrong_model_is_told_with_a_hint() {
     for (model, words) in [
-        ("[load]\n", "`acquisitions_per_second` is missing"),
-        ("[pause]\nlog = \"none.log\"\n[load]\nacquisitions_per_second = 2\n", "none.log cannot be read"),
+        ("[load]\n", "missing `acquisitions_per_second`"),
+        ("[pause]\nlog = \"none.log\"\n[load]\nacquisitions_per_second = 2\n", "none.log: no such file"),
         ("\n[[", "invalid TOML"),
         (&"\0".repeat(100_000), "invalid TOML"),
-        (&"#".repeat(2 << 20), "is too large: at most 1,048,576 bytes are read"),
+        (&"#".repeat(2 << 20), "is too large (limit: 1,048,576 bytes)"),
     ] {
         let said = with_model(model, &[]);
         assert_eq!(said.code, Some(2), "{}", said.out);
@@ -73,6 +73,6 @@ fn a_wrong_model_is_told_with_a_hint() {
     }
     let said = locklab_with(&["risk", GC_PAUSE, "--model", "nowhere.toml"], &[("LOCKLAB_LANG", "zh")], b"");
     assert_eq!(said.code, Some(2));
-    assert!(said.err.contains("没有这个文件或文件夹"), "{}", said.err);
+    assert!(said.err.contains("文件或目录不存在"), "{}", said.err);
 }
 //@ said output, more extra, of field, address code, highs estimates, words expected, a_risk_is_the_same_on_any_number_of_threads_and_its_example_plays_again estimate_is_independent_of_threads_and_has_a_replayable_counterexample, a_longer_lease_lowers_the_risk_and_the_page_says_from_where_it_comes reports_the_sources_of_risk_and_its_decrease_with_the_ttl, pauses_come_from_a_log reads_pauses_from_a_log, a_wrong_model_is_told_with_a_hint rejects_invalid_models

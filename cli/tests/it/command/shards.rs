@@ -98,7 +98,7 @@ fn mixed_up(mut files: Vec<String>) -> Vec<String> {
 fn a_shard_is_told_in_no_other_form() {
     let said = locklab(&["explore", GC_PAUSE, "--shard", "1/2", "--format", "text"]);
     assert_eq!((said.code, said.out.as_str()), (Some(2), ""));
-    assert!(said.err.contains("say --format to locklab merge"), "{}", said.err);
+    assert!(said.err.contains("pass --format to locklab merge"), "{}", said.err);
 }
 
 #[test]
@@ -191,7 +191,7 @@ fn files_that_do_not_belong_together_are_refused() {
     refused(&[two[0].clone(), newer], "the locklab versions differ: 99.0.0");
     let wrong = changed("wrong.json", "\"runs\": ", "\"runs\": 9");
     refused(&[two[0].clone(), two[1].clone(), wrong], "is corrupt");
-    let elsewhere = changed("elsewhere.json", "\"cells\": {", "\"cells\": { \"77\": null,");
+    let elsewhere = changed("elsewhere.json", "\"cells\": [", "\"cells\": [null,");
     refused(&[two[0].clone(), elsewhere], "is not a valid shard file: missing or invalid field (line");
     let old = changed("old.json", "\"format\": 3", "\"format\": 1");
     refused(&[old], "format version 1");
@@ -204,11 +204,11 @@ fn a_shard_or_a_form_that_there_is_not_is_refused() {
         assert!(said.err.contains(words), "{}", said.err);
     };
     refused(Work::explore().run(&["--shard", "3/2"]), "such as 3/8");
-    refused(Work::explore().run(&["--shard", "1/17"]), "at most 16");
+    refused(Work::explore().run(&["--shard", "1/17"]), "N <= 16");
     refused(Work::compare().run(&["--shard", "0/2"]), "such as 3/8");
     refused(locklab(&["compare", GC_PAUSE, "--shard", "1/2"]), "--shard");
-    refused(merged(&["--format", "svg"], &Work::compare().shards(1)), "there are text, html, json, csv, md");
-    refused(merged(&["-o", "x.svg"], &Work::explore().shards(1)), "there are text, json");
+    refused(merged(&["--format", "svg"], &Work::compare().shards(1)), "supported formats: text, html, json, csv, md");
+    refused(merged(&["-o", "x.svg"], &Work::explore().shards(1)), "supported formats: text, json");
     refused(Work::explore().run(&["--shard", "-1/3"]), "such as 3/8");
 }
 

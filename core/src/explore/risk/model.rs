@@ -144,7 +144,7 @@ fn percentiles(fields: &Fields, most: Span, problems: &mut Problems) -> Option<Q
         problems.add(pair[1].2.clone(), message);
     }
     if problems.count() == before && knots.last().is_none_or(|(share, ..)| *share < WHOLE) {
-        problems.add(value.span(), tr!("`max` is missing", "缺少 `max`")).hint(tr!(
+        problems.add(value.span(), tr!("missing `max`", "缺少 `max`")).hint(tr!(
             "the risk depends on the tail, so specify the longest possible duration",
             "风险取决于分布的尾部，请指定可能的最长时长"
         ));
@@ -356,7 +356,7 @@ contended_percent = 50
               |                                                   ^^^^^^
               = allowed: 0s to 365d, in whole microseconds
 
-            error: `max` is missing
+            error: missing `max`
              --> our.toml:6:15
               |
             6 | percentiles = { p50 = "9ms", p99 = "120ms", p999 = "1.1s" }
