@@ -1,7 +1,7 @@
 //! Checks that the same request gives the same report in the CLI and in the web UI.
 
 use locklab_core::api::compare::CompareReport;
-use locklab_core::api::envelope::{EnvelopeRequest, SecondAxis};
+use locklab_core::api::envelope::{EnvelopeFaults, EnvelopeRequest, SecondAxis};
 use locklab_core::api::explore::ExploreRequest;
 use locklab_core::api::risk::RiskRequest;
 use locklab_core::api::{self, RunSpec, ScenarioSource};
@@ -66,10 +66,12 @@ fn explore_reports_match() {
 fn envelope_reports_match() {
     let request = EnvelopeRequest {
         against: Some(SecondAxis { rows: 2, ..SecondAxis::new(Axis::Ttl) }),
+        faults: EnvelopeFaults::Scripted,
         properties: vec![Property::NoOverrun],
         ..EnvelopeRequest::new(spec(), Axis::Pause)
     };
-    let expected = cli(&format!("envelope {SPEC} --vary pause --against ttl --rows 2 --property no-overrun"));
+    let expected =
+        cli(&format!("envelope {SPEC} --vary pause --against ttl --rows 2 --scripted-faults --property no-overrun"));
     assert_eq!(web(Job::Envelope(request)), Message::Envelope(expected));
 }
 

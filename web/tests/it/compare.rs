@@ -40,7 +40,8 @@ fn compared_timelines_share_one_legend() {
     let html = render(compare_with(&["fenced", "watchdog"]));
     assert_eq!(html.matches(">critical section</text>").count(), 1);
     // Only the fenced run has a rejected write, and the legend is on a different timeline.
-    assert_eq!(html.matches(">rejected</text>").count(), 1);
+    let (_, legend) = html.rsplit_once("class=\"legend\"").expect("there is a legend");
+    assert_eq!(legend.matches(">rejected</text>").count(), 1);
     assert_eq!(html.matches(">differs from the other run (1% time tolerance)</text>").count(), 1);
 }
 

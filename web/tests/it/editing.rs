@@ -146,18 +146,18 @@ fn a_modified_run_lists_its_changes() {
     let changes = |state: &State| state.loaded.changes.clone().expect("the scenario is modified");
     let change = |key: &str, value: &str| Action::Override(Change { key: key.to_owned(), value: value.to_owned() });
     let overridden = original.after(change("A.work", "7s")).after(change("ttl", "20s"));
-    assert_eq!(changes(&overridden).en, "Overrides: A.work = 7s, ttl = 20s");
+    assert_eq!(changes(&overridden).en, "Modified: A.work = 7s, ttl = 20s");
     let without_pause = original.after(Action::RemoveFault(1));
-    assert_eq!(changes(&without_pause).en, "Overrides: client pauses 1 → 0");
-    assert_eq!(changes(&without_pause).zh, "参数覆盖：客户端暂停 1 → 0");
+    assert_eq!(changes(&without_pause).en, "Modified: client pauses 1 → 0");
+    assert_eq!(changes(&without_pause).zh, "已修改：客户端暂停 1 → 0");
     // A link shows the changes in both the full and the embedded view.
     let opened = State::first(Language::Chinese)
         .after(Action::Navigate(without_pause.replay_code().expect("the run has a route")));
     for view in [View::Run, View::Embed] {
-        assert!(render(State { view, ..opened.clone() }).contains("参数覆盖：客户端暂停 1 → 0"));
+        assert!(render(State { view, ..opened.clone() }).contains("已修改：客户端暂停 1 → 0"));
     }
     let moved = edited(&original, "for   = \"15s\"", "for   = \"3s\"");
-    assert_eq!(changes(&moved).en, "Overrides: scenario text");
+    assert_eq!(changes(&moved).en, "Modified: scenario text");
     assert_eq!(opened.after(Action::Reset).loaded.changes, None);
 }
 
