@@ -39,7 +39,7 @@ impl ShrinkReport {
     }
 }
 
-/// Shrinks a run, calling `checkpoint` before each candidate. Shrinking is sequential, so it needs no [`Job`](super::Job).
+/// Shrinks a run on the current thread, calling `checkpoint` before each candidate.
 ///
 /// # Errors
 /// Fails if the spec is invalid or the run does not violate the property.

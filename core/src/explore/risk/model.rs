@@ -320,40 +320,45 @@ contended_percent = 50
         .map(|(from, to)| error(from, to))
         .join("\n\n");
         expect_test::expect![[r#"
-            error: this is out of range
+            error: value out of range
               --> our.toml:17:27
                |
             17 | acquisitions_per_second = -1
                |                           ^^
+               |
                = allowed: 0 to 1,000,000,000
 
-            error: this is out of range
+            error: value out of range
               --> our.toml:18:21
                |
             18 | contended_percent = 101
                |                     ^^^
+               |
                = allowed: 0 to 100
 
-            error: this is out of range
+            error: value out of range
               --> our.toml:18:21
                |
             18 | contended_percent = nan
                |                     ^^^
+               |
                = allowed: 0 to 100
 
-            error: `maxx` is no percentile
+            error: invalid percentile `maxx`
              --> our.toml:6:60
               |
-            6 | es = { p50 = "9ms", p99 = "120ms", p999 = "1.1s", maxx = "14s" }
-              |                                                   ^^^^
-              = allowed: min, max, p01 to p99; from p90 on, more digits follow the point: p999 is 99.9 %
+            6 | percentiles = { p50 = "9ms", p99 = "120ms", p999 = "1.1s", maxx = "14s" }
+              |                                                            ^^^^
+              |
+              = allowed: min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)
               = hint: did you mean "max"?
 
             error: "400d" is out of range
              --> our.toml:6:66
               |
-            6 |  p50 = "9ms", p99 = "120ms", p999 = "1.1s", max = "400d" }
-              |                                                   ^^^^^^
+            6 | percentiles = { p50 = "9ms", p99 = "120ms", p999 = "1.1s", max = "400d" }
+              |                                                                  ^^^^^^
+              |
               = allowed: 0s to 365d, in whole microseconds
 
             error: missing `max`
@@ -361,47 +366,52 @@ contended_percent = 50
               |
             6 | percentiles = { p50 = "9ms", p99 = "120ms", p999 = "1.1s" }
               |               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
-              = hint: the tail decides: say how long it can be at most
+              |
+              = hint: the risk depends on the tail, so specify the longest possible duration
 
-            error: `p5` is no percentile
+            error: invalid percentile `p5`
              --> our.toml:6:17
               |
             6 | percentiles = { p5 = "9ms", p99 = "120ms", p999 = "1.1s", max = "14s" }
               |                 ^^
-              = allowed: min, max, p01 to p99; from p90 on, more digits follow the point: p999 is 99.9 %
+              |
+              = allowed: min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)
               = hint: did you mean "p50"?
 
-            error: `p100` is no percentile
+            error: invalid percentile `p100`
              --> our.toml:6:17
               |
             6 | percentiles = { p100 = "9ms", p99 = "120ms", p999 = "1.1s", max = "14s" }
               |                 ^^^^
-              = allowed: min, max, p01 to p99; from p90 on, more digits follow the point: p999 is 99.9 %
+              |
+              = allowed: min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)
 
-            error: 1ms is shorter than 120ms, which a smaller share stays below
+            error: percentiles must not decrease: 1ms follows 120ms
              --> our.toml:6:52
               |
-            6 | ercentiles = { p50 = "9ms", p99 = "120ms", p999 = "1ms", max = "14s" }
-              |                                                   ^^^^^
+            6 | percentiles = { p50 = "9ms", p99 = "120ms", p999 = "1ms", max = "14s" }
+              |                                                    ^^^^^
 
-            error: this percentile is there twice
+            error: duplicate percentile
              --> our.toml:6:52
               |
-            6 | ercentiles = { p50 = "9ms", p99 = "120ms", p990 = "120ms", max = "14s" }
-              |                                                   ^^^^^^^
+            6 | percentiles = { p50 = "9ms", p99 = "120ms", p990 = "120ms", max = "14s" }
+              |                                                    ^^^^^^^
 
-            error: `per_month` is missing
+            error: missing `per_month`
              --> our.toml:9:1
               |
             9 | [failover]
               | ^^^^^^^^^^
-              = hint: write, for example, `per_month = 0.5`
+              |
+              = hint: for example: `per_month = 0.5`
 
             error: unknown key `per_mouth` in [failover]
               --> our.toml:10:1
                |
             10 | per_mouth = 0.5
                | ^^^^^^^^^
+               |
                = allowed: per_month, takes
                = hint: did you mean "per_month"?
 
@@ -410,24 +420,27 @@ contended_percent = 50
               |
             4 | [puase]
               |  ^^^^^
+              |
               = allowed: title, source, pause, network, failover, restart, load
               = hint: did you mean "pause"?
 
-            error: `log` says the same as `percentiles`
+            error: `log` conflicts with `percentiles`
              --> our.toml:7:1
               |
             7 | percentiles = { p50 = "9ms", p99 = "120ms", p999 = "1.1s", max = "14s" }
               | ^^^^^^^^^^^
-              = hint: leave one of them out
+              |
+              = hint: remove one of them
 
-            error: "gone" is not a value of `data`
+            error: unknown `data` value "gone"
               --> our.toml:15:8
                |
             15 | data = "gone"
                |        ^^^^^^
+               |
                = allowed: kept, lost
 
-            error: this is not TOML: invalid basic string, expected `"`
+            error: invalid TOML: invalid basic string, expected `"`
              --> our.toml:2:19
               |
             2 | title = "a service

@@ -137,7 +137,7 @@ mod tests {
         hasher.write_usize(3);
         hasher.write_usize(1_000);
         (0..16).for_each(|word| hasher.write_u64(word));
-        expect_test::expect![""].assert_eq(&format!("{:016x}", hasher.finish()));
+        expect_test::expect!["35ddeacd6ce61dac"].assert_eq(&format!("{:016x}", hasher.finish()));
     }
 }
 //@ halves lanes, kept buffer, ROOM BLOCK_BYTES, WORD WORD_BYTES, START SEEDS, LARGE USIZE_ESCAPE, keep push, mix_kept mix_block, multiplied folded_multiply, one a, other b, of hash, small_differences_give_different_numbers similar_inputs_do_not_collide, the_number_is_the_same_for_ever hash_is_stable
