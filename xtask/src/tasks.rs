@@ -40,7 +40,7 @@ pub fn bench(shell: &Shell, flags: &Bench) -> anyhow::Result<()> {
     match flags.name.as_str() {
         "simulator" | "search" => Ok(command.arg(&flags.name).run()?),
         "docs" => Ok(command.args(["--docs", "docs"]).run()?),
-        "web" => test::browser(shell, &["--ignored", "--nocapture", "benchmark::"]),
+        "web" => test::browser(shell, &["--ignored", "--nocapture", "performance::"]),
         other => bail!("unknown benchmark `{other}`; expected simulator, search, web or docs"),
     }
 }
