@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use locklab_core::check::check;
 use locklab_core::choices::Choices;
 use locklab_core::explore::{Answer, Progress};
-use locklab_core::game::{LEVELS, Level, OverBudget};
 use locklab_core::scenario::{Scenario, library, written_faults};
 use locklab_core::sim::{self, FaultClass};
+use locklab_core::teach::game::{LEVELS, Level, OverBudget};
 
 /// Searches a level to completion.
 fn answer(level: &Level) -> Answer {

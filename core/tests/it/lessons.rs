@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use locklab_core::check::check;
 use locklab_core::i18n::Language;
-use locklab_core::lesson::{COURSE, Lesson, Scene};
 use locklab_core::scenario::library;
 use locklab_core::sim::Run;
+use locklab_core::teach::lesson::{COURSE, Lesson, Scene};
 
 use crate::support;
 

@@ -1,22 +1,13 @@
-//! Runs every built-in scenario with each lock for which it has an expectation.
+//! Checks the library of built-in scenarios. The `scenarios` test target runs each of them.
 
-use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use expect_test::expect_file;
-use locklab_core::check::{Report, TOTALS, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::EndReason;
-use locklab_core::i18n::{Language, Localize as _};
-use locklab_core::locks::{self, Kind};
-use locklab_core::scenario::{Expectation, Scenario, library};
-use locklab_core::sim::{self, Run};
+use locklab_core::scenario::{Scenario, library};
 use locklab_core::time::Span;
-use locklab_core::view::{self, Highlight};
-
-/// The width of the golden timelines, in columns.
-const WIDTH: usize = 100;
+use locklab_core::{locks, sim};
 
 fn scenarios() -> impl Iterator<Item = Scenario> {
     library::all()
@@ -26,46 +17,6 @@ fn scenarios() -> impl Iterator<Item = Scenario> {
 
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios")
-}
-
-/// Resolves a lock name to the scenario's inline definition or to a built-in lock.
-fn kind(scenario: &Scenario, lock: &str) -> Kind {
-    match &scenario.lock.listing {
-        Some(listing) if *scenario.lock.kind == *lock => Kind::from_listing(lock, listing).expect("validated by the parser"),
-        _ => locks::find(lock).expect("validated by the parser").clone(),
-    }
-}
-
-fn play(scenario: &Scenario, expectation: &Expectation) -> (Run, Report) {
-    let choices = scenario.seed.map_or_else(Choices::scripted, Choices::seeded);
-    let kind = kind(scenario, &expectation.lock);
-    let run = sim::run(scenario, &kind, choices)
-        .unwrap_or_else(|reason| panic!("{} with {}: {}", scenario.name, expectation.lock, reason.why.en));
-    assert!(run.end != EndReason::Bound, "{} with {} does not end", scenario.name, expectation.lock);
-    let report = check(&run.history);
-    (run, report)
-}
-
-#[test]
-fn every_built_in_scenario_has_an_expectation() {
-for scenario in scenarios() {
-assert!(!scenario.expectations.is_empty(), "{} has no [expect] table", scenario.name);
-}
-}
-
-#[test]
-fn every_scenario_ends_as_it_expects() {
-    let mut page = String::new();
-    for scenario in scenarios() {
-        for expectation in &scenario.expectations {
-            let (run, report) = play(&scenario, expectation);
-            let (name, lock) = (&scenario.name, &expectation.lock);
-            for difference in expectation.compare(&report, &run.history).differences {
-                writeln!(page, "{name} with {lock}: {}", difference.en).expect("writing to a String cannot fail");
-            }
-        }
-    }
-    assert!(page.is_empty(), "{page}");
 }
 
 #[test]
@@ -78,37 +29,6 @@ fn a_run_that_would_not_end_is_cut_before_it_is_too_long_to_keep() {
     let run = sim::run(&scenario, lock, Choices::scripted()).expect("the lock is applicable");
     assert_eq!(run.end, EndReason::Bound);
     assert!(run.history.events.len() < 700_000, "{}", run.history.events.len());
-}
-
-#[test]
-fn every_scenario_is_drawn_beside_it() {
-    for scenario in scenarios() {
-        let mut page = String::new();
-        for expectation in &scenario.expectations {
-            let (run, report) = play(&scenario, expectation);
-            page.push_str(&drawing(&expectation.lock, &run, &report));
-        }
-        expect_file![folder().join(format!("{}.timeline", scenario.name))].assert_eq(&page);
-    }
-}
-
-/// Renders one section of a `.timeline` file: violations, explanation, metrics and timeline.
-fn drawing(lock: &str, run: &Run, report: &Report) -> String {
-    let broken: Vec<&str> = report.broken().map(|property| property.name()).collect();
-    let totals = TOTALS.iter().filter_map(|total| {
-        let amount = report.totals.by_name(total.name).expect("the name is from the list");
-        (!amount.is_zero()).then(|| format!("{} {}", total.name, amount.localize(Language::English)))
-    });
-    let mut page = format!("==== {lock} {}\n\n", "=".repeat(WIDTH - 6 - lock.len()));
-    writeln!(page, "violated: {}", if broken.is_empty() { "none".to_owned() } else { broken.join(", ") })
-        .expect("writing to a String cannot fail");
-    for sentence in &locklab_core::explain::explain(&run.history, report) {
-        writeln!(page, "  {}", sentence.en).expect("writing to a String cannot fail");
-    }
-    writeln!(page, "totals: {}\n", totals.collect::<Vec<_>>().join("; ")).expect("writing to a String cannot fail");
-    let scene = view::scene(&run.history, Highlight::of(report, &run.history.header));
-    writeln!(page, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("writing to a String cannot fail");
-    page
 }
 
 #[test]
@@ -144,13 +64,5 @@ fn every_scenario_asks_and_teaches_in_both_languages() {
     }
 }
 
-#[test]
-fn every_scenario_has_one_history() {
-    for scenario in scenarios() {
-        for expectation in &scenario.expectations {
-            assert_eq!(play(&scenario, expectation).0, play(&scenario, expectation).0, "{}", scenario.name);
-        }
-    }
-}
 //@ play run_and_check, kind resolve_lock, play.kind lock, listing definition, drawing render, broken violated, folder scenarios_dir, every_scenario_ends_as_it_expects every_scenario_meets_its_expectations, a_run_that_would_not_end_is_cut_before_it_is_too_long_to_keep long_runs_stop_at_the_event_limit, every_scenario_is_drawn_beside_it timelines_match_the_golden_files, every_scenario_asks_and_teaches_in_both_languages every_scenario_is_translated, every_scenario_has_one_history every_scenario_is_deterministic
 //@ letter char, page output

@@ -1,7 +1,6 @@
 //! A harness for testing the web UI in headless Chromium against `locklab serve`.
 //!
 //! [`visit`] gives each test a separate browser, profile and server on free ports, and stops them when the test ends.
-#![cfg(feature = "browser")]
 
 mod appearance;
 mod browser;

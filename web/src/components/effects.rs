@@ -4,7 +4,7 @@ use gloo::file::File;
 use gloo::file::futures::read_as_text;
 use gloo::timers::callback::{Interval, Timeout};
 use locklab_core::i18n::Language;
-use locklab_core::lesson::COURSE;
+use locklab_core::teach::lesson::COURSE;
 use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, hook, use_effect_with};
 

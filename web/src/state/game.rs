@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use locklab_core::explore::allowance_of;
-use locklab_core::game::{LEVELS, Level};
 use locklab_core::scenario::{self, Moment, Trigger};
 use locklab_core::sim::{self, FaultClass};
+use locklab_core::teach::game::{LEVELS, Level};
 use locklab_core::time::Span;
 
 use super::{Cursor, Move, RunSource, State, View};

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use locklab_core::api::{Error, RunSpec, ScenarioSource};
 use locklab_core::i18n::Language;
-use locklab_core::lesson::{COURSE, Lesson, Scene};
+use locklab_core::teach::lesson::{COURSE, Lesson, Scene};
 use serde::{Deserialize, Serialize};
 
 use super::{LoadedRun, RunSource, State, View, messages};
@@ -210,7 +210,7 @@ impl State {
 fn right_of(lesson: &Lesson) -> Vec<bool> {
     let loaded = piece_of(&lesson.reveal).and_then(|source| LoadedRun::new(&source));
     let run = loaded.as_ref().ok().and_then(|loaded| loaded.run().ok());
-    let is_right = |answer: &locklab_core::lesson::Answer| {
+    let is_right = |answer: &locklab_core::teach::lesson::Answer| {
         run.is_some_and(|run| answer.claim.is_true(&run.history, &run.report).unwrap_or(false))
     };
     lesson.answers.iter().map(is_right).collect()

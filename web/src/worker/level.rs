@@ -1,8 +1,8 @@
 //! Solves a game level by exhaustive search.
 
 use locklab_core::explore::{Answer, Progress};
-use locklab_core::game::LEVELS;
 use locklab_core::i18n::Text;
+use locklab_core::teach::game::LEVELS;
 use serde::{Deserialize, Serialize};
 
 use super::JobError;

@@ -1,6 +1,6 @@
-use locklab_core::game::{LEVELS, Level};
 use locklab_core::i18n::Language;
 use locklab_core::sim::FaultClass;
+use locklab_core::teach::game::{LEVELS, Level};
 use locklab_web::worker::{Job, Solution};
 use locklab_web::{Action, GameAction, Move, State, View};
 

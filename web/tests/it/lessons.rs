@@ -1,5 +1,5 @@
 use locklab_core::i18n::Language;
-use locklab_core::lesson::COURSE;
+use locklab_core::teach::lesson::COURSE;
 use locklab_web::{Action, LessonAction, Stage, State, View};
 
 use crate::render;

@@ -131,7 +131,7 @@ fn amount_value(amount: &Amount) -> Value {
         Amount::Intervals(intervals) => {
             intervals.iter().map(|(from, until)| json!([from.0, instant(*until)])).collect()
         }
-        Amount::Ratio(ratio) => json!({ "numerator": ratio.of, "denominator": ratio.by }),
+        Amount::Ratio(ratio) => json!({ "of": ratio.of, "by": ratio.by }),
     }
 }
 

@@ -1,8 +1,8 @@
 //! A game level: its goal, timeline, fault buttons and score.
 
-use locklab_core::game::{Attempt, LEVELS, Level, OverBudget};
 use locklab_core::i18n::Localize;
 use locklab_core::sim::FaultClass;
+use locklab_core::teach::game::{Attempt, LEVELS, Level, OverBudget};
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo};
 
 use crate::browser;

@@ -1,7 +1,7 @@
 //! The level list.
 
-use locklab_core::game::LEVELS;
 use locklab_core::i18n::Language;
+use locklab_core::teach::game::LEVELS;
 use yew::{Html, html};
 
 use crate::components::prose::typeset;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::lesson::COURSE;
+use locklab_core::teach::lesson::COURSE;
 use yew::{Callback, Html, Properties, classes, component, html};
 
 use crate::components::player::Player;

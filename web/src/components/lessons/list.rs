@@ -1,7 +1,7 @@
 //! The lesson list.
 
 use locklab_core::i18n::Language;
-use locklab_core::lesson::COURSE;
+use locklab_core::teach::lesson::COURSE;
 use yew::{Html, html};
 
 use crate::components::prose::inline;

@@ -1,7 +1,7 @@
 //! The teacher's notes: answer key, commentary and advice. They have a separate URL for use on a second screen.
 
 use locklab_core::i18n::Language;
-use locklab_core::lesson::COURSE;
+use locklab_core::teach::lesson::COURSE;
 use yew::{Html, html};
 
 use crate::components::prose::{inline, prose};

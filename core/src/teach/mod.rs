@@ -1,0 +1,4 @@
+//! Teaching material: the lessons and the "Break this lock" game.
+
+pub mod game;
+pub mod lesson;
