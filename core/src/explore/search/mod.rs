@@ -25,6 +25,7 @@ mod frontier;
 mod replayer;
 mod state;
 mod summary;
+mod termination;
 mod visited;
 
 pub use answer::Answer;
@@ -37,7 +38,7 @@ use std::sync::Arc;
 use super::{Attack, Cost};
 use crate::check::{Judge, Property};
 use crate::choices::{Asked, ChoiceLabel, Choices};
-use crate::explore::sink::{Onlooker, Watch};
+use crate::explore::sink::Onlooker;
 use crate::history::{EndReason, Event, What};
 use crate::locks::Kind;
 use crate::scenario::Scenario;
@@ -108,9 +109,6 @@ const LONGEST_PIECE: u32 = 4_096;
 
 /// A run that is known to be endless is abandoned at this step. Nearly all such runs revisit a state earlier.
 const LONGEST_WAIT: u32 = 4_096;
-
-/// The number of steps to look ahead when deciding whether a run is endless.
-const LONGEST_CIRCLE: usize = 20_000;
 
 impl Search {
     /// Creates a search with a fault budget. The scenario's faults and `until` are ignored.
@@ -550,40 +548,6 @@ impl Search {
             Adversity::Placed(..) | Adversity::Own => false,
         }
     }
-
-    /// Marks properties as unknown if their verdict depends on a run whose termination could not be decided.
-    fn leave_open(&mut self, world: &Judged) {
-        let layer = self.frontier.layer();
-        for question in self.questions.iter_mut().filter(|question| question.would_break(world, layer)) {
-            question.unconfirmed += 1;
-        }
-    }
-
-    /// Returns whether the run continues forever under default choices, or `None` if the lookahead limit is reached.
-    ///
-    /// A run is endless if it returns to `start`, reaches another endless state or becomes idle.
-    fn is_endless(&mut self, world: &Judged, start: u64) -> Option<bool> {
-        let mut ahead = world.clone();
-        let mut watch = Watch::new(&ahead, self.plan.header.within);
-        let mut passed = vec![start];
-        let mut future = self.futures.get(&start).copied();
-        while future.is_none() && passed.len() < LONGEST_CIRCLE {
-            ahead.choices_mut().prepare(&[]);
-            if ahead.stride() != Ok(StepStatus::Going) {
-                future = Some(false);
-            } else if watch.is_over(&ahead) {
-                future = Some(true);
-            } else {
-                let here = State::of(&mut ahead, false).fingerprint(&ahead);
-                future = if here == start { Some(true) } else { self.futures.get(&here).copied() };
-                passed.push(here);
-            }
-        }
-        if let Some(future) = future {
-            self.futures.extend(passed.into_iter().map(|state| (state, future)));
-        }
-        future
-    }
 }
 
 /// Returns the non-default alternatives that the search tries at a choice point.
@@ -596,4 +560,4 @@ fn alternatives(asked: Asked) -> std::ops::Range<u32> {
         }
     }
 }
-//@ adversity fault_model, Adversity FaultModel, Placed Searched, Own Scripted, walker replayer, taken expanded, futures endless_cache, future endless, is_ever_got lock_acquired, is_got is_acquired, questions properties, question tracked, Going Running, Over Done, LONGEST_RUN FIRST_YIELD_STEP, LONGEST_PIECE YIELD_INTERVAL, LONGEST_WAIT MAX_ENDLESS_STEPS, LONGEST_CIRCLE MAX_LOOKAHEAD_STEPS, allowance budget, allowed budget, lengths durations, habits profile, against with_fault_model, with with_reductions, with.judge checker, Search.judge check_state, enough target, stretch branches, give_up accept_best, of count, waiting frontier_len, WORLD WORLD_BYTES, FUTURE CACHE_ENTRY_BYTES, settle finalize_minimal, least min_cost, attack counterexample, cost_of property_cost, began start, is_too_dear_for exceeds_best_cost_for, is_too_dear exceeds_best_cost, turn_off expand, place position, Search.turns list_branches, turn_off.turns options, follow.turns has_branch, turn kind, deviate take_branch, deviate.answers choices, trail suffix, put_forward defer_local_step, go_on resume, looked_at fingerprinted_at, is_kept has_snapshot, rested late_snapshot, would_break would_improve, is_piece should_yield, keeps wants_snapshot, Search.end check_end, why reason, is_over is_finished, is_broken is_violated, is_simpler is_cheaper, Search.open open_choice_points, open.asked points, alternatives.asked point, leave_open mark_undecided, watch idle, passed path, here current
+//@ adversity fault_model, Adversity FaultModel, Placed Searched, Own Scripted, walker replayer, taken expanded, futures endless_cache, is_ever_got lock_acquired, is_got is_acquired, questions properties, question tracked, Going Running, Over Done, LONGEST_RUN FIRST_YIELD_STEP, LONGEST_PIECE YIELD_INTERVAL, LONGEST_WAIT MAX_ENDLESS_STEPS, allowance budget, allowed budget, lengths durations, habits profile, against with_fault_model, with with_reductions, with.judge checker, Search.judge check_state, enough target, stretch branches, give_up accept_best, of count, waiting frontier_len, WORLD WORLD_BYTES, FUTURE CACHE_ENTRY_BYTES, settle finalize_minimal, least min_cost, attack counterexample, cost_of property_cost, began start, is_too_dear_for exceeds_best_cost_for, is_too_dear exceeds_best_cost, turn_off expand, place position, Search.turns list_branches, turn_off.turns options, follow.turns has_branch, turn kind, deviate take_branch, deviate.answers choices, trail suffix, put_forward defer_local_step, go_on resume, looked_at fingerprinted_at, is_kept has_snapshot, rested late_snapshot, would_break would_improve, is_piece should_yield, keeps wants_snapshot, Search.end check_end, why reason, is_over is_finished, is_broken is_violated, is_simpler is_cheaper, Search.open open_choice_points, open.asked points, alternatives.asked point
