@@ -8,8 +8,8 @@ use crate::commands::{
     advise, check_history, compare, completions, doctor, envelope, explain, explore, list, merge, replay, risk, run,
     serve, shrink,
 };
-use crate::error::{Ending, Failure};
-use crate::input::options::Rule;
+use crate::error::{CliError, Exit};
+use crate::input::options::InvalidValue;
 
 const EXAMPLES: &str = "Examples:
   locklab run expiry/gc-pause                   See how a GC pause causes a lost update
@@ -20,7 +20,7 @@ const EXAMPLES: &str = "Examples:
 /// Simulate and model-check distributed locks.
 #[derive(Debug, Parser)]
 #[command(version, disable_help_subcommand = true, after_help = EXAMPLES)]
-pub struct Arguments {
+pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
     /// Output language: en or zh [default: from LOCKLAB_LANG, LC_ALL, LC_MESSAGES or LANG].
@@ -32,26 +32,26 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Run scenarios and report safety violations.
-    Run(run::RunArguments),
+    Run(run::RunArgs),
     /// Reproduce a run from its replay code.
     Replay(replay::ReplayArgs),
     /// Compare how locks and their alternatives tolerate each fault.
-    Compare(compare::CompareArguments),
+    Compare(compare::CompareArgs),
     /// Recommend a lock, or an alternative, for your use case.
-    Advise(advise::AdviseArguments),
+    Advise(advise::AdviseArgs),
     /// Search event orders and fault timings for a counterexample (bounded model checking).
     ///
     /// The verdict applies only within the printed bounds: the clients, the fault budget, and a finite set of fault
     /// start and end times.
-    Explore(explore::ExploreArguments),
+    Explore(explore::ExploreArgs),
     /// Combine the shards of an explore, risk or compare job.
-    Merge(merge::MergeArguments),
+    Merge(merge::MergeArgs),
     /// Find the threshold at which a parameter, such as pause duration, causes a violation.
-    Envelope(envelope::EnvelopeArguments),
+    Envelope(envelope::EnvelopeArgs),
     /// Estimate the probability of a violation from your fault rates.
-    Risk(risk::RiskArguments),
+    Risk(risk::RiskArgs),
     /// Reduce a run with a violation to a minimal counterexample.
-    Shrink(shrink::ShrinkArguments),
+    Shrink(shrink::ShrinkArgs),
     /// Check a recorded history for violations.
     CheckHistory(check_history::CheckHistoryArgs),
     /// List the built-in locks, scenarios, faults, properties and other names.
@@ -68,7 +68,7 @@ pub enum Command {
 
 impl Command {
     /// Runs the subcommand.
-    pub fn execute(&self, language: Language) -> Result<Ending, Failure> {
+    pub fn execute(&self, language: Language) -> Result<Exit, CliError> {
         match self {
             Command::Run(args) => run::run(args, language),
             Command::Replay(args) => replay::replay(args, language),
@@ -84,12 +84,11 @@ impl Command {
             Command::Explain(args) => explain::explain(args, language),
             Command::Serve(args) => serve::serve(args),
             Command::Doctor => doctor::doctor(language),
-            Command::Completions(args) => completions::completions(args, Arguments::command()),
+            Command::Completions(args) => completions::completions(args, Cli::command()),
         }
     }
 }
 
-fn parse_language(tag: &str) -> Result<Language, Rule> {
-    Language::from_tag(tag).ok_or_else(|| Rule(tr!("expected en or zh", "应为 en 或 zh")))
+fn parse_language(tag: &str) -> Result<Language, InvalidValue> {
+    Language::from_tag(tag).ok_or_else(|| InvalidValue(tr!("expected en or zh", "应为 en 或 zh")))
 }
-//@ Arguments Cli

@@ -9,29 +9,29 @@ use locklab_core::scenario::FileErrors;
 use locklab_core::tr;
 
 use crate::output::note::labeled;
-use crate::output::terminal::{ALARM, HINT};
+use crate::output::terminal::{ERROR, HINT};
 
 /// The exit status of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
+pub enum Exit {
     /// Exit code 0.
-    AsExpected,
+    Success,
     /// Exit code 1: a run failed, or a search did not confirm its properties.
-    NotAsExpected,
+    Failure,
 }
 
-impl From<Ending> for ExitCode {
-    fn from(ending: Ending) -> ExitCode {
-        match ending {
-            Ending::AsExpected => ExitCode::SUCCESS,
-            Ending::NotAsExpected => ExitCode::from(1),
+impl From<Exit> for ExitCode {
+    fn from(exit: Exit) -> ExitCode {
+        match exit {
+            Exit::Success => ExitCode::SUCCESS,
+            Exit::Failure => ExitCode::from(1),
         }
     }
 }
 
 /// An error that prevents a command from completing.
 #[derive(Debug)]
-pub enum Failure {
+pub enum CliError {
     /// An invalid argument or an unusable file. Exit code 2.
     Input {
         /// A description of the problem.
@@ -49,73 +49,73 @@ pub enum Failure {
         hint: Option<Text>,
     },
     /// Several errors. The highest exit code is used.
-    Several(Vec<Failure>),
+    Multiple(Vec<CliError>),
 }
 
-impl Failure {
+impl CliError {
     /// Creates an input error without a hint.
-    pub fn input(message: Text) -> Failure {
-        Failure::Input { message, hint: None }
+    pub fn input(message: Text) -> CliError {
+        CliError::Input { message, hint: None }
     }
 
     /// Sets the hint of an input or server error.
-    pub fn hint(self, text: Text) -> Failure {
+    pub fn hint(self, text: Text) -> CliError {
         match self {
-            Failure::Input { message, .. } => Failure::Input { message, hint: Some(text) },
-            Failure::Server { message, .. } => Failure::Server { message, hint: Some(text) },
-            Failure::File(_) | Failure::Several(_) => self,
+            CliError::Input { message, .. } => CliError::Input { message, hint: Some(text) },
+            CliError::Server { message, .. } => CliError::Server { message, hint: Some(text) },
+            CliError::File(_) | CliError::Multiple(_) => self,
         }
     }
 
     /// Returns the exit code.
-    pub fn code(&self) -> u8 {
+    pub fn exit_code(&self) -> u8 {
         match self {
-            Failure::Input { .. } | Failure::File(_) => 2,
-            Failure::Server { .. } => 3,
-            Failure::Several(failures) => failures.iter().map(Failure::code).max().unwrap_or(2),
+            CliError::Input { .. } | CliError::File(_) => 2,
+            CliError::Server { .. } => 3,
+            CliError::Multiple(errors) => errors.iter().map(CliError::exit_code).max().unwrap_or(2),
         }
     }
 
     /// Prints the error to stderr and returns its exit code.
-    pub fn tell(&self, language: Language) -> ExitCode {
+    pub fn print(&self, language: Language) -> ExitCode {
         // There is nowhere to report a failure to write to stderr.
         let _ = anstream::stderr().write_all(self.render(language).as_bytes());
-        ExitCode::from(self.code())
+        ExitCode::from(self.exit_code())
     }
 
     fn render(&self, language: Language) -> String {
         match self {
-            Failure::Input { message, hint } | Failure::Server { message, hint } => {
-                let mut page = labeled(&tr!("error: ", "错误："), ALARM, message, language);
-                page.extend(hint.iter().map(|hint| labeled(&tr!("hint: ", "提示："), HINT, hint, language)));
-                page
+            CliError::Input { message, hint } | CliError::Server { message, hint } => {
+                let mut rendered = labeled(&tr!("error: ", "错误："), ERROR, message, language);
+                rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: ", "提示："), HINT, hint, language)));
+                rendered
             }
-            Failure::File(errors) => render_diagnostics(errors, language),
-            Failure::Several(failures) => {
-                failures.iter().map(|failure| failure.render(language)).collect::<Vec<_>>().join("\n")
+            CliError::File(errors) => render_diagnostics(errors, language),
+            CliError::Multiple(failures) => {
+                failures.iter().map(|error| error.render(language)).collect::<Vec<_>>().join("\n")
             }
         }
     }
 }
 
-impl From<api::Error> for Failure {
-    fn from(error: api::Error) -> Failure {
+impl From<api::Error> for CliError {
+    fn from(error: api::Error) -> CliError {
         match error {
-            api::Error::File(errors) => Failure::File(errors),
-            api::Error::Invalid { message, hint } => Failure::Input { message, hint },
+            api::Error::File(errors) => CliError::File(errors),
+            api::Error::Invalid { message, hint } => CliError::Input { message, hint },
         }
     }
 }
 
 /// Collects results like [`Iterator::collect`], but reports every error instead of only the first.
-pub fn collect_all<T>(results: impl Iterator<Item = Result<T, Failure>>) -> Result<Vec<T>, Failure> {
+pub fn collect_all<T>(results: impl Iterator<Item = Result<T, CliError>>) -> Result<Vec<T>, CliError> {
     let mut errors = Vec::new();
     let values = results.filter_map(|result| result.map_err(|error| errors.push(error)).ok()).collect();
-    if errors.is_empty() { Ok(values) } else { Err(Failure::Several(errors)) }
+    if errors.is_empty() { Ok(values) } else { Err(CliError::Multiple(errors)) }
 }
 
 /// Describes an I/O error. Common error kinds are translated.
-pub fn reason(error: &io::Error) -> Text {
+pub fn describe_io_error(error: &io::Error) -> Text {
     match error.kind() {
         ErrorKind::NotFound => tr!("no such file or directory", "文件或目录不存在"),
         ErrorKind::PermissionDenied => tr!("permission denied", "没有权限"),
@@ -127,18 +127,18 @@ pub fn reason(error: &io::Error) -> Text {
 }
 
 /// Escapes control and bidirectional formatting characters as `\u{..}`, so that untrusted text is safe to print.
-pub fn harmless(text: &str) -> String {
-    let turns =
+pub fn escape_controls(text: &str) -> String {
+    let is_bidi_control =
         |char: char| matches!(char, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    let is_harmful = |char: char| (char.is_control() && char != '\n' && char != '\t') || turns(char);
-    let shown = |char: char| if is_harmful(char) { char.escape_unicode().to_string() } else { char.to_string() };
-    text.chars().map(shown).collect()
+    let needs_escape = |char: char| (char.is_control() && char != '\n' && char != '\t') || is_bidi_control(char);
+    let escape = |char: char| if needs_escape(char) { char.escape_unicode().to_string() } else { char.to_string() };
+    text.chars().map(escape).collect()
 }
 
 /// Renders diagnostics in color, unless they contain characters that need escaping, which would also escape the colors.
 fn render_diagnostics(errors: &FileErrors, language: Language) -> String {
     let plain = errors.render(language);
-    let escaped = harmless(&plain);
+    let escaped = escape_controls(&plain);
     format!("{}\n", if escaped == plain { errors.render_styled(language) } else { escaped })
 }
 
@@ -147,9 +147,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_would_move_the_cursor_or_turn_a_line_round_is_shown() {
-        assert_eq!(harmless("a\u{1b}[31mb\r\u{202e}c\n\td"), "a\\u{1b}[31mb\\u{d}\\u{202e}c\n\td");
-        assert_eq!(harmless("锁 é"), "锁 é");
+    fn control_and_bidi_characters_are_escaped() {
+        assert_eq!(escape_controls("a\u{1b}[31mb\r\u{202e}c\n\td"), "a\\u{1b}[31mb\\u{d}\\u{202e}c\n\td");
+        assert_eq!(escape_controls("锁 é"), "锁 é");
     }
 }
-//@ Ending Exit, ending exit, AsExpected Success, NotAsExpected Failure, Failure CliError, failure error, failures errors, Several Multiple, code exit_code, tell print, page rendered, reason describe_io_error, harmless escape_controls, turns is_bidi_control, is_harmful needs_escape, shown escape, what_would_move_the_cursor_or_turn_a_line_round_is_shown control_and_bidi_characters_are_escaped

@@ -4,25 +4,25 @@ use locklab_core::choices::Choices;
 use locklab_core::sim::Run;
 use locklab_core::tr;
 pub use locklab_live::{
-    Access, Asked, Checkup, Clock, LiveError, Login, Named, Piece, Setting, checkup, helper_process,
+    Capabilities, Clock, External, ExternalServers, LiveError, LiveOptions, LiveRequest, PostgresEndpoint,
+    RedisEndpoint, probe, run_helper_process,
 };
 
-use crate::error::Failure;
+use crate::error::CliError;
 use crate::output::progress::ProgressLine;
 
 /// Runs a scenario against real servers. Wall-clock runs show the elapsed time.
-pub fn play(request: Piece<'_>, options: &Setting, choices: Choices) -> Result<Run, LiveError> {
+pub fn run(request: LiveRequest<'_>, options: &LiveOptions, choices: Choices) -> Result<Run, LiveError> {
     let mut progress = None;
-    locklab_live::play(request, options, choices, |duration| {
+    locklab_live::run(request, options, choices, |duration| {
         let label = tr!("of {duration} (wall clock)", "/ {duration}（真实时钟）", duration);
-        progress = Some(ProgressLine::waiting(&label, options.language));
+        progress = Some(ProgressLine::with_timer(&label, options.language));
     })
 }
 
-impl From<LiveError> for Failure {
-    fn from(error: LiveError) -> Failure {
+impl From<LiveError> for CliError {
+    fn from(error: LiveError) -> CliError {
         let (message, hint) = (error.message(), error.hint());
-        if error.is_bad_input() { Failure::Input { message, hint } } else { Failure::Server { message, hint } }
+        if error.is_bad_input() { CliError::Input { message, hint } } else { CliError::Server { message, hint } }
     }
 }
-//@ play run

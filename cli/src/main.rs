@@ -17,16 +17,16 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    if let Some(code) = live::helper_process(env::args().skip(1)) {
+    if let Some(code) = live::run_helper_process(env::args().skip(1)) {
         return code;
     }
-    let cli = match output::help::parse(input::language::language_at_first()) {
+    let cli = match output::help::parse(input::language::detect()) {
         Ok(cli) => cli,
         Err(code) => return code,
     };
-    let language = input::language::language(cli.lang);
+    let language = input::language::resolve(cli.lang);
     match cli.command.execute(language) {
         Ok(exit) => exit.into(),
-        Err(error) => error.tell(language),
+        Err(error) => error.print(language),
     }
 }

@@ -2,12 +2,12 @@
 
 use locklab_core::api::{LoadedScenario, PreparedRun, RunResult, Timing};
 use locklab_core::i18n::Language;
-use locklab_core::locks::Kind;
-use locklab_core::replay::ChoicesAddress;
+use locklab_core::locks::LockSpec;
+use locklab_core::replay::ChoiceSpec;
 use locklab_core::tr;
 
-use crate::error::Failure;
-use crate::input::options::{ClockName, LiveArguments};
+use crate::error::CliError;
+use crate::input::options::{ClockKind, LiveArgs};
 use crate::live::{self, LiveError};
 
 /// The backend that executes runs.
@@ -16,54 +16,57 @@ pub enum RunMode {
     /// Server models, in this process.
     Simulated,
     /// Real servers, with one process per client.
-    Live(Box<live::Setting>),
+    Live(Box<live::LiveOptions>),
 }
 
 impl RunMode {
     /// Selects the backend. Fails on an invalid URL or on conflicting clock options.
-    pub fn new(args: &LiveArguments, language: Language) -> Result<RunMode, Failure> {
-        let LiveArguments { live, clock, time_scale, redis, postgres } = args;
-        let redis = redis.as_deref().map(live::Access::parse).transpose()?;
-        let postgres = postgres.as_deref().map(live::Login::parse).transpose()?;
-        let external = live::Named { redis: redis.map(live::Asked::new), postgres: postgres.map(live::Asked::new) };
-        if !live && !external.is_any() {
+    pub fn new(args: &LiveArgs, language: Language) -> Result<RunMode, CliError> {
+        let LiveArgs { live, clock, time_scale, redis, postgres } = args;
+        let redis = redis.as_deref().map(live::RedisEndpoint::parse).transpose()?;
+        let postgres = postgres.as_deref().map(live::PostgresEndpoint::parse).transpose()?;
+        let external = live::ExternalServers {
+            redis: redis.map(live::External::new),
+            postgres: postgres.map(live::External::new),
+        };
+        if !live && !external.any() {
             return Ok(RunMode::Simulated);
         }
-        let needs_wall_clock = external.is_any() || time_scale.is_some();
+        let needs_wall_clock = external.any() || time_scale.is_some();
         let clock = match (clock, needs_wall_clock) {
             (None, false) => None,
-            (Some(ClockName::Wall), _) | (None, true) => Some(live::Clock::Wall { scale: time_scale.unwrap_or(1) }),
-            (Some(ClockName::Virtual), false) => Some(live::Clock::Virtual),
-            (Some(ClockName::Virtual), true) => {
-                return Err(Failure::input(tr!(
+            (Some(ClockKind::Wall), _) | (None, true) => Some(live::Clock::Wall { scale: time_scale.unwrap_or(1) }),
+            (Some(ClockKind::Virtual), false) => Some(live::Clock::Virtual),
+            (Some(ClockKind::Virtual), true) => {
+                return Err(CliError::input(tr!(
                     "--redis, --postgres and --time-scale require the wall clock",
                     "--redis、--postgres 和 --time-scale 需要使用真实时钟"
                 ))
                 .hint(tr!("remove --clock virtual", "请去掉 --clock virtual")));
             }
         };
-        Ok(RunMode::Live(Box::new(live::Setting { clock, named: external, language })))
+        Ok(RunMode::Live(Box::new(live::LiveOptions { clock, external: external, language })))
     }
 
-    /// Executes and checks one run. Returns [`Failure::Server`] if a server cannot be reached or started.
-    pub fn run(&self, loaded: &LoadedScenario, lock: &Kind, choices: ChoicesAddress) -> Result<RunResult, Failure> {
+    /// Executes and checks one run. Returns [`CliError::Server`] if a server cannot be reached or started.
+    pub fn run(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, CliError> {
         let RunMode::Live(config) = self else { return Ok(loaded.run(lock, choices)?) };
         let prepared = match PreparedRun::new(loaded, lock, choices.clone()) {
             Ok(prepared) => prepared,
-            Err(error) => return Ok(loaded.not_applicable(lock, error.why)),
+            Err(error) => return Ok(loaded.not_applicable(lock, error.reason)),
         };
         let plan = prepared.plan();
         let timing = match config.clock(plan) {
             live::Clock::Virtual => Timing::Deterministic,
             live::Clock::Wall { .. } => Timing::WallClock,
         };
-        let spec = live::Piece {
+        let spec = live::LiveRequest {
             source: loaded.text(),
             scenario: &loaded.scenario,
             lock,
             order_is_chosen: plan.order_is_chosen,
         };
-        match live::play(spec, config, choices.choices()) {
+        match live::run(spec, config, choices.choices()) {
             Ok(run) => Ok(prepared.finish(run.history, timing)),
             Err(LiveError::NotApplicable(reason)) => Ok(prepared.skip(reason)),
             Err(error) => Err(error.into()),
@@ -71,9 +74,9 @@ impl RunMode {
     }
 
     /// Fails if live mode skipped every run, so that the command does not succeed without testing anything.
-    pub fn require_executed_run(&self, executed: usize) -> Result<(), Failure> {
+    pub fn require_executed_run(&self, executed: usize) -> Result<(), CliError> {
         if executed == 0 && matches!(self, RunMode::Live(_)) {
-            return Err(Failure::input(tr!("none of these runs supports live mode", "这些运行都不支持真实运行模式"))
+            return Err(CliError::input(tr!("none of these runs supports live mode", "这些运行都不支持真实运行模式"))
                 .hint(tr!("remove --live to simulate them", "去掉 --live 即可模拟运行")));
         }
         Ok(())
@@ -83,7 +86,7 @@ impl RunMode {
     pub fn replay_flags(&self) -> String {
         match self {
             RunMode::Simulated => String::new(),
-            RunMode::Live(config) => config.arguments(),
+            RunMode::Live(config) => config.cli_flags(),
         }
     }
 }

@@ -45,21 +45,21 @@ impl fmt::Display for Span {
         if micros == 0 {
             return f.write_str("0s");
         }
-        for (unit, size) in [("h", 3_600_000_000), ("m", 60_000_000)] {
-            if micros.is_multiple_of(size) {
-                return write!(f, "{}{unit}", micros / size);
+        for (unit, unit_micros) in [("h", 3_600_000_000), ("m", 60_000_000)] {
+            if micros.is_multiple_of(unit_micros) {
+                return write!(f, "{}{unit}", micros / unit_micros);
             }
         }
-        let (unit, size) = match micros {
+        let (unit, unit_micros) = match micros {
             1_000_000.. => ("s", 1_000_000),
             1_000.. => ("ms", 1_000),
             _ => ("us", 1),
         };
-        let (whole, part) = (micros / size, micros % size);
+        let (whole, part) = (micros / unit_micros, micros % unit_micros);
         if part == 0 {
             return write!(f, "{whole}{unit}");
         }
-        let digits = size.ilog10() as usize;
+        let digits = unit_micros.ilog10() as usize;
         let fraction = format!("{part:0digits$}");
         write!(f, "{whole}.{}{unit}", fraction.trim_end_matches('0'))
     }
@@ -76,7 +76,7 @@ pub enum SpanError {
     NoUnit,
     /// The value is not a whole number of microseconds.
     #[error("a duration must be a whole number of microseconds")]
-    TooFine,
+    TooPrecise,
     /// The value exceeds 100,000 days.
     #[error("a duration must be at most 100000d")]
     TooLong,
@@ -93,7 +93,7 @@ impl FromStr for Span {
         if whole.is_empty() || part.is_empty() || part.contains('.') {
             return Err(SpanError::NoNumber);
         }
-        let size: u64 = match unit {
+        let unit_micros: u64 = match unit {
             "us" => 1,
             "ms" => 1_000,
             "s" => 1_000_000,
@@ -103,13 +103,14 @@ impl FromStr for Span {
             _ => return Err(SpanError::NoUnit),
         };
         let part = part.trim_end_matches('0');
-        let scale = 10_u128.checked_pow(part.len() as u32).filter(|_| part.len() < 20).ok_or(SpanError::TooFine)?;
+        let scale = 10_u128.checked_pow(part.len() as u32).filter(|_| part.len() < 20).ok_or(SpanError::TooPrecise)?;
         let whole: u128 = whole.parse().map_err(|_| SpanError::TooLong)?;
-        let part: u128 = if part.is_empty() { 0 } else { part.parse().map_err(|_| SpanError::TooFine)? };
-        if !(part * u128::from(size)).is_multiple_of(scale) {
-            return Err(SpanError::TooFine);
+        let part: u128 = if part.is_empty() { 0 } else { part.parse().map_err(|_| SpanError::TooPrecise)? };
+        if !(part * u128::from(unit_micros)).is_multiple_of(scale) {
+            return Err(SpanError::TooPrecise);
         }
-        let micros = whole.checked_mul(u128::from(size)).ok_or(SpanError::TooLong)? + part * u128::from(size) / scale;
+        let micros = whole.checked_mul(u128::from(unit_micros)).ok_or(SpanError::TooLong)?
+            + part * u128::from(unit_micros) / scale;
         if micros > 100_000 * 86_400_000_000 {
             return Err(SpanError::TooLong);
         }
@@ -187,12 +188,12 @@ impl fmt::Display for Time {
 }
 
 /// Adds a span to a local clock reading in microseconds, saturating on overflow.
-pub fn later(now: i64, by: Span) -> i64 {
+pub fn add_span(now: i64, by: Span) -> i64 {
     now.saturating_add(i64::try_from(by.micros()).unwrap_or(i64::MAX))
 }
 
 /// Returns the span between two local clock readings in microseconds, saturating at zero.
-pub fn between(from: i64, to: i64) -> Span {
+pub fn span_between(from: i64, to: i64) -> Span {
     Span(u64::try_from(to.saturating_sub(from)).unwrap_or(0))
 }
 
@@ -221,13 +222,13 @@ pub struct LocalClock {
     offset: i64,
     drift_ppm: i64,
     drift_since: Time,
-    drifted: i64,
+    accumulated_drift: i64,
 }
 
 impl LocalClock {
     /// Reads the clock at global time `now`.
     pub fn read(&self, now: Time) -> LocalTime {
-        let monotonic = now.0 as i64 + self.drifted + self.drift_at(now);
+        let monotonic = now.0 as i64 + self.accumulated_drift + self.drift_at(now);
         LocalTime { wall: monotonic + self.offset, monotonic }
     }
 
@@ -248,33 +249,33 @@ impl LocalClock {
 
     /// Sets the drift rate from `now` on, in parts per million (positive is fast).
     pub fn set_drift(&mut self, now: Time, ppm: i64) {
-        self.drifted += self.drift_at(now);
+        self.accumulated_drift += self.drift_at(now);
         self.drift_since = now;
         self.drift_ppm = ppm;
     }
 
     /// Returns the earliest global time, not before `now`, at which the wall clock reads at least `wall`.
-    pub fn when_wall(&self, now: Time, wall: i64) -> Time {
-        self.when(now, wall - self.offset)
+    pub fn time_at_wall(&self, now: Time, wall: i64) -> Time {
+        self.time_at(now, wall - self.offset)
     }
 
     /// Returns the earliest global time, not before `now`, at which the monotonic clock reads at least `monotonic`.
-    pub fn when_monotonic(&self, now: Time, monotonic: i64) -> Time {
-        self.when(now, monotonic)
+    pub fn time_at_monotonic(&self, now: Time, monotonic: i64) -> Time {
+        self.time_at(now, monotonic)
     }
 
-    fn when(&self, now: Time, monotonic: i64) -> Time {
+    fn time_at(&self, now: Time, monotonic: i64) -> Time {
         if self.read(now).monotonic >= monotonic {
             return now;
         }
-        let wanted = i128::from(monotonic) - i128::from(self.drifted);
+        let target = i128::from(monotonic) - i128::from(self.accumulated_drift);
         if self.drift_ppm == 0 {
-            return Time(u64::try_from(wanted).unwrap_or(u64::MAX));
+            return Time(u64::try_from(target).unwrap_or(u64::MAX));
         }
         let since = i128::from(self.drift_since.0);
         let rate = i128::from(1_000_000 + self.drift_ppm).max(1);
         // Solve t + (t - since) * ppm / 1e6 >= target for t, then correct for integer rounding.
-        let guess = since + ((wanted - since) * 1_000_000 + rate - 1).div_euclid(rate);
+        let guess = since + ((target - since) * 1_000_000 + rate - 1).div_euclid(rate);
         let mut time = Time(u64::try_from(guess).unwrap_or(u64::MAX)).max(now);
         while self.read(time).monotonic < monotonic && time < Time(i64::MAX as u64) {
             time += Span(1);
@@ -312,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_are_read_as_they_are_printed() {
+    fn spans_round_trip_and_invalid_input_is_rejected() {
         for micros in [12, 1_500, 250_000, 10_001_000, 35_000_000, 120_000_000, 7_200_000_000] {
             assert_eq!(Span(micros).to_string().parse(), Ok(Span(micros)));
         }
@@ -326,8 +327,8 @@ mod tests {
             ("10", SpanError::NoUnit),
             ("10 s", SpanError::NoUnit),
             ("10min", SpanError::NoUnit),
-            ("0.5us", SpanError::TooFine),
-            ("0.00000000000000000000000000000000000000001s", SpanError::TooFine),
+            ("0.5us", SpanError::TooPrecise),
+            ("0.00000000000000000000000000000000000000001s", SpanError::TooPrecise),
             ("100001d", SpanError::TooLong),
             ("1000000000000000000000000000000000000000000000s", SpanError::TooLong),
         ] {
@@ -336,12 +337,12 @@ mod tests {
     }
 
     #[test]
-    fn a_drifting_clock_finds_the_instant_that_it_will_show() {
+    fn time_at_wall_inverts_a_drifting_clock() {
         let mut clock = LocalClock::default();
         clock.set_drift(Time(5_000_000), -20_000);
         clock.step(-3_000_000);
         for wall in [0, 1, 7_777_777, 1_000_000_000] {
-            let at = clock.when_wall(Time(5_000_000), wall);
+            let at = clock.time_at_wall(Time(5_000_000), wall);
             assert!(clock.read(at).wall >= wall);
             assert!(at == Time(5_000_000) || clock.read(at - Span(1)).wall < wall);
         }
@@ -354,4 +355,3 @@ mod tests {
         assert_eq!(clock.read(Time(1)), LocalTime { wall: 60_000_001, monotonic: 1 });
     }
 }
-//@ TooFine TooPrecise, later add_span, between span_between, wanted target, drifted accumulated_drift, size unit_micros, when_wall time_at_wall, when_monotonic time_at_monotonic, when time_at, spans_are_read_as_they_are_printed spans_round_trip_and_invalid_input_is_rejected, a_drifting_clock_finds_the_instant_that_it_will_show time_at_wall_inverts_a_drifting_clock

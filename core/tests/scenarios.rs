@@ -11,7 +11,7 @@ use locklab_core::check::{Report, TOTALS, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::EndReason;
 use locklab_core::i18n::{Language, Localize as _};
-use locklab_core::locks::{self, Kind};
+use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Expectation, Scenario, library};
 use locklab_core::sim::{self, Run};
 use locklab_core::view::{self, Highlight};
@@ -34,53 +34,50 @@ fn test(scenario: &Scenario) {
     let mut timelines = String::new();
     for expectation in &scenario.expectations {
         let lock = &expectation.lock;
-        let (run, report) = play(scenario, expectation);
+        let (run, report) = run_and_check(scenario, expectation);
         assert_eq!(expectation.compare(&report, &run.history).differences, [], "{lock}");
-        assert_eq!(run, play(scenario, expectation).0, "{lock} is not deterministic");
-        timelines.push_str(&drawing(lock, &run, &report));
+        assert_eq!(run, run_and_check(scenario, expectation).0, "{lock} is not deterministic");
+        timelines.push_str(&render(lock, &run, &report));
     }
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../scenarios/{}.timeline", scenario.name));
     expect_file![golden].assert_eq(&timelines);
 }
 
 /// Resolves a lock name to the scenario's inline definition or to a built-in lock.
-fn kind(scenario: &Scenario, lock: &str) -> Kind {
-    match &scenario.lock.listing {
-        Some(listing) if *scenario.lock.kind == *lock => {
-            Kind::from_listing(lock, listing).expect("validated by the parser")
+fn resolve_lock(scenario: &Scenario, lock: &str) -> LockSpec {
+    match &scenario.lock.definition {
+        Some(definition) if *scenario.lock.kind == *lock => {
+            LockSpec::from_definition(lock, definition).expect("validated by the parser")
         }
         _ => locks::find(lock).expect("validated by the parser").clone(),
     }
 }
 
-fn play(scenario: &Scenario, expectation: &Expectation) -> (Run, Report) {
+fn run_and_check(scenario: &Scenario, expectation: &Expectation) -> (Run, Report) {
     let choices = scenario.seed.map_or_else(Choices::scripted, Choices::seeded);
-    let kind = kind(scenario, &expectation.lock);
-    let run = sim::run(scenario, &kind, choices)
-        .unwrap_or_else(|reason| panic!("{} with {}: {}", scenario.name, expectation.lock, reason.why.en));
-    assert!(run.end != EndReason::Bound, "{} with {} does not end", scenario.name, expectation.lock);
+    let lock = resolve_lock(scenario, &expectation.lock);
+    let run = sim::run(scenario, &lock, choices)
+        .unwrap_or_else(|reason| panic!("{} with {}: {}", scenario.name, expectation.lock, reason.reason.english()));
+    assert!(run.end != EndReason::EventLimit, "{} with {} does not end", scenario.name, expectation.lock);
     let report = check(&run.history);
     (run, report)
 }
 
 /// Renders one section of a `.timeline` file: violations, explanation, metrics and timeline.
-fn drawing(lock: &str, run: &Run, report: &Report) -> String {
-    let broken: Vec<&str> = report.broken().map(|property| property.name()).collect();
+fn render(lock: &str, run: &Run, report: &Report) -> String {
+    let violated: Vec<&str> = report.violated().map(|property| property.name()).collect();
     let totals = TOTALS.iter().filter_map(|total| {
         let amount = report.totals.by_name(total.name).expect("the name is from the list");
         (!amount.is_zero()).then(|| format!("{} {}", total.name, amount.localize(Language::English)))
     });
-    let mut page = format!("==== {lock} {}\n\n", "=".repeat(WIDTH - 6 - lock.len()));
-    writeln!(page, "violated: {}", if broken.is_empty() { "none".to_owned() } else { broken.join(", ") })
+    let mut output = format!("==== {lock} {}\n\n", "=".repeat(WIDTH - 6 - lock.len()));
+    writeln!(output, "violated: {}", if violated.is_empty() { "none".to_owned() } else { violated.join(", ") })
         .expect("writing to a String cannot fail");
     for sentence in &locklab_core::explain::explain(&run.history, report) {
-        writeln!(page, "  {}", sentence.en).expect("writing to a String cannot fail");
+        writeln!(output, "  {}", sentence.english()).expect("writing to a String cannot fail");
     }
-    writeln!(page, "totals: {}\n", totals.collect::<Vec<_>>().join("; ")).expect("writing to a String cannot fail");
-    let scene = view::scene(&run.history, Highlight::of(report, &run.history.header));
-    writeln!(page, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("writing to a String cannot fail");
-    page
+    writeln!(output, "totals: {}\n", totals.collect::<Vec<_>>().join("; ")).expect("writing to a String cannot fail");
+    let scene = view::scene(&run.history, Highlight::from_report(report, &run.history.header));
+    writeln!(output, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("writing to a String cannot fail");
+    output
 }
-
-//@ play run_and_check, kind resolve_lock, play.kind lock, listing definition, drawing render, broken violated, folder scenarios_dir, every_scenario_ends_as_it_expects every_scenario_meets_its_expectations, a_run_that_would_not_end_is_cut_before_it_is_too_long_to_keep long_runs_stop_at_the_event_limit, every_scenario_is_drawn_beside_it timelines_match_the_golden_files, every_scenario_asks_and_teaches_in_both_languages every_scenario_is_translated, every_scenario_has_one_history every_scenario_is_deterministic
-//@ letter char, page output

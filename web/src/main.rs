@@ -11,11 +11,11 @@ fn main() {
         view: if location::is_embed() { View::Embed } else { View::Run },
         theme: storage::preferred_theme(),
         width: timeline::estimate_width(),
-        ..State::first(storage::preferred_language())
+        ..State::new(storage::preferred_language())
     };
     state.game.restore_scores(storage::load_scores());
     if let Some(route) = location::route() {
-        state = state.after(Action::Navigate(route));
+        state = state.apply(Action::Navigate(route));
         // Undo must not lead from a linked run to the default scenario.
         state.undo_tree = UndoTree::new(state.loaded.source.clone());
     }

@@ -292,7 +292,7 @@ pub fn fault_class(class: FaultClass, language: Language) -> &'static str {
 }
 
 /// Returns the name of an envelope parameter.
-pub fn figure(axis: Axis, language: Language) -> String {
+pub fn axis_name(axis: Axis, language: Language) -> String {
     axis.title().in_language(language).to_owned()
 }
 
@@ -361,4 +361,3 @@ pub fn topic(name: &str, language: Language) -> &str {
         Language::Chinese => chinese,
     }
 }
-//@ figure axis_name

@@ -36,19 +36,19 @@ use std::io;
 use std::process::ExitCode;
 
 pub use clock::source::Clock;
-pub use driver::{Named, Piece, Setting, play};
+pub use driver::{ExternalServers, LiveOptions, LiveRequest, run};
 pub use error::{Incompatibility, LiveError, ProtocolError, SystemOperation};
-pub use postgres::endpoint::Login;
-pub use probe::{Checkup, checkup};
+pub use postgres::endpoint::PostgresEndpoint;
+pub use probe::{Capabilities, probe};
 use process::supervisor;
-pub use redis::endpoint::Access;
-pub use redis::external::Asked;
+pub use redis::endpoint::RedisEndpoint;
+pub use redis::external::External;
 pub use url::{UrlError, UrlKind};
 
 /// Runs this process as a client or supervisor if the first argument selects one. Returns `None` otherwise.
 ///
 /// Call this before parsing the command line. `arguments` excludes the program name.
-pub fn helper_process(mut arguments: impl Iterator<Item = String>) -> Option<ExitCode> {
+pub fn run_helper_process(mut arguments: impl Iterator<Item = String>) -> Option<ExitCode> {
     match arguments.next()?.as_str() {
         supervisor::SUBCOMMAND => supervisor::supervise(io::stdin()),
         client::SUBCOMMAND => client::run(io::stdin().lock(), io::stdout().lock()),
@@ -56,4 +56,3 @@ pub fn helper_process(mut arguments: impl Iterator<Item = String>) -> Option<Exi
     }
     Some(ExitCode::SUCCESS)
 }
-//@ helper_process run_helper_process

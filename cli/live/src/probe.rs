@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use locklab_core::wire::{Command, Reply};
 
 use crate::clock::shim::Shim;
-use crate::deadline::PATIENCE;
+use crate::deadline::IO_TIMEOUT;
 use crate::error::LiveError;
 use crate::etcd::EtcdProgram;
-use crate::postgres::install::programs;
+use crate::postgres::install::find_bin_dir;
 use crate::postgres::pooler::PgBouncerProgram;
 use crate::postgres::server::NOT_INSTALLED;
 use crate::redis::server::{Persistence, RedisProgram, RedisServer};
@@ -20,7 +20,7 @@ const EPOCH: i64 = 1_767_225_600_000_000;
 
 /// The live-run capabilities of this machine.
 #[derive(Debug)]
-pub struct Checkup {
+pub struct Capabilities {
     /// The path and version of `redis-server`.
     pub redis: Result<(PathBuf, String), LiveError>,
     /// The result of testing `redis-server` with the virtual clock.
@@ -38,15 +38,15 @@ pub struct Checkup {
 }
 
 /// Locates each server, and briefly starts Redis to test the virtual clock.
-pub fn checkup() -> Checkup {
+pub fn probe() -> Capabilities {
     let program = RedisProgram::find();
     let virtual_clock = program.as_ref().map_err(LiveError::clone).and_then(try_virtual_clock);
     let redis = program.and_then(|program| Ok((program.path().to_owned(), program.version()?)));
     let etcd = EtcdProgram::find().and_then(|program| program.version());
     let zookeeper = ZooKeeperProgram::find().map(|program| program.version());
-    let (sqlite, postgresql) = (rusqlite::version(), programs().ok_or(NOT_INSTALLED));
+    let (sqlite, postgresql) = (rusqlite::version(), find_bin_dir().ok_or(NOT_INSTALLED));
     let pgbouncer = PgBouncerProgram::find().and_then(|program| program.version());
-    Checkup { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer }
+    Capabilities { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer }
 }
 
 /// Checks that a key's TTL follows the virtual clock up to and past its expiry.
@@ -55,19 +55,19 @@ fn try_virtual_clock(program: &RedisProgram) -> Result<(), LiveError> {
     let shim = Shim::install(dir.path()).map_err(LiveError::temp_file(&dir))?;
     let unavailable = || LiveError::Internal("the virtual clock needs Linux on x86-64 or aarch64".into());
     let clock = shim.ok_or_else(unavailable)?.clock("probe", EPOCH).map_err(LiveError::temp_file(&dir))?;
-    let server = RedisServer::start(program, dir.path().join("probe"), Persistence::Nothing, Vec::new(), Some(clock))?;
+    let server = RedisServer::start(program, dir.path().join("probe"), Persistence::Disabled, Vec::new(), Some(clock))?;
     let mut connection = server.connect()?;
-    let mut call = |words: &[&str]| {
-        let reply = connection.call(&Command::new(words), PATIENCE);
+    let mut call = |args: &[&str]| {
+        let reply = connection.call(&Command::new(args), IO_TIMEOUT);
         reply.map_err(LiveError::connection(server.address()))
     };
     call(&["SET", "lock", "A", "PX", "30000"])?;
-    for (passed, left) in [(0, 30_000), (29_998, 2), (30_000, 0), (30_001, -2)] {
-        server.clock().expect("the server was started with a clock").freeze(EPOCH + passed * 1_000);
+    for (elapsed, ttl) in [(0, 30_000), (29_998, 2), (30_000, 0), (30_001, -2)] {
+        server.clock().expect("the server was started with a clock").freeze(EPOCH + elapsed * 1_000);
         let reply = call(&["PTTL", "lock"])?;
-        if reply != Reply::Integer(left) {
+        if reply != Reply::Integer(ttl) {
             let reason = format!(
-                "this server does not follow the virtual clock: PTTL is {reply} instead of {left} after {passed} ms"
+                "this server does not follow the virtual clock: PTTL is {reply} instead of {ttl} after {elapsed} ms"
             );
             return Err(LiveError::Internal(reason));
         }
@@ -82,9 +82,8 @@ mod tests {
     #[test]
     #[ignore = "needs Redis; run by cargo xtask test --all"]
     fn redis_follows_the_virtual_clock_to_the_millisecond() {
-        let checkup = checkup();
-        checkup.redis.expect("redis-server is installed: apt-get install redis-server");
-        checkup.virtual_clock.unwrap();
+        let probe = probe();
+        probe.redis.expect("redis-server is installed: apt-get install redis-server");
+        probe.virtual_clock.unwrap();
     }
 }
-//@ Checkup Capabilities, checkup probe, words args, passed elapsed, left ttl

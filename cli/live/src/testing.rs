@@ -7,10 +7,10 @@ use locklab_core::servers::database::Settings;
 use locklab_core::time::Span;
 use tempfile::TempDir;
 
-use crate::deadline::PATIENCE;
+use crate::deadline::IO_TIMEOUT;
 pub use crate::postgres::connection::Connection as PostgresConnection;
-use crate::postgres::endpoint::Login;
-use crate::postgres::server::OwnServer;
+use crate::postgres::endpoint::PostgresEndpoint;
+use crate::postgres::server::PostgresServer;
 pub use crate::proxy::connection::Connection as RedisConnection;
 use crate::redis::server::{Persistence, RedisProgram, RedisServer};
 
@@ -26,7 +26,7 @@ impl TestRedis {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
         let args = ["--databases", "1", "--hz", "10"].map(String::from).to_vec();
-        let server = RedisServer::start(&program, dir.path().into(), Persistence::Nothing, args, None).unwrap();
+        let server = RedisServer::start(&program, dir.path().into(), Persistence::Disabled, args, None).unwrap();
         TestRedis { server, _dir: dir }
     }
 
@@ -43,7 +43,7 @@ impl TestRedis {
 
 /// A PostgreSQL server with an empty database. Stopped on drop.
 pub struct TestPostgres {
-    server: OwnServer,
+    server: PostgresServer,
     dir: TempDir,
 }
 
@@ -52,25 +52,26 @@ impl TestPostgres {
     pub fn start(deadlock_timeout: Duration) -> TestPostgres {
         let dir = tempfile::tempdir().unwrap();
         let settings = Settings { deadlock_timeout: Span(deadlock_timeout.as_micros() as u64), ..Settings::default() };
-        TestPostgres { server: OwnServer::start(dir.path(), settings, None).unwrap(), dir }
+        TestPostgres { server: PostgresServer::start(dir.path(), settings, None).unwrap(), dir }
     }
 
     /// Returns the loopback port.
     pub fn port(&self) -> u16 {
-        self.server.login().address.port()
+        self.server.endpoint().address.port()
     }
 
     /// Replaces `pg_hba.conf` and reloads it.
     pub fn set_hba(&self, rules: &str) {
         fs::write(self.dir.path().join("data/pg_hba.conf"), rules).unwrap();
-        self.connect("postgres").query("SELECT pg_reload_conf()", PATIENCE).unwrap();
+        self.connect("postgres").query("SELECT pg_reload_conf()", IO_TIMEOUT).unwrap();
         // The reload is asynchronous.
         thread::sleep(Duration::from_millis(300));
     }
 
     /// Connects to `database` as the superuser.
     pub fn connect(&self, database: &str) -> PostgresConnection {
-        PostgresConnection::open(&Login { database: database.into(), ..self.server.login().clone() }).unwrap()
+        PostgresConnection::open(&PostgresEndpoint { database: database.into(), ..self.server.endpoint().clone() })
+            .unwrap()
     }
 }
 

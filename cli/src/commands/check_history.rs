@@ -6,9 +6,9 @@ use clap::Args;
 use locklab_core::api::RunResult;
 use locklab_core::i18n::Language;
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::input::history;
-use crate::input::options::OutputArguments;
+use crate::input::options::OutputArgs;
 use crate::output::report;
 
 /// Arguments of `locklab check-history`.
@@ -17,11 +17,11 @@ pub struct CheckHistoryArgs {
     /// A file written by --format history, or - for stdin.
     file: PathBuf,
     #[command(flatten)]
-    output: OutputArguments,
+    output: OutputArgs,
 }
 
 /// Checks the history and reports it. Violations do not affect the exit code.
-pub fn check_history(args: &CheckHistoryArgs, language: Language) -> Result<Ending, Failure> {
+pub fn check_history(args: &CheckHistoryArgs, language: Language) -> Result<Exit, CliError> {
     let result = RunResult::from_history(history::read(&args.file)?);
     report::write_one(&result, &args.output, String::new(), language)
 }

@@ -3,7 +3,7 @@
 use clap::{Args, Command};
 use clap_complete::Shell;
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::output::Output;
 
 /// Arguments of `locklab completions`.
@@ -14,9 +14,9 @@ pub struct CompletionsArgs {
 }
 
 /// Prints the completion script for `command`.
-pub fn completions(args: &CompletionsArgs, mut command: Command) -> Result<Ending, Failure> {
+pub fn completions(args: &CompletionsArgs, mut command: Command) -> Result<Exit, CliError> {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut command, "locklab", &mut script);
-    Output::standard().write(&String::from_utf8_lossy(&script))?;
-    Ok(Ending::AsExpected)
+    Output::stdout().write(&String::from_utf8_lossy(&script))?;
+    Ok(Exit::Success)
 }

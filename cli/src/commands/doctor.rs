@@ -3,15 +3,15 @@
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
-use crate::error::{Ending, Failure};
-use crate::live::{self, Checkup, LiveError};
+use crate::error::{CliError, Exit};
+use crate::live::{self, Capabilities, LiveError};
 use crate::output::Output;
 use crate::output::document::Document;
-use crate::output::terminal::{ALARM, FAINT, FINE};
+use crate::output::terminal::{DIM, ERROR, SUCCESS};
 
 /// Prints the status of each server, with an install command for missing ones. Missing servers are not an error.
-pub fn doctor(language: Language) -> Result<Ending, Failure> {
-    let Checkup { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer } = live::checkup();
+pub fn doctor(language: Language) -> Result<Exit, CliError> {
+    let Capabilities { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer } = live::probe();
     let mut doc = Document::new(language);
 
     doc.heading(&tr!("Simulation", "模拟运行"));
@@ -34,8 +34,8 @@ pub fn doctor(language: Language) -> Result<Ending, Failure> {
         row(&mut doc, &format!("{FAINT}-{FAINT:#}"), name, &tr!("simulation only", "仅支持模拟"));
     }
 
-    Output::standard().write(&doc.finish())?;
-    Ok(Ending::AsExpected)
+    Output::stdout().write(&doc.finish())?;
+    Ok(Exit::Success)
 }
 
 /// Adds the result of one probe. `package` is the Debian package to suggest if the error does not name one.

@@ -7,8 +7,8 @@ use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use serde_json::{Value, json};
 
-use crate::error::{Ending, Failure};
-use crate::input::options::ListFormat;
+use crate::error::{CliError, Exit};
+use crate::input::options::PlainFormat;
 use crate::output::Output;
 use crate::output::document::Document;
 
@@ -20,21 +20,21 @@ pub struct ListArgs {
     topic: Option<Topic>,
     /// Output format.
     #[arg(long, value_enum, default_value_t)]
-    format: ListFormat,
+    format: PlainFormat,
 }
 
 /// Lists the selected topic, or all topics.
-pub fn list(args: &ListArgs, language: Language) -> Result<Ending, Failure> {
+pub fn list(args: &ListArgs, language: Language) -> Result<Exit, CliError> {
     let topics = if args.topic.is_some() { args.topic.as_slice() } else { &Topic::ALL };
     let text = match args.format {
-        ListFormat::Text => render_text(topics, language),
-        ListFormat::Json => {
+        PlainFormat::Text => render_text(topics, language),
+        PlainFormat::Json => {
             let lists: Value = topics.iter().map(|topic| (topic.name(), json!(topic.entries()))).collect();
             format!("{lists:#}\n")
         }
     };
-    Output::standard().write(&text)?;
-    Ok(Ending::AsExpected)
+    Output::stdout().write(&text)?;
+    Ok(Exit::Success)
 }
 
 fn topic_parser() -> impl TypedValueParser<Value = Topic> {

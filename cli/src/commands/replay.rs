@@ -3,9 +3,9 @@
 use clap::Args;
 use locklab_core::i18n::Language;
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::input;
-use crate::input::options::{LiveArguments, OutputArguments};
+use crate::input::options::{LiveArgs, OutputArgs};
 use crate::output::note::note;
 use crate::output::report;
 use crate::runner::RunMode;
@@ -16,13 +16,13 @@ pub struct ReplayArgs {
     /// The replay code (L1-...) from the end of a report.
     code: String,
     #[command(flatten)]
-    live: LiveArguments,
+    live: LiveArgs,
     #[command(flatten)]
-    output: OutputArguments,
+    output: OutputArgs,
 }
 
 /// Repeats the run and reports it. Prints a note if it differs from the original.
-pub fn replay(args: &ReplayArgs, language: Language) -> Result<Ending, Failure> {
+pub fn replay(args: &ReplayArgs, language: Language) -> Result<Exit, CliError> {
     let (spec, code) = input::replay::load(&args.code, language)?;
     let (loaded, lock) = spec.load()?;
     let mode = RunMode::new(&args.live, language)?;

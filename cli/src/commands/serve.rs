@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::input::options::integer_in;
 use crate::output::Output;
 use crate::output::page::PageServer;
@@ -16,8 +16,8 @@ pub struct ServeArgs {
 }
 
 /// Prints the URL as the first line of stdout, then serves until the process is terminated.
-pub fn serve(args: &ServeArgs) -> Result<Ending, Failure> {
+pub fn serve(args: &ServeArgs) -> Result<Exit, CliError> {
     let server = PageServer::bind(args.port)?;
-    Output::standard().write(&format!("{}\n", server.url()))?;
+    Output::stdout().write(&format!("{}\n", server.url()))?;
     server.serve()
 }

@@ -8,7 +8,7 @@ use locklab_core::history::History;
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
-use crate::error::Failure;
+use crate::error::CliError;
 
 const MAX_HISTORY_BYTES: u64 = 256 << 20;
 
@@ -22,10 +22,10 @@ pub fn is_history(path: &Path) -> bool {
 }
 
 /// Reads and validates a history of at most 256 MiB. The path `-` means stdin.
-pub fn read(path: &Path) -> Result<History, Failure> {
+pub fn read(path: &Path) -> Result<History, CliError> {
     let label = path.display().to_string();
     let invalid = |reason: Text| {
-        Failure::input(tr!(
+        CliError::input(tr!(
             "invalid history in {label}: {reason}",
             "{label} 不是有效的历史记录：{reason}",
             label,
@@ -37,7 +37,7 @@ pub fn read(path: &Path) -> Result<History, Failure> {
         let position = error.utf8_error().valid_up_to() as u64 + 1;
         invalid(tr!("invalid UTF-8 at byte {position}", "第 {position} 个字节不是有效的 UTF-8", position))
     })?;
-    History::from_lines(&text).map_err(|error| invalid(error.message()))
+    History::from_jsonl(&text).map_err(|error| invalid(error.message()))
 }
 
 fn starts_with_brace(mut reader: impl BufRead) -> bool {

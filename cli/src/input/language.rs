@@ -8,18 +8,17 @@ use locklab_core::i18n::Language;
 const VARIABLES: [&str; 4] = ["LOCKLAB_LANG", "LC_ALL", "LC_MESSAGES", "LANG"];
 
 /// Returns the language from `--lang`, falling back to the environment and then to English.
-pub fn language(typed: Option<Language>) -> Language {
-    typed.unwrap_or_else(|| {
-        let set = VARIABLES.into_iter().filter_map(|name| env::var(name).ok()).find(|value| !value.is_empty());
-        set.and_then(|tag| Language::from_tag(&tag)).unwrap_or_default()
+pub fn resolve(flag: Option<Language>) -> Language {
+    flag.unwrap_or_else(|| {
+        let locale = VARIABLES.into_iter().filter_map(|name| env::var(name).ok()).find(|value| !value.is_empty());
+        locale.and_then(|tag| Language::from_tag(&tag)).unwrap_or_default()
     })
 }
 
 /// Detects the language before `clap` parses the arguments, so that help and usage errors can be localized.
-pub fn language_at_first() -> Language {
-    let arguments: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
-    let apart = arguments.windows(2).find(|pair| pair[0] == "--lang").map(|pair| pair[1].as_str());
-    let joined = arguments.iter().find_map(|argument| argument.strip_prefix("--lang="));
-    language(apart.or(joined).and_then(Language::from_tag))
+pub fn detect() -> Language {
+    let args: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
+    let separate = args.windows(2).find(|pair| pair[0] == "--lang").map(|pair| pair[1].as_str());
+    let joined = args.iter().find_map(|argument| argument.strip_prefix("--lang="));
+    resolve(separate.or(joined).and_then(Language::from_tag))
 }
-//@ language resolve, typed flag, set locale, language_at_first detect, apart separate, arguments args

@@ -5,11 +5,11 @@
 use std::path::Path;
 
 use locklab_core::api::{LoadedScenario, ScenarioSource};
-use locklab_core::locks::{self, Kind};
+use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario;
 
 use super::messages;
-use crate::error::Failure;
+use crate::error::CliError;
 
 /// Larger than the parser's size limit, so that the parser reports an oversized file.
 const MAX_DEFINITION_BYTES: u64 = 1 << 20;
@@ -22,19 +22,19 @@ pub fn is_file(name: &str) -> bool {
 }
 
 /// Reads a lock definition and validates it with a trial run.
-pub fn read(name: &str) -> Result<Kind, Failure> {
+pub fn read(name: &str) -> Result<LockSpec, CliError> {
     let path = Path::new(name);
     let text =
         String::from_utf8(super::read_bytes(path, MAX_DEFINITION_BYTES)?).map_err(|_| messages::not_utf8(name))?;
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     // Some Windows editors write a byte order mark.
-    let lock = scenario::own_lock(name, &stem, text.trim_start_matches('\u{feff}')).map_err(Failure::File)?;
+    let lock = scenario::parse_custom_lock(name, &stem, text.trim_start_matches('\u{feff}')).map_err(CliError::File)?;
     trial_scenario(&lock)?.lock(&lock.name)?;
     Ok(lock)
 }
 
 /// Returns a scenario that uses `lock` with one client and no faults.
-pub fn trial_scenario(lock: &Kind) -> Result<LoadedScenario, Failure> {
+pub fn trial_scenario(lock: &LockSpec) -> Result<LoadedScenario, CliError> {
     let source = ScenarioSource::built_in("basics/uncontended")?.with_lock(lock)?;
     Ok(LoadedScenario::new(&source, Vec::new(), &[&lock.name])?)
 }
@@ -42,7 +42,7 @@ pub fn trial_scenario(lock: &Kind) -> Result<LoadedScenario, Failure> {
 /// Embeds the lock file among `locks`, if any, and replaces its path with the lock's name.
 ///
 /// Fails if there are several files, because a scenario can contain only one custom lock.
-pub fn settled_together(source: ScenarioSource, locks: &[String]) -> Result<(ScenarioSource, Vec<String>), Failure> {
+pub fn embed(source: ScenarioSource, locks: &[String]) -> Result<(ScenarioSource, Vec<String>), CliError> {
     let files: Vec<&String> = locks.iter().filter(|name| is_file(name)).collect();
     let file = match files.as_slice() {
         [] => return Ok((source, locks.to_vec())),
@@ -55,18 +55,17 @@ pub fn settled_together(source: ScenarioSource, locks: &[String]) -> Result<(Sce
     Ok((ScenarioSource { label, ..source.with_lock(&lock)? }, names))
 }
 
-/// Like [`settled_together`], but supports several lock files by returning a copy of the scenario for each.
-pub fn settled(source: ScenarioSource, locks: &[String]) -> Result<Vec<(ScenarioSource, Vec<String>)>, Failure> {
+/// Like [`embed`], but supports several lock files by returning a copy of the scenario for each.
+pub fn embed_each(source: ScenarioSource, locks: &[String]) -> Result<Vec<(ScenarioSource, Vec<String>)>, CliError> {
     if locks.iter().filter(|name| is_file(name)).count() < 2 {
-        return Ok(vec![settled_together(source, locks)?]);
+        return Ok(vec![embed(source, locks)?]);
     }
     let groups = locks.chunk_by(|left, right| !is_file(left) && !is_file(right));
-    groups.map(|locks| settled_together(source.clone(), locks)).collect()
+    groups.map(|locks| embed(source.clone(), locks)).collect()
 }
 
-/// Like [`settled_together`], for a command that takes at most one lock.
-pub fn settled_one(source: ScenarioSource, lock: Option<&String>) -> Result<(ScenarioSource, Option<String>), Failure> {
-    let (source, mut names) = settled_together(source, lock.cloned().as_slice())?;
+/// Like [`embed`], for a command that takes at most one lock.
+pub fn embed_one(source: ScenarioSource, lock: Option<&String>) -> Result<(ScenarioSource, Option<String>), CliError> {
+    let (source, mut names) = embed(source, lock.cloned().as_slice())?;
     Ok((source, names.pop()))
 }
-//@ settled_together embed, settled embed_each, settled_one embed_one

@@ -13,41 +13,41 @@ use std::path::{Path, PathBuf};
 
 use locklab_core::api::ScenarioSource;
 
-use crate::error::{Failure, collect_all};
+use crate::error::{CliError, collect_all};
 
 /// Larger than the parser's size limit, so that the parser reports an oversized file.
 const MAX_SCENARIO_BYTES: u64 = 2 << 20;
 
 /// Reads the scenarios for all arguments, in order. Reports every invalid argument.
-pub fn sources(paths: &[PathBuf]) -> Result<Vec<ScenarioSource>, Failure> {
+pub fn read_scenarios(paths: &[PathBuf]) -> Result<Vec<ScenarioSource>, CliError> {
     Ok(collect_all(paths.iter().map(|path| resolve(path)))?.concat())
 }
 
 /// Reads the scenario for an argument. Fails if it is a pattern that matches several files.
-pub fn one(path: &Path) -> Result<ScenarioSource, Failure> {
+pub fn read_scenario(path: &Path) -> Result<ScenarioSource, CliError> {
     let [source] = resolve(path)?.try_into().map_err(|_| messages::multiple_scenarios())?;
     Ok(source)
 }
 
 /// Reads and validates a scenario file.
-pub fn read(path: &Path) -> Result<ScenarioSource, Failure> {
+pub fn read_scenario_file(path: &Path) -> Result<ScenarioSource, CliError> {
     let bytes = read_prefix(path, MAX_SCENARIO_BYTES)?;
     Ok(ScenarioSource::from_bytes(&scenario_name(path), &path.to_string_lossy(), &bytes)?)
 }
 
 /// Reads a file, or stdin for `-`. Fails if it is larger than `max_bytes`.
-pub fn read_bytes(path: &Path, max_bytes: u64) -> Result<Vec<u8>, Failure> {
+pub fn read_bytes(path: &Path, max_bytes: u64) -> Result<Vec<u8>, CliError> {
     let bytes = read_prefix(path, max_bytes + 1)?;
     if bytes.len() as u64 > max_bytes { Err(messages::too_large(path, max_bytes)) } else { Ok(bytes) }
 }
 
-fn resolve(path: &Path) -> Result<Vec<ScenarioSource>, Failure> {
+fn resolve(path: &Path) -> Result<Vec<ScenarioSource>, CliError> {
     if path.is_dir() {
         return Err(messages::is_directory(path));
     }
     // Unlike `exists`, this finds a dangling symlink, which should be reported as an unreadable file.
     if path == Path::new("-") || path.symlink_metadata().is_ok() {
-        return Ok(vec![read(path)?]);
+        return Ok(vec![read_scenario_file(path)?]);
     }
     let name = path.to_string_lossy();
     match ScenarioSource::built_in(&name) {
@@ -58,17 +58,17 @@ fn resolve(path: &Path) -> Result<Vec<ScenarioSource>, Failure> {
 }
 
 /// Expands a pattern that the shell passed through unchanged.
-fn expand_glob(pattern: &str) -> Result<Vec<ScenarioSource>, Failure> {
+fn expand_glob(pattern: &str) -> Result<Vec<ScenarioSource>, CliError> {
     let matches = glob::glob(pattern).map_err(|error| messages::invalid_pattern(pattern, &error))?;
     let mut paths: Vec<PathBuf> = matches.flatten().filter(|path| path.is_file()).collect();
     if paths.is_empty() {
         return Err(messages::no_match(pattern));
     }
     paths.sort();
-    collect_all(paths.iter().map(|path| read(path)))
+    collect_all(paths.iter().map(|path| read_scenario_file(path)))
 }
 
-fn read_prefix(path: &Path, limit: u64) -> Result<Vec<u8>, Failure> {
+fn read_prefix(path: &Path, limit: u64) -> Result<Vec<u8>, CliError> {
     let mut bytes = Vec::new();
     let result = if path == Path::new("-") {
         io::stdin().lock().take(limit).read_to_end(&mut bytes)
@@ -101,4 +101,3 @@ mod tests {
         assert_eq!(scenario_name(Path::new("/mine.toml")), "mine");
     }
 }
-//@ sources read_scenarios, one read_scenario, read read_scenario_file

@@ -14,7 +14,7 @@ use locklab_core::tr;
 
 /// Output options for commands that report runs.
 #[derive(Debug, Args)]
-pub struct OutputArguments {
+pub struct OutputArgs {
     /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
     pub format: Option<Format>,
@@ -55,7 +55,7 @@ pub enum ChartFormat {
 
 /// The output format of a report without graphics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum ListFormat {
+pub enum PlainFormat {
     #[default]
     Text,
     Json,
@@ -64,13 +64,13 @@ pub enum ListFormat {
 /// Options for running against real servers.
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("live_run").args(["live", "redis", "postgres"]).multiple(true))]
-pub struct LiveArguments {
+pub struct LiveArgs {
     /// Run against real servers, with real client processes and faults.
     #[arg(long)]
     pub live: bool,
     /// The clock for live runs.
     #[arg(long, value_enum, requires = "live_run", value_name = "CLOCK")]
-    pub clock: Option<ClockName>,
+    pub clock: Option<ClockKind>,
     /// Speed up a wall-clock run by a factor of N.
     #[arg(long, allow_hyphen_values = true, value_name = "N", requires = "live_run")]
     #[arg(value_parser = integer_in::<u32>(1..=1_000))]
@@ -89,7 +89,7 @@ pub struct LiveArguments {
 
 /// The clock of a live run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum ClockName {
+pub enum ClockKind {
     /// Locklab controls the servers' time, so runs are fast and deterministic.
     Virtual,
     /// Real time.
@@ -98,75 +98,74 @@ pub enum ClockName {
 
 /// A value parser's error, which describes the valid values.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rule(pub Text);
+pub struct InvalidValue(pub Text);
 
-impl fmt::Display for Rule {
+impl fmt::Display for InvalidValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0.in_language(Language::English))
     }
 }
 
-impl Error for Rule {}
+impl Error for InvalidValue {}
 
 /// Returns a parser for integers in `range`. Unlike `clap`'s range parser, it has a localized error.
-pub fn integer_in<T>(range: RangeInclusive<T>) -> impl Fn(&str) -> Result<T, Rule> + Clone
+pub fn integer_in<T>(range: RangeInclusive<T>) -> impl Fn(&str) -> Result<T, InvalidValue> + Clone
 where
     T: FromStr + PartialOrd + Clone + fmt::Display,
 {
     move |text| {
         text.parse().ok().filter(|value| range.contains(value)).ok_or_else(|| {
             let (min, max) = (range.start().to_string(), range.end().to_string());
-            Rule(tr!("expected an integer from {min} to {max}", "应为 {min} 到 {max} 之间的整数", min, max))
+            InvalidValue(tr!("expected an integer from {min} to {max}", "应为 {min} 到 {max} 之间的整数", min, max))
         })
     }
 }
 /// Parses a search shard such as `3/8`. There can be at most [`PARTS`] shards.
-pub fn search_shard(text: &str) -> Result<Shard, Rule> {
-    shard_of(text, PARTS)
+pub fn parse_search_shard(text: &str) -> Result<Shard, InvalidValue> {
+    parse_shard_up_to(text, PARTS)
 }
 
 /// Parses a shard such as `3/8`. There can be at most 1,000 shards.
-pub fn shard(text: &str) -> Result<Shard, Rule> {
-    shard_of(text, 1_000)
+pub fn parse_shard(text: &str) -> Result<Shard, InvalidValue> {
+    parse_shard_up_to(text, 1_000)
 }
 
-fn shard_of(text: &str, most: u32) -> Result<Shard, Rule> {
-    let wrong = || {
-        Rule(tr!(
-            "expected I/N, such as 3/8, with 1 <= I <= N <= {most}",
-            "分片格式为 I/N，如 3/8，且 1 <= I <= N <= {most}",
-            most
+fn parse_shard_up_to(text: &str, max: u32) -> Result<Shard, InvalidValue> {
+    let invalid = || {
+        InvalidValue(tr!(
+            "expected I/N, such as 3/8, with 1 <= I <= N <= {max}",
+            "分片格式为 I/N，如 3/8，且 1 <= I <= N <= {max}",
+            max
         ))
     };
-    let (index, of) = text.split_once('/').ok_or_else(wrong)?;
-    let (index, of) = index.parse().ok().zip(of.parse().ok()).ok_or_else(wrong)?;
-    let is_one = (1..=most).contains(&of) && (1..=of).contains(&index);
-    is_one.then_some(Shard { index, of }).ok_or_else(wrong)
+    let (index, count) = text.split_once('/').ok_or_else(invalid)?;
+    let (index, count) = index.parse().ok().zip(count.parse().ok()).ok_or_else(invalid)?;
+    let is_valid = (1..=max).contains(&count) && (1..=count).contains(&index);
+    is_valid.then_some(Shard { index, count }).ok_or_else(invalid)
 }
 
-const LARGEST_SIZE: usize = 1 << 40;
+const MAX_SIZE: usize = 1 << 40;
 
 /// Parses a size from `1KB` to `1024GB` into bytes. Units are powers of 1024.
-pub fn size(text: &str) -> Result<usize, Rule> {
-    let wrong = || {
-        Rule(tr!(
+pub fn parse_size(text: &str) -> Result<usize, InvalidValue> {
+    let invalid = || {
+        InvalidValue(tr!(
             "expected an integer followed by KB, MB or GB, such as 500MB",
             "应为整数加单位 KB、MB 或 GB，如 500MB"
         ))
     };
-    let digits = text.find(|char: char| !char.is_ascii_digit()).ok_or_else(wrong)?;
+    let digits = text.find(|char: char| !char.is_ascii_digit()).ok_or_else(invalid)?;
     let (number, unit) = text.split_at(digits);
     let unit: usize = match unit.to_ascii_uppercase().as_str() {
         "KB" => 1 << 10,
         "MB" => 1 << 20,
         "GB" => 1 << 30,
-        _ => return Err(wrong()),
+        _ => return Err(invalid()),
     };
     let bytes = number.parse::<usize>().map_or(usize::MAX, |number| number.saturating_mul(unit));
     match bytes {
-        _ if number.is_empty() => Err(wrong()),
-        1..=LARGEST_SIZE => Ok(bytes),
-        _ => Err(Rule(tr!("expected a size from 1KB to 1024GB", "大小应在 1KB 到 1024GB 之间"))),
+        _ if number.is_empty() => Err(invalid()),
+        1..=MAX_SIZE => Ok(bytes),
+        _ => Err(InvalidValue(tr!("expected a size from 1KB to 1024GB", "大小应在 1KB 到 1024GB 之间"))),
     }
 }
-//@ OutputArguments OutputArgs, LiveArguments LiveArgs, ListFormat PlainFormat, ClockName ClockKind, Rule InvalidValue, search_shard parse_search_shard, shard parse_shard, shard_of parse_shard_up_to, most max, wrong invalid, of count, is_one is_valid, LARGEST_SIZE MAX_SIZE, size parse_size

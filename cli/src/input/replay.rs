@@ -4,15 +4,15 @@ use std::path::Path;
 
 use locklab_core::api::{self, RunSpec};
 use locklab_core::i18n::Language;
-use locklab_core::replay::Address;
+use locklab_core::replay::ReplayCode;
 
-use crate::error::Failure;
+use crate::error::CliError;
 use crate::output::note::note;
 
 /// Parses a replay code and reconstructs its spec. Prints a note if the scenario has changed since.
-pub fn load(text: &str, language: Language) -> Result<(RunSpec, Address), Failure> {
-    let code: Address = text.parse().map_err(api::Error::from)?;
-    let (spec, warning) = RunSpec::from_replay_code(&code, |path| super::read(Path::new(path)))?;
+pub fn load(text: &str, language: Language) -> Result<(RunSpec, ReplayCode), CliError> {
+    let code: ReplayCode = text.parse().map_err(api::Error::from)?;
+    let (spec, warning) = RunSpec::from_replay_code(&code, |path| super::read_scenario_file(Path::new(path)))?;
     if let Some(warning) = warning {
         note(&warning.message(), language);
     }

@@ -48,13 +48,13 @@ impl Executor {
 
     /// Returns whether the user has cancelled the command.
     pub fn is_interrupted(&self) -> bool {
-        self.interrupt.is_asked()
+        self.interrupt.is_requested()
     }
 
     /// Runs a job until it finishes or is stopped. `unit` names its unit of work in the progress line.
     pub fn run(&self, job: &mut impl Job, unit: &Text) {
         let (progress, spinner_unit) = match job.total_work() {
-            Some(total) => (ProgressLine::counting(total, unit, self.language), None),
+            Some(total) => (ProgressLine::with_total(total, unit, self.language), None),
             None => (ProgressLine::new(self.language), Some(unit)),
         };
         let usage = Mutex::new(Usage { progress, work: 0, task_bytes: 0 });
@@ -76,7 +76,7 @@ impl Executor {
         let mut attempts = 0;
         shrink(request, &mut |step| {
             attempts += step.work;
-            progress.show(|| messages::shrink_progress(attempts));
+            progress.set_message(|| messages::shrink_progress(attempts));
             self.stop_reason(progress.elapsed(), self.time_limit / time_divisor)
         })
     }
@@ -94,7 +94,7 @@ impl Executor {
             own_bytes = step.bytes;
             let elapsed = progress.elapsed();
             match unit {
-                Some(unit) => progress.show(|| messages::progress(*work, unit, elapsed, self.time_limit)),
+                Some(unit) => progress.set_message(|| messages::progress(*work, unit, elapsed, self.time_limit)),
                 None => progress.advance(step.work),
             }
             // When memory runs out, only tasks that use more than their share are stopped.

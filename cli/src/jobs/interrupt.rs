@@ -12,7 +12,7 @@ pub struct Interrupt(Arc<AtomicBool>);
 
 impl Interrupt {
     /// Installs the signal handlers. The first signal sets the flag, and a second one exits immediately.
-    pub fn listen() -> Interrupt {
+    pub fn install() -> Interrupt {
         let requested = Arc::new(AtomicBool::new(false));
         for signal in [SIGINT, SIGTERM] {
             // Handlers run in registration order, so the first signal checks the flag before setting it. If
@@ -24,8 +24,7 @@ impl Interrupt {
     }
 
     /// Returns whether a signal has been received.
-    pub fn is_asked(&self) -> bool {
+    pub fn is_requested(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }
-//@ listen install, is_asked is_requested

@@ -3,21 +3,21 @@
 use std::path::Path;
 
 use locklab_core::api::{self, RunSpec};
-use locklab_core::explore::parse_allowance;
-use locklab_core::sim::Allowance;
+use locklab_core::explore::parse_budget;
+use locklab_core::sim::FaultBudget;
 
-use crate::error::Failure;
+use crate::error::CliError;
 use crate::input::{self, lock_file};
 
 /// Builds a spec from a scenario path, `--lock` and `--set`.
-pub fn run_spec(path: &Path, lock: Option<&String>, settings: &[String]) -> Result<RunSpec, Failure> {
-    let (scenario, lock) = lock_file::settled_one(input::one(path)?, lock)?;
+pub fn run_spec(path: &Path, lock: Option<&String>, settings: &[String]) -> Result<RunSpec, CliError> {
+    let (scenario, lock) = lock_file::embed_one(input::read_scenario(path)?, lock)?;
     Ok(RunSpec { scenario, lock, overrides: api::parse_overrides(settings)?, choices: None })
 }
 
 /// Parses `--faults`.
-pub fn fault_budget(text: Option<&str>) -> Result<Option<Allowance>, api::Error> {
-    Ok(text.map(parse_allowance).transpose()?)
+pub fn fault_budget(text: Option<&str>) -> Result<Option<FaultBudget>, api::Error> {
+    Ok(text.map(parse_budget).transpose()?)
 }
 
 /// Removes the local path from a spec, so that shards from different machines have equal requests.

@@ -7,45 +7,45 @@ use locklab_core::api::risk::RiskShard;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::output::Output;
 
 /// The only supported version of the file format.
-pub const FORMAT: u32 = 3;
+pub const FORMAT_VERSION: u32 = 3;
 
 /// The request and result of one shard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Partial<R, T> {
+pub struct ShardFile<R, T> {
     /// The version of the file format.
     pub format: u32,
     /// The command that wrote the file.
-    pub kind: Work,
+    pub kind: JobKind,
     /// The Locklab version. Results of different versions cannot be merged.
     pub locklab: String,
     /// The shard's number, starting at 1.
     pub shard: u32,
     /// The total number of shards.
-    pub of: u32,
+    pub shard_count: u32,
     /// All inputs that affect the result. Equal in every shard of a job.
-    pub question: R,
+    pub request: R,
     /// This shard's result.
-    pub found: T,
+    pub result: T,
     /// The hexadecimal SHA-256 of the other fields.
     checksum: String,
 }
 
-impl<R: Serialize, T: Serialize + Share> Partial<R, T> {
+impl<R: Serialize, T: Serialize + ShardResult> ShardFile<R, T> {
     /// Creates the file's contents and computes the checksum.
-    pub fn new(kind: Work, shard: Shard, question: R, found: T) -> Self {
+    pub fn new(kind: JobKind, shard: Shard, request: R, result: T) -> Self {
         let locklab = env!("CARGO_PKG_VERSION").to_owned();
         let file = Self {
-            format: FORMAT,
+            format: FORMAT_VERSION,
             kind,
             locklab,
             shard: shard.index,
-            of: shard.of,
-            question,
-            found,
+            shard_count: shard.count,
+            request,
+            result,
             checksum: String::new(),
         };
         Self { checksum: file.compute_checksum(), ..file }
@@ -57,15 +57,15 @@ impl<R: Serialize, T: Serialize + Share> Partial<R, T> {
     }
 
     /// Writes the file. The command succeeds if the shard is complete, even if it found violations.
-    pub fn write(&self, mut output: Output) -> Result<Ending, Failure> {
+    pub fn write(&self, mut output: Output) -> Result<Exit, CliError> {
         output.write(&(serde_json::to_string_pretty(self).expect("shards serialize to JSON") + "\n"))?;
         output.finish()?;
-        Ok(if self.found.is_complete() { Ending::AsExpected } else { Ending::NotAsExpected })
+        Ok(if self.result.is_complete() { Exit::Success } else { Exit::Failure })
     }
 
     fn compute_checksum(&self) -> String {
-        let Self { format, kind, locklab, shard, of, question, found, checksum: _ } = self;
-        let json = serde_json::to_vec(&(format, kind, locklab, shard, of, question, found));
+        let Self { format, kind, locklab, shard, shard_count, request, result, checksum: _ } = self;
+        let json = serde_json::to_vec(&(format, kind, locklab, shard, shard_count, request, result));
         Sha256::digest(json.expect("shards serialize to JSON")).iter().map(|byte| format!("{byte:02x}")).collect()
     }
 }
@@ -73,45 +73,44 @@ impl<R: Serialize, T: Serialize + Share> Partial<R, T> {
 /// A kind of job that can be sharded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Work {
+pub enum JobKind {
     Explore,
     Risk,
     Compare,
 }
 
-impl Work {
+impl JobKind {
     /// Returns the command that runs this kind of job.
     pub fn command(self) -> &'static str {
         match self {
-            Work::Explore => "locklab explore",
-            Work::Risk => "locklab risk",
-            Work::Compare => "locklab compare",
+            JobKind::Explore => "locklab explore",
+            JobKind::Risk => "locklab risk",
+            JobKind::Compare => "locklab compare",
         }
     }
 }
 
 /// The result stored in a shard file.
-pub trait Share {
+pub trait ShardResult {
     /// Returns whether the shard finished without being stopped.
     fn is_complete(&self) -> bool;
 }
 
 /// A search has one result per lock.
-impl Share for Vec<ExploreShard> {
+impl ShardResult for Vec<ExploreShard> {
     fn is_complete(&self) -> bool {
         self.iter().all(|result| result.stopped.is_none())
     }
 }
 
-impl Share for RiskShard {
+impl ShardResult for RiskShard {
     fn is_complete(&self) -> bool {
         self.stopped.is_none()
     }
 }
 
-impl Share for CompareShard {
+impl ShardResult for CompareShard {
     fn is_complete(&self) -> bool {
         self.stopped.is_none()
     }
 }
-//@ FORMAT FORMAT_VERSION, Partial ShardFile, Work JobKind, Share ShardResult, of shard_count, question request, found result

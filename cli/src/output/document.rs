@@ -5,7 +5,7 @@ use locklab_core::i18n::{Language, Text};
 use locklab_core::view::{self, Highlight};
 use unicode_width::UnicodeWidthStr;
 
-use super::terminal::{self, STRONG};
+use super::terminal::{self, BOLD};
 
 /// Terminal text in one language.
 pub struct Document {
@@ -48,7 +48,7 @@ impl Document {
         let text = self.localize(text);
         if !text.is_empty() {
             let indent = " ".repeat(anstream::adapter::strip_str(prefix).to_string().width());
-            self.line(&terminal::wrapped(prefix, &indent, text));
+            self.line(&terminal::wrap(prefix, &indent, text));
         }
     }
 
@@ -61,7 +61,7 @@ impl Document {
 
     /// Appends the timeline of a run.
     pub fn timeline(&mut self, run: &CheckedRun) {
-        let scene = view::scene(&run.history, Highlight::of(&run.report, &run.history.header));
+        let scene = view::scene(&run.history, Highlight::from_report(&run.report, &run.history.header));
         for line in view::timeline(&scene, self.language, terminal::width()).lines {
             for fragment in line.fragments {
                 let style = terminal::style(fragment.style);

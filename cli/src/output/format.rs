@@ -8,10 +8,10 @@ use locklab_core::api::Shard;
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
-use crate::error::Failure;
+use crate::error::CliError;
 
 /// File extensions and the formats that they imply.
-const ENDINGS: [(&str, &str); 9] = [
+const EXTENSIONS: [(&str, &str); 9] = [
     ("txt", "text"),
     ("json", "json"),
     ("svg", "svg"),
@@ -26,31 +26,31 @@ const ENDINGS: [(&str, &str); 9] = [
 /// Returns the requested format, falling back to the one that the file extension implies and then to the default.
 ///
 /// Fails if the extension implies a format that the command does not support.
-pub fn wanted<F: ValueEnum + Default>(asked: Option<F>, file: Option<&Path>) -> Result<F, Failure> {
-    if let Some(form) = asked {
-        return Ok(form);
+pub fn resolve<F: ValueEnum + Default>(requested: Option<F>, file: Option<&Path>) -> Result<F, CliError> {
+    if let Some(format) = requested {
+        return Ok(format);
     }
-    let ending = file.and_then(Path::extension).and_then(|ending| ending.to_str()).unwrap_or_default();
-    match ENDINGS.iter().find(|(known, _)| ending.eq_ignore_ascii_case(known)) {
-        Some((_, name)) => named(name),
+    let extension = file.and_then(Path::extension).and_then(|extension| extension.to_str()).unwrap_or_default();
+    match EXTENSIONS.iter().find(|(known, _)| extension.eq_ignore_ascii_case(known)) {
+        Some((_, name)) => parse(name),
         None => Ok(F::default()),
     }
 }
 
-/// Like [`wanted`], for commands that support `--shard`.
+/// Like [`resolve`], for commands that support `--shard`.
 ///
 /// A shard is always written as JSON, so the extension is ignored and any other `--format` is an error.
-pub fn of_whole<F: ValueEnum + Default>(
-    asked: Option<F>,
+pub fn resolve_sharded<F: ValueEnum + Default>(
+    requested: Option<F>,
     file: Option<&Path>,
     shard: Option<Shard>,
-) -> Result<F, Failure> {
+) -> Result<F, CliError> {
     if shard.is_none() {
-        return wanted(asked, file);
+        return resolve(requested, file);
     }
-    match asked.map(name_of) {
+    match requested.map(name_of) {
         Some(name) if name != "json" => {
-            Err(Failure::input(tr!("a shard cannot be written as {name}", "分片不支持 {name} 格式", name))
+            Err(CliError::input(tr!("a shard cannot be written as {name}", "分片不支持 {name} 格式", name))
                 .hint(tr!("pass --format to locklab merge instead", "请在 locklab merge 时指定 --format")))
         }
         _ => Ok(F::default()),
@@ -58,11 +58,11 @@ pub fn of_whole<F: ValueEnum + Default>(
 }
 
 /// Parses a format name. Fails if the command does not support the format.
-pub fn named<F: ValueEnum>(name: &str) -> Result<F, Failure> {
+pub fn parse<F: ValueEnum>(name: &str) -> Result<F, CliError> {
     F::from_str(name, false).map_err(|_| {
         let known = F::value_variants().iter().filter_map(F::to_possible_value);
         let known = Text::list(known.map(|value| value_name(&value)));
-        Failure::input(tr!("this report does not support the {name} format", "此报告不支持 {name} 格式", name)).hint(
+        CliError::input(tr!("this report does not support the {name} format", "此报告不支持 {name} 格式", name)).hint(
             tr!(
                 "supported formats: {known}; use --format or change the file extension",
                 "支持的格式：{known}；请使用 --format 或更改文件扩展名",
@@ -73,8 +73,8 @@ pub fn named<F: ValueEnum>(name: &str) -> Result<F, Failure> {
 }
 
 /// Returns the command-line name of a format.
-pub fn name_of(form: impl ValueEnum) -> String {
-    form.to_possible_value().map(|value| value_name(&value)).unwrap_or_default()
+pub fn name_of(format: impl ValueEnum) -> String {
+    format.to_possible_value().map(|value| value_name(&value)).unwrap_or_default()
 }
 
 fn value_name(value: &PossibleValue) -> String {
@@ -84,20 +84,19 @@ fn value_name(value: &PossibleValue) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::input::options::{ChartFormat, ListFormat};
+    use crate::input::options::{ChartFormat, PlainFormat};
 
     #[test]
-    fn the_ending_decides_unless_the_form_was_named() {
+    fn explicit_format_overrides_the_extension() {
         let file = |name: &'static str| Some(Path::new(name));
-        assert_eq!(wanted::<ChartFormat>(None, file("a.SVG")).unwrap(), ChartFormat::Svg);
-        assert_eq!(wanted(Some(ChartFormat::Text), file("a.svg")).unwrap(), ChartFormat::Text);
-        assert_eq!(wanted::<ChartFormat>(None, file("a.log")).unwrap(), ChartFormat::Text);
-        assert_eq!(wanted::<ChartFormat>(None, None).unwrap(), ChartFormat::Text);
+        assert_eq!(resolve::<ChartFormat>(None, file("a.SVG")).unwrap(), ChartFormat::Svg);
+        assert_eq!(resolve(Some(ChartFormat::Text), file("a.svg")).unwrap(), ChartFormat::Text);
+        assert_eq!(resolve::<ChartFormat>(None, file("a.log")).unwrap(), ChartFormat::Text);
+        assert_eq!(resolve::<ChartFormat>(None, None).unwrap(), ChartFormat::Text);
     }
 
     #[test]
-    fn a_form_that_a_report_does_not_have_is_refused() {
-        assert_eq!(wanted::<ListFormat>(None, Some(Path::new("a.svg"))).unwrap_err().code(), 2);
+    fn unsupported_format_is_rejected() {
+        assert_eq!(resolve::<PlainFormat>(None, Some(Path::new("a.svg"))).unwrap_err().exit_code(), 2);
     }
 }
-//@ ENDINGS EXTENSIONS, ending extension, wanted resolve, of_whole resolve_sharded, named parse, asked requested, form format, the_ending_decides_unless_the_form_was_named explicit_format_overrides_the_extension, a_form_that_a_report_does_not_have_is_refused unsupported_format_is_rejected

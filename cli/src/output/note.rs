@@ -6,7 +6,7 @@ use anstyle::Style;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
-use crate::error::harmless;
+use crate::error::escape_controls;
 use crate::output::terminal::HINT;
 
 /// Prints `note: ...` to stderr, ignoring write errors.
@@ -16,5 +16,5 @@ pub fn note(message: &Text, language: Language) {
 
 /// Formats a line with a styled label. Control characters in the message are escaped.
 pub fn labeled(label: &Text, style: Style, message: &Text, language: Language) -> String {
-    format!("{style}{}{style:#}{}\n", label.in_language(language), harmless(message.in_language(language)))
+    format!("{style}{}{style:#}{}\n", label.in_language(language), escape_controls(message.in_language(language)))
 }

@@ -13,41 +13,41 @@ pub struct ProgressLine {
     language: Language,
     bar: ProgressBar,
     start: Instant,
-    last: Duration,
+    last_update: Duration,
 }
 
 /// The minimum time between message updates.
-const OFTEN: Duration = Duration::from_millis(250);
+const UPDATE_INTERVAL: Duration = Duration::from_millis(250);
 
 impl ProgressLine {
     /// Creates a spinner for work of unknown size.
     pub fn new(language: Language) -> ProgressLine {
-        ProgressLine::drawn(None, "{spinner} {wide_msg}", language)
+        ProgressLine::with_template(None, "{spinner} {wide_msg}", language)
     }
 
     /// Creates a spinner with a fixed message and the elapsed time.
-    pub fn waiting(words: &Text, language: Language) -> ProgressLine {
-        let line = ProgressLine::drawn(None, "{spinner} {elapsed} {wide_msg}", language);
-        line.bar.set_message(words.in_language(language).to_owned());
-        line.bar.enable_steady_tick(OFTEN);
+    pub fn with_timer(message: &Text, language: Language) -> ProgressLine {
+        let line = ProgressLine::with_template(None, "{spinner} {elapsed} {wide_msg}", language);
+        line.bar.set_message(message.in_language(language).to_owned());
+        line.bar.enable_steady_tick(UPDATE_INTERVAL);
         line
     }
 
     /// Creates a progress bar with rate and ETA for `count` items. `unit` names the items, such as "runs".
-    pub fn counting(count: u64, of: &Text, language: Language) -> ProgressLine {
-        let of = of.in_language(language);
+    pub fn with_total(count: u64, unit: &Text, language: Language) -> ProgressLine {
+        let unit = unit.in_language(language);
         let template = match language {
             Language::English => {
-                format!("{{bar:24}} {{human_pos}} of {{human_len}} {of}, {{rate}}/s, {{eta}} left{{wide_msg}}")
+                format!("{{bar:24}} {{human_pos}} of {{human_len}} {unit}, {{rate}}/s, {{eta}} left{{wide_msg}}")
             }
             Language::Chinese => {
-                format!("{{bar:24}} {{human_pos}}/{{human_len}} {of}，每秒 {{rate}}，还需 {{eta}}{{wide_msg}}")
+                format!("{{bar:24}} {{human_pos}}/{{human_len}} {unit}，每秒 {{rate}}，还需 {{eta}}{{wide_msg}}")
             }
         };
-        ProgressLine::drawn(Some(count), &template, language)
+        ProgressLine::with_template(Some(count), &template, language)
     }
 
-    fn drawn(count: Option<u64>, template: &str, language: Language) -> ProgressLine {
+    fn with_template(count: Option<u64>, template: &str, language: Language) -> ProgressLine {
         let target = match std::io::stderr().is_terminal() {
             true => ProgressDrawTarget::stderr_with_hz(8),
             false => ProgressDrawTarget::hidden(),
@@ -57,7 +57,7 @@ impl ProgressLine {
         };
         let style = ProgressStyle::with_template(template).expect("the template is valid").with_key("rate", rate);
         let bar = ProgressBar::with_draw_target(count, target).with_style(style);
-        ProgressLine { language, bar, start: Instant::now(), last: Duration::ZERO }
+        ProgressLine { language, bar, start: Instant::now(), last_update: Duration::ZERO }
     }
 
     /// Returns the time since creation.
@@ -66,18 +66,18 @@ impl ProgressLine {
     }
 
     /// Marks `delta` more items as done.
-    pub fn advance(&self, more: u64) {
-        self.bar.inc(more);
+    pub fn advance(&self, delta: u64) {
+        self.bar.inc(delta);
     }
 
     /// Updates the message, at most four times per second.
-    pub fn show(&mut self, words: impl FnOnce() -> Text) {
+    pub fn set_message(&mut self, message: impl FnOnce() -> Text) {
         let elapsed = self.elapsed();
-        if self.bar.is_hidden() || elapsed < self.last + OFTEN {
+        if self.bar.is_hidden() || elapsed < self.last_update + UPDATE_INTERVAL {
             return;
         }
-        self.last = elapsed;
-        self.bar.set_message(words().in_language(self.language).to_owned());
+        self.last_update = elapsed;
+        self.bar.set_message(message().in_language(self.language).to_owned());
         self.bar.tick();
     }
 }
@@ -87,4 +87,3 @@ impl Drop for ProgressLine {
         self.bar.finish_and_clear();
     }
 }
-//@ OFTEN UPDATE_INTERVAL, last last_update, waiting with_timer, counting with_total, drawn with_template, words message, of unit, more delta, show set_message

@@ -3,18 +3,17 @@
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
-use crate::output::terminal::STRONG;
+use crate::output::terminal::BOLD;
 
 /// Formats the line, without a trailing newline.
 pub fn subject(title: &Text, scenario: &str, lock: &str, language: Language) -> String {
-    let strong = |words: &str| format!("{STRONG}{words}{STRONG:#}");
+    let bold = |text: &str| format!("{STRONG}{text}{STRONG:#}");
     let line = tr!(
         "Scenario: {title} ({scenario}), lock: {lock}",
         "场景：{title}（{scenario}），锁：{lock}",
-        title = strong(title.in_language(language)),
+        title = bold(title.in_language(language)),
         scenario,
-        lock = strong(lock)
+        lock = bold(lock)
     );
     line.in_language(language).to_owned()
 }
-//@ strong bold, words text

@@ -6,7 +6,7 @@ use locklab_core::api::explore::ExploreRequest;
 use locklab_core::api::risk::RiskRequest;
 use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::check::Property;
-use locklab_core::compare::Threat;
+use locklab_core::compare::FailureMode;
 use locklab_core::explore::envelope::Axis;
 use locklab_web::worker::{self, Job, Message};
 use locklab_web::{LoadedRun, MODELS, RunSource};
@@ -29,7 +29,7 @@ fn spec() -> RunSpec {
 fn cli<T: DeserializeOwned>(command_line: &str) -> T {
     let args: Vec<&str> = command_line.split(' ').chain(["--format", "json"]).collect();
     let output = locklab(&args);
-    serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}\n{}", output.err))
+    serde_json::from_str(&output.stdout).unwrap_or_else(|error| panic!("{error}\n{}", output.stderr))
 }
 
 /// Runs a job through the worker's JSON protocol. With a stopped clock, the result is the only message.
@@ -85,7 +85,7 @@ fn risk_reports_match() {
 
 #[test]
 fn compare_cells_match() {
-    let keys = [Threat::CrashHolding, Threat::Pause].map(|against| ("watchdog".to_owned(), against));
+    let keys = [FailureMode::CrashHolding, FailureMode::Pause].map(|against| ("watchdog".to_owned(), against));
     let report: CompareReport = cli("compare --locks watchdog --against crash-holding,pause");
     let cells = report.cells().filter(|(row, _)| row.mechanism == "watchdog");
     let expected = cells.map(|(row, cell)| ((row.mechanism.clone(), cell.against), cell.clone().into())).collect();

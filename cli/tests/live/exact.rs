@@ -39,10 +39,10 @@ fn scenario_files() -> Vec<String> {
 }
 
 fn runs_on_redis(scenario: &Scenario, lock: &str) -> bool {
-    use locklab_core::locks::{Needs, find};
+    use locklab_core::locks::{ServerRequirement, find};
     use locklab_core::scenario::ResourceHome;
     let on_redis = match find(lock) {
-        Ok(kind) => matches!(kind.needs, Needs::Redis | Needs::IndependentRedis { .. }),
+        Ok(kind) => matches!(kind.requires, ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. }),
         // The lock is defined in the scenario.
         Err(_) => true,
     };

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Checkpoint, Error, Job, RunSpec, ScenarioSource, Shard, Step, StopReason, messages};
-use crate::compare::{self, Answer, Cell, Cost, Found, Means, Mechanism, Threat};
+use crate::compare::{self, Cell, CellResult, CellVerdict, FailureMode, Mechanism, Overhead, Protection};
 use crate::i18n::Text;
-use crate::replay::{Change, ChoicesAddress};
+use crate::replay::{ChoiceSpec, Override};
 use crate::scenario;
 
 /// The mechanisms and failure modes to compare. The default is the full matrix.
@@ -14,7 +14,7 @@ pub struct CompareRequest {
     /// The locks. Empty selects all mechanisms.
     pub locks: Vec<LockSelector>,
     /// The failure modes. Empty selects all of them.
-    pub against: Vec<Threat>,
+    pub against: Vec<FailureMode>,
 }
 
 impl CompareRequest {
@@ -34,16 +34,16 @@ impl CompareRequest {
         CompareRequest {
             locks: Self::SUMMARY_LOCKS.map(|(name, ..)| LockSelector::BuiltIn(name.to_owned())).to_vec(),
             against: vec![
-                Threat::CrashHolding,
-                Threat::CrashBetween,
-                Threat::LateRelease,
-                Threat::LongWork,
-                Threat::Pause,
-                Threat::LateRequest,
-                Threat::Failover,
-                Threat::RestartEmpty,
-                Threat::ClockMajority,
-                Threat::OneDown,
+                FailureMode::CrashHolding,
+                FailureMode::CrashBetween,
+                FailureMode::LateRelease,
+                FailureMode::LongWork,
+                FailureMode::Pause,
+                FailureMode::LateRequest,
+                FailureMode::Failover,
+                FailureMode::RestartEmpty,
+                FailureMode::ClockMajority,
+                FailureMode::OneDown,
             ],
         }
     }
@@ -67,12 +67,12 @@ pub enum LockSelector {
 impl LockSelector {
     fn resolve(&self) -> Result<Vec<Mechanism>, Error> {
         match self {
-            LockSelector::BuiltIn(name) => compare::mechanisms_named(name)
+            LockSelector::BuiltIn(name) => compare::find_mechanisms(name)
                 .map_err(|error| Error::Invalid { message: error.message, hint: error.hint }),
             LockSelector::Custom { name, definition } => {
                 // Mechanisms borrow their locks from the static registry, so a custom lock is leaked, once per job.
-                let lock = Box::leak(Box::new(scenario::own_lock(name, name, definition)?));
-                Ok(compare::rows(lock).collect())
+                let lock = Box::leak(Box::new(scenario::parse_custom_lock(name, name, definition)?));
+                Ok(compare::lock_variants(lock).collect())
             }
         }
     }
@@ -82,7 +82,7 @@ impl LockSelector {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompareReport {
     /// The failure modes.
-    pub against: Vec<Threat>,
+    pub against: Vec<FailureMode>,
     /// The results, one per mechanism.
     pub rows: Vec<CompareRow>,
     /// The reason that some cells were skipped, if any were.
@@ -105,11 +105,11 @@ pub struct CompareRow {
     /// The lock's canonical name.
     pub lock: String,
     /// The protection at the resource.
-    pub resource: Means,
+    pub resource: Protection,
     /// A description of the mechanism.
     pub title: Text,
     /// The overhead without faults, or `None` if the lock cannot run the workload.
-    pub cost: Option<Cost>,
+    pub cost: Option<Overhead>,
     /// The cells, in the order of [`CompareReport::against`].
     pub cells: Vec<CompareCell>,
 }
@@ -118,10 +118,10 @@ pub struct CompareRow {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompareCell {
     /// The failure mode.
-    pub against: Threat,
+    pub against: FailureMode,
     /// The verdict, statistics and witness.
     #[serde(flatten)]
-    pub result: Found,
+    pub result: CellResult,
     /// The replay code of the witness, if there is one.
     pub replay_code: Option<String>,
     /// The explanation of the witness.
@@ -134,13 +134,13 @@ impl CompareCell {
     /// # Errors
     /// Fails if the witness cannot be run, for example because a custom lock sends a command that is not modeled.
     pub fn evaluate(cell: Cell) -> Result<CompareCell, Error> {
-        let mut output = CompareCell { result: cell.play(), ..CompareCell::skipped(cell.threat) };
+        let mut output = CompareCell { result: cell.evaluate(), ..CompareCell::skipped(cell.failure_mode) };
         if let Some(witness) = &output.result.witness {
             let run = super::run(&RunSpec {
                 scenario: ScenarioSource::built_in(&witness.scenario)?.with_lock(cell.mechanism.lock)?,
                 lock: Some(witness.lock.clone()),
-                overrides: witness.changes.iter().cloned().map(|(key, value)| Change { key, value }).collect(),
-                choices: Some(ChoicesAddress::Defaults),
+                overrides: witness.overrides.iter().cloned().map(|(key, value)| Override { key, value }).collect(),
+                choices: Some(ChoiceSpec::Defaults),
             })?;
             output.replay_code = run.replay_code().map(ToString::to_string);
             output.explanation = run.checked().map(|checked| checked.explanation.clone()).unwrap_or_default();
@@ -150,11 +150,11 @@ impl CompareCell {
 
     /// Returns whether the job was stopped before it evaluated this cell.
     pub fn is_skipped(&self) -> bool {
-        self.result.answer == Answer::Unknown
+        self.result.verdict == CellVerdict::Unknown
     }
 
-    fn skipped(against: Threat) -> CompareCell {
-        CompareCell { against, result: Found::default(), replay_code: None, explanation: Vec::new() }
+    fn skipped(against: FailureMode) -> CompareCell {
+        CompareCell { against, result: CellResult::default(), replay_code: None, explanation: Vec::new() }
     }
 }
 
@@ -172,7 +172,7 @@ pub struct CompareShard {
 #[derive(Debug)]
 pub struct CompareJob {
     mechanisms: Vec<Mechanism>,
-    against: Vec<Threat>,
+    against: Vec<FailureMode>,
     shard: Shard,
     issued: usize,
     result: Result<CompareShard, Error>,
@@ -196,7 +196,7 @@ impl CompareJob {
                 }
             }
         }
-        let against = if request.against.is_empty() { Threat::ALL.to_vec() } else { request.against.clone() };
+        let against = if request.against.is_empty() { FailureMode::ALL.to_vec() } else { request.against.clone() };
         Ok(CompareJob { mechanisms, against, shard: Shard::WHOLE, issued: 0, result: Ok(CompareShard::default()) })
     }
 
@@ -235,15 +235,15 @@ impl CompareJob {
         CompareRow {
             mechanism: mechanism.name(),
             lock: mechanism.lock.name.to_string(),
-            resource: mechanism.means,
+            resource: mechanism.protection,
             title: mechanism.title(),
-            cost: Cost::of(mechanism).ok(),
+            cost: Overhead::measure(mechanism).ok(),
             cells: self.against.iter().copied().map(CompareCell::skipped).collect(),
         }
     }
 
     fn cell_indexes(&self) -> impl Iterator<Item = usize> {
-        self.shard.pieces(self.mechanisms.len() * self.against.len())
+        self.shard.indices(self.mechanisms.len() * self.against.len())
     }
 }
 
@@ -266,7 +266,7 @@ impl Job for CompareJob {
             return Ok(CompareShard { cells: Vec::new(), stopped: Some(reason) });
         }
         let width = self.against.len();
-        let cell = Cell { mechanism: self.mechanisms[index / width], threat: self.against[index % width] };
+        let cell = Cell { mechanism: self.mechanisms[index / width], failure_mode: self.against[index % width] };
         Ok(CompareShard { cells: vec![(index, CompareCell::evaluate(cell)?)], stopped: None })
     }
 

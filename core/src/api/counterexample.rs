@@ -4,10 +4,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{Error, LoadedScenario, Outcome, RunResult, RunSpec, ScenarioSource};
 use crate::check::Property;
-use crate::choices::Taken;
-use crate::explore::{Attack, Cost};
-use crate::locks::Kind;
-use crate::replay::{Address, Change, ChoicesAddress};
+use crate::choices::Choice;
+use crate::explore::{Cost, Counterexample};
+use crate::locks::LockSpec;
+use crate::replay::{ChoiceSpec, Override, ReplayCode};
 use crate::scenario::Scenario;
 use crate::sim::Plan;
 
@@ -21,7 +21,7 @@ pub struct CounterexampleReport {
     /// Whether the violation corrupts data in this run.
     pub corrupts_data: bool,
     /// The code that reproduces the run.
-    pub replay_code: Address,
+    pub replay_code: ReplayCode,
 }
 
 impl CounterexampleReport {
@@ -42,17 +42,17 @@ impl CounterexampleReport {
 pub(super) struct Witness {
     cost: Cost,
     /// The first override sets the faults.
-    pub overrides: Vec<Change>,
-    pub choices: ChoicesAddress,
+    pub overrides: Vec<Override>,
+    pub choices: ChoiceSpec,
 }
 
 impl Witness {
-    pub fn new(counterexample: &Attack, plan: &Plan, scenario: &Scenario) -> Witness {
-        let settings = counterexample.settings(plan, scenario);
+    pub fn new(counterexample: &Counterexample, plan: &Plan, scenario: &Scenario) -> Witness {
+        let settings = counterexample.overrides(plan, scenario);
         Witness {
             cost: counterexample.cost,
-            overrides: settings.into_iter().map(|(key, value)| Change { key, value }).collect(),
-            choices: recorded_choices(counterexample.taken.clone()),
+            overrides: settings.into_iter().map(|(key, value)| Override { key, value }).collect(),
+            choices: recorded_choices(counterexample.choices.clone()),
         }
     }
 
@@ -60,13 +60,13 @@ impl Witness {
         &self,
         property: Property,
         loaded: &LoadedScenario,
-        lock: &Kind,
+        lock: &LockSpec,
     ) -> Result<CounterexampleReport, Error> {
         match loaded.with_overrides(self.overrides.clone(), lock)?.run(lock, self.choices.clone())?.outcome {
             Outcome::Checked(run) => Ok(CounterexampleReport {
                 faults: self.overrides.first().map(|faults| faults.value.clone()).unwrap_or_default(),
                 cost: self.cost,
-                corrupts_data: run.report.harm(&run.history).contains(&property),
+                corrupts_data: run.report.corrupting_properties(&run.history).contains(&property),
                 replay_code: run.replay_code.expect("a simulated run has a replay code"),
             }),
             Outcome::NotApplicable { reason, .. } => Err(Error::new(reason)),
@@ -81,6 +81,6 @@ impl AsRef<Cost> for Witness {
 }
 
 /// Normalizes an empty list of non-default choices to the default choices.
-pub(super) fn recorded_choices(choices: Vec<Taken>) -> ChoicesAddress {
-    if choices.is_empty() { ChoicesAddress::Defaults } else { ChoicesAddress::Taken(choices) }
+pub(super) fn recorded_choices(choices: Vec<Choice>) -> ChoiceSpec {
+    if choices.is_empty() { ChoiceSpec::Defaults } else { ChoiceSpec::Recorded(choices) }
 }

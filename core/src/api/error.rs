@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::explore::AllowanceError;
+use crate::explore::BudgetError;
 use crate::explore::envelope::AxisError;
 use crate::i18n::{Language, Text};
-use crate::replay::AddressError;
+use crate::replay::ReplayCodeError;
 use crate::scenario::{FileErrors, SetError};
-use crate::sim::{NotApplicable, Unplayable};
+use crate::sim::{InvalidLock, NotApplicable};
 
 /// The reason that a request was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -52,26 +52,26 @@ impl From<SetError> for Error {
     }
 }
 
-impl From<Unplayable> for Error {
-    fn from(error: Unplayable) -> Error {
+impl From<InvalidLock> for Error {
+    fn from(error: InvalidLock) -> Error {
         Error::Invalid { message: error.message, hint: error.hint }
     }
 }
 
 impl From<NotApplicable> for Error {
     fn from(error: NotApplicable) -> Error {
-        Error::new(error.why)
+        Error::new(error.reason)
     }
 }
 
-impl From<AddressError> for Error {
-    fn from(error: AddressError) -> Error {
+impl From<ReplayCodeError> for Error {
+    fn from(error: ReplayCodeError) -> Error {
         Error::new(error.message()).hint(error.hint())
     }
 }
 
-impl From<AllowanceError> for Error {
-    fn from(error: AllowanceError) -> Error {
+impl From<BudgetError> for Error {
+    fn from(error: BudgetError) -> Error {
         Error::new(error.message).hint(error.hint)
     }
 }

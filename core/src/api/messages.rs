@@ -37,7 +37,7 @@ pub(super) fn not_reproduced(lock: &str, property: Property) -> Error {
         "the simulated run with lock {lock} does not violate {name}",
         "使用锁 {lock} 的模拟运行没有违反“{name}”",
         lock,
-        name = property.called()
+        name = property.label()
     ))
     .hint(tr!("pass the --seed and --set options of the original run", "请使用与原始运行相同的 --seed 和 --set"))
 }

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::counterexample::recorded_choices;
 use super::{Checkpoint, Error, RunResult, RunSpec, ScenarioSource, Step, messages, run};
 use crate::check::Property;
-use crate::explore::shrink::{Case, CaseChoices, NotBroken, Shrink, with_expected};
-use crate::replay::ChoicesAddress;
+use crate::explore::shrink::{Case, CaseChoices, ShrinkError, Shrinker, with_expectation};
+use crate::replay::ChoiceSpec;
 
 /// A request to shrink a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,7 +35,7 @@ pub struct ShrinkReport {
 impl ShrinkReport {
     /// Returns whether the run depends on choices that a scenario file cannot express.
     pub fn needs_replay_code(&self) -> bool {
-        self.result.replay_code().is_some_and(|code| code.choices != ChoicesAddress::Defaults)
+        self.result.replay_code().is_some_and(|code| code.choices != ChoiceSpec::Defaults)
     }
 }
 
@@ -47,15 +47,15 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
     let (loaded, lock) = request.spec.load()?;
     let property = request.property.map_or_else(|| first_violation(&run(&request.spec)?), Ok)?;
     let choices = match request.spec.resolve_choices(&loaded) {
-        ChoicesAddress::Defaults => CaseChoices::Taken(Vec::new()),
-        ChoicesAddress::Seed(seed) => CaseChoices::Seed(seed),
-        ChoicesAddress::Taken(choices) => CaseChoices::Taken(choices),
+        ChoiceSpec::Defaults => CaseChoices::Recorded(Vec::new()),
+        ChoiceSpec::Seed(seed) => CaseChoices::Seed(seed),
+        ChoiceSpec::Recorded(choices) => CaseChoices::Recorded(choices),
     };
     let name = &loaded.source.name;
     let case = Case { text: loaded.text().to_owned(), choices };
-    let mut shrinker = Shrink::new(name, lock.clone(), property, &case).map_err(|error| match error {
-        NotBroken::Holds => messages::not_reproduced(&lock.name, property),
-        NotBroken::NotPlayed => messages::nothing_to_shrink(&lock.name),
+    let mut shrinker = Shrinker::new(name, lock.clone(), property, &case).map_err(|error| match error {
+        ShrinkError::NoViolation => messages::not_reproduced(&lock.name, property),
+        ShrinkError::InvalidScenario => messages::nothing_to_shrink(&lock.name),
     })?;
     let mut is_minimal = false;
     while !is_minimal && checkpoint(Step::new(1)).is_none() {
@@ -64,20 +64,20 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
 
     let Case { text, choices } = shrinker.best().clone();
     let choices = match choices {
-        CaseChoices::Seed(seed) => ChoicesAddress::Seed(seed),
-        CaseChoices::Taken(choices) => recorded_choices(choices),
+        CaseChoices::Seed(seed) => ChoiceSpec::Seed(seed),
+        CaseChoices::Recorded(choices) => recorded_choices(choices),
     };
     let run_text = |text: &str, choices| {
         let spec = RunSpec::new(ScenarioSource::new(name, text));
         run(&RunSpec { lock: Some(lock.name.to_string()), choices: Some(choices), ..spec })
     };
-    let scenario = run_text(&text, ChoicesAddress::Defaults)?
+    let scenario = run_text(&text, ChoiceSpec::Defaults)?
         .checked()
-        .and_then(|run| with_expected(&text, &lock.name, &run.report.broken().collect::<Vec<_>>(), &run.history))
+        .and_then(|run| with_expectation(&text, &lock.name, &run.report.violated().collect::<Vec<_>>(), &run.history))
         .unwrap_or(text);
     // The expectation was generated above, so meeting it is not worth reporting.
     let result = run_text(&scenario, choices)?.without_expectation();
-    Ok(ShrinkReport { property, scenario, result, attempts: shrinker.tries(), is_minimal })
+    Ok(ShrinkReport { property, scenario, result, attempts: shrinker.attempts(), is_minimal })
 }
 
 /// Returns the first property that a run violates.
@@ -85,5 +85,8 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
 /// # Errors
 /// Fails if the run has no violations.
 pub fn first_violation(result: &RunResult) -> Result<Property, Error> {
-    result.checked().and_then(|run| run.report.broken().next()).ok_or_else(|| messages::nothing_to_shrink(&result.lock))
+    result
+        .checked()
+        .and_then(|run| run.report.violated().next())
+        .ok_or_else(|| messages::nothing_to_shrink(&result.lock))
 }

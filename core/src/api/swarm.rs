@@ -10,7 +10,7 @@ use super::job::take_runs;
 use super::shrink::ShrinkRequest;
 use super::{Checkpoint, Error, Job, LoadedScenario, RunSpec, Step, StopReason};
 use crate::check::Property;
-use crate::explore::{Attack, Swarm};
+use crate::explore::{Counterexample, Swarm};
 use crate::i18n::Text;
 
 /// A random search. Its unit of work is a run.
@@ -62,7 +62,7 @@ impl SwarmJob {
         Ok(SwarmJob { spec: request.spec.clone(), loaded, swarm, remaining: 0..runs, unviolated, report })
     }
 
-    fn record_run(&mut self, run: u64, counterexamples: Vec<Attack>) {
+    fn record_run(&mut self, run: u64, counterexamples: Vec<Counterexample>) {
         if self.unviolated.is_empty() {
             return;
         }
@@ -82,7 +82,7 @@ impl SwarmJob {
 
 impl Job for SwarmJob {
     type Task = Range<u64>;
-    type Output = Result<Vec<(u64, Vec<Attack>)>, StopReason>;
+    type Output = Result<Vec<(u64, Vec<Counterexample>)>, StopReason>;
     type Report = SwarmReport;
 
     fn next_batch(&mut self) -> Vec<Range<u64>> {

@@ -16,7 +16,7 @@ pub struct FaultInfo {
 impl FaultInfo {
     /// Returns a short description.
     pub fn summary(&self) -> Text {
-        Text::new(self.en, self.zh)
+        Text::new(self.english(), self.chinese())
     }
 }
 
@@ -114,22 +114,21 @@ mod tests {
     use super::ALL;
 
     #[test]
-    fn every_kind_of_fault_is_explained() {
+    fn every_fault_type_is_documented() {
         assert!(fault_keys().eq(ALL.iter().map(|fault| fault.key)));
     }
 
     #[test]
-    fn every_example_can_be_put_into_a_scenario() {
-        let opening = "title = \"an example\"\n[servers]\nredis = \"replicated\"\nreplicas = 1\n\
+    fn every_example_parses() {
+        let preamble = "title = \"an example\"\n[servers]\nredis = \"replicated\"\nreplicas = 1\n\
             [lock]\nkind = \"token-lua\"\n\
             [resource]\nkind = \"register\"\n[[client]]\nname = \"A\"\nwork = \"3s\"\n\
             [expect]\nhappens = [\"A.acquired\"]\n";
         for fault in ALL {
-            let text = format!("{opening}[[fault]]\n{}\n", fault.example);
+            let text = format!("{preamble}[[fault]]\n{}\n", fault.example);
             if let Err(errors) = Scenario::parse("example", &text) {
                 panic!("{}:\n{errors}", fault.key);
             }
         }
     }
 }
-//@ opening preamble, every_kind_of_fault_is_explained every_fault_type_is_documented, every_example_can_be_put_into_a_scenario every_example_parses

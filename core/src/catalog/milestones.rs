@@ -5,15 +5,17 @@ use crate::scenario::Milestone;
 
 /// Returns the name and description of each milestone.
 pub fn all() -> impl Iterator<Item = (&'static str, Text)> {
-    Milestone::ALL.into_iter().map(|(name, milestone)| (name, meaning(milestone)))
+    Milestone::ALL.into_iter().map(|(name, milestone)| (name, description(milestone)))
 }
 
-fn meaning(milestone: Milestone) -> Text {
+fn description(milestone: Milestone) -> Text {
     let (en, zh) = match milestone {
         Milestone::Started => ("The client starts its steps.", "客户端开始执行步骤。"),
         Milestone::AcquireSent => ("The client sends an acquire command.", "客户端发出获取命令。"),
         Milestone::AcquireExecuted => ("A server executes an acquire command.", "服务器执行获取命令。"),
-        Milestone::Checked => ("The client checks its lease against its clock.", "客户端根据本地时钟检查租约。"),
+        Milestone::ValidityChecked => {
+            ("The client checks its lease against its clock.", "客户端根据本地时钟检查租约。")
+        }
         Milestone::Acquired => ("The acquire call succeeds.", "获取调用返回成功。"),
         Milestone::Refused => ("The acquire call fails.", "获取调用返回失败。"),
         Milestone::RenewSent => ("The client sends a renew command.", "客户端发出续期命令。"),
@@ -21,7 +23,7 @@ fn meaning(milestone: Milestone) -> Text {
         Milestone::Renewed => ("The client learns that a renewal succeeded.", "客户端得知续期成功。"),
         Milestone::RenewFailed => ("The client learns that a renewal failed.", "客户端得知续期失败。"),
         Milestone::Lost => ("The client detects that it has lost the lock.", "客户端发现锁已丢失。"),
-        Milestone::Looked => ("An ownership check returns.", "持有状态检查返回结果。"),
+        Milestone::OwnershipChecked => ("An ownership check returns.", "持有状态检查返回结果。"),
         Milestone::BeforeRead => ("The client is about to read the resource.", "客户端即将读取资源。"),
         Milestone::Read => ("The client receives the resource's value.", "客户端收到资源的值。"),
         Milestone::BeforeWrite => ("The client is about to write.", "客户端即将写入。"),
@@ -35,4 +37,3 @@ fn meaning(milestone: Milestone) -> Text {
     };
     Text::new(en, zh)
 }
-//@ meaning description

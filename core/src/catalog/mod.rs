@@ -10,8 +10,8 @@ mod milestones;
 
 use serde::Serialize;
 
-use crate::check::{Property, TOTALS, happenings};
-use crate::compare::Threat;
+use crate::check::{Property, TOTALS, event_names};
+use crate::compare::FailureMode;
 use crate::i18n::{Language, Text, nearest};
 use crate::scenario::{Scenario, library};
 use crate::{locks, tr};
@@ -87,7 +87,7 @@ impl Topic {
     /// Returns the entries in suggested reading order.
     pub fn entries(self) -> Vec<Entry> {
         match self {
-            Topic::Locks => locks::kinds()
+            Topic::Locks => locks::all_specs()
                 .iter()
                 .map(|lock| Entry { aliases: lock.aliases, ..Entry::new(&lock.name, lock.summary.clone()) })
                 .collect(),
@@ -97,11 +97,13 @@ impl Topic {
                 .collect(),
             Topic::Scenarios => library::all().iter().map(scenario_entry).collect(),
             Topic::Faults => faults::ALL.iter().map(|fault| Entry::new(fault.key, fault.summary())).collect(),
-            Topic::FailureModes => Threat::ALL.iter().map(|mode| Entry::new(mode.name(), mode.sentence())).collect(),
+            Topic::FailureModes => {
+                FailureMode::ALL.iter().map(|mode| Entry::new(mode.name(), mode.description())).collect()
+            }
             Topic::Properties => Property::ALL.into_iter().map(property_entry).collect(),
             Topic::Milestones => milestones::all().map(|(name, summary)| Entry::new(name, summary)).collect(),
-            Topic::Events => happenings().map(|(name, summary)| Entry::new(name, summary)).collect(),
-            Topic::Metrics => TOTALS.iter().map(|metric| Entry::new(metric.name, metric.meaning())).collect(),
+            Topic::Events => event_names().map(|(name, summary)| Entry::new(name, summary)).collect(),
+            Topic::Metrics => TOTALS.iter().map(|metric| Entry::new(metric.name, metric.description())).collect(),
         }
     }
 
@@ -139,7 +141,7 @@ pub fn suggest(name: &str) -> Option<String> {
 
 /// The Chinese summary starts with the display name, because Chinese reports use that in place of the id.
 fn property_entry(property: Property) -> Entry {
-    let (title, definition) = (property.title(), property.sentence());
+    let (title, definition) = (property.title(), property.description());
     let summary = Text::from_fn(|language| match language {
         Language::English => definition.in_language(language).to_owned(),
         Language::Chinese => format!("{}：{}", title.in_language(language), definition.in_language(language)),

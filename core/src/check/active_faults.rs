@@ -3,23 +3,23 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use crate::history::{Event, FaultEvent, Header, Machine, NodeRole, What};
+use crate::history::{Event, EventKind, FaultEvent, Header, Machine, NodeRole};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
 /// A fault that remains active until a recovery event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum Lasting {
+enum Fault {
     Pause(ClientId),
     Down(NodeId),
-    Cut(Machine, Machine),
+    Partition(Machine, Machine),
     Slow(NodeId),
 }
 
 /// The faults that are currently active.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Troubles {
-    on: Vec<Lasting>,
+pub struct ActiveFaults {
+    active: Vec<Fault>,
     /// The time of the most recent fault or recovery.
     pub last_change: Option<Time>,
     /// The start of the current period in which some server is down or partitioned.
@@ -27,64 +27,63 @@ pub struct Troubles {
     masters: Arc<[NodeId]>,
 }
 
-impl Troubles {
-    pub fn new(header: &Header) -> Troubles {
+impl ActiveFaults {
+    pub fn new(header: &Header) -> ActiveFaults {
         let nodes = (0..).map(NodeId).zip(&header.nodes);
         let masters = nodes.filter(|(_, node)| node.role == NodeRole::Master).map(|(id, _)| id).collect();
-        Troubles { on: Vec::new(), last_change: None, unreachable_since: None, masters }
+        ActiveFaults { active: Vec::new(), last_change: None, unreachable_since: None, masters }
     }
 
-    pub fn all_lifted(&self) -> bool {
-        self.on.is_empty()
+    pub fn is_empty(&self) -> bool {
+        self.active.is_empty()
     }
 
     pub fn step(&mut self, event: &Event) {
-        let What::Fault(fault) = &event.what else { return };
+        let EventKind::Fault(fault) = &event.kind else { return };
         self.last_change = Some(event.at);
         match fault {
-            FaultEvent::Paused { client, .. } => self.begin(Lasting::Pause(*client)),
+            FaultEvent::Paused { client, .. } => self.insert(Fault::Pause(*client)),
             FaultEvent::Resumed { client } | FaultEvent::Crashed { client } | FaultEvent::Restarted { client } => {
-                self.lift(Lasting::Pause(*client));
+                self.remove(Fault::Pause(*client));
             }
-            FaultEvent::Down { node } => self.begin(Lasting::Down(*node)),
-            FaultEvent::Up { node, .. } => self.lift(Lasting::Down(*node)),
+            FaultEvent::Down { node } => self.insert(Fault::Down(*node)),
+            FaultEvent::Up { node, .. } => self.remove(Fault::Down(*node)),
             // Clients now use the promoted server, so faults on the old master no longer count.
             FaultEvent::Promoted { node } => {
                 for master in std::mem::replace(&mut self.masters, [*node].into()).iter().copied() {
-                    self.lift(Lasting::Down(master));
-                    self.on.retain(
-                        |fault| !matches!(fault, Lasting::Cut(from, to) if touches(*from, *to, Machine::Node(master))),
+                    self.remove(Fault::Down(master));
+                    self.active.retain(
+                        |fault| !matches!(fault, Fault::Partition(from, to) if involves(*from, *to, Machine::Node(master))),
                     );
                 }
             }
-            FaultEvent::Cut { from, to } => self.begin(Lasting::Cut(*from, *to)),
-            FaultEvent::Healed { from, to } => self.lift(Lasting::Cut(*from, *to)),
-            FaultEvent::Slowed { node, by } if *by == Span::ZERO => self.lift(Lasting::Slow(*node)),
-            FaultEvent::Slowed { node, .. } => self.begin(Lasting::Slow(*node)),
+            FaultEvent::Partitioned { from, to } => self.insert(Fault::Partition(*from, *to)),
+            FaultEvent::Healed { from, to } => self.remove(Fault::Partition(*from, *to)),
+            FaultEvent::Slowed { node, by } if *by == Span::ZERO => self.remove(Fault::Slow(*node)),
+            FaultEvent::Slowed { node, .. } => self.insert(Fault::Slow(*node)),
             _ => {}
         }
-        let unreachable = self.on.iter().any(|fault| matches!(fault, Lasting::Down(_) | Lasting::Cut(..)));
+        let unreachable = self.active.iter().any(|fault| matches!(fault, Fault::Down(_) | Fault::Partition(..)));
         self.unreachable_since = unreachable.then(|| self.unreachable_since.unwrap_or(event.at));
     }
 
     /// Hashes the active faults. Monitors that depend on the timestamps hash those themselves.
     pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
-        self.on.hash(hasher);
+        self.active.hash(hasher);
         self.masters.hash(hasher);
     }
 
-    fn begin(&mut self, fault: Lasting) {
-        if let Err(place) = self.on.binary_search(&fault) {
-            self.on.insert(place, fault);
+    fn insert(&mut self, fault: Fault) {
+        if let Err(index) = self.active.binary_search(&fault) {
+            self.active.insert(index, fault);
         }
     }
 
-    fn lift(&mut self, fault: Lasting) {
-        self.on.retain(|on| *on != fault);
+    fn remove(&mut self, fault: Fault) {
+        self.active.retain(|active| *active != fault);
     }
 }
 
-fn touches(from: Machine, to: Machine, machine: Machine) -> bool {
+fn involves(from: Machine, to: Machine, machine: Machine) -> bool {
     from == machine || to == machine
 }
-//@ Lasting Fault, Cut Partition, Troubles ActiveFaults, on active, all_lifted is_empty, begin insert, lift remove, place index, touches involves

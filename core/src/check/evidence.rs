@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use super::Violation;
 
 /// How many recent violations [`Evidence::extend`] searches. Older ones are assumed to have ended.
-const GOING_ON: usize = 1_000;
+const MERGE_WINDOW: usize = 1_000;
 
 /// The violations that a monitor has found.
 ///
@@ -22,12 +22,12 @@ impl Evidence {
     /// Adds an ongoing violation, merging it into an earlier one with the same clients and lock that is adjacent or has
     /// the same start time.
     pub fn extend(&mut self, violation: Violation) {
-        let same = |earlier: &&mut Violation| {
+        let is_continued = |earlier: &&mut Violation| {
             (earlier.until == violation.from || earlier.from == violation.from)
                 && earlier.clients == violation.clients
                 && earlier.lock == violation.lock
         };
-        match self.0.iter_mut().rev().take(GOING_ON).find(same) {
+        match self.0.iter_mut().rev().take(MERGE_WINDOW).find(is_continued) {
             Some(earlier) => earlier.until = violation.until,
             None => self.0.push(violation),
         }
@@ -52,4 +52,3 @@ impl Eq for Evidence {}
 impl Hash for Evidence {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
-//@ GOING_ON MERGE_WINDOW, same is_continued

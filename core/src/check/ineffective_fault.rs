@@ -2,30 +2,29 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::history::{History, What};
+use crate::history::{EventKind, History};
 use crate::i18n::Text;
 
 /// A fault that was never triggered, or that had no target when it was.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unstruck {
+pub struct IneffectiveFault {
     /// The fault's 1-based position in the scenario file.
     pub fault: u32,
     /// The reason that it had no effect.
-    pub why: Text,
+    pub reason: Text,
 }
 
-impl Unstruck {
+impl IneffectiveFault {
     /// Returns the ineffective faults of `history`, in scenario order.
-    pub fn of(history: &History) -> Vec<Unstruck> {
-        let each = history.events.iter().filter_map(|event| match &event.what {
-            What::Unstruck { fault, at, came } => {
-                Some(Unstruck { fault: *fault, why: Unstruck::describe(*fault, at, *came) })
+    pub fn find_all(history: &History) -> Vec<IneffectiveFault> {
+        let faults = history.events.iter().filter_map(|event| match &event.kind {
+            EventKind::IneffectiveFault { fault, at, triggered } => {
+                Some(IneffectiveFault { fault: *fault, reason: IneffectiveFault::describe(*fault, at, *triggered) })
             }
             _ => None,
         });
-        let mut found: Vec<Unstruck> = each.collect();
+        let mut found: Vec<IneffectiveFault> = faults.collect();
         found.sort_by_key(|unstruck| unstruck.fault);
         found
     }
 }
-//@ Unstruck IneffectiveFault, why reason, of find_all, each faults, unstruck fault

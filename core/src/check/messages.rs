@@ -1,6 +1,6 @@
 //! User-visible text for properties, verdicts and reports.
 
-use super::{Property, Report, RunVerdict, Unstruck, Verdict};
+use super::{IneffectiveFault, Property, Report, RunVerdict, Verdict};
 use crate::history::{Guard, History};
 use crate::i18n::{Language, Text};
 use crate::tr;
@@ -16,8 +16,8 @@ impl Report {
                 tr!("{title} (no client acquired the lock)", "{title}（没有客户端获取到锁）", title)
             }
             RunVerdict::NoViolations => {
-                let faults = Text::list(self.unstruck.iter().map(|fault| fault.fault.to_string()));
-                match self.unstruck.len() {
+                let faults = Text::list(self.ineffective_faults.iter().map(|fault| fault.fault.to_string()));
+                match self.ineffective_faults.len() {
                     0 => title,
                     1 => {
                         tr!("{title} (fault {faults} had no effect)", "{title}（故障 {faults} 未生效）", title, faults)
@@ -32,7 +32,7 @@ impl Report {
 
     /// Lists the kinds of violation in this run, such as "lease overrun, stale write". Empty if there are none.
     pub fn violation_names(&self) -> Text {
-        Text::joined(self.broken().map(Property::violation))
+        Text::join_clauses(self.violated().map(Property::violation))
     }
 
     /// Summarizes how the data was corrupted ("1 update lost") or protected ("1 stale write rejected").
@@ -40,13 +40,15 @@ impl Report {
     /// Returns `None` if there is nothing to add to the headline.
     pub fn data_summary(&self, history: &History) -> Option<Text> {
         let parts = match self.run_verdict {
-            RunVerdict::DataCorrupted => self.harm(history).into_iter().map(|property| self.damage(property)).collect(),
+            RunVerdict::DataCorrupted => {
+                self.corrupting_properties(history).into_iter().map(|property| self.damage(property)).collect()
+            }
             RunVerdict::DataSafe => self.protection(history.header.resource.guard),
             RunVerdict::LockViolated | RunVerdict::Unknown | RunVerdict::NotTested | RunVerdict::NoViolations => {
                 Vec::new()
             }
         };
-        (!parts.is_empty()).then(|| Text::joined(parts))
+        (!parts.is_empty()).then(|| Text::join_clauses(parts))
     }
 
     fn damage(&self, property: Property) -> Text {
@@ -112,7 +114,7 @@ impl Verdict {
     pub fn title(&self) -> Text {
         match self {
             Verdict::Holds => tr!("holds", "成立"),
-            Verdict::Broken { .. } => tr!("violated", "违反"),
+            Verdict::Violated { .. } => tr!("violated", "违反"),
             Verdict::Unknown => tr!("unknown", "无法判定"),
             Verdict::NotApplicable => tr!("not applicable", "不适用"),
         }
@@ -161,12 +163,12 @@ impl Property {
     }
 
     /// Returns the label used in lists: the id in English and the display name in Chinese. `FromStr` accepts both.
-    pub fn called(self) -> Text {
+    pub fn label(self) -> Text {
         Text::new(self.name(), self.title().in_language(Language::Chinese))
     }
 
     /// Returns a one-sentence definition.
-    pub fn sentence(self) -> Text {
+    pub fn description(self) -> Text {
         match self {
             Property::MutualExclusion => tr!(
                 "Conflicting clients are never in the critical section at the same time.",
@@ -222,7 +224,7 @@ impl Property {
     }
 }
 
-impl Unstruck {
+impl IneffectiveFault {
     /// Describes why fault number `fault` had no effect.
     pub(crate) fn describe(fault: u32, trigger: &str, was_triggered: bool) -> Text {
         if was_triggered {
@@ -247,4 +249,3 @@ impl Unstruck {
 fn plural(count: u64) -> &'static str {
     if count == 1 { "" } else { "s" }
 }
-//@ called label, sentence description

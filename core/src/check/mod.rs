@@ -28,9 +28,9 @@ mod unknown_name;
 mod verdict;
 mod wait_bound;
 
-pub use checker::Judge;
-pub use event_query::{happened, happenings};
-pub use ineffective_fault::Unstruck;
+pub use checker::Checker;
+pub use event_query::{event_names, happened};
+pub use ineffective_fault::IneffectiveFault;
 pub use property::Property;
 pub use report::{Report, check};
 pub use run_verdict::RunVerdict;

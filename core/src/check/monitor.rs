@@ -17,11 +17,11 @@ pub enum Status {
     /// Nothing has happened that could violate the property.
     Untested,
     /// The property was exercised and not violated.
-    Kept,
+    Holds,
     /// The result depends on events after the end of the history.
-    Open,
+    Undecided,
     /// The property was violated.
-    Broken,
+    Violated,
 }
 
 /// A state machine that checks one property.
@@ -45,10 +45,10 @@ pub trait PropertyMonitor {
 }
 
 /// Returns the status of a monitor that is never undecided.
-pub fn status(broken: bool, tested: bool) -> Status {
-    match (broken, tested) {
-        (true, _) => Status::Broken,
-        (false, true) => Status::Kept,
+pub fn status(violated: bool, tested: bool) -> Status {
+    match (violated, tested) {
+        (true, _) => Status::Violated,
+        (false, true) => Status::Holds,
         (false, false) => Status::Untested,
     }
 }
@@ -110,4 +110,3 @@ monitors! {
     ExactlyOnce => exactly_once,
     Fairness => fairness,
 }
-//@ Kept Holds, Open Undecided, Broken Violated, broken violated

@@ -64,23 +64,23 @@ impl Property {
     ];
 
     /// The properties checked when the user names none. Early lease expiry can violate each of them.
-    pub const USUAL: [Property; 4] =
+    pub const DEFAULT: [Property; 4] =
         [Property::MutualExclusion, Property::NoOverrun, Property::NoStaleWrite, Property::NoLostUpdate];
 
     /// The properties that constrain the resource's data rather than the lock.
-    pub const OF_DATA: [Property; 4] =
+    pub const DATA: [Property; 4] =
         [Property::NoStaleWrite, Property::NoLostUpdate, Property::NoOversell, Property::ExactlyOnce];
 
     /// Returns whether this is a data property.
     ///
     /// A violation does not always corrupt data: see
     /// [`Report::corrupting_properties`](super::Report::corrupting_properties).
-    pub fn is_of_data(self) -> bool {
-        Property::OF_DATA.contains(&self)
+    pub fn is_data_property(self) -> bool {
+        Property::DATA.contains(&self)
     }
 
     /// Returns whether a violation requires at least two competing clients.
-    pub fn takes_two(self) -> bool {
+    pub fn requires_contention(self) -> bool {
         match self {
             Property::MutualExclusion
             | Property::NoStaleWrite
@@ -130,10 +130,9 @@ impl FromStr for Property {
     type Err = UnknownName;
 
     fn from_str(name: &str) -> Result<Property, UnknownName> {
-        let is_called =
+        let has_name =
             |property: &Property| property.name() == name || property.title().in_language(Language::Chinese) == name;
-        let found = Property::ALL.into_iter().find(is_called);
+        let found = Property::ALL.into_iter().find(has_name);
         found.ok_or_else(|| UnknownName::new("property", name, Property::ALL.map(Property::name)))
     }
 }
-//@ USUAL DEFAULT, OF_DATA DATA, is_of_data is_data_property, takes_two requires_contention, is_called has_name

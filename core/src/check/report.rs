@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::metrics::Figures;
+use super::metrics::MetricsCollector;
 use super::run_verdict::corrupts_data;
-use super::{Judge, Property, RunVerdict, Totals, Unstruck, Verdict, Violation};
+use super::{Checker, IneffectiveFault, Property, RunVerdict, Totals, Verdict, Violation};
 use crate::history::{Event, History};
 
 /// The verdicts, violations and metrics of one run.
@@ -19,7 +19,7 @@ pub struct Report {
     /// All violations, ordered by start time.
     pub violations: Vec<Violation>,
     /// The scenario's faults that had no effect.
-    pub unstruck: Vec<Unstruck>,
+    pub ineffective_faults: Vec<IneffectiveFault>,
 }
 
 impl Report {
@@ -32,42 +32,41 @@ impl Report {
     /// Returns the properties whose violations corrupted data in this run.
     ///
     /// Stale writes that passed a version check or were atomic updates do not count.
-    pub fn harm(&self, history: &History) -> Vec<Property> {
+    pub fn corrupting_properties(&self, history: &History) -> Vec<Property> {
         let is_corrupting = |property: &Property| {
             self.verdict(*property).violations().iter().any(|violation| corrupts_data(history, violation))
         };
-        Property::OF_DATA.into_iter().filter(is_corrupting).collect()
+        Property::DATA.into_iter().filter(is_corrupting).collect()
     }
 
     /// Returns the violated properties, in the order of [`Property::ALL`].
-    pub fn broken(&self) -> impl Iterator<Item = Property> + '_ {
-        self.verdicts.iter().filter(|(_, verdict)| verdict.is_broken()).map(|(property, _)| *property)
+    pub fn violated(&self) -> impl Iterator<Item = Property> + '_ {
+        self.verdicts.iter().filter(|(_, verdict)| verdict.is_violated()).map(|(property, _)| *property)
     }
 }
 
 /// Checks every property against `history` and computes its metrics.
 pub fn check(history: &History) -> Report {
-    let mut judge = Judge::start(&history.header, Property::ALL);
-    let mut figures = Figures::new(&history.header);
+    let mut checker = Checker::new(&history.header, Property::ALL);
+    let mut metrics = MetricsCollector::new(&history.header);
     for event in &history.events {
-        step(&mut judge, &mut figures, event);
+        step(&mut checker, &mut metrics, event);
     }
-    let verdicts = judge.verdicts();
+    let verdicts = checker.verdicts();
     let mut violations: Vec<Violation> =
         verdicts.iter().flat_map(|(_, verdict)| verdict.violations()).cloned().collect();
     violations.sort_by_key(|violation| (violation.from, violation.event, violation.property));
-    let totals = figures.totals(&judge);
-    let unstruck = Unstruck::of(history);
+    let totals = metrics.totals(&checker);
+    let ineffective_faults = IneffectiveFault::find_all(history);
     let run_verdict = RunVerdict::new(history, &verdicts, &totals);
-    Report { run_verdict, verdicts, totals, violations, unstruck }
+    Report { run_verdict, verdicts, totals, violations, ineffective_faults }
 }
 
-fn step(judge: &mut Judge, figures: &mut Figures, event: &Event) {
-    if event.at > judge.state().now {
-        figures.elapse(judge.state(), event.at);
-        judge.advance(event.at);
+fn step(checker: &mut Checker, metrics: &mut MetricsCollector, event: &Event) {
+    if event.at > checker.state().now {
+        metrics.elapse(checker.state(), event.at);
+        checker.advance(event.at);
     }
-    figures.step(judge.state(), event);
-    judge.step(event);
+    metrics.step(checker.state(), event);
+    checker.step(event);
 }
-//@ unstruck ineffective_faults, harm corrupting_properties, broken violated, judge checker, figures metrics

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Property, Totals, Verdict, Violation};
-use crate::history::{Guard, History, Operation, What};
+use crate::history::{EventKind, Guard, History, Operation};
 
 /// The overall verdict of a run. It describes this run only; use a search to cover other timings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -28,16 +28,16 @@ pub enum RunVerdict {
 impl RunVerdict {
     pub(super) fn new(history: &History, verdicts: &[(Property, Verdict)], totals: &Totals) -> RunVerdict {
         let all = || verdicts.iter().map(|(_, verdict)| verdict);
-        let data = || verdicts.iter().filter(|(property, _)| property.is_of_data()).map(|(_, verdict)| verdict);
+        let data = || verdicts.iter().filter(|(property, _)| property.is_data_property()).map(|(_, verdict)| verdict);
         if all().flat_map(Verdict::violations).any(|violation| corrupts_data(history, violation)) {
             RunVerdict::DataCorrupted
-        } else if all().any(Verdict::is_broken) {
+        } else if all().any(Verdict::is_violated) {
             let is_decided = data().all(|verdict| *verdict != Verdict::Unknown);
             let is_exercised = data().any(|verdict| *verdict != Verdict::NotApplicable);
             if is_decided && is_exercised { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
         } else if all().any(|verdict| *verdict == Verdict::Unknown) {
             RunVerdict::Unknown
-        } else if history.header.promises.exclusion && totals.grants == 0 {
+        } else if history.header.guarantees.exclusion && totals.grants == 0 {
             RunVerdict::NotTested
         } else {
             RunVerdict::NoViolations
@@ -55,9 +55,9 @@ impl RunVerdict {
 /// A stale write is harmless if it was based on the current value: it passed a version check or was an atomic update.
 pub(super) fn corrupts_data(history: &History, violation: &Violation) -> bool {
     if violation.property != Property::NoStaleWrite {
-        return violation.property.is_of_data();
+        return violation.property.is_data_property();
     }
-    let event = history.events.get(violation.event).map(|event| &event.what);
-    let is_atomic = matches!(event, Some(What::Effect(effect)) if effect.operation == Operation::Atomic);
+    let event = history.events.get(violation.event).map(|event| &event.kind);
+    let is_atomic = matches!(event, Some(EventKind::Effect(effect)) if effect.operation == Operation::Atomic);
     !is_atomic && history.header.resource.guard != Guard::Version
 }

@@ -25,9 +25,9 @@ pub type Interval = (Time, Time);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ratio {
     /// The numerator.
-    pub of: u64,
+    pub numerator: u64,
     /// The denominator, which may be zero.
-    pub by: u64,
+    pub denominator: u64,
 }
 
 impl Amount {
@@ -37,7 +37,7 @@ impl Amount {
             Amount::Span(span) => *span == Span::ZERO,
             Amount::Count(count) => *count == 0,
             Amount::Intervals(intervals) => intervals.is_empty(),
-            Amount::Ratio(ratio) => ratio.of == 0,
+            Amount::Ratio(ratio) => ratio.numerator == 0,
         }
     }
 }
@@ -58,13 +58,14 @@ impl Localize for Amount {
                     Language::Chinese => "永不",
                 };
                 let end = |until: Time| if until == Time::NEVER { never.to_owned() } else { until.localize(language) };
-                let each =
+                let formatted =
                     intervals.iter().map(|(from, until)| format!("[{}, {})", from.localize(language), end(*until)));
-                each.collect::<Vec<_>>().join(" ")
+                formatted.collect::<Vec<_>>().join(" ")
             }
-            Amount::Ratio(Ratio { of: _, by: 0 }) => "-".into(),
-            Amount::Ratio(Ratio { of, by }) => {
-                let hundredths = (u128::from(*of) * 100 + u128::from(*by) / 2) / u128::from(*by);
+            Amount::Ratio(Ratio { numerator: _, denominator: 0 }) => "-".into(),
+            Amount::Ratio(Ratio { numerator, denominator }) => {
+                let hundredths =
+                    (u128::from(*numerator) * 100 + u128::from(*denominator) / 2) / u128::from(*denominator);
                 let text = format!("{}.{:02}", hundredths / 100, hundredths % 100);
                 text.trim_end_matches('0').trim_end_matches('.').to_owned()
             }
@@ -115,8 +116,8 @@ impl TotalInfo {
     }
 
     /// Returns the definition.
-    pub fn meaning(&self) -> Text {
-        Text::new(self.en, self.zh)
+    pub fn description(&self) -> Text {
+        Text::new(self.english(), self.chinese())
     }
 }
 
@@ -181,7 +182,7 @@ totals! {
 }
 
 /// Metrics that measure violations, or the guards that prevented them.
-const OF_SAFETY: [&str; 15] = [
+const SAFETY_METRICS: [&str; 15] = [
     "overlap",
     "lease_overlap",
     "claimed_overlap",
@@ -200,24 +201,24 @@ const OF_SAFETY: [&str; 15] = [
 ];
 
 /// Metrics that measure performance and load.
-const OF_OPERATION: [&str; 6] =
+const OPERATIONAL_METRICS: [&str; 6] =
     ["hold_time", "wait_time", "idle_time", "failed_renewals", "commands", "messages_per_acquisition"];
 
 impl Totals {
     /// Returns the nonzero safety metrics followed by the nonzero operational metrics.
-    pub fn telling(&self) -> Vec<(&'static TotalInfo, Amount)> {
-        let mut figures = self.of_safety();
-        figures.extend(self.above_zero(&OF_OPERATION));
-        figures
+    pub fn notable_metrics(&self) -> Vec<(&'static TotalInfo, Amount)> {
+        let mut metrics = self.safety_metrics();
+        metrics.extend(self.nonzero(&OPERATIONAL_METRICS));
+        metrics
     }
 
     /// Returns the nonzero safety metrics.
-    pub fn of_safety(&self) -> Vec<(&'static TotalInfo, Amount)> {
-        self.above_zero(&OF_SAFETY)
+    pub fn safety_metrics(&self) -> Vec<(&'static TotalInfo, Amount)> {
+        self.nonzero(&SAFETY_METRICS)
     }
 
-    fn above_zero(&self, names: &[&str]) -> Vec<(&'static TotalInfo, Amount)> {
-        let is_undefined = |amount: &Amount| matches!(amount, Amount::Ratio(Ratio { by: 0, .. }));
+    fn nonzero(&self, names: &[&str]) -> Vec<(&'static TotalInfo, Amount)> {
+        let is_undefined = |amount: &Amount| matches!(amount, Amount::Ratio(Ratio { denominator: 0, .. }));
         let infos = names.iter().filter_map(|name| TOTALS.iter().find(|info| info.name == *name));
         infos
             .filter_map(|info| Some((info, self.by_name(info.name).ok()?)))
@@ -233,4 +234,3 @@ fn canonical(name: &str) -> &str {
         name => name,
     }
 }
-//@ Ratio.of numerator, Ratio.by denominator, of numerator, by denominator, meaning description, OF_SAFETY SAFETY_METRICS, OF_OPERATION OPERATIONAL_METRICS, telling notable_metrics, of_safety safety_metrics, above_zero nonzero, figures metrics, each formatted

@@ -15,7 +15,7 @@ pub enum Verdict {
     Holds,
     /// The run violated the property.
     #[serde(rename = "broken")]
-    Broken {
+    Violated {
         /// At least one violation, ordered by start time.
         evidence: Vec<Violation>,
     },
@@ -30,7 +30,7 @@ impl Verdict {
     pub fn name(&self) -> &'static str {
         match self {
             Verdict::Holds => "holds",
-            Verdict::Broken { .. } => "broken",
+            Verdict::Violated { .. } => "broken",
             Verdict::Unknown => "unknown",
             Verdict::NotApplicable => "not-applicable",
         }
@@ -39,14 +39,14 @@ impl Verdict {
     /// Returns the violations, which are empty unless the property was violated.
     pub fn violations(&self) -> &[Violation] {
         match self {
-            Verdict::Broken { evidence } => evidence,
+            Verdict::Violated { evidence } => evidence,
             Verdict::Holds | Verdict::Unknown | Verdict::NotApplicable => &[],
         }
     }
 
     /// Returns whether the property was violated.
-    pub fn is_broken(&self) -> bool {
-        matches!(self, Verdict::Broken { .. })
+    pub fn is_violated(&self) -> bool {
+        matches!(self, Verdict::Violated { .. })
     }
 }
 
@@ -78,23 +78,22 @@ impl Violation {
     }
 
     /// Sets the affected lock.
-    pub fn of_lock(self, lock: LockId) -> Violation {
+    pub fn with_lock(self, lock: LockId) -> Violation {
         Violation { lock: Some(lock), ..self }
     }
 
     /// Sets the affected grant.
-    pub fn of_grant(self, grant: Option<GrantId>) -> Violation {
+    pub fn with_grant(self, grant: Option<GrantId>) -> Violation {
         Violation { grant, ..self }
     }
 
     /// Sets the affected cell.
-    pub fn of_cell(self, cell: CellId) -> Violation {
+    pub fn with_cell(self, cell: CellId) -> Violation {
         Violation { cell: Some(cell), ..self }
     }
 
     /// Returns the duration, or `None` if the violation never ends.
-    pub fn length(&self) -> Option<Span> {
+    pub fn duration(&self) -> Option<Span> {
         (self.until != Time::NEVER).then(|| self.until.since(self.from))
     }
 }
-//@ Broken Violated, is_broken is_violated, of_lock with_lock, of_grant with_grant, of_cell with_cell, length duration

@@ -11,38 +11,38 @@ use crate::time::Time;
 use crate::wire::LockId;
 
 /// A lock that clients are failing to acquire, and the time at which that began.
-pub type Stretch = (LockId, Time);
+pub type Stall = (LockId, Time);
 
 /// Tracks stalls and checks them against the time limit in the history header.
 ///
 /// A stall is a violation if it reaches the limit, or if the run becomes quiescent (no further event is possible). If
 /// the run is cut short during a stall, the result is undecided.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Patience {
+pub struct WaitBound {
     property: Property,
     applies: bool,
     tested: bool,
     since: Vec<Option<Time>>,
-    broken: bool,
-    cut: bool,
+    violated: bool,
+    truncated: bool,
     evidence: Evidence,
 }
 
-impl Patience {
-    pub fn new(property: Property, header: &Header) -> Patience {
-        Patience {
+impl WaitBound {
+    pub fn new(property: Property, header: &Header) -> WaitBound {
+        WaitBound {
             property,
-            applies: header.promises.exclusion,
+            applies: header.guarantees.exclusion,
             tested: false,
             since: vec![None; header.locks.len()],
-            broken: false,
-            cut: false,
+            violated: false,
+            truncated: false,
             evidence: Evidence::default(),
         }
     }
 
     /// Records that the property was exercised.
-    pub fn test(&mut self) {
+    pub fn mark_tested(&mut self) {
         self.tested = true;
     }
 
@@ -61,42 +61,43 @@ impl Patience {
     }
 
     /// Returns the stalls in progress.
-    pub fn stretches(&self) -> impl Iterator<Item = Stretch> {
+    pub fn stalls(&self) -> impl Iterator<Item = Stall> {
         (0..).map(LockId).zip(&self.since).filter_map(|(lock, since)| Some((lock, (*since)?)))
     }
 
     /// Advances time to `until` and records each of `stalls` that reaches the limit.
-    pub fn elapse(&mut self, state: &RunState, stretches: Vec<Stretch>, until: Time) {
-        for (lock, from) in stretches {
-            if until >= from + state.within {
-                self.found(state, lock, from, until);
+    pub fn elapse(&mut self, state: &RunState, stalls: Vec<Stall>, until: Time) {
+        for (lock, from) in stalls {
+            if until >= from + state.wait_limit {
+                self.record_violation(state, lock, from, until);
             }
         }
     }
 
     /// Handles the end of the run, with `stalls` still in progress.
-    pub fn conclude(&mut self, state: &RunState, stretches: Vec<Stretch>, why: EndReason) {
-        self.cut = !stretches.is_empty();
-        if why == EndReason::Quiet {
-            for (lock, from) in stretches {
-                self.found(state, lock, from, Time::NEVER);
+    pub fn finish(&mut self, state: &RunState, stalls: Vec<Stall>, reason: EndReason) {
+        self.truncated = !stalls.is_empty();
+        if reason == EndReason::Idle {
+            for (lock, from) in stalls {
+                self.record_violation(state, lock, from, Time::NEVER);
             }
         }
     }
 
-    fn found(&mut self, state: &RunState, lock: LockId, from: Time, until: Time) {
-        self.broken = true;
+    fn record_violation(&mut self, state: &RunState, lock: LockId, from: Time, until: Time) {
+        self.violated = true;
         let waiters = state.waiters(lock).map(|(client, _)| client).collect();
-        let violation = Violation::at(self.property, from, state.seen.saturating_sub(1), waiters).of_lock(lock);
+        let violation =
+            Violation::at(self.property, from, state.event_count.saturating_sub(1), waiters).with_lock(lock);
         self.evidence.extend(Violation { until, ..violation });
     }
 
     pub fn status(&self) -> Status {
-        match (self.applies && self.tested, self.broken, self.cut) {
+        match (self.applies && self.tested, self.violated, self.truncated) {
             (false, ..) => Status::Untested,
-            (true, true, _) => Status::Broken,
-            (true, false, true) => Status::Open,
-            (true, false, false) => Status::Kept,
+            (true, true, _) => Status::Violated,
+            (true, false, true) => Status::Undecided,
+            (true, false, false) => Status::Holds,
         }
     }
 
@@ -105,11 +106,10 @@ impl Patience {
     }
 
     /// Hashes the status and the duration of each stall.
-    pub fn hash_state<H: Hasher>(&self, state: &RunState, stretches: impl Iterator<Item = Stretch>, hasher: &mut H) {
-        (self.tested, self.broken, self.cut).hash(hasher);
-        for (lock, from) in stretches {
-            (lock, state.now.since(from).min(state.within)).hash(hasher);
+    pub fn hash_state<H: Hasher>(&self, state: &RunState, stalls: impl Iterator<Item = Stall>, hasher: &mut H) {
+        (self.tested, self.violated, self.truncated).hash(hasher);
+        for (lock, from) in stalls {
+            (lock, state.now.since(from).min(state.wait_limit)).hash(hasher);
         }
     }
 }
-//@ Stretch Stall, stretches stalls, Patience WaitBound, broken violated, cut truncated, test mark_tested, conclude finish, found record_violation, why reason

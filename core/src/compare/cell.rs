@@ -2,21 +2,21 @@
 
 use std::sync::Arc;
 
-use super::injection::{Placements, placements};
-use super::injection_point::{Place, moments};
-use super::outcome::{Judgement, STRUCK, Severity};
-use super::workload::{self, Settings};
-use super::{Answer, Found, Inapplicable, Mechanism, Scene, Threat, Witness, messages};
+use super::injection::{Injections, injections};
+use super::injection_point::{InjectionPoint, injection_points};
+use super::outcome::{FAULTY_CLIENT, RunOutcome, Severity};
+use super::workload::{self, Overrides};
+use super::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Witness, Workload, messages};
 use crate::choices::Choices;
-use crate::history::{ClientEvent, History, What};
+use crate::history::{ClientEvent, EventKind, History};
 use crate::i18n::Text;
-use crate::locks::{Kind, Needs};
-use crate::scenario::{Fault, written_faults};
+use crate::locks::{LockSpec, ServerRequirement};
+use crate::scenario::{Fault, format_faults};
 use crate::sim::{self, Model, NotApplicable, Plan, Recorder, World};
 use crate::time::Span;
 
 /// The step limit, which stops runs that do not terminate.
-const BOUND: u64 = 50_000;
+const MAX_STEPS: u64 = 50_000;
 
 /// A cell of the comparison matrix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,88 +24,89 @@ pub struct Cell {
     /// The mechanism under test.
     pub mechanism: Mechanism,
     /// The failure mode to inject.
-    pub threat: Threat,
+    pub failure_mode: FailureMode,
 }
 
 /// A workload prepared for one lock, with its fault-free history.
 #[derive(Clone, Debug)]
-pub(super) struct Stage {
-    pub scene: Scene,
-    pub settings: Settings,
+pub(super) struct Baseline {
+    pub workload: Workload,
+    pub overrides: Overrides,
     pub plan: Plan,
-    pub calm: History,
+    pub history: History,
 }
 
 impl Cell {
     /// Runs the workload once for each injection. If any run corrupts data, also finds the threshold.
-    pub fn play(&self) -> Found {
-        let mut found = self.trial();
-        if found.answer == Answer::Broken {
-            found.edge = self.edge();
+    pub fn evaluate(&self) -> CellResult {
+        let mut result = self.run_injections();
+        if result.verdict == CellVerdict::Broken {
+            result.threshold = self.threshold();
         }
-        found
+        result
     }
 
     /// Like [`Cell::play`], but skips the threshold search.
-    pub(super) fn trial(&self) -> Found {
-        let (scene, variants) = workload::variants(&self.mechanism, self.threat);
+    pub(super) fn run_injections(&self) -> CellResult {
+        let (workload, variants) = workload::variants(&self.mechanism, self.failure_mode);
         let mut tally = Tally::default();
-        for settings in variants {
-            let stage = match Stage::new(scene, settings, self.mechanism.lock) {
-                Ok(stage) => stage,
-                Err(NotApplicable { why }) => return Found::not_applicable(Inapplicable::Incompatible(why)),
+        for overrides in variants {
+            let baseline = match Baseline::new(workload, overrides, self.mechanism.lock) {
+                Ok(baseline) => baseline,
+                Err(NotApplicable { reason }) => return CellResult::not_applicable(Inapplicable::Incompatible(reason)),
             };
-            let Placements { all, tried } = match placements(self.threat, &stage) {
+            let Injections { all, coverage } = match injections(self.failure_mode, &baseline) {
                 Ok(placements) => placements,
-                Err(why) => return Found::not_applicable(why),
+                Err(reason) => return CellResult::not_applicable(reason),
             };
-            tally.tried = tried;
+            tally.coverage = coverage;
             for faults in all {
-                let judgement = stage.play(&faults, self.threat);
+                let outcome = baseline.run(&faults, self.failure_mode);
                 // A run in which no fault took effect is no evidence of fault tolerance.
-                if !faults.is_empty() && judgement.unstruck == faults.len() {
+                if !faults.is_empty() && outcome.ineffective_faults == faults.len() {
                     continue;
                 }
-                tally.add(judgement, || stage.witness(&faults, &self.mechanism));
+                tally.add(outcome, || baseline.witness(&faults, &self.mechanism));
             }
         }
-        tally.found()
+        tally.finish()
     }
 }
 
-impl Stage {
+impl Baseline {
     /// Prepares a workload for `lock`. If no client acquires the lock in the fault-free run, retries with replicas (for
     /// locks that use WAIT) and then with a longer lease (for services with a minimum TTL).
     ///
     /// # Errors
     /// Fails if the lock is incompatible with the workload or is never acquired.
-    pub fn new(scene: Scene, settings: Settings, lock: &Kind) -> Result<Stage, NotApplicable> {
-        let replicated = if lock.needs == Needs::Redis { workload::replicated() } else { Settings::new() };
-        for needed in [Settings::new(), replicated, workload::longer()] {
-            let stage = Stage::plain(scene, settings.iter().cloned().chain(needed).collect(), lock)?;
-            if stage.acquired() {
-                return Ok(stage);
+    pub fn new(workload: Workload, overrides: Overrides, lock: &LockSpec) -> Result<Baseline, NotApplicable> {
+        let replicated =
+            if lock.requires == ServerRequirement::Redis { workload::replicated() } else { Overrides::new() };
+        for extra in [Overrides::new(), replicated, workload::long_lease()] {
+            let baseline = Baseline::prepare(workload, overrides.iter().cloned().chain(extra).collect(), lock)?;
+            if baseline.acquired() {
+                return Ok(baseline);
             }
         }
-        Err(NotApplicable { why: messages::never_acquired() })
+        Err(NotApplicable { reason: messages::never_acquired() })
     }
 
-    fn plain(scene: Scene, settings: Settings, lock: &Kind) -> Result<Stage, NotApplicable> {
-        let scenario = scene.scenario(&settings);
+    fn prepare(workload: Workload, overrides: Overrides, lock: &LockSpec) -> Result<Baseline, NotApplicable> {
+        let scenario = workload.scenario(&overrides);
         let plan = Plan::new(&scenario, lock)?;
         let shared = Arc::new(plan.clone());
         let Ok(run) = sim::run_with(shared.clone(), Model::new(shared), Choices::scripted());
-        sim::check_modelled(&run.history.events)?;
-        Ok(Stage { scene, settings, plan, calm: run.history })
+        sim::check_supported(&run.history.events)?;
+        Ok(Baseline { workload, overrides, plan, history: run.history })
     }
 
-    pub fn moments(&self) -> Vec<Place> {
-        moments(&self.calm, STRUCK)
+    pub fn injection_points(&self) -> Vec<InjectionPoint> {
+        injection_points(&self.history, FAULTY_CLIENT)
     }
 
     fn acquired(&self) -> bool {
-        let entered = |what: &What| matches!(what, What::Client { event: ClientEvent::Entered { .. }, .. });
-        self.calm.events.iter().any(|event| entered(&event.what))
+        let entered = |kind: &EventKind| matches!(kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
+        self.history.events.iter().any(|event| entered(&event.kind))
     }
 
     pub fn ttl(&self) -> Span {
@@ -113,32 +114,32 @@ impl Stage {
     }
 
     /// Returns how long an unresponsive holder blocks other clients: the TTL plus any lock delay (Consul).
-    pub fn shield(&self) -> Span {
-        self.ttl() + self.plan.kind.lock_delay()
+    pub fn blocking_time(&self) -> Span {
+        self.ttl() + self.plan.lock.lock_delay()
     }
 
     /// Returns the longest fault duration to try, which outlasts both the lease and the next holder's work.
-    pub fn longest(&self) -> Span {
-        self.shield() + Span(self.shield().0 / 3 * 2)
+    pub fn max_fault_duration(&self) -> Span {
+        self.blocking_time() + Span(self.blocking_time().0 / 3 * 2)
     }
 
-    pub fn play(&self, faults: &[Fault], threat: Threat) -> Judgement {
+    pub fn run(&self, faults: &[Fault], failure_mode: FailureMode) -> RunOutcome {
         let plan = Arc::new(Plan { faults: faults.to_vec(), ..self.plan.clone() });
         let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::scripted());
-        let Ok(_) = world.play(BOUND);
-        Judgement::of(&world.into_sink().events, &self.plan.header, self.scene, threat)
+        let Ok(_) = world.run_to_end(MAX_STEPS);
+        RunOutcome::from_events(&world.into_sink().events, &self.plan.header, self.workload, failure_mode)
     }
 
     pub fn witness(&self, faults: &[Fault], mechanism: &Mechanism) -> Witness {
-        let mut changes = self.settings.clone();
+        let mut overrides = self.overrides.clone();
         if !faults.is_empty() {
-            changes.push(("fault".into(), written_faults(faults, &self.plan.header)));
+            overrides.push(("fault".into(), format_faults(faults, &self.plan.header)));
         }
         Witness {
-            scenario: self.scene.name().to_owned(),
+            scenario: self.workload.name().to_owned(),
             lock: mechanism.lock.name.to_string(),
-            changes,
-            breaks: Vec::new(),
+            overrides,
+            violated: Vec::new(),
         }
     }
 }
@@ -150,51 +151,49 @@ struct Tally {
     broken: u32,
     unavailable: u32,
     overlapped: u32,
-    served: u32,
+    completed: u32,
     longest_wait: Span,
-    tried: Text,
-    worst: Option<(Badness, Witness)>,
+    coverage: Text,
+    worst: Option<(Rank, Witness)>,
 }
 
 /// Ranks candidate witnesses by severity, then by whether critical sections overlapped.
-type Badness = (Severity, bool);
+type Rank = (Severity, bool);
 
 impl Tally {
-    fn add(&mut self, run: Judgement, witness: impl FnOnce() -> Witness) {
+    fn add(&mut self, run: RunOutcome, witness: impl FnOnce() -> Witness) {
         self.runs += 1;
-        self.broken += u32::from(run.severity == Severity::Broken);
+        self.broken += u32::from(run.severity == Severity::Corrupted);
         self.unavailable += u32::from(run.severity == Severity::Unavailable);
         self.overlapped += u32::from(run.overlapped);
-        self.served += u32::from(run.served);
+        self.completed += u32::from(run.completed);
         self.longest_wait = self.longest_wait.max(run.longest_wait);
-        let badness = (run.severity, run.overlapped);
-        let worst = self.worst.as_ref().map_or((Severity::Held, false), |(worst, _)| *worst);
+        let rank = (run.severity, run.overlapped);
+        let worst = self.worst.as_ref().map_or((Severity::Safe, false), |(worst, _)| *worst);
         // Keep the first run that corrupts data, with or without overlap.
-        let is_worse = if worst.0 == Severity::Broken { false } else { badness > worst };
+        let is_worse = if worst.0 == Severity::Corrupted { false } else { rank > worst };
         if is_worse {
-            self.worst = Some((badness, Witness { breaks: run.breaks, ..witness() }));
+            self.worst = Some((rank, Witness { violated: run.violated, ..witness() }));
         }
     }
 
-    fn found(self) -> Found {
-        let answer = match (self.broken, self.unavailable) {
-            (0, 0) => Answer::Held,
-            (0, _) => Answer::Unavailable,
-            _ => Answer::Broken,
+    fn finish(self) -> CellResult {
+        let verdict = match (self.broken, self.unavailable) {
+            (0, 0) => CellVerdict::Held,
+            (0, _) => CellVerdict::Unavailable,
+            _ => CellVerdict::Broken,
         };
-        Found {
-            answer,
+        CellResult {
+            verdict,
             runs: self.runs,
             broken: self.broken,
             unavailable: self.unavailable,
             overlapped: self.overlapped,
-            served: self.served,
+            completed: self.completed,
             longest_wait: self.longest_wait,
-            tried: self.tried,
-            edge: None,
+            coverage: self.coverage,
+            threshold: None,
             witness: self.worst.map(|(_, witness)| witness),
         }
     }
 }
-//@ BOUND MAX_STEPS, Stage Baseline, calm history, Cell.play evaluate, Stage.play run, trial run_injections, judgement outcome, needed extra, plain prepare, Stage.moments injection_points, shield blocking_time, longest max_fault_duration, changes overrides, Badness Rank, badness rank, Tally.found finish, served completed, tried coverage, answer verdict
-//@ threat failure_mode, stage baseline, scene workload, found result, settings overrides, why reason, what kind

@@ -10,7 +10,7 @@ use crate::check::UnknownName;
 /// A kind of fault or misuse that a mechanism may have to tolerate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Threat {
+pub enum FailureMode {
     /// The client crashes in the critical section.
     CrashHolding,
     /// The client crashes while acquiring or releasing the lock.
@@ -29,7 +29,7 @@ pub enum Threat {
     LostReply,
     /// The client is partitioned from the lock servers, but can still reach the resource.
     #[serde(rename = "cut-off")]
-    CutOff,
+    Partition,
     /// The master crashes and a lagging replica is promoted.
     Failover,
     /// A server restarts without its data.
@@ -54,71 +54,69 @@ pub enum Threat {
     Duplicate,
 }
 
-impl Threat {
+impl FailureMode {
     /// All failure modes, in display order.
-    pub const ALL: [Threat; 20] = [
-        Threat::CrashHolding,
-        Threat::CrashBetween,
-        Threat::LongWork,
-        Threat::Pause,
-        Threat::PauseAfterCheck,
-        Threat::LateRequest,
-        Threat::LateRelease,
-        Threat::LostReply,
-        Threat::CutOff,
-        Threat::Failover,
-        Threat::RestartEmpty,
-        Threat::ClockOne,
-        Threat::ClockMajority,
-        Threat::ClockClient,
-        Threat::OneDown,
-        Threat::MajorityDown,
-        Threat::Eviction,
-        Threat::ForeignDelete,
-        Threat::ReEntry,
-        Threat::Duplicate,
+    pub const ALL: [FailureMode; 20] = [
+        FailureMode::CrashHolding,
+        FailureMode::CrashBetween,
+        FailureMode::LongWork,
+        FailureMode::Pause,
+        FailureMode::PauseAfterCheck,
+        FailureMode::LateRequest,
+        FailureMode::LateRelease,
+        FailureMode::LostReply,
+        FailureMode::Partition,
+        FailureMode::Failover,
+        FailureMode::RestartEmpty,
+        FailureMode::ClockOne,
+        FailureMode::ClockMajority,
+        FailureMode::ClockClient,
+        FailureMode::OneDown,
+        FailureMode::MajorityDown,
+        FailureMode::Eviction,
+        FailureMode::ForeignDelete,
+        FailureMode::ReEntry,
+        FailureMode::Duplicate,
     ];
 
     /// Returns the name used by `--against`.
     pub const fn name(self) -> &'static str {
         match self {
-            Threat::CrashHolding => "crash-holding",
-            Threat::CrashBetween => "crash-between",
-            Threat::LongWork => "long-work",
-            Threat::Pause => "pause",
-            Threat::PauseAfterCheck => "pause-after-check",
-            Threat::LateRequest => "late-request",
-            Threat::LateRelease => "late-release",
-            Threat::LostReply => "lost-reply",
-            Threat::CutOff => "cut-off",
-            Threat::Failover => "failover",
-            Threat::RestartEmpty => "restart-empty",
-            Threat::ClockOne => "clock-one",
-            Threat::ClockMajority => "clock-majority",
-            Threat::ClockClient => "clock-client",
-            Threat::OneDown => "one-down",
-            Threat::MajorityDown => "majority-down",
-            Threat::Eviction => "eviction",
-            Threat::ForeignDelete => "foreign-delete",
-            Threat::ReEntry => "re-entry",
-            Threat::Duplicate => "duplicate",
+            FailureMode::CrashHolding => "crash-holding",
+            FailureMode::CrashBetween => "crash-between",
+            FailureMode::LongWork => "long-work",
+            FailureMode::Pause => "pause",
+            FailureMode::PauseAfterCheck => "pause-after-check",
+            FailureMode::LateRequest => "late-request",
+            FailureMode::LateRelease => "late-release",
+            FailureMode::LostReply => "lost-reply",
+            FailureMode::Partition => "cut-off",
+            FailureMode::Failover => "failover",
+            FailureMode::RestartEmpty => "restart-empty",
+            FailureMode::ClockOne => "clock-one",
+            FailureMode::ClockMajority => "clock-majority",
+            FailureMode::ClockClient => "clock-client",
+            FailureMode::OneDown => "one-down",
+            FailureMode::MajorityDown => "majority-down",
+            FailureMode::Eviction => "eviction",
+            FailureMode::ForeignDelete => "foreign-delete",
+            FailureMode::ReEntry => "re-entry",
+            FailureMode::Duplicate => "duplicate",
         }
     }
 }
 
-impl fmt::Display for Threat {
+impl fmt::Display for FailureMode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
 }
 
-impl FromStr for Threat {
+impl FromStr for FailureMode {
     type Err = UnknownName;
 
-    fn from_str(name: &str) -> Result<Threat, UnknownName> {
-        let found = Threat::ALL.into_iter().find(|threat| threat.name() == name);
-        found.ok_or_else(|| UnknownName::new("fault", name, Threat::ALL.map(Threat::name)))
+    fn from_str(name: &str) -> Result<FailureMode, UnknownName> {
+        let result = FailureMode::ALL.into_iter().find(|failure_mode| failure_mode.name() == name);
+        result.ok_or_else(|| UnknownName::new("fault", name, FailureMode::ALL.map(FailureMode::name)))
     }
 }
-//@ Threat FailureMode, CutOff Partition
-//@ threat failure_mode, found result

@@ -1,17 +1,17 @@
 //! Finds the injection points of a run: the events of a client that a fault trigger can refer to.
 
-use crate::history::{ClientEvent, Event, History, LockEvent, Operation, What};
-use crate::scenario::{Moment, Trigger};
+use crate::history::{ClientEvent, Event, EventKind, History, LockEvent, Operation};
+use crate::scenario::{FaultTime, Trigger};
 use crate::sim;
 use crate::time::Span;
 use crate::wire::ClientId;
 
 /// An event at which a fault can be injected.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Place {
-    pub at: Moment,
-    pub stage: ClientPhase,
-    pub just: Just,
+pub(super) struct InjectionPoint {
+    pub at: FaultTime,
+    pub phase: ClientPhase,
+    pub activity: Activity,
 }
 
 /// The client's progress at an injection point.
@@ -20,7 +20,7 @@ pub(super) enum ClientPhase {
     /// Before the critical section.
     Acquiring,
     /// In the critical section.
-    Inside,
+    Holding,
     /// In the critical section, between an ownership check and the write.
     Checked,
     /// After the start of the release.
@@ -29,7 +29,7 @@ pub(super) enum ClientPhase {
 
 /// The message activity at an injection point, which determines the message faults that apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Just {
+pub(super) enum Activity {
     /// The client sent a request to a server.
     Sent,
     /// The client sent an update to the resource.
@@ -41,53 +41,53 @@ pub(super) enum Just {
 }
 
 /// Returns the distinct injection points of a client, in order.
-pub(super) fn moments(history: &History, of: ClientId) -> Vec<Place> {
-    let mut places: Vec<Place> = Vec::new();
-    let mut stage = ClientPhase::Acquiring;
+pub(super) fn injection_points(history: &History, target: ClientId) -> Vec<InjectionPoint> {
+    let mut points: Vec<InjectionPoint> = Vec::new();
+    let mut phase = ClientPhase::Acquiring;
     for (position, event) in history.events.iter().enumerate() {
-        let Some(just) = concerns(event, of) else { continue };
-        stage = next(stage, &event.what);
-        let Some((trigger, occurrence)) = sim::moment(&history.events[..=position]) else { continue };
-        let at = Moment { trigger, occurrence, plus: Span::ZERO };
-        if is_of(&at.trigger, of) && !places.iter().any(|place| place.at == at) {
-            places.push(Place { at, stage, just });
+        let Some(activity) = classify(event, target) else { continue };
+        phase = next_phase(phase, &event.kind);
+        let Some((trigger, occurrence)) = sim::last_trigger(&history.events[..=position]) else { continue };
+        let at = FaultTime { trigger, occurrence, delay: Span::ZERO };
+        if involves(&at.trigger, target) && !points.iter().any(|point| point.at == at) {
+            points.push(InjectionPoint { at, phase, activity });
         }
     }
-    places
+    points
 }
 
 /// Classifies an event, or returns `None` if it does not involve the client.
-fn concerns(event: &Event, of: ClientId) -> Option<Just> {
-    match &event.what {
-        What::Sent { client, .. } if *client == of => Some(Just::Sent),
-        What::Executed { client: Some(client), .. } if *client == of => Some(Just::Executed),
-        What::Got { client, .. } if *client == of => Some(Just::Other),
-        What::Client { client, event } if *client == of => Some(match event {
-            ClientEvent::Asked { operation, .. } if *operation != Operation::Read => Just::SentToResource,
-            _ => Just::Other,
+fn classify(event: &Event, target: ClientId) -> Option<Activity> {
+    match &event.kind {
+        EventKind::Sent { client, .. } if *client == target => Some(Activity::Sent),
+        EventKind::Executed { client: Some(client), .. } if *client == target => Some(Activity::Executed),
+        EventKind::Received { client, .. } if *client == target => Some(Activity::Other),
+        EventKind::Client { client, event } if *client == target => Some(match event {
+            ClientEvent::ResourceRequest { operation, .. } if *operation != Operation::Read => Activity::SentToResource,
+            _ => Activity::Other,
         }),
         _ => None,
     }
 }
 
-fn next(stage: ClientPhase, what: &What) -> ClientPhase {
-    let What::Client { event, .. } = what else { return stage };
+fn next_phase(phase: ClientPhase, kind: &EventKind) -> ClientPhase {
+    let EventKind::Client { event, .. } = kind else { return phase };
     match event {
-        ClientEvent::Entered { .. } => ClientPhase::Inside,
-        ClientEvent::Lock { event: LockEvent::Looked { .. }, .. } => ClientPhase::Checked,
+        ClientEvent::Entered { .. } => ClientPhase::Holding,
+        ClientEvent::Lock { event: LockEvent::OwnershipChecked { .. }, .. } => ClientPhase::Checked,
         // Once the write is sent, a pause no longer separates it from the check.
-        ClientEvent::Asked { operation, .. } if *operation != Operation::Read => ClientPhase::Inside,
+        ClientEvent::ResourceRequest { operation, .. } if *operation != Operation::Read => ClientPhase::Holding,
         ClientEvent::Left { .. } => ClientPhase::Releasing,
-        _ => stage,
+        _ => phase,
     }
 }
 
-fn is_of(trigger: &Trigger, of: ClientId) -> bool {
+fn involves(trigger: &Trigger, target: ClientId) -> bool {
     match trigger {
-        Trigger::Client { client, .. } | Trigger::Sent { client, .. } | Trigger::Got { client, .. } => *client == of,
-        Trigger::Executed { client, .. } => *client == Some(of),
+        Trigger::Client { client, .. } | Trigger::Sent { client, .. } | Trigger::Received { client, .. } => {
+            *client == target
+        }
+        Trigger::Executed { client, .. } => *client == Some(target),
         Trigger::Start => false,
     }
 }
-//@ Place InjectionPoint, place point, places points, stage phase, Inside Holding, Just Activity, just activity, moments injection_points, of target, concerns classify, next next_phase, is_of involves
-//@ what kind

@@ -4,23 +4,23 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Scene, messages};
+use super::{Workload, messages};
 use crate::i18n::{Language, Text};
-use crate::locks::{self, Kind, Standing};
+use crate::locks::{self, LockCategory, LockSpec};
 
 /// A lock combined with a protection at the resource, such as `fenced+fencing`.
 #[derive(Clone, Copy, Debug)]
 pub struct Mechanism {
     /// The lock.
-    pub lock: &'static Kind,
+    pub lock: &'static LockSpec,
     /// The protection at the resource.
-    pub means: Means,
+    pub protection: Protection,
 }
 
 /// The protection that the resource provides in addition to the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Means {
+pub enum Protection {
     /// Accepts every request.
     Nothing,
     /// Rejects a fencing token that is lower than one already seen.
@@ -37,29 +37,31 @@ pub enum Means {
     Script,
 }
 
-impl Means {
+impl Protection {
     /// All protections with their names.
-    pub const ALL: [(&'static str, Means); 7] = [
-        ("nothing", Means::Nothing),
-        ("fencing", Means::Fencing),
-        ("version", Means::Version),
-        ("unique-key", Means::UniqueKey),
-        ("transaction", Means::Transaction),
-        ("atomic", Means::Atomic),
-        ("script", Means::Script),
+    pub const ALL: [(&'static str, Protection); 7] = [
+        ("nothing", Protection::Nothing),
+        ("fencing", Protection::Fencing),
+        ("version", Protection::Version),
+        ("unique-key", Protection::UniqueKey),
+        ("transaction", Protection::Transaction),
+        ("atomic", Protection::Atomic),
+        ("script", Protection::Script),
     ];
 
     /// Returns the canonical name, such as `unique-key`.
     pub fn name(self) -> &'static str {
-        Means::ALL.iter().find(|(_, means)| *means == self).map_or("", |(name, _)| name)
+        Protection::ALL.iter().find(|(_, protection)| *protection == self).map_or("", |(name, _)| name)
     }
 
     /// Returns the default workload for this protection.
-    pub(super) fn scene(self) -> Scene {
+    pub(super) fn workload(self) -> Workload {
         match self {
-            Means::Nothing | Means::Fencing | Means::Version | Means::Transaction => Scene::Update,
-            Means::UniqueKey => Scene::Once,
-            Means::Atomic | Means::Script => Scene::Stock,
+            Protection::Nothing | Protection::Fencing | Protection::Version | Protection::Transaction => {
+                Workload::Update
+            }
+            Protection::UniqueKey => Workload::Once,
+            Protection::Atomic | Protection::Script => Workload::Stock,
         }
     }
 }
@@ -68,21 +70,21 @@ impl Mechanism {
     /// Returns the name, such as `token-lua` or `fenced+fencing`. The suffix `+nothing` appears only for locks that are
     /// meant to be used with a protection.
     pub fn name(&self) -> String {
-        match self.means {
-            Means::Nothing if !self.has_choice() => self.lock.name.to_string(),
-            means => format!("{}+{}", self.lock.name, means.name()),
+        match self.protection {
+            Protection::Nothing if !self.has_variants() => self.lock.name.to_string(),
+            protection => format!("{}+{}", self.lock.name, protection.name()),
         }
     }
 
-    pub(super) fn has_choice(&self) -> bool {
-        self.lock.promises.exclusion && rows(self.lock).count() > 1
+    pub(super) fn has_variants(&self) -> bool {
+        self.lock.guarantees.exclusion && lock_variants(self.lock).count() > 1
     }
 }
 
 /// Locks are compared by name.
 impl PartialEq for Mechanism {
     fn eq(&self, other: &Mechanism) -> bool {
-        self.lock.name == other.lock.name && self.means == other.means
+        self.lock.name == other.lock.name && self.protection == other.protection
     }
 }
 
@@ -90,7 +92,7 @@ impl Eq for Mechanism {}
 
 /// Returns the mechanisms of the full comparison: the variants of every built-in lock except library presets.
 pub fn mechanisms() -> Vec<Mechanism> {
-    locks::kinds().iter().filter(|kind| kind.standing == Standing::Mechanism).flat_map(rows).collect()
+    locks::all_specs().iter().filter(|kind| kind.category == LockCategory::Algorithm).flat_map(lock_variants).collect()
 }
 
 /// An invalid mechanism name.
@@ -107,32 +109,35 @@ pub struct UnknownMechanism {
 ///
 /// # Errors
 /// Fails if the lock or the protection is unknown, or if they cannot be combined.
-pub fn mechanisms_named(name: &str) -> Result<Vec<Mechanism>, UnknownMechanism> {
-    let (lock, means) = name.split_once('+').map_or((name, None), |(lock, means)| (lock, Some(means.trim())));
+pub fn find_mechanisms(name: &str) -> Result<Vec<Mechanism>, UnknownMechanism> {
+    let (lock, protection) =
+        name.split_once('+').map_or((name, None), |(lock, protection)| (lock, Some(protection.trim())));
     let lock = locks::find(lock.trim())
         .map_err(|unknown| UnknownMechanism { message: unknown.message(), hint: unknown.hint() })?;
-    let Some(wanted) = means else { return Ok(rows(lock).collect()) };
-    let Some((_, means)) = Means::ALL.into_iter().find(|(known, _)| *known == wanted) else {
-        return Err(messages::unknown_protection(wanted));
+    let Some(suffix) = protection else { return Ok(lock_variants(lock).collect()) };
+    let Some((_, protection)) = Protection::ALL.into_iter().find(|(known, _)| *known == suffix) else {
+        return Err(messages::unknown_protection(suffix));
     };
-    if means == Means::Fencing && !lock.promises.fencing {
+    if protection == Protection::Fencing && !lock.guarantees.fencing {
         return Err(messages::no_fencing_tokens(&lock.name));
     }
-    if means == Means::Transaction && !lock.is_transaction() {
+    if protection == Protection::Transaction && !lock.is_transaction_scoped() {
         return Err(messages::not_a_transaction(&lock.name));
     }
-    Ok(vec![Mechanism { lock, means }])
+    Ok(vec![Mechanism { lock, protection }])
 }
 
 /// Returns the lock by itself and with each protection that it is designed for.
-pub fn rows(lock: &'static Kind) -> impl Iterator<Item = Mechanism> {
-    let means: &[Means] = match (lock.promises.exclusion, lock.promises.fencing) {
-        (false, _) => &[Means::Nothing, Means::Version, Means::UniqueKey, Means::Atomic, Means::Script],
-        (true, true) => &[Means::Nothing, Means::Fencing],
-        (true, false) if lock.is_transaction() => &[Means::Nothing, Means::Transaction],
-        (true, false) => &[Means::Nothing],
+pub fn lock_variants(lock: &'static LockSpec) -> impl Iterator<Item = Mechanism> {
+    let protection: &[Protection] = match (lock.guarantees.exclusion, lock.guarantees.fencing) {
+        (false, _) => {
+            &[Protection::Nothing, Protection::Version, Protection::UniqueKey, Protection::Atomic, Protection::Script]
+        }
+        (true, true) => &[Protection::Nothing, Protection::Fencing],
+        (true, false) if lock.is_transaction_scoped() => &[Protection::Nothing, Protection::Transaction],
+        (true, false) => &[Protection::Nothing],
     };
-    means.iter().map(move |means| Mechanism { lock, means: *means })
+    protection.iter().map(move |protection| Mechanism { lock, protection: *protection })
 }
 
 impl fmt::Display for Mechanism {
@@ -140,5 +145,3 @@ impl fmt::Display for Mechanism {
         f.write_str(&self.name())
     }
 }
-//@ Means Protection, has_choice has_variants, mechanisms_named find_mechanisms, rows lock_variants, wanted suffix
-//@ scene workload, means protection

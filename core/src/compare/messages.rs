@@ -1,9 +1,12 @@
 //! Localized messages for the comparison.
 
-use super::cell::Stage;
-use super::injection::{OUTAGE, leap, lengths};
-use super::{Answer, Edge, Found, Inapplicable, LONGER_LEASE, Means, Mechanism, Scene, Threat, UnknownMechanism, WORK};
-use crate::i18n::{Text, nearest_or_all};
+use super::cell::Baseline;
+use super::injection::{OUTAGE, clock_jump, durations};
+use super::{
+    CellResult, CellVerdict, FailureMode, Inapplicable, LONGER_LEASE, Mechanism, Protection, Threshold,
+    UnknownMechanism, WORK, Workload,
+};
+use crate::i18n::{Text, suggest_or_list};
 use crate::tr;
 
 /// Describes the workload and the limits of the verdicts. Show this with every comparison.
@@ -14,110 +17,112 @@ pub fn workload_note() -> Text {
          simultaneous acquisitions can still corrupt data.",
         "工作负载：租约 {lease}（服务有下限要求时为 {longer}），默认工作 {work}，客户端先后启动，每次运行一个故障。\
          “正常”仅针对此负载：工作时间更长或多个客户端同时获取锁时，数据仍可能损坏。",
-        lease = Scene::Update.lease(),
+        lease = Workload::Update.lease(),
         longer = LONGER_LEASE,
         work = WORK
     )
 }
 
-impl Threat {
+impl FailureMode {
     /// Returns a short label for tables.
     pub fn title(self) -> Text {
         match self {
-            Threat::CrashHolding => tr!("client crashes holding the lock", "客户端持锁时崩溃"),
-            Threat::CrashBetween => tr!("client crashes between commands", "客户端在命令之间崩溃"),
-            Threat::LongWork => tr!("work outlasts the lease", "工作时间超过租约"),
-            Threat::Pause => tr!("client pauses (GC)", "客户端暂停（GC）"),
-            Threat::PauseAfterCheck => tr!("pause between check and write", "检查与写入之间暂停"),
-            Threat::LateRequest => tr!("request is delayed", "请求延迟"),
-            Threat::LateRelease => tr!("release is delayed", "释放请求延迟"),
-            Threat::LostReply => tr!("reply is lost", "回复丢失"),
-            Threat::CutOff => tr!("client is partitioned", "客户端网络分区"),
-            Threat::Failover => tr!("failover before replication", "复制完成前故障转移"),
-            Threat::RestartEmpty => tr!("servers restart without data", "服务器重启并丢失数据"),
-            Threat::ClockOne => tr!("clock jumps on one server", "一台服务器时钟跳变"),
-            Threat::ClockMajority => tr!("clock jumps on most servers", "多数服务器时钟跳变"),
-            Threat::ClockClient => tr!("clock jumps on the client", "客户端时钟跳变"),
-            Threat::OneDown => tr!("one server is down", "一台服务器宕机"),
-            Threat::MajorityDown => tr!("most servers are down", "多数服务器宕机"),
-            Threat::Eviction => tr!("key is evicted", "键被淘汰"),
-            Threat::ForeignDelete => tr!("operator deletes the key", "键被手工删除"),
-            Threat::ReEntry => tr!("holder locks again (reentry)", "持有者再次加锁（重入）"),
-            Threat::Duplicate => tr!("request is delivered twice", "请求重复投递"),
+            FailureMode::CrashHolding => tr!("client crashes holding the lock", "客户端持锁时崩溃"),
+            FailureMode::CrashBetween => tr!("client crashes between commands", "客户端在命令之间崩溃"),
+            FailureMode::LongWork => tr!("work outlasts the lease", "工作时间超过租约"),
+            FailureMode::Pause => tr!("client pauses (GC)", "客户端暂停（GC）"),
+            FailureMode::PauseAfterCheck => tr!("pause between check and write", "检查与写入之间暂停"),
+            FailureMode::LateRequest => tr!("request is delayed", "请求延迟"),
+            FailureMode::LateRelease => tr!("release is delayed", "释放请求延迟"),
+            FailureMode::LostReply => tr!("reply is lost", "回复丢失"),
+            FailureMode::Partition => tr!("client is partitioned", "客户端网络分区"),
+            FailureMode::Failover => tr!("failover before replication", "复制完成前故障转移"),
+            FailureMode::RestartEmpty => tr!("servers restart without data", "服务器重启并丢失数据"),
+            FailureMode::ClockOne => tr!("clock jumps on one server", "一台服务器时钟跳变"),
+            FailureMode::ClockMajority => tr!("clock jumps on most servers", "多数服务器时钟跳变"),
+            FailureMode::ClockClient => tr!("clock jumps on the client", "客户端时钟跳变"),
+            FailureMode::OneDown => tr!("one server is down", "一台服务器宕机"),
+            FailureMode::MajorityDown => tr!("most servers are down", "多数服务器宕机"),
+            FailureMode::Eviction => tr!("key is evicted", "键被淘汰"),
+            FailureMode::ForeignDelete => tr!("operator deletes the key", "键被手工删除"),
+            FailureMode::ReEntry => tr!("holder locks again (reentry)", "持有者再次加锁（重入）"),
+            FailureMode::Duplicate => tr!("request is delivered twice", "请求重复投递"),
         }
     }
 
     /// Returns a one-sentence description.
-    pub fn sentence(self) -> Text {
+    pub fn description(self) -> Text {
         match self {
-            Threat::CrashHolding => {
+            FailureMode::CrashHolding => {
                 tr!("The holder crashes at any point in its critical section.", "持有者在临界区内的任意时刻崩溃。")
             }
-            Threat::CrashBetween => tr!(
+            FailureMode::CrashBetween => tr!(
                 "A client crashes between any two commands of an acquisition or a release.",
                 "客户端在获取或释放锁的任意两条命令之间崩溃。"
             ),
-            Threat::LongWork => {
+            FailureMode::LongWork => {
                 tr!("The work takes longer than the lease. No fault is injected.", "工作时间超过租约，不注入任何故障。")
             }
-            Threat::Pause => tr!(
+            FailureMode::Pause => tr!(
                 "A client is paused at any point, as by garbage collection, for less or more time than the lease.",
                 "客户端进程在任意时刻暂停（垃圾回收、虚拟机挂起），时长短于或长于租约。"
             ),
-            Threat::PauseAfterCheck => tr!(
+            FailureMode::PauseAfterCheck => tr!(
                 "A client confirms that it still holds the lock, and is paused before it writes.",
                 "客户端确认自己仍持有锁，随后在写入之前暂停。"
             ),
-            Threat::LateRequest => tr!(
+            FailureMode::LateRequest => tr!(
                 "A request is delayed until its sender no longer holds the lock.",
                 "请求被延迟，到达时发送者已不再持有锁。"
             ),
-            Threat::LateRelease => tr!(
+            FailureMode::LateRelease => tr!(
                 "A release is delayed until another client holds the lock, while a third client is waiting.",
                 "释放请求被延迟，到达时锁已由另一个客户端持有，且第三个客户端正在等待。"
             ),
-            Threat::LostReply => tr!(
+            FailureMode::LostReply => tr!(
                 "A server executes a request, but the reply is lost, so the client does not know the outcome.",
                 "服务器执行了请求，但回复丢失，客户端无法得知结果。"
             ),
-            Threat::CutOff => tr!(
+            FailureMode::Partition => tr!(
                 "A client is partitioned from the lock servers, but can still reach a separate resource.",
                 "客户端与锁服务之间发生网络分区，但仍能访问独立部署的资源。"
             ),
-            Threat::Failover => tr!(
+            FailureMode::Failover => tr!(
                 "The master crashes before replicating its latest writes, and a replica is promoted.",
                 "主节点在复制最近的写入之前崩溃，副本被提升为主节点。"
             ),
-            Threat::RestartEmpty => {
+            FailureMode::RestartEmpty => {
                 tr!("One or all servers restart and lose their data.", "一台或全部服务器重启，数据全部丢失。")
             }
-            Threat::ClockOne => {
+            FailureMode::ClockOne => {
                 tr!("The wall clock of one server jumps forward or backward.", "一台服务器的时钟向前或向后跳变。")
             }
-            Threat::ClockMajority => {
+            FailureMode::ClockMajority => {
                 tr!("The wall clocks of a majority of the servers jump at the same time.", "多数服务器的时钟同时跳变。")
             }
-            Threat::ClockClient => {
+            FailureMode::ClockClient => {
                 tr!("A client's wall clock jumps forward or backward.", "客户端的时钟向前或向后跳变。")
             }
-            Threat::OneDown => tr!(
+            FailureMode::OneDown => tr!(
                 "One server is down, temporarily or permanently. This blocks a single-server lock, but not a quorum.",
                 "一台服务器暂时或永久宕机。单节点锁因此不可用，多数派锁不受影响。"
             ),
-            Threat::MajorityDown => tr!(
+            FailureMode::MajorityDown => tr!(
                 "More than half of the servers are down, temporarily or permanently.",
                 "超过半数的服务器暂时或永久宕机。"
             ),
-            Threat::Eviction => tr!("A server runs out of memory and evicts a key.", "服务器内存不足，淘汰了一个键。"),
-            Threat::ForeignDelete => tr!(
+            FailureMode::Eviction => {
+                tr!("A server runs out of memory and evicts a key.", "服务器内存不足，淘汰了一个键。")
+            }
+            FailureMode::ForeignDelete => tr!(
                 "An operator deletes the key of a lock that appears to be stuck.",
                 "运维人员误以为锁已卡住，手工删除了锁的键。"
             ),
-            Threat::ReEntry => tr!(
+            FailureMode::ReEntry => tr!(
                 "The holder acquires the same lock again, as in a nested function call.",
                 "持有者再次获取同一把锁，例如在嵌套的函数调用中。"
             ),
-            Threat::Duplicate => tr!(
+            FailureMode::Duplicate => tr!(
                 "A request arrives twice, as with a double click or a redelivery from a queue.",
                 "同一个请求到达两次，例如用户重复点击或消息队列重复投递。"
             ),
@@ -125,17 +130,17 @@ impl Threat {
     }
 }
 
-impl Means {
+impl Protection {
     /// Returns a noun phrase for the protection, such as "a version check".
     pub fn title(self) -> Text {
         match self {
-            Means::Nothing => tr!("no check at the resource", "资源不做校验"),
-            Means::Fencing => tr!("a fencing token check", "校验防护令牌"),
-            Means::Version => tr!("a version check", "校验版本号"),
-            Means::UniqueKey => tr!("a unique key", "唯一键去重"),
-            Means::Transaction => tr!("writes in the lock's transaction", "在锁所在的事务中写入"),
-            Means::Atomic => tr!("an atomic conditional update", "原子条件更新"),
-            Means::Script => tr!("an atomic Redis script", "Redis 原子脚本"),
+            Protection::Nothing => tr!("no check at the resource", "资源不做校验"),
+            Protection::Fencing => tr!("a fencing token check", "校验防护令牌"),
+            Protection::Version => tr!("a version check", "校验版本号"),
+            Protection::UniqueKey => tr!("a unique key", "唯一键去重"),
+            Protection::Transaction => tr!("writes in the lock's transaction", "在锁所在的事务中写入"),
+            Protection::Atomic => tr!("an atomic conditional update", "原子条件更新"),
+            Protection::Script => tr!("an atomic Redis script", "Redis 原子脚本"),
         }
     }
 }
@@ -143,25 +148,25 @@ impl Means {
 impl Mechanism {
     /// Describes the lock and its protection.
     pub fn title(&self) -> Text {
-        let (lock, protection) = (&*self.lock.name, self.means.title());
-        match (self.lock.promises.exclusion, self.means) {
-            (false, Means::Nothing) => tr!("no lock", "无锁"),
+        let (lock, protection) = (&*self.lock.name, self.protection.title());
+        match (self.lock.guarantees.exclusion, self.protection) {
+            (false, Protection::Nothing) => tr!("no lock", "无锁"),
             (false, _) => tr!("no lock, with {protection}", "无锁（{protection}）", protection),
-            (true, Means::Nothing) if !self.has_choice() => Text::same(lock),
+            (true, Protection::Nothing) if !self.has_variants() => Text::same(lock),
             (true, _) => tr!("{lock} with {protection}", "{lock}（{protection}）", lock, protection),
         }
     }
 }
 
-impl Answer {
+impl CellVerdict {
     /// Returns the word to show in a table cell.
     pub fn title(&self) -> Text {
         match self {
-            Answer::Held => tr!("ok", "正常"),
-            Answer::Broken => tr!("unsafe", "不安全"),
-            Answer::Unavailable => tr!("blocked", "阻塞"),
-            Answer::NotApplicable { .. } => tr!("n/a", "不适用"),
-            Answer::Unknown => tr!("skipped", "未运行"),
+            CellVerdict::Held => tr!("ok", "正常"),
+            CellVerdict::Broken => tr!("unsafe", "不安全"),
+            CellVerdict::Unavailable => tr!("blocked", "阻塞"),
+            CellVerdict::NotApplicable { .. } => tr!("n/a", "不适用"),
+            CellVerdict::Unknown => tr!("skipped", "未运行"),
         }
     }
 }
@@ -196,37 +201,39 @@ impl Inapplicable {
     }
 }
 
-impl Found {
+impl CellResult {
     /// Returns the verdict with its run counts, such as "data corrupted in 3 of 60 runs".
-    pub fn sentence(&self) -> Text {
+    pub fn summary(&self) -> Text {
         let runs = self.runs;
-        match &self.answer {
-            Answer::Held if runs == 1 => tr!("ok in 1 run", "运行 1 次，结果正常"),
-            Answer::Held => tr!("ok in all {runs} runs", "{runs} 次运行均正常", runs),
-            Answer::Broken => tr!(
+        match &self.verdict {
+            CellVerdict::Held if runs == 1 => tr!("ok in 1 run", "运行 1 次，结果正常"),
+            CellVerdict::Held => tr!("ok in all {runs} runs", "{runs} 次运行均正常", runs),
+            CellVerdict::Broken => tr!(
                 "data corrupted in {count} of {runs} runs",
                 "{runs} 次运行中有 {count} 次数据损坏",
                 count = self.broken,
                 runs
             ),
-            Answer::Unavailable => tr!(
+            CellVerdict::Unavailable => tr!(
                 "blocked in {count} of {runs} runs, but the data is safe",
                 "{runs} 次运行中有 {count} 次阻塞，但数据安全",
                 count = self.unavailable,
                 runs
             ),
-            Answer::NotApplicable { why } => tr!("not applicable: {cause}", "不适用：{cause}", cause = why.message()),
-            Answer::Unknown => self.answer.title(),
+            CellVerdict::NotApplicable { reason } => {
+                tr!("not applicable: {cause}", "不适用：{cause}", cause = reason.message())
+            }
+            CellVerdict::Unknown => self.verdict.title(),
         }
     }
 
     /// Returns the lines of the cell's detail view. Empty if the cell has no runs.
-    pub fn details(&self, failure_mode: Threat) -> Vec<Text> {
+    pub fn details(&self, failure_mode: FailureMode) -> Vec<Text> {
         if self.runs == 0 {
             return Vec::new();
         }
-        let mut lines = vec![tr!("Tested: {coverage}", "测试范围：{coverage}", coverage = self.tried)];
-        lines.extend(self.edge.map(|threshold| threshold.sentence(failure_mode)));
+        let mut lines = vec![tr!("Tested: {coverage}", "测试范围：{coverage}", coverage = self.coverage)];
+        lines.extend(self.threshold.map(|threshold| threshold.describe(failure_mode)));
         if self.overlapped > 0 {
             lines.push(tr!(
                 "Overlap: two clients were in the critical section together in {count} of {runs} runs",
@@ -238,29 +245,31 @@ impl Found {
         lines.push(tr!(
             "Progress: the healthy client's work was completed in {count} of {runs} runs (longest wait: {wait})",
             "活性：{runs} 次运行中有 {count} 次，无故障客户端的工作得以完成（最长等待 {wait}）",
-            count = self.served,
+            count = self.completed,
             runs = self.runs,
             wait = self.longest_wait
         ));
         let Some(witness) = &self.witness else { return lines };
-        if let Some((_, faults)) = witness.changes.iter().find(|(key, _)| key == "fault") {
+        if let Some((_, faults)) = witness.overrides.iter().find(|(key, _)| key == "fault") {
             lines.push(tr!("Example: fault = {faults}", "示例：fault = {faults}", faults));
         }
-        if !witness.breaks.is_empty() {
-            let violations = Text::joined(witness.breaks.iter().map(|property| property.violation()));
+        if !witness.violated.is_empty() {
+            let violations = Text::join_clauses(witness.violated.iter().map(|property| property.violation()));
             lines.push(tr!("Violations in the example: {violations}", "示例中的违例：{violations}", violations));
         }
         lines
     }
 }
 
-impl Edge {
+impl Threshold {
     /// Describes the threshold in terms of the quantity that `failure_mode` varies.
-    pub fn sentence(&self, failure_mode: Threat) -> Text {
+    pub fn describe(&self, failure_mode: FailureMode) -> Text {
         let quantity = match failure_mode {
-            Threat::LongWork => tr!("work", "工作时间"),
-            Threat::LateRequest | Threat::LateRelease => tr!("delays", "延迟"),
-            Threat::ClockOne | Threat::ClockMajority | Threat::ClockClient => tr!("clock jumps", "时钟跳变"),
+            FailureMode::LongWork => tr!("work", "工作时间"),
+            FailureMode::LateRequest | FailureMode::LateRelease => tr!("delays", "延迟"),
+            FailureMode::ClockOne | FailureMode::ClockMajority | FailureMode::ClockClient => {
+                tr!("clock jumps", "时钟跳变")
+            }
             _ => tr!("pauses", "暂停"),
         };
         tr!(
@@ -274,30 +283,34 @@ impl Edge {
 }
 
 /// Describes the runs that test `failure_mode` at `points` injection points.
-pub(super) fn coverage(failure_mode: Threat, points: u64, baseline: &Stage) -> Text {
-    let (ttl, spans) = (baseline.ttl(), lengths(baseline.shield()).to_vec());
+pub(super) fn coverage(failure_mode: FailureMode, points: u64, baseline: &Baseline) -> Text {
+    let (ttl, spans) = (baseline.ttl(), durations(baseline.blocking_time()).to_vec());
     let variants = match failure_mode {
-        Threat::LongWork => return tr!("work of 2 s to 12 s with a {ttl} lease", "租约 {ttl}，工作 2 秒到 12 秒", ttl),
-        Threat::ReEntry => return tr!("a nested acquisition by the holder", "持有者嵌套获取同一把锁"),
-        Threat::CrashHolding | Threat::CrashBetween => {
+        FailureMode::LongWork => {
+            return tr!("work of 2 s to 12 s with a {ttl} lease", "租约 {ttl}，工作 2 秒到 12 秒", ttl);
+        }
+        FailureMode::ReEntry => return tr!("a nested acquisition by the holder", "持有者嵌套获取同一把锁"),
+        FailureMode::CrashHolding | FailureMode::CrashBetween => {
             tr!("without a restart, and with one after 1 s", "不重启，或 1 秒后重启")
         }
-        Threat::Pause | Threat::PauseAfterCheck | Threat::LateRequest | Threat::LateRelease => {
+        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::LateRequest | FailureMode::LateRelease => {
             tr!("durations of {spans}", "时长 {spans}", spans)
         }
-        Threat::CutOff => tr!("for {spans}, and permanently", "时长 {spans}，以及永久", spans),
-        Threat::LostReply => tr!("one lost reply", "丢失一条回复"),
-        Threat::Duplicate => tr!("one duplicated request", "重复一条请求"),
-        Threat::Failover => tr!("failover to a fast and to a slow replica", "分别切换到低延迟和高延迟的副本"),
-        Threat::RestartEmpty => tr!("each server, and all servers together", "每台服务器分别重启，以及全部同时重启"),
-        Threat::ClockOne | Threat::ClockMajority | Threat::ClockClient => {
-            tr!("{jump} forward and backward", "向前、向后各跳变 {jump}", jump = leap(ttl))
+        FailureMode::Partition => tr!("for {spans}, and permanently", "时长 {spans}，以及永久", spans),
+        FailureMode::LostReply => tr!("one lost reply", "丢失一条回复"),
+        FailureMode::Duplicate => tr!("one duplicated request", "重复一条请求"),
+        FailureMode::Failover => tr!("failover to a fast and to a slow replica", "分别切换到低延迟和高延迟的副本"),
+        FailureMode::RestartEmpty => {
+            tr!("each server, and all servers together", "每台服务器分别重启，以及全部同时重启")
         }
-        Threat::OneDown => {
+        FailureMode::ClockOne | FailureMode::ClockMajority | FailureMode::ClockClient => {
+            tr!("{jump} forward and backward", "向前、向后各跳变 {jump}", jump = clock_jump(ttl))
+        }
+        FailureMode::OneDown => {
             tr!("each server, for {outage} and permanently", "每台服务器，时长 {outage}及永久", outage = OUTAGE)
         }
-        Threat::MajorityDown => tr!("for {outage} and permanently", "时长 {outage}及永久", outage = OUTAGE),
-        Threat::Eviction | Threat::ForeignDelete => tr!("each key", "每个键"),
+        FailureMode::MajorityDown => tr!("for {outage} and permanently", "时长 {outage}及永久", outage = OUTAGE),
+        FailureMode::Eviction | FailureMode::ForeignDelete => tr!("each key", "每个键"),
     };
     tr!(
         "{variants}, injected at {points} of client A's events",
@@ -314,7 +327,7 @@ pub(super) fn never_acquired() -> Text {
 pub(super) fn unknown_protection(name: &str) -> UnknownMechanism {
     UnknownMechanism {
         message: tr!("unknown resource protection \"{name}\"", "未知的资源防护机制 \"{name}\"", name),
-        hint: Some(nearest_or_all(name, &Means::ALL.map(|(name, _)| name))),
+        hint: Some(suggest_or_list(name, &Protection::ALL.map(|(name, _)| name))),
     }
 }
 
@@ -331,5 +344,3 @@ pub(super) fn not_a_transaction(lock: &str) -> UnknownMechanism {
         hint: None,
     }
 }
-//@ Threat.sentence description, Found.sentence summary, Edge.sentence describe
-//@ lengths durations, why reason

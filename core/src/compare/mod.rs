@@ -1,7 +1,7 @@
 //! Compares locking mechanisms under a fixed set of failure modes.
 //!
 //! A [`Cell`] pairs one mechanism with one failure mode. [`Cell::play`] runs a small workload without faults, then
-//! reruns it with the fault injected at each event of client A. The [`Answer`] says whether any run corrupted data or
+//! reruns it with the fault injected at each event of client A. The [`CellVerdict`] says whether any run corrupted data or
 //! blocked the other client, and a [`Witness`] reproduces the worst run.
 //!
 //! ```text
@@ -31,10 +31,10 @@ mod threshold;
 mod workload;
 
 pub use cell::Cell;
-pub use failure_mode::Threat;
-pub use mechanism::{Means, Mechanism, UnknownMechanism, mechanisms, mechanisms_named, rows};
+pub use failure_mode::FailureMode;
+pub use mechanism::{Mechanism, Protection, UnknownMechanism, find_mechanisms, lock_variants, mechanisms};
 pub use messages::workload_note;
-pub use overhead::{Cost, ROUND_TRIP};
-pub use result::{Answer, Found, Inapplicable, Witness};
-pub use threshold::Edge;
-pub use workload::{LONGER_LEASE, Scene, WORK};
+pub use overhead::{Overhead, ROUND_TRIP};
+pub use result::{CellResult, CellVerdict, Inapplicable, Witness};
+pub use threshold::Threshold;
+pub use workload::{LONGER_LEASE, WORK, Workload};

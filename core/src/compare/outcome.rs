@@ -1,140 +1,142 @@
 //! Classifies a single run by its effect on the data and on the healthy client.
 
-use super::{Scene, Threat};
-use crate::check::{Judge, Property, Violation};
-use crate::history::{ClientEvent, Effect, Event, Guard, Header, LockEvent, Operation, Outcome, What};
+use super::{FailureMode, Workload};
+use crate::check::{Checker, Property, Violation};
+use crate::history::{ClientEvent, Effect, Event, EventKind, Guard, Header, LockEvent, Operation, Outcome};
 use crate::time::{Span, Time};
 use crate::wire::ClientId;
 
 /// Client A, the target of client faults.
-pub(super) const STRUCK: ClientId = ClientId(0);
+pub(super) const FAULTY_CLIENT: ClientId = ClientId(0);
 /// Client B, which should be able to finish regardless.
-pub(super) const BYSTANDER: ClientId = ClientId(1);
+pub(super) const HEALTHY_CLIENT: ClientId = ClientId(1);
 
-const OF_SERVICE: [Property; 3] = [Property::NoDeadlock, Property::Progress, Property::Available];
+const LIVENESS_PROPERTIES: [Property; 3] = [Property::NoDeadlock, Property::Progress, Property::Available];
 
-/// Derives a [`Judgement`] from a run's events.
+/// Derives a [`RunOutcome`] from a run's events.
 #[derive(Clone, Debug)]
-struct Onlooker {
-    scene: Scene,
-    rules: &'static [Property],
-    judge: Judge,
+struct Classifier {
+    workload: Workload,
+    data_properties: &'static [Property],
+    checker: Checker,
     /// Whether the resource accepted an update from client A and from client B.
     changed: [bool; 2],
     waiting_since: Option<Time>,
     longest_wait: Span,
-    unstruck: usize,
+    ineffective_faults: usize,
 }
 
 /// The classification of one run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Judgement {
+pub(super) struct RunOutcome {
     pub severity: Severity,
     /// Whether mutual exclusion was violated.
     pub overlapped: bool,
     /// Whether the healthy client's work was completed.
-    pub served: bool,
+    pub completed: bool,
     /// The healthy client's longest wait for the lock.
     pub longest_wait: Span,
-    pub breaks: Vec<Property>,
-    pub unstruck: usize,
+    pub violated: Vec<Property>,
+    pub ineffective_faults: usize,
 }
 
 /// The severity of a run, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Severity {
     /// The data is safe and the healthy client finished.
-    Held,
+    Safe,
     /// The data is safe, but the healthy client was blocked.
     Unavailable,
     /// The data was corrupted.
-    Broken,
+    Corrupted,
 }
 
-impl Judgement {
-    pub fn of(events: &[Event], header: &Header, scene: Scene, threat: Threat) -> Judgement {
-        let mut onlooker = Onlooker::new(header, scene);
-        events.iter().for_each(|event| onlooker.take(event));
-        onlooker.judgement(threat)
+impl RunOutcome {
+    pub fn from_events(events: &[Event], header: &Header, workload: Workload, failure_mode: FailureMode) -> RunOutcome {
+        let mut classifier = Classifier::new(header, workload);
+        events.iter().for_each(|event| classifier.observe(event));
+        classifier.finish(failure_mode)
     }
 }
 
-impl Onlooker {
-    fn new(header: &Header, scene: Scene) -> Onlooker {
-        let rules = of_resource(scene, header.resource.guard);
-        let properties = rules.iter().chain(&OF_SERVICE).copied().chain([Property::MutualExclusion]);
-        Onlooker {
-            scene,
-            rules,
-            judge: Judge::start(header, properties),
+impl Classifier {
+    fn new(header: &Header, workload: Workload) -> Classifier {
+        let data_properties = safety_properties(workload, header.resource.guard);
+        let properties = data_properties.iter().chain(&LIVENESS_PROPERTIES).copied().chain([Property::MutualExclusion]);
+        Classifier {
+            workload,
+            data_properties,
+            checker: Checker::new(header, properties),
             changed: [false; 2],
             waiting_since: None,
             longest_wait: Span::ZERO,
-            unstruck: 0,
+            ineffective_faults: 0,
         }
     }
 
-    fn judgement(&self, threat: Threat) -> Judgement {
-        let broken: Vec<Property> = self.judge.broken().filter(|property| self.counts(*property)).collect();
-        let any = |of: &[Property]| broken.iter().any(|property| of.contains(property));
-        let served = match self.scene {
-            Scene::Update | Scene::Queue => self.changed[1],
+    fn finish(&self, failure_mode: FailureMode) -> RunOutcome {
+        let violated: Vec<Property> = self.checker.violated().filter(|property| self.is_relevant(*property)).collect();
+        let any = |properties: &[Property]| violated.iter().any(|property| properties.contains(property));
+        let completed = match self.workload {
+            Workload::Update | Workload::Queue => self.changed[1],
             // These tasks need to be done only once, by either client.
-            Scene::Once | Scene::Stock => self.changed[0] || self.changed[1],
+            Workload::Once | Workload::Stock => self.changed[0] || self.changed[1],
         };
-        let served = served || (threat == Threat::Duplicate && self.changed[0]);
-        let severity = match (any(self.rules), any(&OF_SERVICE) || !served) {
-            (true, _) => Severity::Broken,
+        let completed = completed || (failure_mode == FailureMode::Duplicate && self.changed[0]);
+        let severity = match (any(self.data_properties), any(&LIVENESS_PROPERTIES) || !completed) {
+            (true, _) => Severity::Corrupted,
             (false, true) => Severity::Unavailable,
-            (false, false) => Severity::Held,
+            (false, false) => Severity::Safe,
         };
-        Judgement {
+        RunOutcome {
             severity,
-            overlapped: broken.contains(&Property::MutualExclusion),
-            served,
+            overlapped: violated.contains(&Property::MutualExclusion),
+            completed,
             longest_wait: self.longest_wait,
-            breaks: broken,
-            unstruck: self.unstruck,
+            violated: violated,
+            ineffective_faults: self.ineffective_faults,
         }
     }
 
     /// Returns whether a violation of `property` counts against the mechanism.
-    fn counts(&self, property: Property) -> bool {
-        let by = |is: fn(&Violation) -> bool| self.judge.violations(property).iter().any(is);
+    fn is_relevant(&self, property: Property) -> bool {
+        let any_violation = |predicate: fn(&Violation) -> bool| self.checker.violations(property).iter().any(predicate);
         match property {
             // A job that never ran is an availability problem. Only a duplicate effect corrupts data.
-            Property::ExactlyOnce => by(|violation| !violation.clients.is_empty()),
+            Property::ExactlyOnce => any_violation(|violation| !violation.clients.is_empty()),
             // The faulty client is not expected to make progress.
-            Property::Progress | Property::Available => by(|violation| violation.clients.contains(&BYSTANDER)),
+            Property::Progress | Property::Available => {
+                any_violation(|violation| violation.clients.contains(&HEALTHY_CLIENT))
+            }
             _ => true,
         }
     }
 
-    fn take(&mut self, event: &Event) {
-        match &event.what {
-            What::Effect(effect) => self.effect(effect),
-            What::Client { client: BYSTANDER, event: told } => match told {
+    fn observe(&mut self, event: &Event) {
+        match &event.kind {
+            EventKind::Effect(effect) => self.on_effect(effect),
+            EventKind::Client { client: HEALTHY_CLIENT, event: client_event } => match client_event {
                 ClientEvent::Lock { event: LockEvent::Acquiring, .. } => {
                     self.waiting_since.get_or_insert(event.at);
                 }
-                ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => self.waited(event.at),
+                ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => self.end_wait(event.at),
                 _ => {}
             },
-            What::Unstruck { .. } => self.unstruck += 1,
-            What::End(_) => self.waited(event.at),
+            EventKind::IneffectiveFault { .. } => self.ineffective_faults += 1,
+            EventKind::End(_) => self.end_wait(event.at),
             _ => {}
         }
-        self.judge.step(event);
+        self.checker.step(event);
     }
 
-    fn effect(&mut self, effect: &Effect) {
-        let changes = effect.operation != Operation::Read && matches!(effect.outcome, Outcome::Accepted(_));
+    fn on_effect(&mut self, effect: &Effect) {
+        let is_update = effect.operation != Operation::Read && matches!(effect.outcome, Outcome::Accepted(_));
         if let Some(changed) = self.changed.get_mut(usize::from(effect.client.0)) {
-            *changed |= changes;
+            *changed |= is_update;
         }
     }
 
-    fn waited(&mut self, until: Time) {
+    fn end_wait(&mut self, until: Time) {
         if let Some(since) = self.waiting_since.take() {
             self.longest_wait = self.longest_wait.max(until.since(since));
         }
@@ -142,14 +144,12 @@ impl Onlooker {
 }
 
 /// Returns the properties that define data safety for a workload.
-fn of_resource(scene: Scene, guard: Guard) -> &'static [Property] {
-    match (scene, guard) {
+fn safety_properties(workload: Workload, guard: Guard) -> &'static [Property] {
+    match (workload, guard) {
         // A stale write based on the latest version is harmless: the next writer is rejected and retries.
-        (Scene::Update | Scene::Queue, Guard::Version) => &[Property::NoLostUpdate],
-        (Scene::Update | Scene::Queue, _) => &[Property::NoStaleWrite, Property::NoLostUpdate],
-        (Scene::Once, _) => &[Property::ExactlyOnce],
-        (Scene::Stock, _) => &[Property::NoOversell],
+        (Workload::Update | Workload::Queue, Guard::Version) => &[Property::NoLostUpdate],
+        (Workload::Update | Workload::Queue, _) => &[Property::NoStaleWrite, Property::NoLostUpdate],
+        (Workload::Once, _) => &[Property::ExactlyOnce],
+        (Workload::Stock, _) => &[Property::NoOversell],
     }
 }
-//@ STRUCK FAULTY_CLIENT, BYSTANDER HEALTHY_CLIENT, OF_SERVICE LIVENESS_PROPERTIES, Onlooker Classifier, onlooker classifier, rules data_properties, judge checker, unstruck ineffective_faults, Judgement RunOutcome, served completed, breaks violated, broken violated, Severity.Held Safe, Severity.Broken Corrupted, Judgement.of from_events, of properties, judgement finish, counts is_relevant, by any_violation, is predicate, take observe, told client_event, Onlooker.effect on_effect, waited end_wait, of_resource safety_properties, changes is_update
-//@ threat failure_mode, scene workload

@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::Mechanism;
-use super::cell::Stage;
-use super::outcome::{BYSTANDER, STRUCK};
+use super::cell::Baseline;
+use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
 use super::workload;
 use crate::check::{self, Ratio};
-use crate::history::{ClientEvent, History, LockEvent, What};
+use crate::history::{ClientEvent, EventKind, History, LockEvent};
 use crate::sim::NotApplicable;
 use crate::time::{Span, Time};
 use crate::wire::ClientId;
@@ -17,7 +17,7 @@ pub const ROUND_TRIP: Span = Span::from_millis(2);
 
 /// The overhead of a mechanism, with a one-way latency of 1 ms and no faults.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Cost {
+pub struct Overhead {
     /// The requests and replies per uncontended acquisition, including its renewals and release.
     #[serde(rename = "messages_per_acquisition")]
     pub messages: Ratio,
@@ -26,28 +26,29 @@ pub struct Cost {
     pub acquire: Span,
     /// The longest observed time from the start of a release to the next acquisition, or `None` if no client waits.
     #[serde(rename = "handover_micros")]
-    pub hand_over: Option<Span>,
+    pub handover: Option<Span>,
 }
 
-impl Cost {
+impl Overhead {
     /// Measures a mechanism with and without contention.
     ///
     /// # Errors
     /// Fails if the lock cannot run the workload.
-    pub fn of(mechanism: &Mechanism) -> Result<Cost, NotApplicable> {
-        let (scene, alone, contended) = workload::for_cost(mechanism);
-        let alone = Stage::new(scene, alone, mechanism.lock)?;
-        let contended = contended.into_iter().map(|settings| Stage::new(scene, settings, mechanism.lock));
-        let contended = contended.collect::<Result<Vec<Stage>, NotApplicable>>()?;
-        let totals = check::check(&alone.calm).totals;
-        let asked =
-            first(&alone.calm, STRUCK, |event| matches!(event, ClientEvent::Lock { event: LockEvent::Acquiring, .. }));
-        let entered = first(&alone.calm, STRUCK, is_entry);
-        let hand_over = contended.iter().map(|stage| hand_over(&stage.calm)).max();
-        Ok(Cost {
+    pub fn measure(mechanism: &Mechanism) -> Result<Overhead, NotApplicable> {
+        let (workload, uncontended, contended) = workload::for_overhead(mechanism);
+        let uncontended = Baseline::new(workload, uncontended, mechanism.lock)?;
+        let contended = contended.into_iter().map(|overrides| Baseline::new(workload, overrides, mechanism.lock));
+        let contended = contended.collect::<Result<Vec<Baseline>, NotApplicable>>()?;
+        let totals = check::check(&uncontended.history).totals;
+        let started = first_event(&uncontended.history, FAULTY_CLIENT, |event| {
+            matches!(event, ClientEvent::Lock { event: LockEvent::Acquiring, .. })
+        });
+        let entered = first_event(&uncontended.history, FAULTY_CLIENT, is_entry);
+        let handover = contended.iter().map(|baseline| handover(&baseline.history)).max();
+        Ok(Overhead {
             messages: totals.messages_per_acquisition,
-            acquire: entered.zip(asked).map_or(Span::ZERO, |(entered, asked)| entered.since(asked)),
-            hand_over: hand_over.flatten(),
+            acquire: entered.zip(started).map_or(Span::ZERO, |(entered, started)| entered.since(started)),
+            handover: handover.flatten(),
         })
     }
 
@@ -57,19 +58,18 @@ impl Cost {
     }
 }
 
-fn hand_over(history: &History) -> Option<Span> {
-    let left = first(history, STRUCK, |event| matches!(event, ClientEvent::Left { .. }))?;
-    let followed = first(history, BYSTANDER, is_entry)?;
-    (followed >= left).then(|| followed.since(left))
+fn handover(history: &History) -> Option<Span> {
+    let left = first_event(history, FAULTY_CLIENT, |event| matches!(event, ClientEvent::Left { .. }))?;
+    let entered = first_event(history, HEALTHY_CLIENT, is_entry)?;
+    (entered >= left).then(|| entered.since(left))
 }
 
 fn is_entry(event: &ClientEvent) -> bool {
     matches!(event, ClientEvent::Entered { .. })
 }
 
-fn first(history: &History, of: ClientId, wanted: fn(&ClientEvent) -> bool) -> Option<Time> {
-    let is = |what: &What| matches!(what, What::Client { client, event } if *client == of && wanted(event));
-    history.events.iter().find(|event| is(&event.what)).map(|event| event.at)
+fn first_event(history: &History, target: ClientId, predicate: fn(&ClientEvent) -> bool) -> Option<Time> {
+    let is_match =
+        |kind: &EventKind| matches!(kind, EventKind::Client { client, event } if *client == target && predicate(event));
+    history.events.iter().find(|event| is_match(&event.kind)).map(|event| event.at)
 }
-//@ Cost Overhead, Cost.of measure, first.of target, hand_over handover, alone uncontended, asked started, followed entered, first first_event, wanted predicate, is is_match
-//@ stage baseline, scene workload, settings overrides, what kind

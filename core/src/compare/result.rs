@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Edge;
+use super::Threshold;
 use crate::check::Property;
 use crate::i18n::Text;
 use crate::time::Span;
@@ -10,7 +10,7 @@ use crate::time::Span;
 /// The verdict of a cell, which is that of its worst run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "answer", rename_all = "kebab-case")]
-pub enum Answer {
+pub enum CellVerdict {
     /// In every run, the data was safe and the healthy client made progress.
     Held,
     /// A run corrupted the data: a stale write, a lost update, overselling or a duplicate effect.
@@ -20,22 +20,22 @@ pub enum Answer {
     /// The failure mode does not apply to the mechanism.
     NotApplicable {
         /// The reason.
-        why: Inapplicable,
+        reason: Inapplicable,
     },
     /// The comparison was stopped before this cell was evaluated.
     #[default]
     Unknown,
 }
 
-impl Answer {
+impl CellVerdict {
     /// Returns the identifier used in JSON and CSV.
     pub fn name(&self) -> &'static str {
         match self {
-            Answer::Held => "held",
-            Answer::Broken => "broken",
-            Answer::Unavailable => "unavailable",
-            Answer::NotApplicable { .. } => "not-applicable",
-            Answer::Unknown => "unknown",
+            CellVerdict::Held => "held",
+            CellVerdict::Broken => "broken",
+            CellVerdict::Unavailable => "unavailable",
+            CellVerdict::NotApplicable { .. } => "not-applicable",
+            CellVerdict::Unknown => "unknown",
         }
     }
 }
@@ -68,10 +68,10 @@ pub enum Inapplicable {
 
 /// The verdict and statistics of a cell.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Found {
+pub struct CellResult {
     /// The verdict.
     #[serde(flatten)]
-    pub answer: Answer,
+    pub verdict: CellVerdict,
     /// The total number of runs.
     pub runs: u32,
     /// The number of runs that corrupted data.
@@ -81,14 +81,14 @@ pub struct Found {
     /// The number of runs that violated mutual exclusion.
     pub overlapped: u32,
     /// The number of runs in which the healthy client's work was completed.
-    pub served: u32,
+    pub completed: u32,
     /// The healthy client's longest wait for the lock. An unsuccessful wait lasts until the end of the run.
     #[serde(rename = "longest_wait_micros")]
     pub longest_wait: Span,
     /// A description of the injection points and fault durations that were tried.
-    pub tried: Text,
+    pub coverage: Text,
     /// The fault duration at which corruption begins, if the fault has a duration and short ones are safe.
-    pub edge: Option<Edge>,
+    pub threshold: Option<Threshold>,
     /// The first of the worst runs. If all runs were safe, the first that violated mutual exclusion, if any.
     pub witness: Option<Witness>,
 }
@@ -101,14 +101,13 @@ pub struct Witness {
     /// The lock's name.
     pub lock: String,
     /// The overrides as `--set` keys and values, including the injected faults.
-    pub changes: Vec<(String, String)>,
+    pub overrides: Vec<(String, String)>,
     /// The properties that the run violates.
-    pub breaks: Vec<Property>,
+    pub violated: Vec<Property>,
 }
 
-impl Found {
-    pub(super) fn not_applicable(why: Inapplicable) -> Found {
-        Found { answer: Answer::NotApplicable { why }, ..Found::default() }
+impl CellResult {
+    pub(super) fn not_applicable(reason: Inapplicable) -> CellResult {
+        CellResult { verdict: CellVerdict::NotApplicable { reason }, ..CellResult::default() }
     }
 }
-//@ Answer CellVerdict, answer verdict, Found CellResult, why reason, served completed, tried coverage, edge threshold, changes overrides, breaks violated

@@ -1,9 +1,9 @@
 //! Checks across the whole matrix that each counterexample's explanation names the injected fault.
 
-use super::cell::Stage;
-use super::injection::placements;
+use super::cell::Baseline;
+use super::injection::injections;
 use super::outcome::Severity;
-use super::{Mechanism, Threat, Witness, mechanisms, workload};
+use super::{FailureMode, Mechanism, Witness, mechanisms, workload};
 use crate::check::{Property, check};
 use crate::choices::Choices;
 use crate::locks;
@@ -11,80 +11,83 @@ use crate::scenario::{Scenario, library, set};
 use crate::sim;
 
 /// Returns the phrases, one of which must occur in the explanation.
-fn names(threat: Threat) -> &'static [&'static str] {
-    match threat {
-        Threat::CrashHolding | Threat::CrashBetween => &["A crashed"],
-        Threat::LongWork => &["work took longer than its lease"],
-        Threat::Pause | Threat::PauseAfterCheck => &["A was paused"],
-        Threat::LateRequest | Threat::LateRelease => &["was delayed"],
-        Threat::LostReply => &["was lost"],
-        Threat::CutOff => &["a network partition separated"],
-        Threat::Failover => &["was promoted to master"],
-        Threat::RestartEmpty => &["restarted without its data"],
-        Threat::ClockOne | Threat::ClockMajority | Threat::ClockClient => &["clock jumped"],
-        Threat::OneDown | Threat::MajorityDown => &["went down"],
-        Threat::Eviction => &["evicted"],
-        Threat::ForeignDelete => &["an operator ran"],
-        Threat::ReEntry => &["while already in the critical section"],
-        Threat::Duplicate => &["delivered twice"],
+fn expected_phrases(failure_mode: FailureMode) -> &'static [&'static str] {
+    match failure_mode {
+        FailureMode::CrashHolding | FailureMode::CrashBetween => &["A crashed"],
+        FailureMode::LongWork => &["work took longer than its lease"],
+        FailureMode::Pause | FailureMode::PauseAfterCheck => &["A was paused"],
+        FailureMode::LateRequest | FailureMode::LateRelease => &["was delayed"],
+        FailureMode::LostReply => &["was lost"],
+        FailureMode::Partition => &["a network partition separated"],
+        FailureMode::Failover => &["was promoted to master"],
+        FailureMode::RestartEmpty => &["restarted without its data"],
+        FailureMode::ClockOne | FailureMode::ClockMajority | FailureMode::ClockClient => &["clock jumped"],
+        FailureMode::OneDown | FailureMode::MajorityDown => &["went down"],
+        FailureMode::Eviction => &["evicted"],
+        FailureMode::ForeignDelete => &["an operator ran"],
+        FailureMode::ReEntry => &["while already in the critical section"],
+        FailureMode::Duplicate => &["delivered twice"],
     }
 }
 
 /// The number of runs to try per cell. Nearly every unsafe cell fails within this many.
-const TRIED: usize = 8;
+const MAX_RUNS: usize = 8;
 
 /// Returns the first run of a cell that corrupts data.
-fn witness(mechanism: &Mechanism, threat: Threat) -> Option<Witness> {
-    let (scene, variants) = workload::variants(mechanism, threat);
-    variants.into_iter().take(TRIED).find_map(|settings| {
-        let stage = Stage::new(scene, settings, mechanism.lock).ok()?;
-        let all = placements(threat, &stage).ok()?.all;
-        all.into_iter().take(TRIED).find_map(|faults| {
-            let run = stage.play(&faults, threat);
-            (run.severity == Severity::Broken)
-                .then(|| Witness { breaks: run.breaks, ..stage.witness(&faults, mechanism) })
+fn witness(mechanism: &Mechanism, failure_mode: FailureMode) -> Option<Witness> {
+    let (workload, variants) = workload::variants(mechanism, failure_mode);
+    variants.into_iter().take(MAX_RUNS).find_map(|overrides| {
+        let baseline = Baseline::new(workload, overrides, mechanism.lock).ok()?;
+        let all = injections(failure_mode, &baseline).ok()?.all;
+        all.into_iter().take(MAX_RUNS).find_map(|faults| {
+            let run = baseline.run(&faults, failure_mode);
+            (run.severity == Severity::Corrupted)
+                .then(|| Witness { violated: run.violated, ..baseline.witness(&faults, mechanism) })
         })
     })
 }
 
 /// Replays a witness with only the overrides whose keys satisfy `keep`.
-fn played(witness: &Witness, wanted: impl Fn(&str) -> bool) -> crate::history::History {
+fn replay(witness: &Witness, keep: impl Fn(&str) -> bool) -> crate::history::History {
     let text = library::find(&witness.scenario).expect("a built-in scenario").text.to_owned();
-    let changes = witness.changes.iter().filter(|(key, _)| wanted(key));
-    let text = changes.fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("valid override"));
+    let overrides = witness.overrides.iter().filter(|(key, _)| keep(key));
+    let text =
+        overrides.fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("valid override"));
     let scenario = Scenario::parse(&witness.scenario, &text).expect("a scenario");
     let lock = locks::find(&witness.lock).expect("a lock");
     sim::run(&scenario, lock, Choices::scripted()).expect("the lock is applicable").history
 }
 
 #[test]
-fn every_witness_tells_what_struck_and_no_other_cause() {
-    let mut wrong = String::new();
-    let mut told = 0;
+fn explanations_name_the_injected_fault() {
+    let mut failures = String::new();
+    let mut checked = 0;
     for mechanism in mechanisms() {
-        for threat in Threat::ALL {
-            let Some(witness) = witness(&mechanism, threat) else { continue };
-            let history = played(&witness, |_| true);
+        for failure_mode in FailureMode::ALL {
+            let Some(witness) = witness(&mechanism, failure_mode) else { continue };
+            let history = replay(&witness, |_| true);
             let report = check(&history);
             let explanation = crate::explain::explain(&history, &report);
             // Skip violations that also occur without the fault.
-            let calm: Vec<Property> =
-                check(&played(&witness, |key| key != "fault" && key != "A.steps")).broken().collect();
-            if witness.breaks.iter().any(|property| calm.contains(property)) {
+            let baseline_violations: Vec<Property> =
+                check(&replay(&witness, |key| key != "fault" && key != "A.steps")).violated().collect();
+            if witness.violated.iter().any(|property| baseline_violations.contains(property)) {
                 continue;
             }
-            let story: Vec<&str> = explanation.iter().map(|said| said.en.as_str()).collect();
-            let says = |words: &str| story.iter().any(|said| said.contains(words));
-            let is_named = names(threat).iter().any(|words| says(words));
-            let blames_the_work = threat != Threat::LongWork && says("work took longer than its lease");
-            if !is_named || blames_the_work || !report.unstruck.is_empty() {
-                wrong += &format!("{mechanism} against {threat}, {:?}\n  {}\n", witness.changes, story.join("\n  "));
+            let sentences: Vec<&str> = explanation.iter().map(|sentence| sentence.english()).collect();
+            let mentions = |phrase: &str| sentences.iter().any(|sentence| sentence.contains(phrase));
+            let is_named = expected_phrases(failure_mode).iter().any(|phrase| mentions(phrase));
+            let blames_the_work = failure_mode != FailureMode::LongWork && mentions("work took longer than its lease");
+            if !is_named || blames_the_work || !report.ineffective_faults.is_empty() {
+                failures += &format!(
+                    "{mechanism} against {failure_mode}, {:?}\n  {}\n",
+                    witness.overrides,
+                    sentences.join("\n  ")
+                );
             }
-            told += 1;
+            checked += 1;
         }
     }
-    assert!(wrong.is_empty(), "{wrong}");
-    assert!(told > 150, "{told}");
+    assert!(failures.is_empty(), "{failures}");
+    assert!(checked > 150, "{checked}");
 }
-//@ names expected_phrases, TRIED MAX_RUNS, played replay, wanted keep, changes overrides, every_witness_tells_what_struck_and_no_other_cause explanations_name_the_injected_fault, wrong failures, told checked, calm baseline_violations, story sentences, said sentence, says mentions, words phrase
-//@ threat failure_mode, stage baseline, scene workload, settings overrides

@@ -1,13 +1,13 @@
 //! The workloads of the comparison: built-in scenarios plus overrides.
 
-use super::{Means, Mechanism, Threat};
-use crate::locks::Needs;
+use super::{FailureMode, Mechanism, Protection};
+use crate::locks::ServerRequirement;
 use crate::scenario::{Scenario, library, set};
 use crate::time::Span;
 
 /// A base scenario of the comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Scene {
+pub enum Workload {
     /// Two clients perform a read-modify-write on one value.
     Update,
     /// Three clients do so in turn.
@@ -19,7 +19,7 @@ pub enum Scene {
 }
 
 /// Overrides, as `--set` keys and values.
-pub(super) type Settings = Vec<(String, String)>;
+pub(super) type Overrides = Vec<(String, String)>;
 
 /// Client A's default work time: longer than a renewal interval, but shorter than the lease.
 pub const WORK: Span = Span::from_millis(1_500);
@@ -37,21 +37,21 @@ const LONG_WORK: [Span; 6] = [
     Span::from_secs(12),
 ];
 
-impl Scene {
+impl Workload {
     /// Returns the name of the built-in scenario.
     pub const fn name(self) -> &'static str {
         match self {
-            Scene::Update => "compare/update",
-            Scene::Queue => "compare/queue",
-            Scene::Once => "compare/once",
-            Scene::Stock => "compare/stock",
+            Workload::Update => "compare/update",
+            Workload::Queue => "compare/queue",
+            Workload::Once => "compare/once",
+            Workload::Stock => "compare/stock",
         }
     }
 
     /// Parses the scenario with overrides.
-    pub(super) fn scenario(self, settings: &Settings) -> Scenario {
+    pub(super) fn scenario(self, overrides: &Overrides) -> Scenario {
         let text = library::find(self.name()).expect("workloads are built-in scenarios").text.to_owned();
-        let text = settings.iter().fold(text, |text, (key, value)| {
+        let text = overrides.iter().fold(text, |text, (key, value)| {
             set(&text, &format!("{key}={value}")).expect("the override keys are valid")
         });
         Scenario::parse(self.name(), &text).expect("the override values are valid")
@@ -59,74 +59,78 @@ impl Scene {
 
     /// Returns the default lease duration.
     pub fn lease(self) -> Span {
-        self.scenario(&Settings::new()).lock.ttl
+        self.scenario(&Overrides::new()).lock.ttl
     }
 
     /// Formats client A's steps as a TOML array.
     fn steps(self, lock: &str, work: Span, before_write: &str, unlock: &str) -> String {
         match self {
-            Scene::Update | Scene::Queue | Scene::Once => {
+            Workload::Update | Workload::Queue | Workload::Once => {
                 format!("[{lock}, \"read\", \"{work}\", {before_write}\"write\", {unlock}]")
             }
-            Scene::Stock => format!("[{lock}, \"{work}\", {before_write}\"atomic\", {unlock}]"),
+            Workload::Stock => format!("[{lock}, \"{work}\", {before_write}\"atomic\", {unlock}]"),
         }
     }
 }
 
 /// Returns the workload for a cell, and the overrides for each of its variants.
-pub(super) fn variants(mechanism: &Mechanism, threat: Threat) -> (Scene, Vec<Settings>) {
-    let usual = mechanism.means.scene();
-    let scene = match threat {
-        Threat::Duplicate => Scene::Once,
-        Threat::LateRelease => Scene::Queue,
-        _ => usual,
+pub(super) fn variants(mechanism: &Mechanism, failure_mode: FailureMode) -> (Workload, Vec<Overrides>) {
+    let default = mechanism.protection.workload();
+    let workload = match failure_mode {
+        FailureMode::Duplicate => Workload::Once,
+        FailureMode::LateRelease => Workload::Queue,
+        _ => default,
     };
-    let settings = resource(mechanism.means);
-    let with = |steps: String| {
-        let mut settings = settings.clone();
-        settings.push(("A.steps".into(), steps));
-        settings
+    let overrides = resource(mechanism.protection);
+    let with_steps = |steps: String| {
+        let mut overrides = overrides.clone();
+        overrides.push(("A.steps".into(), steps));
+        overrides
     };
-    let variants = match threat {
-        Threat::LongWork => LONG_WORK.map(|work| with(usual.steps("\"lock\"", work, "", "\"unlock\""))).to_vec(),
-        Threat::PauseAfterCheck => vec![with(usual.steps("\"lock\"", WORK, "\"check\", ", "\"unlock\""))],
-        Threat::ReEntry => vec![with(usual.steps("\"lock\", \"lock\"", WORK, "", "\"unlock\", \"unlock\""))],
-        Threat::Duplicate => {
+    let variants = match failure_mode {
+        FailureMode::LongWork => {
+            LONG_WORK.map(|work| with_steps(default.steps("\"lock\"", work, "", "\"unlock\""))).to_vec()
+        }
+        FailureMode::PauseAfterCheck => vec![with_steps(default.steps("\"lock\"", WORK, "\"check\", ", "\"unlock\""))],
+        FailureMode::ReEntry => {
+            vec![with_steps(default.steps("\"lock\", \"lock\"", WORK, "", "\"unlock\", \"unlock\""))]
+        }
+        FailureMode::Duplicate => {
             // Keep B out of the run, so that only the duplicated message can cause a second effect.
-            let mut settings = with(usual.steps("\"lock\"", WORK, "", "\"unlock\""));
-            settings.push(("B.starts".into(), "30s".into()));
-            vec![settings]
+            let mut overrides = with_steps(default.steps("\"lock\"", WORK, "", "\"unlock\""));
+            overrides.push(("B.starts".into(), "30s".into()));
+            vec![overrides]
         }
-        Threat::Failover if mechanism.lock.needs == Needs::Redis => {
-            vec![settings.into_iter().chain(replicated()).collect()]
+        FailureMode::Failover if mechanism.lock.requires == ServerRequirement::Redis => {
+            vec![overrides.into_iter().chain(replicated()).collect()]
         }
-        _ => vec![settings],
+        _ => vec![overrides],
     };
-    (scene, variants)
+    (workload, variants)
 }
 
 /// Returns the workload with the given work time for client A.
-pub(super) fn working(mechanism: &Mechanism, work: Span) -> (Scene, Settings) {
-    let scene = mechanism.means.scene();
-    let mut settings = resource(mechanism.means);
-    settings.push(("A.steps".into(), scene.steps("\"lock\"", work, "", "\"unlock\"")));
-    (scene, settings)
+pub(super) fn with_work_time(mechanism: &Mechanism, work: Span) -> (Workload, Overrides) {
+    let workload = mechanism.protection.workload();
+    let mut overrides = resource(mechanism.protection);
+    overrides.push(("A.steps".into(), workload.steps("\"lock\"", work, "", "\"unlock\"")));
+    (workload, overrides)
 }
 
 /// Returns the workload for measuring overhead, with uncontended and contended overrides. B's start time varies in the
 /// latter, because a polling client's wait depends on its phase.
-pub(super) fn for_cost(mechanism: &Mechanism) -> (Scene, Settings, Vec<Settings>) {
+pub(super) fn for_overhead(mechanism: &Mechanism) -> (Workload, Overrides, Vec<Overrides>) {
     let starting = |starts: Span| {
-        let mut settings = resource(mechanism.means);
-        settings.push(("B.starts".into(), starts.to_string()));
-        settings
+        let mut overrides = resource(mechanism.protection);
+        overrides.push(("B.starts".into(), starts.to_string()));
+        overrides
     };
     let contended = (0..8).map(|step| starting(Span::from_millis(3_100 + 25 * step)));
-    (mechanism.means.scene(), starting(Span::from_secs(12)), contended.collect())
+    (mechanism.protection.workload(), starting(Span::from_secs(12)), contended.collect())
 }
 
 /// Configures a master with one fast and one slow replica.
-pub(super) fn replicated() -> Settings {
+pub(super) fn replicated() -> Overrides {
     let setting = |key: &str, value: &str| (key.to_owned(), value.to_owned());
     vec![
         setting("servers.redis", "replicated"),
@@ -136,7 +140,7 @@ pub(super) fn replicated() -> Settings {
 }
 
 /// Configures a lease that every service accepts, and extends the time limits to match.
-pub(super) fn longer() -> Settings {
+pub(super) fn long_lease() -> Overrides {
     let lease = LONGER_LEASE.to_string();
     [("ttl", &*lease), ("until", "80s"), ("within", "40s")]
         .map(|(key, value)| (key.to_owned(), value.to_owned()))
@@ -144,21 +148,19 @@ pub(super) fn longer() -> Settings {
 }
 
 /// Configures the resource's protection.
-fn resource(means: Means) -> Settings {
+fn resource(protection: Protection) -> Overrides {
     let setting = |key: &str, value: &str| (key.to_owned(), value.to_owned());
-    match means {
-        Means::Nothing | Means::Atomic => vec![setting("resource.guard", "none")],
-        Means::Fencing => vec![setting("resource.guard", "fencing")],
+    match protection {
+        Protection::Nothing | Protection::Atomic => vec![setting("resource.guard", "none")],
+        Protection::Fencing => vec![setting("resource.guard", "fencing")],
         // A rejected writer rereads and retries.
-        Means::Version => vec![
+        Protection::Version => vec![
             setting("resource.guard", "version"),
             setting("A.when_rejected", "retry"),
             setting("B.when_rejected", "retry"),
         ],
-        Means::UniqueKey => vec![setting("resource.guard", "unique-key")],
-        Means::Transaction => vec![setting("servers.service", "database"), setting("resource.home", "database")],
-        Means::Script => vec![setting("resource.home", "redis")],
+        Protection::UniqueKey => vec![setting("resource.guard", "unique-key")],
+        Protection::Transaction => vec![setting("servers.service", "database"), setting("resource.home", "database")],
+        Protection::Script => vec![setting("resource.home", "redis")],
     }
 }
-//@ Scene Workload, Settings Overrides, working with_work_time, for_cost for_overhead, longer long_lease, usual default, with with_steps
-//@ threat failure_mode, scene workload, means protection, settings overrides

@@ -8,12 +8,12 @@ use annotate_snippets::{AnnotationKind, Level, Origin, Renderer, Snippet};
 use serde::{Deserialize, Serialize};
 use unicode_width::UnicodeWidthChar;
 
-use crate::i18n::{Language, Text, by_likeness, did_you_mean, nearest};
+use crate::i18n::{Language, Text, did_you_mean, nearest, sort_by_similarity};
 use crate::tr;
 
 /// An error at one location in a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Problem {
+pub struct Diagnostic {
     /// The line number, starting at 1.
     pub line: usize,
     /// The column in characters, starting at 1.
@@ -40,9 +40,9 @@ pub struct FileErrors {
     /// The file name, as given by the user.
     pub name: String,
     /// The first 50 errors.
-    pub problems: Vec<Problem>,
+    pub diagnostics: Vec<Diagnostic>,
     /// The number of further errors.
-    pub more: usize,
+    pub omitted: usize,
 }
 
 impl FileErrors {
@@ -58,9 +58,9 @@ impl FileErrors {
 
     fn render_with(&self, renderer: &Renderer, language: Language) -> String {
         let mut blocks: Vec<String> =
-            self.problems.iter().map(|problem| problem.render(renderer, &self.name, language)).collect();
-        if self.more > 0 {
-            let note = tr!("... and {count} more", "……另有 {count} 处", count = self.more.to_string());
+            self.diagnostics.iter().map(|diagnostic| diagnostic.render(renderer, &self.name, language)).collect();
+        if self.omitted > 0 {
+            let note = tr!("... and {count} more", "……另有 {count} 处", count = self.omitted.to_string());
             blocks.push(note.in_language(language).to_owned());
         }
         blocks.join("\n\n")
@@ -75,7 +75,7 @@ impl fmt::Display for FileErrors {
 
 impl std::error::Error for FileErrors {}
 
-impl Problem {
+impl Diagnostic {
     fn render(&self, renderer: &Renderer, path: &str, language: Language) -> String {
         let (error, allowed, hint) = match language {
             Language::English => ("error", "allowed", "hint"),
@@ -89,7 +89,7 @@ impl Problem {
             .line_start(self.line)
             .annotation(AnnotationKind::Primary.span(self.highlight.clone()));
         let title = Level::ERROR.with_name(error).primary_title(self.message.in_language(language));
-        let report = if self.column <= WIDTH {
+        let report = if self.column <= MAX_EXCERPT_CHARS {
             title.element(snippet)
         } else {
             title.element(Origin::path(path).line(self.line).char_column(self.column))
@@ -100,23 +100,23 @@ impl Problem {
 
 /// Collects the diagnostics for one file.
 #[derive(Debug)]
-pub(crate) struct Problems<'t> {
+pub(crate) struct Diagnostics<'t> {
     text: &'t str,
-    found: Vec<(Range<usize>, Problem)>,
-    more: usize,
+    entries: Vec<(Range<usize>, Diagnostic)>,
+    omitted: usize,
     /// A scratch value that `add` returns for duplicate and excess diagnostics.
-    unkept: Problem,
+    discarded: Diagnostic,
 }
 
-const MOST: usize = 50;
+const MAX_DIAGNOSTICS: usize = 50;
 
 /// The maximum length of an excerpt in characters. A line of hostile input can be a megabyte long.
-const WIDTH: usize = 1_000;
+const MAX_EXCERPT_CHARS: usize = 1_000;
 
-impl<'t> Problems<'t> {
+impl<'t> Diagnostics<'t> {
     /// Creates an empty collector for the source `text`.
-    pub(crate) fn in_text(text: &'t str) -> Problems<'t> {
-        Problems { text, found: Vec::new(), more: 0, unkept: Problem::default() }
+    pub(crate) fn new(text: &'t str) -> Diagnostics<'t> {
+        Diagnostics { text, entries: Vec::new(), omitted: 0, discarded: Diagnostic::default() }
     }
 
     /// Returns the source text.
@@ -125,43 +125,43 @@ impl<'t> Problems<'t> {
     }
 
     /// Adds an error at a byte range, and returns it so that the caller can attach notes.
-    pub(crate) fn add(&mut self, at: Range<usize>, message: Text) -> &mut Problem {
-        if self.found.len() == MOST {
-            self.more += 1;
-            return &mut self.unkept;
+    pub(crate) fn add(&mut self, at: Range<usize>, message: Text) -> &mut Diagnostic {
+        if self.entries.len() == MAX_DIAGNOSTICS {
+            self.omitted += 1;
+            return &mut self.discarded;
         }
-        let problem = self.place(&at, message);
+        let diagnostic = self.locate(&at, message);
         // The TOML parser repeats errors while it recovers.
-        if self.found.iter().any(|(place, found)| *place == at && found.message == problem.message) {
-            return &mut self.unkept;
+        if self.entries.iter().any(|(range, existing)| *range == at && existing.message == diagnostic.message) {
+            return &mut self.discarded;
         }
-        self.found.push((at, problem));
-        &mut self.found.last_mut().expect("just pushed").1
+        self.entries.push((at, diagnostic));
+        &mut self.entries.last_mut().expect("just pushed").1
     }
 
     /// Returns whether no error has been reported.
     pub(crate) fn is_empty(&self) -> bool {
-        self.found.is_empty()
+        self.entries.is_empty()
     }
 
     /// Returns whether further errors will only be counted.
     pub(crate) fn is_full(&self) -> bool {
-        self.found.len() >= MOST
+        self.entries.len() >= MAX_DIAGNOSTICS
     }
 
     /// Returns the number of errors, including omitted ones.
     pub(crate) fn count(&self) -> usize {
-        self.found.len() + self.more
+        self.entries.len() + self.omitted
     }
 
     /// Sorts the errors by position and attributes them to the file `name`.
     pub(crate) fn into_errors(mut self, name: &str) -> FileErrors {
-        self.found.sort_by_key(|(at, _)| at.start);
-        let problems = self.found.into_iter().map(|(_, problem)| problem).collect();
-        FileErrors { name: name.to_owned(), problems, more: self.more }
+        self.entries.sort_by_key(|(at, _)| at.start);
+        let diagnostics = self.entries.into_iter().map(|(_, diagnostic)| diagnostic).collect();
+        FileErrors { name: name.to_owned(), diagnostics, omitted: self.omitted }
     }
 
-    fn place(&self, at: &Range<usize>, message: Text) -> Problem {
+    fn locate(&self, at: &Range<usize>, message: Text) -> Diagnostic {
         let start = floor_boundary(self.text, at.start);
         let line_start = self.text[..start].rfind('\n').map_or(0, |newline| newline + 1);
         let line_end = self.text[start..].find('\n').map_or(self.text.len(), |newline| start + newline);
@@ -170,9 +170,9 @@ impl<'t> Problems<'t> {
         let column = before.chars().count() + 1;
         let length = self.text[start..end].chars().count().max(1);
         let printable = |char: char| if char.width().unwrap_or(0) == 0 { ' ' } else { char };
-        let excerpt: String = self.text[line_start..line_end].chars().take(WIDTH).map(printable).collect();
+        let excerpt: String = self.text[line_start..line_end].chars().take(MAX_EXCERPT_CHARS).map(printable).collect();
         let offset = |column: usize| excerpt.chars().take(column - 1).map(char::len_utf8).sum();
-        Problem {
+        Diagnostic {
             line: self.text[..line_start].matches('\n').count() + 1,
             column,
             length,
@@ -186,15 +186,15 @@ impl<'t> Problems<'t> {
     }
 }
 
-impl Problem {
+impl Diagnostic {
     /// Describes the valid values.
-    pub(crate) fn allowed(&mut self, text: Text) -> &mut Problem {
+    pub(crate) fn allowed(&mut self, text: Text) -> &mut Diagnostic {
         self.allowed = Some(text);
         self
     }
 
     /// Lists the valid names and suggests the one closest to `given`.
-    pub(crate) fn names<'n>(&mut self, given: &str, names: impl IntoIterator<Item = &'n str>) -> &mut Problem {
+    pub(crate) fn names<'n>(&mut self, given: &str, names: impl IntoIterator<Item = &'n str>) -> &mut Diagnostic {
         // Skip the expensive edit distances for a discarded diagnostic, which has line 0.
         if self.line == 0 {
             return self;
@@ -203,44 +203,44 @@ impl Problem {
         let mut seen = BTreeSet::new();
         names.retain(|name| seen.insert(*name));
         self.names = names.iter().map(|name| (*name).to_owned()).collect();
-        if let Some(near) = nearest(given, names.iter().copied()) {
-            self.meant(near);
+        if let Some(closest) = nearest(given, names.iter().copied()) {
+            self.suggest(closest);
         }
         match names.len() {
             0 => self,
-            1..=MOST_NAMES => self.allowed(Text::list(names)),
+            1..=MAX_LISTED_NAMES => self.allowed(Text::list(names)),
             all => {
-                let like = &by_likeness(given, names)[..AS_MANY_AS_A_LINE_HOLDS];
+                let like = &sort_by_similarity(given, names)[..CLOSEST_NAMES];
                 let shown = Text::list(like);
-                let more = all - like.len();
+                let omitted = all - like.len();
                 self.allowed(tr!(
-                    "{shown} and {more} others",
-                    "{shown}，以及另外 {more} 个",
+                    "{shown} and {omitted} others",
+                    "{shown}，以及另外 {omitted} 个",
                     shown,
-                    more = more.to_string()
+                    omitted = omitted.to_string()
                 ))
             }
         }
     }
 
     /// Adds a "did you mean" hint.
-    pub(crate) fn meant(&mut self, name: &str) -> &mut Problem {
+    pub(crate) fn suggest(&mut self, name: &str) -> &mut Diagnostic {
         self.hint = Some(did_you_mean(name));
         self
     }
 
     /// Adds a suggested fix.
-    pub(crate) fn hint(&mut self, text: Text) -> &mut Problem {
+    pub(crate) fn hint(&mut self, text: Text) -> &mut Diagnostic {
         self.hint = Some(text);
         self
     }
 }
 
 /// The maximum number of names that are listed in full.
-const MOST_NAMES: usize = 25;
+const MAX_LISTED_NAMES: usize = 25;
 
 /// The number of closest matches that are shown from a longer list.
-const AS_MANY_AS_A_LINE_HOLDS: usize = 6;
+const CLOSEST_NAMES: usize = 6;
 
 fn floor_boundary(text: &str, mut at: usize) -> usize {
     at = at.min(text.len());
@@ -249,5 +249,3 @@ fn floor_boundary(text: &str, mut at: usize) -> usize {
     }
     at
 }
-//@ Problem Diagnostic, Problems Diagnostics, more omitted, found entries, add.found existing, add.place range, Problems.place locate, unkept discarded, MOST MAX_DIAGNOSTICS, WIDTH MAX_EXCERPT_CHARS, in_text new, meant suggest, like closest, MOST_NAMES MAX_LISTED_NAMES, AS_MANY_AS_A_LINE_HOLDS CLOSEST_NAMES
-//@ problems diagnostics, problem diagnostic, near closest

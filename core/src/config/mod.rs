@@ -6,12 +6,11 @@ mod diagnostic;
 mod fields;
 mod syntax;
 
-pub use diagnostic::{FileErrors, Problem};
+pub use diagnostic::{Diagnostic, FileErrors};
 
-pub(crate) use diagnostic::Problems;
+pub(crate) use diagnostic::Diagnostics;
 pub(crate) use fields::{
-    Fields, Value, Word, YEAR, number, short, span, span_value, table, tables, unknown_key, unknown_name, word,
-    wrong_type,
+    Fields, SpannedStr, Value, YEAR, excerpt, integer, span, span_value, string, table, tables, unknown_key,
+    unknown_name, wrong_type,
 };
-pub(crate) use syntax::not_toml;
-//@ diagnostic diagnostic, word input
+pub(crate) use syntax::report_syntax_errors;

@@ -1,6 +1,6 @@
 //! Translates TOML syntax errors, which the `toml` crate provides only as English strings.
 
-use super::Problems;
+use super::Diagnostics;
 use crate::i18n::Text;
 use crate::tr;
 
@@ -49,26 +49,24 @@ const EXPECTED: [(&str, &str); 9] = [
 ];
 
 /// Adds a diagnostic for each syntax error.
-pub(crate) fn not_toml(errors: &[toml::de::Error], problems: &mut Problems) {
+pub(crate) fn report_syntax_errors(errors: &[toml::de::Error], diagnostics: &mut Diagnostics) {
     for error in errors {
-        let why = message(error.message());
+        let detail = translate(error.message());
         let at = error.span().unwrap_or(0..0);
-        problems.add(at, tr!("invalid TOML: {why}", "TOML 语法错误：{why}", why));
+        diagnostics.add(at, tr!("invalid TOML: {detail}", "TOML 语法错误：{detail}", detail));
     }
 }
 
-fn message(english: &str) -> Text {
+fn translate(english: &str) -> Text {
     let (reason, expected) = english.split_once(", expected ").unwrap_or((english, ""));
-    let mut chinese = word(&REASONS, reason).to_owned();
+    let mut chinese = lookup(&REASONS, reason).to_owned();
     if !expected.is_empty() {
-        let each: Vec<&str> = expected.split(", ").map(|expected| word(&EXPECTED, expected)).collect();
-        chinese += &format!("，应为：{}", each.join("、"));
+        let items: Vec<&str> = expected.split(", ").map(|expected| lookup(&EXPECTED, expected)).collect();
+        chinese += &format!("，应为：{}", items.join("、"));
     }
     Text::new(english, chinese)
 }
 
-fn word<'a>(words: &[(&str, &'static str)], english: &'a str) -> &'a str {
-    words.iter().find(|(known, _)| *known == english).map_or(english, |(_, chinese)| chinese)
+fn lookup<'a>(translations: &[(&str, &'static str)], english: &'a str) -> &'a str {
+    translations.iter().find(|(known, _)| *known == english).map_or(english, |(_, chinese)| chinese)
 }
-//@ not_toml report_syntax_errors, why detail, message translate, word lookup, words translations, each items
-//@ problems diagnostics

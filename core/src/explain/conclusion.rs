@@ -4,7 +4,7 @@ use super::names;
 use super::scope::Scope;
 use crate::check::state::RunState;
 use crate::check::{Property, Totals, Verdict, Violation};
-use crate::history::{ClientEvent, Event, Header, History, LockEvent, Refusal, What};
+use crate::history::{ClientEvent, Event, EventKind, Header, History, LockEvent, LockFailure};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
@@ -12,32 +12,32 @@ use crate::tr;
 /// Returns a summary of each violation that the narrative has not fully covered, or of the run if it has no violations.
 ///
 /// `state` is the state at the end of the run.
-pub fn of(
+pub fn summarize(
     history: &History,
     verdicts: &[(Property, Verdict)],
     scope: &Scope,
     totals: &Totals,
     state: &RunState,
 ) -> Vec<Text> {
-    if scope.firsts.is_empty() {
-        let first = [unbroken(&history.header, verdicts, totals)];
-        return first.into_iter().chain(left_over(totals)).chain(left_waiting(&history.header, state)).collect();
+    if scope.primary.is_empty() {
+        let first = [no_violations(&history.header, verdicts, totals)];
+        return first.into_iter().chain(orphaned_lock(totals)).chain(unserved_waiter(&history.header, state)).collect();
     }
     Property::ALL
         .into_iter()
-        .filter_map(|property| scope.firsts.iter().find(|violation| violation.property == property))
-        .filter_map(|violation| sentence(history, verdicts, scope, violation, totals, state))
+        .filter_map(|property| scope.primary.iter().find(|violation| violation.property == property))
+        .filter_map(|violation| summarize_violation(history, verdicts, scope, violation, totals, state))
         .collect()
 }
 
 /// Orphaned locks and waits up to this duration are treated as normal latency.
-const LONG: Span = Span::from_secs(1);
+const MIN_NOTABLE_DURATION: Span = Span::from_secs(1);
 
 /// Describes the longest period in which the lock was held but unused.
-fn left_over(totals: &Totals) -> Option<Text> {
+fn orphaned_lock(totals: &Totals) -> Option<Text> {
     // On a tie, prefer the earliest period: it is the most likely to have blocked a client.
     let (from, until) = totals.orphan.iter().rev().copied().max_by_key(|(from, until)| until.since(*from))?;
-    (until.since(from) > LONG).then(|| {
+    (until.since(from) > MIN_NOTABLE_DURATION).then(|| {
         tr!(
             "However, the lock remained held from {from} to {until} while its holder was not using it.",
             "不过，从 {from}到 {until}，锁一直被占用，而持有者并未使用它。",
@@ -48,24 +48,24 @@ fn left_over(totals: &Totals) -> Option<Text> {
 }
 
 /// Returns whether the violation's first client is still paused.
-fn stands_still(state: &RunState, violation: &Violation) -> bool {
+fn is_paused(state: &RunState, violation: &Violation) -> bool {
     violation.clients.first().and_then(|client| state.client(*client)).is_some_and(|client| client.paused)
 }
 
 /// Describes a client that was still waiting when the run ended.
-fn left_waiting(header: &Header, state: &RunState) -> Option<Text> {
-    let (who, waiting) = state.each_client().find_map(|(who, client)| Some((who, client.waiting?)))?;
-    (state.now.since(waiting.since) > LONG).then(|| {
+fn unserved_waiter(header: &Header, state: &RunState) -> Option<Text> {
+    let (waiter, waiting) = state.iter_clients().find_map(|(waiter, client)| Some((waiter, client.waiting?)))?;
+    (state.now.since(waiting.since) > MIN_NOTABLE_DURATION).then(|| {
         tr!(
-            "{who} started waiting for the lock at {since} and had not acquired it when the run ended.",
-            "{who} 从 {since}起等待锁，直到运行结束仍未获取到。",
-            who = names::client(header, who),
+            "{waiter} started waiting for the lock at {since} and had not acquired it when the run ended.",
+            "{waiter} 从 {since}起等待锁，直到运行结束仍未获取到。",
+            waiter = names::client(header, waiter),
             since = waiting.since
         )
     })
 }
 
-fn sentence(
+fn summarize_violation(
     history: &History,
     verdicts: &[(Property, Verdict)],
     scope: &Scope,
@@ -74,17 +74,17 @@ fn sentence(
     state: &RunState,
 ) -> Option<Text> {
     let header = &history.header;
-    let who = names::clients(header, &violation.clients);
-    let first = who.first().cloned().unwrap_or_default();
-    let second = who.get(1).cloned().unwrap_or_default();
+    let clients = names::clients(header, &violation.clients);
+    let first = clients.first().cloned().unwrap_or_default();
+    let second = clients.get(1).cloned().unwrap_or_default();
     let forever = violation.until == Time::NEVER;
     Some(match violation.property {
         Property::MutualExclusion => overlaps(header, scope, totals),
         Property::NoOverrun => overrun(header, verdicts, violation, totals),
         // The narrative covers the write itself.
-        Property::NoStaleWrite => return careful_release(history, violation),
+        Property::NoStaleWrite => return late_ownership_check(history, violation),
         // The narrative covers the first lost update.
-        Property::NoLostUpdate => return more_lost(header, verdicts),
+        Property::NoLostUpdate => return other_lost_updates(header, verdicts),
         // Fully covered by the narrative.
         Property::NoForeignRelease => return None,
         Property::NoFalseSuccess => tr!(
@@ -111,18 +111,18 @@ fn sentence(
             first,
             until = violation.until
         ),
-        Property::NoDeadlock if who.len() < 2 && forever && stands_still(state, violation) => tr!(
+        Property::NoDeadlock if clients.len() < 2 && forever && is_paused(state, violation) => tr!(
             "The lock is held forever: {first} never resumed from its pause, and the lock has no TTL.",
             "锁被永久占用：{first} 暂停后再未恢复，而锁没有 TTL。",
             first
         ),
-        Property::NoDeadlock if who.len() < 2 && forever => tr!(
+        Property::NoDeadlock if clients.len() < 2 && forever => tr!(
             "{first} deadlocked at {from}: it is waiting for a lock that it already holds.",
             "{first} 从 {from}起陷入死锁：它在等待自己已持有的锁。",
             first,
             from = violation.from
         ),
-        Property::NoDeadlock if who.len() < 2 => tr!(
+        Property::NoDeadlock if clients.len() < 2 => tr!(
             "{first} was blocked by its own lock from {from} until its lease ended at {until}.",
             "{first} 从 {from}起被自己持有的锁阻塞，直到租约在 {until}结束。",
             first,
@@ -130,22 +130,22 @@ fn sentence(
             until = violation.until
         ),
         Property::NoDeadlock if !forever => tr!(
-            "{who} were deadlocked from {from} until one of their leases ended at {until}.",
-            "{who} 从 {from}起循环等待，直到其中一方的租约在 {until}结束。",
-            who,
+            "{clients} were deadlocked from {from} until one of their leases ended at {until}.",
+            "{clients} 从 {from}起循环等待，直到其中一方的租约在 {until}结束。",
+            clients,
             from = violation.from,
             until = violation.until
         ),
         Property::NoDeadlock => tr!(
-            "{who} deadlocked at {from}: each holds a lock that another is waiting for.",
-            "{who} 从 {from}起陷入死锁：各自持有另一方正在等待的锁。",
-            who,
+            "{clients} deadlocked at {from}: each holds a lock that another is waiting for.",
+            "{clients} 从 {from}起陷入死锁：各自持有另一方正在等待的锁。",
+            clients,
             from = violation.from
         ),
         Property::Progress => tr!(
-            "Starting at {from}, {who} waited for an unused lock and did not acquire it within {within}.",
-            "{who} 从 {from}起等待一把无人使用的锁，未能在 {within}内获取。",
-            who,
+            "Starting at {from}, {clients} waited for an unused lock and did not acquire it within {within}.",
+            "{clients} 从 {from}起等待一把无人使用的锁，未能在 {within}内获取。",
+            clients,
             from = violation.from,
             within = header.within
         ),
@@ -192,25 +192,25 @@ fn sentence(
 }
 
 /// Describes the lost updates after the first.
-fn more_lost(header: &Header, verdicts: &[(Property, Verdict)]) -> Option<Text> {
-    const NAMED: usize = 4;
+fn other_lost_updates(header: &Header, verdicts: &[(Property, Verdict)]) -> Option<Text> {
+    const MAX_LISTED: usize = 4;
     let (_, more) = evidence(verdicts, Property::NoLostUpdate).split_first()?;
-    let each = more.iter().take(NAMED).map(|violation| {
-        let who = names::clients(header, &violation.clients);
+    let list = more.iter().take(MAX_LISTED).map(|violation| {
+        let clients = names::clients(header, &violation.clients);
         tr!(
             "{victim}'s write (overwritten by {culprit} at {at})",
             "{victim} 的写入（{at}时被 {culprit} 覆盖）",
-            culprit = who.first().cloned().unwrap_or_default(),
-            victim = who.get(1).cloned().unwrap_or_default(),
+            culprit = clients.first().cloned().unwrap_or_default(),
+            victim = clients.get(1).cloned().unwrap_or_default(),
             at = violation.from
         )
     });
-    let each = each.reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right))?;
-    let rest = match more.len().saturating_sub(NAMED) {
+    let list = list.reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right))?;
+    let rest = match more.len().saturating_sub(MAX_LISTED) {
         0 => Text::same(""),
         count => tr!("; and {count} more", "；另有 {count} 次", count = count as u64),
     };
-    Some(tr!("Also lost: {each}{rest}.", "同样丢失的还有：{each}{rest}。", each, rest))
+    Some(tr!("Also lost: {list}{rest}.", "同样丢失的还有：{list}{rest}。", list, rest))
 }
 
 fn evidence(verdicts: &[(Property, Verdict)], property: Property) -> &[Violation] {
@@ -219,22 +219,22 @@ fn evidence(verdicts: &[(Property, Verdict)], property: Property) -> &[Violation
 
 /// Describes the first lease overrun, and the total across clients.
 fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation, totals: &Totals) -> Text {
-    let who = names::clients(header, &first.clients).first().cloned().unwrap_or_default();
+    let name = names::clients(header, &first.clients).first().cloned().unwrap_or_default();
     let all = evidence(verdicts, Property::NoOverrun);
     let (own, others): (Vec<_>, Vec<_>) = all.iter().partition(|violation| violation.clients == first.clients);
     if others.is_empty() || own.iter().any(|violation| violation.until == Time::NEVER) {
         return tr!(
-            "{who} was in the critical section without a lease from {from} (total overrun: {overrun}).",
-            "{who} 从 {from}起在没有租约的情况下处于临界区（超期总计 {overrun}）。",
-            who,
+            "{name} was in the critical section without a lease from {from} (total overrun: {overrun}).",
+            "{name} 从 {from}起在没有租约的情况下处于临界区（超期总计 {overrun}）。",
+            name,
             from = first.from,
             overrun = totals.overrun
         );
     }
     tr!(
-        "{who} was in the critical section without a lease for {own}, starting at {from} (total overrun across clients: {overrun}).",
-        "{who} 从 {from}起在没有租约的情况下处于临界区，共 {own}（所有客户端超期总计 {overrun}）。",
-        who,
+        "{name} was in the critical section without a lease for {own}, starting at {from} (total overrun across clients: {overrun}).",
+        "{name} 从 {from}起在没有租约的情况下处于临界区，共 {own}（所有客户端超期总计 {overrun}）。",
+        name,
         from = first.from,
         own = own.iter().fold(Span::ZERO, |sum, violation| sum + violation.until.since(violation.from)),
         overrun = totals.overrun
@@ -242,40 +242,42 @@ fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation,
 }
 
 /// Explains why an ownership check on release did not prevent a stale write.
-fn careful_release(history: &History, violation: &Violation) -> Option<Text> {
+fn late_ownership_check(history: &History, violation: &Violation) -> Option<Text> {
     let writer = *violation.clients.first()?;
-    let of_writer = |event: &Event| match &event.what {
-        What::Client { client, event: ClientEvent::Lock { event, .. } } if *client == writer => Some(event.clone()),
+    let writer_event = |event: &Event| match &event.kind {
+        EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == writer => {
+            Some(event.clone())
+        }
         _ => None,
     };
     // A release after the next acquire belongs to a different critical section.
     let after = history.events.iter().skip(violation.event);
-    let mut reports = after.filter_map(|event| Some((event.at, of_writer(event)?)));
+    let mut reports = after.filter_map(|event| Some((event.at, writer_event(event)?)));
     let (at, _) = reports
         .by_ref()
         .take_while(|(_, event)| *event != LockEvent::Acquiring)
-        .find(|(_, event)| *event == LockEvent::ReleaseFailed { why: Refusal::NotHolder })?;
+        .find(|(_, event)| *event == LockEvent::ReleaseFailed { reason: LockFailure::NotHolder })?;
     Some(tr!(
-        "At {at}, {who}'s release detected that it no longer held the lock. That check protects other holders' locks, but came too late to prevent the write.",
-        "{at}时，{who} 在释放时发现自己已不再持有锁。这项检查能避免误删他人的锁，但无法阻止已经发生的写入。",
-        who = names::client(&history.header, writer),
+        "At {at}, {name}'s release detected that it no longer held the lock. That check protects other holders' locks, but came too late to prevent the write.",
+        "{at}时，{name} 在释放时发现自己已不再持有锁。这项检查能避免误删他人的锁，但无法阻止已经发生的写入。",
+        name = names::client(&history.header, writer),
         at
     ))
 }
 
 fn overlaps(header: &Header, scope: &Scope, totals: &Totals) -> Text {
-    let overlaps = || scope.firsts.iter().filter(|violation| violation.property == Property::MutualExclusion);
-    let told = overlaps().fold(Span::ZERO, |sum, violation| sum + violation.until.since(violation.from));
-    let others = match told < totals.overlap {
+    let overlaps = || scope.primary.iter().filter(|violation| violation.property == Property::MutualExclusion);
+    let listed = overlaps().fold(Span::ZERO, |sum, violation| sum + violation.until.since(violation.from));
+    let others = match listed < totals.overlap {
         true => tr!("; and more later", "；此后还有其他重叠"),
         false => Text::same(""),
     };
-    let each = overlaps()
+    let list = overlaps()
         .map(|violation| {
             tr!(
-                "{who} from {from} to {until}",
-                "{who}（{from}到 {until}）",
-                who = names::clients(header, &violation.clients),
+                "{clients} from {from} to {until}",
+                "{clients}（{from}到 {until}）",
+                clients = names::clients(header, &violation.clients),
                 from = violation.from,
                 until = violation.until
             )
@@ -283,15 +285,15 @@ fn overlaps(header: &Header, scope: &Scope, totals: &Totals) -> Text {
         .reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right))
         .unwrap_or_default();
     tr!(
-        "Critical sections overlapped for {overlap} in total: {each}{others}.",
-        "临界区重叠总计 {overlap}：{each}{others}。",
-        each,
+        "Critical sections overlapped for {overlap} in total: {list}{others}.",
+        "临界区重叠总计 {overlap}：{list}{others}。",
+        list,
         others,
         overlap = totals.overlap
     )
 }
 
-fn unbroken(header: &Header, verdicts: &[(Property, Verdict)], totals: &Totals) -> Text {
+fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], totals: &Totals) -> Text {
     if verdicts.iter().any(|(_, verdict)| *verdict == Verdict::Unknown) {
         return tr!(
             "No violation was found, but the run ended before every property could be decided.",
@@ -299,7 +301,7 @@ fn unbroken(header: &Header, verdicts: &[(Property, Verdict)], totals: &Totals) 
         );
     }
     match (totals.rejected_writes, totals.grants) {
-        (0, _) if !header.promises.exclusion => {
+        (0, _) if !header.guarantees.exclusion => {
             tr!("No property was violated, even without a lock.", "尽管没有锁，也未发现违例。")
         }
         (0, 0) => tr!(
@@ -321,4 +323,3 @@ fn unbroken(header: &Header, verdicts: &[(Property, Verdict)], totals: &Totals) 
         ),
     }
 }
-//@ of summarize, LONG MIN_NOTABLE_DURATION, left_over orphaned_lock, stands_still is_paused, left_waiting unserved_waiter, left_waiting.who waiter, overrun.who name, careful_release.who name, who clients, sentence summarize_violation, more_lost other_lost_updates, NAMED MAX_LISTED, each list, careful_release late_ownership_check, of_writer writer_event, told listed, unbroken no_violations

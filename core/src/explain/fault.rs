@@ -1,28 +1,34 @@
 //! Sentences about faults.
 
-use super::explainer::Teller;
+use super::explainer::Explainer;
 use super::names;
-use crate::history::{FaultEvent, Machine, Trouble};
+use crate::history::{FaultEvent, Machine, MessageFault};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::{ClientId, NodeId};
 
 /// Describes a fault or recovery event.
-pub fn told(explainer: &Teller, position: usize, at: Time, fault: &FaultEvent) -> Option<Text> {
+pub fn describe(explainer: &Explainer, position: usize, at: Time, fault: &FaultEvent) -> Option<Text> {
     let header = explainer.header;
     let server = |node: &NodeId| names::node(header, *node);
     Some(match fault {
-        FaultEvent::Paused { client, task, length } if explainer.follows(*client) => {
-            return Some(paused(explainer, at, *client, *task, explainer.pause_length(position, *client, *length)));
-        }
-        FaultEvent::Crashed { client } if explainer.follows(*client) => crashed(explainer, at, *client),
-        FaultEvent::Restarted { client } if explainer.follows(*client) => {
-            tr!(
-                "At {at}, {who} restarted with none of its previous state.",
-                "{at}时，{who} 重启，之前的状态全部丢失。",
+        FaultEvent::Paused { client, task, duration } if explainer.is_in_scope(*client) => {
+            return Some(describe_pause(
+                explainer,
                 at,
-                who = names::client(header, *client)
+                *client,
+                *task,
+                explainer.pause_duration(position, *client, *duration),
+            ));
+        }
+        FaultEvent::Crashed { client } if explainer.is_in_scope(*client) => describe_crash(explainer, at, *client),
+        FaultEvent::Restarted { client } if explainer.is_in_scope(*client) => {
+            tr!(
+                "At {at}, {name} restarted with none of its previous state.",
+                "{at}时，{name} 重启，之前的状态全部丢失。",
+                at,
+                name = names::client(header, *client)
             )
         }
         FaultEvent::Paused { .. }
@@ -51,7 +57,7 @@ pub fn told(explainer: &Teller, position: usize, at: Time, fault: &FaultEvent) -
         FaultEvent::Promoted { node } => {
             tr!("At {at}, {node} was promoted to master.", "{at}时，{node} 被提升为主节点。", at, node = server(node))
         }
-        FaultEvent::Cut { from, to } => tr!(
+        FaultEvent::Partitioned { from, to } => tr!(
             "At {at}, a network partition separated {from} from {to}.",
             "{at}时，{from} 与 {to} 之间发生网络分区。",
             at,
@@ -65,81 +71,81 @@ pub fn told(explainer: &Teller, position: usize, at: Time, fault: &FaultEvent) -
             from = names::machine(header, *from),
             to = names::machine(header, *to)
         ),
-        FaultEvent::Request { client, to, trouble, .. } => {
-            let (who, to) = (names::client(header, *client), names::machine(header, *to));
-            match trouble {
-                Trouble::Lost => tr!(
-                    "At {at}, a request from {who} to {to} was lost.",
-                    "{at}时，{who} 发往 {to} 的一个请求丢失。",
+        FaultEvent::Request { client, to, fault: kind, .. } => {
+            let (name, to) = (names::client(header, *client), names::machine(header, *to));
+            match kind {
+                MessageFault::Lost => tr!(
+                    "At {at}, a request from {name} to {to} was lost.",
+                    "{at}时，{name} 发往 {to} 的一个请求丢失。",
                     at,
-                    who,
+                    name,
                     to
                 ),
-                Trouble::Delayed(by) => tr!(
-                    "At {at}, a request from {who} to {to} was delayed by {by}.",
-                    "{at}时，{who} 发往 {to} 的一个请求被延迟了 {by}。",
+                MessageFault::Delayed(by) => tr!(
+                    "At {at}, a request from {name} to {to} was delayed by {by}.",
+                    "{at}时，{name} 发往 {to} 的一个请求被延迟了 {by}。",
                     at,
-                    who,
+                    name,
                     to,
                     by
                 ),
-                Trouble::Doubled => tr!(
-                    "At {at}, a request from {who} to {to} was delivered twice.",
-                    "{at}时，{who} 发往 {to} 的一个请求被送达两次。",
+                MessageFault::Duplicated => tr!(
+                    "At {at}, a request from {name} to {to} was delivered twice.",
+                    "{at}时，{name} 发往 {to} 的一个请求被送达两次。",
                     at,
-                    who,
+                    name,
                     to
                 ),
             }
         }
-        FaultEvent::Reply { client, to, trouble, .. } => {
-            let (who, to) = (names::client(header, *client), names::machine(header, *to));
-            match trouble {
-                Trouble::Lost => tr!(
-                    "At {at}, {to} executed {who}'s request, but the reply was lost.",
-                    "{at}时，{to} 已执行 {who} 的请求，但回复丢失。",
+        FaultEvent::Reply { client, to, fault: kind, .. } => {
+            let (name, to) = (names::client(header, *client), names::machine(header, *to));
+            match kind {
+                MessageFault::Lost => tr!(
+                    "At {at}, {to} executed {name}'s request, but the reply was lost.",
+                    "{at}时，{to} 已执行 {name} 的请求，但回复丢失。",
                     at,
-                    who,
+                    name,
                     to
                 ),
-                Trouble::Delayed(by) => tr!(
-                    "At {at}, {to}'s reply to {who} was delayed by {by}.",
-                    "{at}时，{to} 给 {who} 的回复被延迟了 {by}。",
+                MessageFault::Delayed(by) => tr!(
+                    "At {at}, {to}'s reply to {name} was delayed by {by}.",
+                    "{at}时，{to} 给 {name} 的回复被延迟了 {by}。",
                     at,
-                    who,
+                    name,
                     to,
                     by
                 ),
-                Trouble::Doubled => tr!(
-                    "At {at}, {to}'s reply to {who} was delivered twice.",
-                    "{at}时，{to} 给 {who} 的回复被送达两次。",
+                MessageFault::Duplicated => tr!(
+                    "At {at}, {to}'s reply to {name} was delivered twice.",
+                    "{at}时，{to} 给 {name} 的回复被送达两次。",
                     at,
-                    who,
+                    name,
                     to
                 ),
             }
         }
-        FaultEvent::Stepped { machine, by } => {
-            let (machine, length) = (names::machine(header, *machine), Span(by.unsigned_abs()));
+        FaultEvent::ClockJumped { machine, by } => {
+            let (machine, duration) = (names::machine(header, *machine), Span(by.unsigned_abs()));
             if *by >= 0 {
                 tr!(
-                    "At {at}, {machine}'s clock jumped forward by {length}.",
-                    "{at}时，{machine} 的时钟向前跳了 {length}。",
+                    "At {at}, {machine}'s clock jumped forward by {duration}.",
+                    "{at}时，{machine} 的时钟向前跳了 {duration}。",
                     at,
                     machine,
-                    length
+                    duration
                 )
             } else {
                 tr!(
-                    "At {at}, {machine}'s clock jumped back by {length}.",
-                    "{at}时，{machine} 的时钟向后跳了 {length}。",
+                    "At {at}, {machine}'s clock jumped back by {duration}.",
+                    "{at}时，{machine} 的时钟向后跳了 {duration}。",
                     at,
                     machine,
-                    length
+                    duration
                 )
             }
         }
-        FaultEvent::Drifts { machine, ppm } => {
+        FaultEvent::ClockDrifted { machine, ppm } => {
             let (machine, rate) = (names::machine(header, *machine), ppm.unsigned_abs());
             if *ppm >= 0 {
                 tr!(
@@ -199,7 +205,7 @@ pub fn told(explainer: &Teller, position: usize, at: Time, fault: &FaultEvent) -
 }
 
 /// Returns the client and server at the ends of a link, or `None` for any other kind of link.
-pub fn links(from: Machine, to: Machine) -> Option<(ClientId, NodeId)> {
+pub fn client_server_link(from: Machine, to: Machine) -> Option<(ClientId, NodeId)> {
     match (from, to) {
         (Machine::Client(client), Machine::Node(node)) | (Machine::Node(node), Machine::Client(client)) => {
             Some((client, node))
@@ -208,81 +214,80 @@ pub fn links(from: Machine, to: Machine) -> Option<(ClientId, NodeId)> {
     }
 }
 
-fn paused(explainer: &Teller, at: Time, client: ClientId, task: bool, length: Option<Span>) -> Text {
-    let who = names::client(explainer.header, client);
-    let inside = explainer.state.client(client).is_some_and(|client| !client.inside.is_empty());
-    let woke = length.is_some();
-    let has_lease = explainer.header.promises.exclusion;
-    let length = match length {
-        Some(length) => tr!("for {length}", "暂停了 {length}", length),
+fn describe_pause(explainer: &Explainer, at: Time, client: ClientId, task: bool, duration: Option<Span>) -> Text {
+    let name = names::client(explainer.header, client);
+    let in_section = explainer.state.client(client).is_some_and(|client| !client.sections.is_empty());
+    let resumes = duration.is_some();
+    let has_lease = explainer.header.guarantees.exclusion;
+    let duration = match duration {
+        Some(duration) => tr!("for {duration}", "暂停了 {duration}", duration),
         None => tr!("indefinitely", "无限期暂停"),
     };
-    match (inside, task) {
+    match (in_section, task) {
         (true, false) if !has_lease => tr!(
-            "At {at}, {who} was paused {length} in the middle of its work.",
-            "{at}时，{who} 在工作途中{length}。",
+            "At {at}, {name} was paused {duration} in the middle of its work.",
+            "{at}时，{name} 在工作途中{duration}。",
             at,
-            who,
-            length
+            name,
+            duration
         ),
-        (true, false) if woke => tr!(
-            "At {at}, {who} was paused {length} in the critical section. It could not finish its work or renew its lease until it resumed.",
-            "{at}时，{who} 在临界区内{length}。恢复之前，它既无法完成工作，也无法续期。",
+        (true, false) if resumes => tr!(
+            "At {at}, {name} was paused {duration} in the critical section. It could not finish its work or renew its lease until it resumed.",
+            "{at}时，{name} 在临界区内{duration}。恢复之前，它既无法完成工作，也无法续期。",
             at,
-            who,
-            length
+            name,
+            duration
         ),
         (true, false) => tr!(
-            "At {at}, {who} was paused {length} in the critical section.",
-            "{at}时，{who} 在临界区内{length}。",
+            "At {at}, {name} was paused {duration} in the critical section.",
+            "{at}时，{name} 在临界区内{duration}。",
             at,
-            who,
-            length
+            name,
+            duration
         ),
         (true, true) => tr!(
-            "At {at}, {who}'s work was paused {length} in the critical section, while its timers kept running.",
-            "{at}时，{who} 的工作在临界区内{length}，而它的定时器仍在运行。",
+            "At {at}, {name}'s work was paused {duration} in the critical section, while its timers kept running.",
+            "{at}时，{name} 的工作在临界区内{duration}，而它的定时器仍在运行。",
             at,
-            who,
-            length
+            name,
+            duration
         ),
-        (false, _) if has_unheard_lease(explainer, client) => tr!(
-            "At {at}, {who} was paused {length}, after the lock was granted but before it processed the reply.",
-            "{at}时，{who} {length}：此时锁已授予，但它尚未处理回复。",
+        (false, _) if has_pending_grant(explainer, client) => tr!(
+            "At {at}, {name} was paused {duration}, after the lock was granted but before it processed the reply.",
+            "{at}时，{name} {duration}：此时锁已授予，但它尚未处理回复。",
             at,
-            who,
-            length
+            name,
+            duration
         ),
         (false, _) => {
-            tr!("At {at}, {who} was paused {length}.", "{at}时，{who} {length}。", at, who, length)
+            tr!("At {at}, {name} was paused {duration}.", "{at}时，{name} {duration}。", at, name, duration)
         }
     }
 }
 
-fn has_unheard_lease(explainer: &Teller, client: ClientId) -> bool {
+fn has_pending_grant(explainer: &Explainer, client: ClientId) -> bool {
     let mut leases =
-        explainer.state.each_lock().flat_map(|(id, lock)| lock.leases.iter().map(move |lease| (id, lease)));
-    leases.any(|(lock, lease)| lease.holder == client && explainer.state.is_unheard(lock, lease))
+        explainer.state.iter_locks().flat_map(|(id, lock)| lock.leases.iter().map(move |lease| (id, lease)));
+    leases.any(|(lock, lease)| lease.holder == client && explainer.state.is_reply_pending(lock, lease))
 }
 
-fn crashed(explainer: &Teller, at: Time, client: ClientId) -> Text {
-    let who = names::client(explainer.header, client);
+fn describe_crash(explainer: &Explainer, at: Time, client: ClientId) -> Text {
+    let name = names::client(explainer.header, client);
     let leases = explainer.state.locks.iter().flat_map(|lock| &lock.leases);
-    match leases.filter(|lease| lease.holder == client).map(|lease| lease.ends).next() {
+    match leases.filter(|lease| lease.holder == client).map(|lease| lease.expires_at).next() {
         Some(None) => tr!(
-            "At {at}, {who} crashed without releasing the lock, which has no TTL.",
-            "{at}时，{who} 未释放锁就崩溃了，而锁没有 TTL。",
+            "At {at}, {name} crashed without releasing the lock, which has no TTL.",
+            "{at}时，{name} 未释放锁就崩溃了，而锁没有 TTL。",
             at,
-            who
+            name
         ),
-        Some(Some(ends)) => tr!(
-            "At {at}, {who} crashed without releasing the lock. Its lease was due to expire at {ends}.",
-            "{at}时，{who} 未释放锁就崩溃了，其租约将在 {ends}时到期。",
+        Some(Some(expiry)) => tr!(
+            "At {at}, {name} crashed without releasing the lock. Its lease was due to expire at {expiry}.",
+            "{at}时，{name} 未释放锁就崩溃了，其租约将在 {expiry}时到期。",
             at,
-            who,
-            ends
+            name,
+            expiry
         ),
-        None => tr!("At {at}, {who} crashed.", "{at}时，{who} 崩溃。", at, who),
+        None => tr!("At {at}, {name} crashed.", "{at}时，{name} 崩溃。", at, name),
     }
 }
-//@ told describe, who name, trouble kind, links client_server_link, paused describe_pause, crashed describe_crash, inside in_section, woke resumes, has_unheard_lease has_pending_grant, length duration, ends expiry

@@ -13,52 +13,51 @@ mod names;
 mod scope;
 mod units;
 
-use self::explainer::Teller;
+use self::explainer::Explainer;
 use self::scope::Scope;
-pub use self::units::mixed_units;
+pub use self::units::ttl_unit_mismatch;
 use crate::check::Report;
 use crate::history::History;
 use crate::i18n::Text;
 use crate::tr;
 
 /// The maximum number of sentences before the conclusion.
-const TOLD: usize = 24;
+const MAX_SENTENCES: usize = 24;
 
 /// Returns the sentences that explain the violations in `report`, or that summarize the run if there are none.
 ///
 /// `report` must be the result of checking `history`.
 pub fn explain(history: &History, report: &Report) -> Vec<Text> {
-    let Report { verdicts, violations, totals, unstruck, .. } = report;
-    let scope = Scope::of(history, violations);
-    let mut explainer = Teller::new(history, &scope);
+    let Report { verdicts, violations, totals, ineffective_faults, .. } = report;
+    let scope = Scope::new(history, violations);
+    let mut explainer = Explainer::new(history, &scope);
     for (position, event) in history.events.iter().enumerate() {
         explainer.step(position, event);
     }
-    let conclusion = conclusion::of(history, verdicts, &scope, totals, &explainer.state);
-    let mut sentences = shortened(explainer.finish(), scope.firsts.is_empty());
+    let conclusion = conclusion::summarize(history, verdicts, &scope, totals, &explainer.state);
+    let mut sentences = truncate(explainer.finish(), scope.primary.is_empty());
     sentences.extend(conclusion);
-    sentences.extend(mixed_units(history));
-    sentences.extend(unstruck.iter().map(|fault| {
+    sentences.extend(ttl_unit_mismatch(history));
+    sentences.extend(ineffective_faults.iter().map(|fault| {
         tr!(
             "Note: {reason}. This run does not show whether the lock tolerates that fault.",
             "注意：{reason}。本次运行无法说明锁能否容忍该故障。",
-            reason = fault.why
+            reason = fault.reason
         )
     }));
     sentences
 }
 
 /// Drops the middle of a narrative longer than [`MAX_SENTENCES`], or all of it if the run has no violations.
-fn shortened(mut sentences: Vec<Text>, unbroken: bool) -> Vec<Text> {
-    if sentences.len() <= TOLD {
+fn truncate(mut sentences: Vec<Text>, no_violations: bool) -> Vec<Text> {
+    if sentences.len() <= MAX_SENTENCES {
         return sentences;
     }
-    if unbroken {
+    if no_violations {
         return Vec::new();
     }
-    let surplus = sentences.len() - TOLD;
+    let surplus = sentences.len() - MAX_SENTENCES;
     let gap = tr!("(Steps omitted: {count}.)", "（省略 {count} 步。）", count = surplus as u64);
-    sentences.splice(TOLD / 2..TOLD / 2 + surplus, [gap]);
+    sentences.splice(MAX_SENTENCES / 2..MAX_SENTENCES / 2 + surplus, [gap]);
     sentences
 }
-//@ TOLD MAX_SENTENCES, shortened truncate, unbroken no_violations, unstruck ineffective_faults

@@ -27,10 +27,9 @@ pub fn machine(header: &Header, machine: Machine) -> Text {
 
 /// Truncates a key, value or command so that it fits in a sentence.
 pub fn shorten(text: &str) -> String {
-    const LONGEST: usize = 40;
-    if text.chars().count() <= LONGEST {
+    const MAX_CHARS: usize = 40;
+    if text.chars().count() <= MAX_CHARS {
         return text.to_owned();
     }
-    text.chars().take(LONGEST - 1).chain(['…']).collect()
+    text.chars().take(MAX_CHARS - 1).chain(['…']).collect()
 }
-//@ LONGEST MAX_CHARS

@@ -16,19 +16,19 @@ const CHOICE_BITS: u32 = 12;
 
 impl Cost {
     /// The cost of the initial state.
-    pub const NOTHING: Cost = Cost(0);
+    pub const ZERO: Cost = Cost(0);
 
     /// Creates a cost. The components saturate at 255 faults, 4,095 choices and 203 days.
-    pub fn new(faults: u32, choices: u32, length: Time) -> Cost {
+    pub fn new(faults: u32, choices: u32, time: Time) -> Cost {
         let faults = u64::from(faults.min((1 << (64 - TIME_BITS - CHOICE_BITS)) - 1));
         let choices = u64::from(choices.min((1 << CHOICE_BITS) - 1));
-        let length = length.0.min((1 << TIME_BITS) - 1);
-        Cost(faults << (TIME_BITS + CHOICE_BITS) | choices << TIME_BITS | length)
+        let time = time.0.min((1 << TIME_BITS) - 1);
+        Cost(faults << (TIME_BITS + CHOICE_BITS) | choices << TIME_BITS | time)
     }
 
     /// Returns this cost with its time replaced.
-    pub(super) fn lasting(self, length: Time) -> Cost {
-        Cost::new(self.faults(), self.choices(), length)
+    pub(super) fn with_time(self, time: Time) -> Cost {
+        Cost::new(self.faults(), self.choices(), time)
     }
 
     /// Returns the number of faults.
@@ -42,7 +42,7 @@ impl Cost {
     }
 
     /// Returns the simulated time.
-    pub fn length(self) -> Time {
+    pub fn time(self) -> Time {
         Time(self.0 & ((1 << TIME_BITS) - 1))
     }
 }
@@ -57,7 +57,7 @@ struct Unpacked {
 
 impl From<Cost> for Unpacked {
     fn from(cost: Cost) -> Unpacked {
-        Unpacked { faults: cost.faults(), choices: cost.choices(), micros: cost.length().0 }
+        Unpacked { faults: cost.faults(), choices: cost.choices(), micros: cost.time().0 }
     }
 }
 
@@ -72,23 +72,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fewer_faults_come_before_fewer_choices_before_a_shorter_run() {
+    fn orders_by_faults_then_choices_then_time() {
         let simple = Cost::new(1, 0, Time(9_000_000));
-        let chosen = Cost::new(1, 1, Time(5));
-        let hard = Cost::new(2, 0, Time(1));
-        assert!(Cost::NOTHING < simple && simple < chosen && chosen < hard);
-        assert_eq!((chosen.faults(), chosen.choices(), chosen.length()), (1, 1, Time(5)));
+        let with_choice = Cost::new(1, 1, Time(5));
+        let two_faults = Cost::new(2, 0, Time(1));
+        assert!(Cost::ZERO < simple && simple < with_choice && with_choice < two_faults);
+        assert_eq!((with_choice.faults(), with_choice.choices(), with_choice.time()), (1, 1, Time(5)));
     }
 
     #[test]
-    fn what_has_been_looked_at_is_said_in_words() {
-        let told = |faults, choices| Cost::new(faults, choices, Time::START).done_before().en;
-        assert_eq!(told(0, 0), "no runs yet");
-        assert_eq!(told(1, 0), "all fault-free runs");
+    fn describes_the_completed_layers() {
+        let coverage = |faults, choices| Cost::new(faults, choices, Time::START).coverage().english();
+        assert_eq!(coverage(0, 0), "no runs yet");
+        assert_eq!(coverage(1, 0), "all fault-free runs");
         let one = "all fault-free runs, and runs with 1 fault and default scheduling";
-        assert_eq!(told(1, 1), one);
+        assert_eq!(coverage(1, 1), one);
         let two = "all runs with fewer than 2 faults, and runs with 2 faults and fewer than 3 scheduling changes";
-        assert_eq!(told(2, 3), two);
+        assert_eq!(coverage(2, 3), two);
     }
 }
-//@ NOTHING ZERO, lasting with_time, length time, told coverage, chosen with_choice, hard two_faults, fewer_faults_come_before_fewer_choices_before_a_shorter_run orders_by_faults_then_choices_then_time, what_has_been_looked_at_is_said_in_words describes_the_completed_layers

@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use super::Cost;
-use super::sink::Onlooker;
-use crate::check::{Judge, Property, Verdict};
-use crate::choices::{Choices, Taken};
+use super::sink::CheckerSink;
+use crate::check::{Checker, Property, Verdict};
+use crate::choices::{Choice, Choices};
 use crate::history::{EndReason, History};
-use crate::scenario::{Fault, FaultKind, Moment, Scenario, Trigger, written_faults};
-use crate::sim::{MAX_STEPS, Model, Placed, Plan, Recorder, Sink, World, moment};
+use crate::scenario::{Fault, FaultKind, FaultTime, Scenario, Trigger, format_faults};
+use crate::sim::{InjectedFault, MAX_STEPS, Model, Plan, Recorder, Sink, World, last_trigger};
 use crate::time::{Span, Time};
 
 /// A run that violates a property.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Attack {
+pub struct Counterexample {
     /// The violated property.
     pub property: Property,
     /// The run's cost. Its time is the start of the violation.
@@ -21,7 +21,7 @@ pub struct Attack {
     /// The faults, in injection order.
     pub faults: Vec<Fault>,
     /// The non-default choices, numbered as in an ordinary run with these faults.
-    pub taken: Vec<Taken>,
+    pub choices: Vec<Choice>,
     /// The time at which to stop the run, or `None` if it terminates.
     pub until: Option<Time>,
 }
@@ -30,21 +30,21 @@ pub struct Attack {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unconfirmed {
     /// The replay does not violate the property.
-    Absent,
+    NotReproduced,
     /// The replay hit the step limit before the violation.
-    TooLate,
+    StepLimit,
 }
 
 /// A run that exceeds this number of steps is assumed not to terminate.
-const BOUND: u64 = 50_000;
+const TERMINATION_STEPS: u64 = 50_000;
 
 /// The longest fault duration that a scenario can express.
-const EVER: Span = Span::from_secs(365 * 24 * 3_600);
+const FOREVER: Span = Span::from_secs(365 * 24 * 3_600);
 
-impl Attack {
+impl Counterexample {
     /// Returns whether both describe the same run and their violations start at the same time.
-    pub fn is_run_of(&self, other: &Attack) -> bool {
-        (self.cost, &self.faults, &self.taken) == (other.cost, &other.faults, &other.taken)
+    pub fn is_same_run(&self, other: &Counterexample) -> bool {
+        (self.cost, &self.faults, &self.choices) == (other.cost, &other.faults, &other.choices)
     }
 
     /// Extracts the counterexample from a world that violates `property`. `layer` gives its fault and choice counts.
@@ -52,103 +52,112 @@ impl Attack {
         plan: &Plan,
         property: Property,
         layer: Cost,
-        world: &World<Model, Onlooker>,
-    ) -> Result<Attack, Unconfirmed> {
-        let (placed, taken) = (world.placed_faults(), world.choices().taken());
+        world: &World<Model, CheckerSink>,
+    ) -> Result<Counterexample, Unconfirmed> {
+        let (injected, choices) = (world.injected_faults(), world.choices().recorded());
         // The plan has faults only if the search uses scripted faults.
         let mut faults = plan.faults.clone();
-        for fault in placed {
-            let at = match fault.by_clock {
-                true => Moment { trigger: Trigger::Start, occurrence: 1, plus: fault.at.since(Time::START) },
+        for fault in injected {
+            let at = match fault.is_timed {
+                true => FaultTime { trigger: Trigger::Start, occurrence: 1, delay: fault.at.since(Time::START) },
                 false => {
-                    let history = play(plan, &faults, taken, Some(fault.at));
-                    let (trigger, occurrence) =
-                        history.events.get(..fault.seen as usize).and_then(moment).ok_or(Unconfirmed::Absent)?;
-                    Moment { trigger, occurrence, plus: Span::ZERO }
+                    let history = replay(plan, &faults, choices, Some(fault.at));
+                    let (trigger, occurrence) = history
+                        .events
+                        .get(..fault.event_count as usize)
+                        .and_then(last_trigger)
+                        .ok_or(Unconfirmed::NotReproduced)?;
+                    FaultTime { trigger, occurrence, delay: Span::ZERO }
                 }
             };
-            faults.push(Fault { kind: with_length(fault), at });
+            faults.push(Fault { kind: with_duration(fault), at });
         }
         // Prefer a run that terminates, then one that stops at a whole second, then one that stops at the violation.
-        let shows = world.now();
-        let whole = Time((shows.0 / 1_000_000 + 2) * 1_000_000);
-        let cuts = [None, Some(whole), Some(shows)];
-        let played = |until| Ok((until, broken_from(plan, &faults, taken, until, property)?));
-        let found = cuts.into_iter().map(played).find(|found| *found != Err(Unconfirmed::Absent));
-        let (until, began) = found.unwrap_or(Err(Unconfirmed::Absent))?;
-        Ok(Attack { property, cost: layer.lasting(began), faults, taken: taken.to_vec(), until })
+        let detected_at = world.now();
+        let rounded_up = Time((detected_at.0 / 1_000_000 + 2) * 1_000_000);
+        let time_limits = [None, Some(rounded_up), Some(detected_at)];
+        let confirm = |until| Ok((until, violation_start(plan, &faults, choices, until, property)?));
+        let confirmed =
+            time_limits.into_iter().map(confirm).find(|confirmed| *confirmed != Err(Unconfirmed::NotReproduced));
+        let (until, start) = confirmed.unwrap_or(Err(Unconfirmed::NotReproduced))?;
+        Ok(Counterexample { property, cost: layer.with_time(start), faults, choices: choices.to_vec(), until })
     }
 
     /// Returns the `--set` overrides that turn `scenario` into this run.
     ///
     /// The first sets `fault`. A second sets `until` if the run must be stopped or the scenario's own limit might hide
     /// the violation.
-    pub fn settings(&self, plan: &Plan, scenario: &Scenario) -> Vec<(String, String)> {
-        let last = || self.play(plan).events.last().map(|event| event.at + Span::from_secs(1));
-        let until = self.until.or_else(|| scenario.until.and_then(|_| last()));
-        let faults = ("fault".to_owned(), written_faults(&self.faults, &plan.header));
+    pub fn overrides(&self, plan: &Plan, scenario: &Scenario) -> Vec<(String, String)> {
+        let after_last_event = || self.replay(plan).events.last().map(|event| event.at + Span::from_secs(1));
+        let until = self.until.or_else(|| scenario.until.and_then(|_| after_last_event()));
+        let faults = ("fault".to_owned(), format_faults(&self.faults, &plan.header));
         let until = until.map(|until| ("until".to_owned(), until.since(Time::START).to_string()));
         [faults].into_iter().chain(until).collect()
     }
 
     /// Replays the run in the simulator.
-    pub fn play(&self, plan: &Plan) -> History {
-        play(plan, &self.faults, &self.taken, self.until)
+    pub fn replay(&self, plan: &Plan) -> History {
+        replay(plan, &self.faults, &self.choices, self.until)
     }
 }
 
-impl AsRef<Cost> for Attack {
+impl AsRef<Cost> for Counterexample {
     fn as_ref(&self) -> &Cost {
         &self.cost
     }
 }
-fn play(plan: &Plan, faults: &[Fault], taken: &[Taken], until: Option<Time>) -> History {
-    let (Recorder { events }, _) = play_for(Recorder::default(), plan, faults, taken, until);
+fn replay(plan: &Plan, faults: &[Fault], choices: &[Choice], until: Option<Time>) -> History {
+    let (Recorder { events }, _) = replay_into(Recorder::default(), plan, faults, choices, until);
     History { header: plan.header.clone(), events }
 }
 
-fn play_for<S: Sink>(sink: S, plan: &Plan, faults: &[Fault], taken: &[Taken], until: Option<Time>) -> (S, EndReason) {
+fn replay_into<S: Sink>(
+    sink: S,
+    plan: &Plan,
+    faults: &[Fault],
+    choices: &[Choice],
+    until: Option<Time>,
+) -> (S, EndReason) {
     // A run with a time limit gets more steps, because polling through a long lease can take very many.
-    let most = if until.is_some() { MAX_STEPS } else { BOUND };
+    let max_steps = if until.is_some() { MAX_STEPS } else { TERMINATION_STEPS };
     let plan = Arc::new(Plan { faults: faults.to_vec(), until, order_is_chosen: true, ..plan.clone() });
-    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, Choices::replayed(taken.to_vec()));
-    let Ok(end) = world.play(most);
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, Choices::replayed(choices.to_vec()));
+    let Ok(end) = world.run_to_end(max_steps);
     (world.into_sink(), end)
 }
 
 /// Replays a run and returns the start of its violation. Without `until`, the run must terminate.
-fn broken_from(
+fn violation_start(
     plan: &Plan,
     faults: &[Fault],
-    taken: &[Taken],
+    choices: &[Choice],
     until: Option<Time>,
     property: Property,
 ) -> Result<Time, Unconfirmed> {
-    let judge = Judge::start(&plan.header, [property]);
-    let (Onlooker { judge, .. }, end) = play_for(Onlooker::new(judge), plan, faults, taken, until);
-    let violation = match judge.verdict(property) {
-        Verdict::Broken { evidence } => evidence.into_iter().next(),
+    let checker = Checker::new(&plan.header, [property]);
+    let (CheckerSink { checker, .. }, end) = replay_into(CheckerSink::new(checker), plan, faults, choices, until);
+    let violation = match checker.verdict(property) {
+        Verdict::Violated { evidence } => evidence.into_iter().next(),
         Verdict::Holds | Verdict::Unknown | Verdict::NotApplicable => None,
     };
     match violation {
-        Some(violation) if until.is_some() || end == EndReason::Quiet => Ok(violation.from),
-        None if until.is_some() && end == EndReason::Bound => Err(Unconfirmed::TooLate),
-        _ => Err(Unconfirmed::Absent),
+        Some(violation) if until.is_some() || end == EndReason::Idle => Ok(violation.from),
+        None if until.is_some() && end == EndReason::EventLimit => Err(Unconfirmed::StepLimit),
+        _ => Err(Unconfirmed::NotReproduced),
     }
 }
 
 /// Fills in the duration of an injected fault. A fault that never ended becomes permanent, or lasts [`FOREVER`].
-fn with_length(placed: &Placed) -> FaultKind {
-    let lasted = placed.ends.map(|ends| ends.since(placed.at));
-    match placed.kind.clone() {
-        FaultKind::Pause { client, task, .. } => FaultKind::Pause { client, task, length: lasted },
-        FaultKind::Cut { from, to, .. } => FaultKind::Cut { from, to, length: lasted },
-        FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: lasted.unwrap_or(EVER) },
+fn with_duration(injected: &InjectedFault) -> FaultKind {
+    let duration = injected.ends.map(|ends| ends.since(injected.at));
+    match injected.kind.clone() {
+        FaultKind::Pause { client, task, .. } => FaultKind::Pause { client, task, duration: duration },
+        FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration: duration },
+        FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: duration.unwrap_or(FOREVER) },
         // `data_kept` has no meaning without a restart.
         FaultKind::Down { node, data_kept, .. } => {
-            FaultKind::Down { node, restart: Some(lasted.unwrap_or(EVER)), data_kept }
+            FaultKind::Down { node, restart: Some(duration.unwrap_or(FOREVER)), data_kept }
         }
         kind => kind,
     }
 }
-//@ Attack Counterexample, taken choices, Absent NotReproduced, TooLate StepLimit, BOUND TERMINATION_STEPS, EVER FOREVER, is_run_of is_same_run, placed injected, shows detected_at, whole rounded_up, cuts time_limits, played confirm, found confirmed, began start, settings overrides, play replay, play_for replay_into, most max_steps, broken_from violation_start, judge checker, with_length with_duration, lasted duration, last after_last_event

@@ -1,8 +1,8 @@
 //! User-visible text for search bounds, search coverage and fault budgets.
 
-use super::{AllowanceError, Bound, Cost};
-use crate::i18n::{Text, nearest_or_all};
-use crate::sim::{FaultClass, Habits, POLLING_ROUNDS};
+use super::{Bound, BudgetError, Cost};
+use crate::i18n::{Text, suggest_or_list};
+use crate::sim::{FaultClass, POLLING_ROUNDS, TimingProfile};
 use crate::tr;
 
 impl Bound {
@@ -98,13 +98,13 @@ impl Bound {
                 "Warning: client timers were measured only in the first {steps} steps of the fault-free run, so some \
                  fault end times may be missing",
                 "注意：只测量了无故障运行前 {steps} 步中的客户端定时器，可能遗漏部分故障结束时间",
-                steps = Habits::MAX_STEPS as u64
+                steps = TimingProfile::MAX_STEPS as u64
             ),
             Bound::ProfileTimingsTruncated => tr!(
                 "Warning: only the first {count} distinct timer durations and lease safety margins were used, so some \
                  fault end times may be missing",
                 "注意：只采用了前 {count} 种定时器时长和租约安全余量，可能遗漏部分故障结束时间",
-                count = Habits::MAX_TIMINGS as u64
+                count = TimingProfile::MAX_TIMINGS as u64
             ),
         }
     }
@@ -112,7 +112,7 @@ impl Bound {
 
 impl Cost {
     /// Describes the runs that a search has fully explored once it reaches this cost layer.
-    pub fn done_before(self) -> Text {
+    pub fn coverage(self) -> Text {
         let fewer_faults = match self.faults() {
             0 => None,
             1 => Some(tr!("all fault-free runs", "所有无故障的运行")),
@@ -145,36 +145,36 @@ impl Cost {
     }
 }
 
-pub(super) fn unknown_class(name: &str) -> AllowanceError {
-    AllowanceError {
+pub(super) fn unknown_class(name: &str) -> BudgetError {
+    BudgetError {
         message: tr!("unknown fault kind \"{name}\"", "未知的故障类型 \"{name}\"", name),
-        hint: nearest_or_all(name, &FaultClass::ALL.map(|(known, _)| known)),
+        hint: suggest_or_list(name, &FaultClass::ALL.map(|(known, _)| known)),
     }
 }
 
-pub(super) fn invalid_count(name: &str, count: &str) -> AllowanceError {
-    AllowanceError {
+pub(super) fn invalid_count(name: &str, count: &str) -> BudgetError {
+    BudgetError {
         message: tr!("invalid fault count \"{count}\"", "无效的故障次数 \"{count}\"", count),
         hint: tr!("use 0 to 9, such as {name}=1", "请使用 0 到 9，例如 {name}=1", name),
     }
 }
 
-pub(super) fn none_with_other_faults() -> AllowanceError {
-    AllowanceError {
+pub(super) fn none_with_other_faults() -> BudgetError {
+    BudgetError {
         message: tr!("\"none\" cannot be combined with other faults", "\"none\" 不能与其他故障同时使用"),
         hint: tr!("use it alone or remove it", "请单独使用或将其删除"),
     }
 }
 
-pub(super) fn duplicate_class(name: &str) -> AllowanceError {
-    AllowanceError {
+pub(super) fn duplicate_class(name: &str) -> BudgetError {
+    BudgetError {
         message: tr!("duplicate fault kind \"{name}\"", "故障类型 \"{name}\" 重复", name),
         hint: tr!("give the total once, such as {name}=2", "请只写一次总数，例如 {name}=2", name),
     }
 }
 
-pub(super) fn unsupported_fault() -> AllowanceError {
-    AllowanceError {
+pub(super) fn unsupported_fault() -> BudgetError {
+    BudgetError {
         message: tr!(
             "this scenario has a kind of fault that the search cannot inject",
             "此场景包含搜索无法注入的故障类型"
@@ -186,4 +186,3 @@ pub(super) fn unsupported_fault() -> AllowanceError {
         ),
     }
 }
-//@ done_before coverage

@@ -21,8 +21,8 @@ pub mod shrink;
 mod sink;
 mod swarm;
 
-pub use budget::{AllowanceError, allowance_of, class_of, lengths_of, parse_allowance};
+pub use budget::{BudgetError, fault_class, parse_budget, scenario_budget, scenario_durations};
 pub use cost::Cost;
-pub use counterexample::Attack;
-pub use search::{Adversity, Answer, Bound, PARTS, Progress, Reductions, Search, Summary};
+pub use counterexample::Counterexample;
+pub use search::{Answer, Bound, FaultModel, PARTS, Progress, Reductions, Search, Summary};
 pub use swarm::Swarm;

@@ -13,17 +13,17 @@ use std::sync::Arc;
 
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, Value};
 
-use super::sink::Onlooker;
-use crate::check::{Judge, Property, happened, happenings};
-use crate::choices::{Choices, Taken};
+use super::sink::CheckerSink;
+use crate::check::{Checker, Property, event_names, happened};
+use crate::choices::{Choice, Choices};
 use crate::history::{EndReason, History};
-use crate::locks::Kind;
+use crate::locks::LockSpec;
 use crate::scenario::Scenario;
 use crate::sim::{Model, Plan, World};
 use crate::time::Span;
 
 /// The step limit for each candidate.
-const MOST_STEPS: u64 = 50_000;
+const MAX_STEPS: u64 = 50_000;
 
 /// An editable description of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,74 +40,82 @@ pub enum CaseChoices {
     /// Seeded random choices, with simultaneous events in file order.
     Seed(u64),
     /// Recorded non-default choices, including the order of simultaneous events.
-    Taken(Vec<Taken>),
+    Recorded(Vec<Choice>),
 }
 
 /// The reason why a run cannot be shrunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NotBroken {
+pub enum ShrinkError {
     /// The run does not violate the property.
-    Holds,
+    NoViolation,
     /// The scenario is invalid or incompatible with the lock.
-    NotPlayed,
+    InvalidScenario,
 }
 
 /// A resumable, greedy shrinker.
 #[derive(Clone, Debug)]
-pub struct Shrink {
+pub struct Shrinker {
     name: String,
-    lock: Kind,
+    lock: LockSpec,
     property: Property,
     /// If the original run terminates, every accepted candidate must terminate too.
-    ends: bool,
+    terminates: bool,
     best: Case,
     /// The index of the next simplification to try.
     next: usize,
     /// Whether the current pass has accepted a candidate.
-    helped: bool,
-    tries: u64,
+    improved: bool,
+    attempts: u64,
 }
 
-struct Found {
-    is_broken: bool,
+struct Trial {
+    is_violated: bool,
     /// Whether the run ended before the step limit.
-    ends: bool,
+    terminates: bool,
 }
 
-impl Shrink {
+impl Shrinker {
     /// Creates a shrinker for a run of the scenario called `name`.
     ///
     /// # Errors
     ///
     /// Fails if the run is invalid or does not violate `property`.
-    pub fn new(name: &str, lock: Kind, property: Property, case: &Case) -> Result<Shrink, NotBroken> {
-        let text = normal(&case.text, &lock.name, property).ok_or(NotBroken::NotPlayed)?;
+    pub fn new(name: &str, lock: LockSpec, property: Property, case: &Case) -> Result<Shrinker, ShrinkError> {
+        let text = normalize(&case.text, &lock.name, property).ok_or(ShrinkError::InvalidScenario)?;
         let best = Case { text, choices: case.choices.clone() };
-        let shrink =
-            Shrink { name: name.to_owned(), lock, property, ends: true, best, next: 0, helped: false, tries: 0 };
-        match shrink.play(&shrink.best) {
-            Some(Found { is_broken: true, ends }) => Ok(Shrink { ends, ..shrink }),
-            Some(_) => Err(NotBroken::Holds),
-            None => Err(NotBroken::NotPlayed),
+        let shrinker = Shrinker {
+            name: name.to_owned(),
+            lock,
+            property,
+            terminates: true,
+            best,
+            next: 0,
+            improved: false,
+            attempts: 0,
+        };
+        match shrinker.simulate(&shrinker.best) {
+            Some(Trial { is_violated: true, terminates }) => Ok(Shrinker { terminates, ..shrinker }),
+            Some(_) => Err(ShrinkError::NoViolation),
+            None => Err(ShrinkError::InvalidScenario),
         }
     }
 
     /// Tries up to `attempts` more simplifications. Returns `false` at the fixed point.
-    pub fn advance(&mut self, tries: u32) -> bool {
-        for _ in 0..tries {
+    pub fn advance(&mut self, attempts: u32) -> bool {
+        for _ in 0..attempts {
             let mut simpler = simplifications(&self.best, self.property);
             if self.next >= simpler.len() {
-                if !self.helped {
+                if !self.improved {
                     return false;
                 }
-                (self.next, self.helped) = (0, false);
+                (self.next, self.improved) = (0, false);
                 continue;
             }
             let candidate = simpler.swap_remove(self.next);
-            self.tries += 1;
-            if self.breaks(&candidate) {
+            self.attempts += 1;
+            if self.accepts(&candidate) {
                 self.best = candidate;
-                self.helped = true;
+                self.improved = true;
             } else {
                 self.next += 1;
             }
@@ -121,58 +129,58 @@ impl Shrink {
     }
 
     /// Returns the number of candidates tried.
-    pub fn tries(&self) -> u64 {
-        self.tries
+    pub fn attempts(&self) -> u64 {
+        self.attempts
     }
 
-    fn breaks(&self, case: &Case) -> bool {
-        self.play(case).is_some_and(|found| found.is_broken && (found.ends || !self.ends))
+    fn accepts(&self, case: &Case) -> bool {
+        self.simulate(case).is_some_and(|trial| trial.is_violated && (trial.terminates || !self.terminates))
     }
 
     /// Simulates a candidate, or returns `None` if it is invalid.
-    fn play(&self, case: &Case) -> Option<Found> {
+    fn simulate(&self, case: &Case) -> Option<Trial> {
         let scenario = Scenario::parse_for(&self.name, &case.text, &[&*self.lock.name]).ok()?;
         let (choices, order_is_chosen) = match &case.choices {
             CaseChoices::Seed(seed) => (Choices::seeded(*seed), false),
-            CaseChoices::Taken(taken) => (Choices::replayed(taken.clone()), true),
+            CaseChoices::Recorded(recorded) => (Choices::replayed(recorded.clone()), true),
         };
         let plan = Arc::new(Plan { order_is_chosen, ..Plan::new(&scenario, &self.lock).ok()? });
-        let sink = Onlooker::new(Judge::start(&plan.header, [self.property]));
+        let sink = CheckerSink::new(Checker::new(&plan.header, [self.property]));
         let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, choices);
-        let Ok(end) = world.play(MOST_STEPS);
-        let is_broken = world.sink().judge.verdict(self.property).is_broken();
-        Some(Found { is_broken, ends: end != EndReason::Bound })
+        let Ok(end) = world.run_to_end(MAX_STEPS);
+        let is_violated = world.sink().checker.verdict(self.property).is_violated();
+        Some(Trial { is_violated, terminates: end != EndReason::EventLimit })
     }
 }
 
 /// Converts inline faults to `[[fault]]` tables and replaces the expectations, which could refer to removed parts.
-fn normal(text: &str, lock: &str, property: Property) -> Option<String> {
+fn normalize(text: &str, lock: &str, property: Property) -> Option<String> {
     let mut document: DocumentMut = text.parse().ok()?;
     if let Some(list) = document.get("fault").and_then(Item::as_array) {
         let tables = list.iter().filter_map(Value::as_inline_table).map(|table| table.clone().into_table());
         let tables: ArrayOfTables = tables.collect();
         document.insert("fault", Item::ArrayOfTables(tables));
     }
-    Some(expecting(document, lock, &[property], None))
+    Some(set_expectation(document, lock, &[property], None))
 }
 
 /// Rewrites a scenario to use `lock` and expect exactly the `violated` properties. Returns `None` for invalid TOML.
 ///
 /// If there are no violations, the scenario instead expects an event that occurs in `history`.
-pub fn with_expected(text: &str, lock: &str, broken: &[Property], history: &History) -> Option<String> {
-    let names = happenings().map(|(name, _)| format!("any.{name}"));
-    let happens = names.filter(|_| broken.is_empty()).find(|name| happened(history, name) == Ok(true));
-    Some(expecting(text.parse().ok()?, lock, broken, happens.as_deref()))
+pub fn with_expectation(text: &str, lock: &str, violated: &[Property], history: &History) -> Option<String> {
+    let names = event_names().map(|(name, _)| format!("any.{name}"));
+    let happens = names.filter(|_| violated.is_empty()).find(|name| happened(history, name) == Ok(true));
+    Some(set_expectation(text.parse().ok()?, lock, violated, happens.as_deref()))
 }
 
-fn expecting(mut document: DocumentMut, lock: &str, broken: &[Property], happens: Option<&str>) -> String {
+fn set_expectation(mut document: DocumentMut, lock: &str, violated: &[Property], happens: Option<&str>) -> String {
     let setting = document.get_mut("lock").and_then(Item::as_table_like_mut);
     if let Some(setting) = setting.filter(|setting| setting.get("kind").and_then(Item::as_str) != Some(lock)) {
         setting.insert("kind", Item::Value(Value::from(lock)));
         setting.remove("listing");
     }
     let mut expectation = Table::new();
-    expectation.insert("broken", Array::from_iter(broken.iter().map(|property| property.name())).into());
+    expectation.insert("broken", Array::from_iter(violated.iter().map(|property| property.name())).into());
     if let Some(name) = happens {
         expectation.insert("happens", Array::from_iter([name]).into());
     }
@@ -187,7 +195,7 @@ fn expecting(mut document: DocumentMut, lock: &str, broken: &[Property], happens
 fn simplifications(case: &Case, property: Property) -> Vec<Case> {
     let Ok(document) = case.text.parse::<DocumentMut>() else { return Vec::new() };
     let mut texts = Vec::new();
-    let mut edited = |edit: &dyn Fn(&mut DocumentMut)| {
+    let mut add_candidate = |edit: &dyn Fn(&mut DocumentMut)| {
         let mut simpler = document.clone();
         edit(&mut simpler);
         texts.push(simpler.to_string());
@@ -195,7 +203,7 @@ fn simplifications(case: &Case, property: Property) -> Vec<Case> {
     for list in ["fault", "client"] {
         let count = document.get(list).and_then(Item::as_array_of_tables).map_or(0, ArrayOfTables::len);
         for index in (0..count).rev() {
-            edited(&|document| {
+            add_candidate(&|document| {
                 if let Some(tables) = document.get_mut(list).and_then(Item::as_array_of_tables_mut) {
                     tables.remove(index);
                 }
@@ -204,7 +212,7 @@ fn simplifications(case: &Case, property: Property) -> Vec<Case> {
     }
     for key in ["network", "clocks", "seed", "lesson", "question", "source", "until", "within"] {
         if document.contains_key(key) {
-            edited(&|document| {
+            add_candidate(&|document| {
                 document.remove(key);
             });
         }
@@ -214,7 +222,7 @@ fn simplifications(case: &Case, property: Property) -> Vec<Case> {
         for (index, table) in tables.enumerate() {
             for (key, item) in table.iter() {
                 for value in simpler_values(key, item, property) {
-                    edited(&|document| {
+                    add_candidate(&|document| {
                         let tables = document.get_mut(list).and_then(Item::as_array_of_tables_mut);
                         let Some(table) = tables.and_then(|tables| tables.get_mut(index)) else { return };
                         match &value {
@@ -236,9 +244,9 @@ fn simplifications(case: &Case, property: Property) -> Vec<Case> {
 fn simpler_values(key: &str, item: &Item, property: Property) -> Vec<Option<Value>> {
     match (key, item.as_str()) {
         ("steps", _) => {
-            let mut fewer = item.as_array().map_or(Vec::new(), fewer_steps);
+            let mut fewer = item.as_array().map_or(Vec::new(), simpler_steps);
             // Removing the step that performs the job would violate exactly-once trivially.
-            fewer.retain(|steps| property != Property::ExactlyOnce || steps.iter().any(takes_effect));
+            fewer.retain(|steps| property != Property::ExactlyOnce || steps.iter().any(has_effect));
             fewer.into_iter().map(|steps| Some(Value::Array(steps))).collect()
         }
         ("work" | "for" | "after" | "restart_after" | "by", Some(text)) => {
@@ -246,7 +254,7 @@ fn simpler_values(key: &str, item: &Item, property: Property) -> Vec<Option<Valu
         }
         ("step", Some(text)) => {
             let (sign, span) = text.split_at(text.len() - text.trim_start_matches(['+', '-']).len());
-            shorter_texts(span).into_iter().map(|span| Some(format!("{sign}{span}").into())).collect()
+            shorter_durations(span).into_iter().map(|span| Some(format!("{sign}{span}").into())).collect()
         }
         ("starts" | "runs" | "every" | "wait" | "amount" | "stops" | "restart_after" | "mode", _) => vec![None],
         (key, _) if key.starts_with("when_") => vec![None],
@@ -254,12 +262,12 @@ fn simpler_values(key: &str, item: &Item, property: Property) -> Vec<Option<Valu
     }
 }
 
-fn takes_effect(step: &Value) -> bool {
+fn has_effect(step: &Value) -> bool {
     matches!(step.as_str(), Some("write" | "atomic" | "call"))
 }
 
 /// Returns the step lists with one step removed or shortened.
-fn fewer_steps(steps: &Array) -> Vec<Array> {
+fn simpler_steps(steps: &Array) -> Vec<Array> {
     let mut simpler = Vec::new();
     for index in (0..steps.len()).rev() {
         let mut fewer = steps.clone();
@@ -277,36 +285,36 @@ fn fewer_steps(steps: &Array) -> Vec<Array> {
 }
 
 fn shorter(text: &str) -> Vec<Value> {
-    shorter_texts(text).into_iter().map(Value::from).collect()
+    shorter_durations(text).into_iter().map(Value::from).collect()
 }
 
 /// Returns shorter durations in whole milliseconds, shortest first: half, minus fixed amounts, and rounded down.
-fn shorter_texts(text: &str) -> Vec<String> {
+fn shorter_durations(text: &str) -> Vec<String> {
     let Ok(span) = text.parse::<Span>() else { return Vec::new() };
     let millis = span.as_millis();
-    let mut found = vec![millis / 2];
-    found.extend([60_000, 10_000, 1_000, 100, 10, 1].map(|less| millis.saturating_sub(less)));
+    let mut candidates = vec![millis / 2];
+    candidates.extend([60_000, 10_000, 1_000, 100, 10, 1].map(|decrement| millis.saturating_sub(decrement)));
     if !span.0.is_multiple_of(1_000) {
-        found.push(millis);
+        candidates.push(millis);
     }
-    found.retain(|millis| *millis > 0 && Span::from_millis(*millis) < span);
-    found.sort_unstable();
-    found.dedup();
-    found.into_iter().map(|millis| Span::from_millis(millis).to_string()).collect()
+    candidates.retain(|millis| *millis > 0 && Span::from_millis(*millis) < span);
+    candidates.sort_unstable();
+    candidates.dedup();
+    candidates.into_iter().map(|millis| Span::from_millis(millis).to_string()).collect()
 }
 
 /// Resets chunks of choices to their defaults, halving the chunk size as in delta debugging.
 fn simpler_choices(choices: &CaseChoices) -> Vec<CaseChoices> {
-    let taken = match choices {
-        CaseChoices::Seed(_) => return vec![CaseChoices::Taken(Vec::new())],
-        CaseChoices::Taken(taken) => taken,
+    let recorded = match choices {
+        CaseChoices::Seed(_) => return vec![CaseChoices::Recorded(Vec::new())],
+        CaseChoices::Recorded(recorded) => recorded,
     };
     let mut fewer = Vec::new();
-    let mut size = taken.len();
+    let mut size = recorded.len();
     while size > 0 {
-        for from in (0..taken.len()).step_by(size) {
-            let left = taken.iter().enumerate().filter(|(index, _)| !(from..from + size).contains(index));
-            fewer.push(CaseChoices::Taken(left.map(|(_, taken)| *taken).collect()));
+        for from in (0..recorded.len()).step_by(size) {
+            let remaining = recorded.iter().enumerate().filter(|(index, _)| !(from..from + size).contains(index));
+            fewer.push(CaseChoices::Recorded(remaining.map(|(_, recorded)| *recorded).collect()));
         }
         size /= 2;
     }
@@ -319,52 +327,57 @@ mod tests {
     use crate::locks;
     use crate::scenario::{Milestone, library};
 
-    fn shrunk(scenario: &str, lock: &str, property: Property, choices: CaseChoices) -> Shrink {
-        let found = library::find(scenario).expect("a built-in scenario");
-        let case = Case { text: found.text.to_owned(), choices };
+    fn shrink_fully(scenario: &str, lock: &str, property: Property, choices: CaseChoices) -> Shrinker {
+        let entry = library::find(scenario).expect("a built-in scenario");
+        let case = Case { text: entry.text.to_owned(), choices };
         let lock = locks::find(lock).expect("built-in lock").clone();
-        let mut shrink = Shrink::new(found.name, lock, property, &case).expect("a violation");
-        while shrink.advance(1_000) {}
-        shrink
+        let mut shrinker = Shrinker::new(entry.name, lock, property, &case).expect("a violation");
+        while shrinker.advance(1_000) {}
+        shrinker
     }
 
     #[test]
-    fn a_pause_is_shortened_to_the_edge_and_whatever_is_not_needed_is_gone() {
-        let shrink = shrunk("expiry/gc-pause", "token-lua", Property::NoOverrun, CaseChoices::Taken(Vec::new()));
-        let scenario = Scenario::parse("small", &shrink.best().text).expect("valid input");
-        assert_eq!((scenario.clients.len(), scenario.faults.len()), (1, 1), "{}", shrink.best().text);
+    fn shortens_a_pause_to_the_threshold_and_removes_unused_clients() {
+        let shrinker =
+            shrink_fully("expiry/gc-pause", "token-lua", Property::NoOverrun, CaseChoices::Recorded(Vec::new()));
+        let scenario = Scenario::parse("small", &shrinker.best().text).expect("valid input");
+        assert_eq!((scenario.clients.len(), scenario.faults.len()), (1, 1), "{}", shrinker.best().text);
         // At the fixed point, no further simplification is accepted.
-        assert!(simplifications(shrink.best(), shrink.property).iter().all(|simpler| !shrink.breaks(simpler)));
+        assert!(simplifications(shrinker.best(), shrinker.property).iter().all(|simpler| !shrinker.accepts(simpler)));
         // The lease expires at 10.001 s and the pause starts at 2 s, so 8.001 s is the longest safe pause.
-        assert!(shrink.best().text.contains("\"8.002s\""), "{}", shrink.best().text);
+        assert!(shrinker.best().text.contains("\"8.002s\""), "{}", shrinker.best().text);
     }
 
     #[test]
-    fn two_clients_stay_where_both_are_needed() {
-        let shrink = shrunk("expiry/gc-pause", "token-lua", Property::MutualExclusion, CaseChoices::Taken(Vec::new()));
-        let scenario = Scenario::parse("small", &shrink.best().text).expect("valid input");
-        assert_eq!((scenario.clients.len(), scenario.faults.len()), (2, 1), "{}", shrink.best().text);
+    fn keeps_both_clients_for_mutual_exclusion() {
+        let shrinker =
+            shrink_fully("expiry/gc-pause", "token-lua", Property::MutualExclusion, CaseChoices::Recorded(Vec::new()));
+        let scenario = Scenario::parse("small", &shrinker.best().text).expect("valid input");
+        assert_eq!((scenario.clients.len(), scenario.faults.len()), (2, 1), "{}", shrinker.best().text);
     }
 
     #[test]
-    fn a_job_that_is_never_done_keeps_someone_who_would_do_it() {
-        let shrink = shrunk("jobs/orphaned-digest", "setnx", Property::ExactlyOnce, CaseChoices::Taken(Vec::new()));
-        let scenario = Scenario::parse("small", &shrink.best().text).expect("valid input");
-        assert!(Milestone::Wrote.is_on_the_way_of(&scenario.clients[0].steps), "{}", shrink.best().text);
+    fn keeps_the_write_step_of_a_missed_job() {
+        let shrinker =
+            shrink_fully("jobs/orphaned-digest", "setnx", Property::ExactlyOnce, CaseChoices::Recorded(Vec::new()));
+        let scenario = Scenario::parse("small", &shrinker.best().text).expect("valid input");
+        assert!(Milestone::Wrote.is_reachable(&scenario.clients[0].steps), "{}", shrinker.best().text);
     }
 
     #[test]
-    fn a_seed_gives_way_to_default_choices() {
-        let shrink = shrunk("expiry/gc-pause", "token-lua", Property::NoStaleWrite, CaseChoices::Seed(5));
-        assert_eq!(shrink.best().choices, CaseChoices::Taken(Vec::new()));
+    fn replaces_a_seed_with_default_choices() {
+        let shrinker = shrink_fully("expiry/gc-pause", "token-lua", Property::NoStaleWrite, CaseChoices::Seed(5));
+        assert_eq!(shrinker.best().choices, CaseChoices::Recorded(Vec::new()));
     }
 
     #[test]
-    fn what_is_not_broken_is_not_shrunk() {
-        let found = library::find("expiry/gc-pause").expect("a built-in scenario");
-        let case = Case { text: found.text.to_owned(), choices: CaseChoices::Taken(Vec::new()) };
+    fn rejects_a_run_without_the_violation() {
+        let entry = library::find("expiry/gc-pause").expect("a built-in scenario");
+        let case = Case { text: entry.text.to_owned(), choices: CaseChoices::Recorded(Vec::new()) };
         let lock = locks::find("fenced").expect("built-in lock").clone();
-        assert_eq!(Shrink::new(found.name, lock, Property::NoStaleWrite, &case).err(), Some(NotBroken::Holds));
+        assert_eq!(
+            Shrinker::new(entry.name, lock, Property::NoStaleWrite, &case).err(),
+            Some(ShrinkError::NoViolation)
+        );
     }
 }
-//@ MOST_STEPS MAX_STEPS, CaseChoices.Taken Recorded, taken recorded, NotBroken ShrinkError, Holds NoViolation, NotPlayed InvalidScenario, Shrink Shrinker, shrink shrinker, ends terminates, helped improved, tries attempts, Found Trial, breaks.found trial, shorter_texts.found candidates, found entry, is_broken is_violated, breaks accepts, play simulate, normal normalize, with_expected with_expectation, broken violated, expecting set_expectation, edited add_candidate, takes_effect has_effect, fewer_steps simpler_steps, shorter_texts shorter_durations, less decrement, left remaining, shrunk shrink_fully, a_pause_is_shortened_to_the_edge_and_whatever_is_not_needed_is_gone shortens_a_pause_to_the_threshold_and_removes_unused_clients, two_clients_stay_where_both_are_needed keeps_both_clients_for_mutual_exclusion, a_job_that_is_never_done_keeps_someone_who_would_do_it keeps_the_write_step_of_a_missed_job, a_seed_gives_way_to_default_choices replaces_a_seed_with_default_choices, what_is_not_broken_is_not_shrunk rejects_a_run_without_the_violation

@@ -2,34 +2,34 @@
 
 use educe::Educe;
 
-use crate::check::Judge;
+use crate::check::Checker;
 use crate::history::Event;
-use crate::sim::{Model, Sink, World, is_news, patience};
+use crate::sim::{Model, Sink, World, idle_limit, is_significant};
 use crate::time::{Span, Time};
 
 /// Feeds events to a checker and tracks the time of the last activity.
 #[derive(Educe, Debug)]
 #[educe(Clone)]
-pub(super) struct Onlooker {
-    pub judge: Judge,
+pub(super) struct CheckerSink {
+    pub checker: Checker,
     /// The time of the last event that was not routine, such as a retry or renewal.
-    pub news: Time,
+    pub last_activity: Time,
 }
 
-impl Onlooker {
-    pub fn new(judge: Judge) -> Onlooker {
-        Onlooker { judge, news: Time::START }
+impl CheckerSink {
+    pub fn new(checker: Checker) -> CheckerSink {
+        CheckerSink { checker, last_activity: Time::START }
     }
 }
 
-impl Sink for Onlooker {
-    const LOOKS: bool = true;
+impl Sink for CheckerSink {
+    const ENABLED: bool = true;
 
-    fn take(&mut self, event: Event) {
-        if is_news(&event.what) {
-            self.news = event.at;
+    fn on_event(&mut self, event: Event) {
+        if is_significant(&event.kind) {
+            self.last_activity = event.at;
         }
-        self.judge.step(&event);
+        self.checker.step(&event);
     }
 }
 
@@ -37,24 +37,27 @@ impl Sink for Onlooker {
 ///
 /// A run is idle once everything scheduled at its last activity is long past and has caused no further activity.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Watch {
-    news: Time,
-    pending: Time,
-    patience: Span,
+pub(super) struct IdleDetector {
+    last_activity: Time,
+    last_scheduled: Time,
+    limit: Span,
 }
 
-impl Watch {
+impl IdleDetector {
     /// Starts observing `world`. `within` is the time limit of the progress property.
-    pub fn new(world: &World<Model, Onlooker>, within: Span) -> Watch {
-        Watch { news: world.sink().news, pending: world.last_pending(), patience: patience(within) }
+    pub fn new(world: &World<Model, CheckerSink>, within: Span) -> IdleDetector {
+        IdleDetector {
+            last_activity: world.sink().last_activity,
+            last_scheduled: world.last_pending_time(),
+            limit: idle_limit(within),
+        }
     }
 
     /// Returns whether the run is idle. Must be called after every step.
-    pub fn is_over(&mut self, world: &World<Model, Onlooker>) -> bool {
-        if world.sink().news != self.news {
-            (self.news, self.pending) = (world.sink().news, world.last_pending());
+    pub fn is_idle(&mut self, world: &World<Model, CheckerSink>) -> bool {
+        if world.sink().last_activity != self.last_activity {
+            (self.last_activity, self.last_scheduled) = (world.sink().last_activity, world.last_pending_time());
         }
-        world.now().since(self.pending) > self.patience
+        world.now().since(self.last_scheduled) > self.limit
     }
 }
-//@ Onlooker CheckerSink, judge checker, news last_activity, Watch IdleDetector, pending last_scheduled, patience limit, is_over is_idle

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{Header, History, Place};
+use super::{Environment, Header, History};
 
 /// The SHA-256 hash of a history's JSON Lines form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -20,8 +20,8 @@ impl History {
     }
 
     /// Returns a digest that ignores the environment, for comparing a live run with its simulation.
-    pub fn story_digest(&self) -> Digest {
-        let header = Header { played_on: Place::Elsewhere(String::new()), ..self.header.clone() };
+    pub fn portable_digest(&self) -> Digest {
+        let header = Header { environment: Environment::Other(String::new()), ..self.header.clone() };
         History { header, events: self.events.clone() }.digest()
     }
 }
@@ -39,4 +39,3 @@ impl fmt::Display for Digest {
         self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
     }
 }
-//@ story_digest portable_digest

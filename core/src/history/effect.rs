@@ -15,7 +15,7 @@ pub struct CellId(pub u8);
 #[serde(rename_all = "kebab-case")]
 pub enum Token {
     /// A fencing token, which increases with every grant.
-    Number(u64),
+    Fencing(u64),
     /// An unordered value, such as a UUID.
     Opaque(Arc<str>),
 }
@@ -40,14 +40,14 @@ pub struct Effect {
 }
 
 /// Identifies a write by its client, critical section number and request id.
-pub type Written = (ClientId, u32, RequestId);
+pub type WriteId = (ClientId, u32, RequestId);
 
 impl Effect {
     /// Returns an id that is equal for duplicate deliveries of a write.
     ///
     /// Returns `None` for other operations, and for writes outside a critical section, whose request ids a restarted
     /// client may reuse.
-    pub fn written(&self) -> Option<Written> {
+    pub fn write_id(&self) -> Option<WriteId> {
         (self.operation == Operation::Write && self.hold > 0).then_some((self.client, self.hold, self.request))
     }
 }
@@ -71,11 +71,11 @@ pub enum Operation {
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
     /// The resource accepted the request.
-    Accepted(Effected),
+    Accepted(VersionedValue),
     /// The guard rejected the request.
-    Refused {
+    Rejected {
         /// The conflicting value: the highest token seen, the current version, or the duplicate key.
-        because: Arc<str>,
+        conflict: Arc<str>,
     },
     /// The stock is exhausted.
     SoldOut,
@@ -83,7 +83,7 @@ pub enum Outcome {
 
 /// The state of a cell after an accepted request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Effected {
+pub struct VersionedValue {
     /// The version that a write was based on. For an atomic operation, the preceding version.
     pub base: u32,
     /// The current version: the number of writes that the cell has accepted.
@@ -91,4 +91,3 @@ pub struct Effected {
     /// The current value, formatted for display.
     pub value: Arc<str>,
 }
-//@ Written WriteId, written write_id, Effected VersionedValue, Outcome.Refused Rejected, because conflict, Token.Number Fencing

@@ -10,7 +10,7 @@ use crate::tr;
 /// The environment of a run. Serialized as its `Display` string.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
-pub enum Place {
+pub enum Environment {
     /// The simulator: `sim`.
     #[default]
     Simulator,
@@ -19,16 +19,16 @@ pub enum Place {
         /// The server software and version.
         servers: String,
         /// The clock that the servers used.
-        clock: PlaceClock,
+        clock: EnvironmentClock,
     },
     /// A free-form description from another tool.
-    Elsewhere(String),
+    Other(String),
 }
 
 /// The clock of a live run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum PlaceClock {
+pub enum EnvironmentClock {
     /// The servers' clocks advance only when the driver advances them, so timing is exact.
     Virtual,
     /// Real time.
@@ -38,73 +38,75 @@ pub enum PlaceClock {
     },
 }
 
-impl Place {
+impl Environment {
     /// Returns a localized description.
-    pub fn words(&self) -> Text {
+    pub fn description(&self) -> Text {
         match self {
-            Place::Simulator => tr!("the simulator", "模拟器"),
-            Place::Servers { servers, clock } => {
+            Environment::Simulator => tr!("the simulator", "模拟器"),
+            Environment::Servers { servers, clock } => {
                 let clock = match clock {
-                    PlaceClock::Virtual => tr!("virtual clock", "虚拟时钟"),
-                    PlaceClock::Wall { scale: 1 } => tr!("wall clock", "真实时钟"),
-                    PlaceClock::Wall { scale } => {
+                    EnvironmentClock::Virtual => tr!("virtual clock", "虚拟时钟"),
+                    EnvironmentClock::Wall { scale: 1 } => tr!("wall clock", "真实时钟"),
+                    EnvironmentClock::Wall { scale } => {
                         tr!("wall clock at {scale}x speed", "真实时钟，{scale} 倍速", scale = *scale)
                     }
                 };
                 tr!("{servers}, {clock}", "{servers}，{clock}", servers = servers.as_str(), clock)
             }
-            Place::Elsewhere(words) => Text::same(words.as_str()),
+            Environment::Other(description) => Text::same(description.as_str()),
         }
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Environment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Place::Simulator => f.write_str("sim"),
-            Place::Servers { servers, clock: PlaceClock::Virtual } => write!(f, "{servers}, virtual clock"),
-            Place::Servers { servers, clock: PlaceClock::Wall { scale: 1 } } => write!(f, "{servers}, wall clock"),
-            Place::Servers { servers, clock: PlaceClock::Wall { scale } } => {
+            Environment::Simulator => f.write_str("sim"),
+            Environment::Servers { servers, clock: EnvironmentClock::Virtual } => write!(f, "{servers}, virtual clock"),
+            Environment::Servers { servers, clock: EnvironmentClock::Wall { scale: 1 } } => {
+                write!(f, "{servers}, wall clock")
+            }
+            Environment::Servers { servers, clock: EnvironmentClock::Wall { scale } } => {
                 write!(f, "{servers}, wall clock x{scale}")
             }
-            Place::Elsewhere(words) => f.write_str(words),
+            Environment::Other(description) => f.write_str(description),
         }
     }
 }
 
-impl From<Place> for String {
-    fn from(environment: Place) -> String {
+impl From<Environment> for String {
+    fn from(environment: Environment) -> String {
         environment.to_string()
     }
 }
 
-impl From<String> for Place {
-    fn from(text: String) -> Place {
+impl From<String> for Environment {
+    fn from(text: String) -> Environment {
         text.as_str().into()
     }
 }
 
-impl From<&str> for Place {
-    fn from(text: &str) -> Place {
-        let on_servers = || {
+impl From<&str> for Environment {
+    fn from(text: &str) -> Environment {
+        let parse_servers = || {
             let (servers, clock) = text.rsplit_once(", ")?;
-            Some(Place::Servers { servers: servers.to_owned(), clock: clock_of(clock)? })
+            Some(Environment::Servers { servers: servers.to_owned(), clock: parse_clock(clock)? })
         };
         match text {
-            "sim" => Place::Simulator,
-            _ => on_servers().unwrap_or_else(|| Place::Elsewhere(text.to_owned())),
+            "sim" => Environment::Simulator,
+            _ => parse_servers().unwrap_or_else(|| Environment::Other(text.to_owned())),
         }
     }
 }
 
-fn clock_of(text: &str) -> Option<PlaceClock> {
+fn parse_clock(text: &str) -> Option<EnvironmentClock> {
     match text {
-        "virtual clock" => Some(PlaceClock::Virtual),
-        "wall clock" => Some(PlaceClock::Wall { scale: 1 }),
+        "virtual clock" => Some(EnvironmentClock::Virtual),
+        "wall clock" => Some(EnvironmentClock::Wall { scale: 1 }),
         _ => {
-            let times = text.strip_prefix("wall clock x")?;
-            let scale = times.parse().ok().filter(|scale: &u32| *scale > 1 && scale.to_string() == times)?;
-            Some(PlaceClock::Wall { scale })
+            let digits = text.strip_prefix("wall clock x")?;
+            let scale = digits.parse().ok().filter(|scale: &u32| *scale > 1 && scale.to_string() == digits)?;
+            Some(EnvironmentClock::Wall { scale })
         }
     }
 }
@@ -114,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_place_reads_back_as_it_was_written() {
+    fn display_round_trips() {
         for text in [
             "sim",
             "redis 7.0.15, virtual clock",
@@ -125,14 +127,13 @@ mod tests {
             "",
             "nowhere, soon",
         ] {
-            assert_eq!(Place::from(text).to_string(), text);
+            assert_eq!(Environment::from(text).to_string(), text);
         }
-        let hastened = PlaceClock::Wall { scale: 10 };
-        assert_eq!(Place::from("x, wall clock x10"), Place::Servers { servers: "x".into(), clock: hastened });
-        let live = Place::from("redis 7.0.15, virtual clock");
-        assert_eq!(live.words().in_language(crate::i18n::Language::Chinese), "redis 7.0.15，虚拟时钟");
-        assert_eq!(live, Place::Servers { servers: "redis 7.0.15".into(), clock: PlaceClock::Virtual });
-        assert_eq!(Place::from("").words(), Text::default());
+        let scaled = EnvironmentClock::Wall { scale: 10 };
+        assert_eq!(Environment::from("x, wall clock x10"), Environment::Servers { servers: "x".into(), clock: scaled });
+        let live = Environment::from("redis 7.0.15, virtual clock");
+        assert_eq!(live.description().in_language(crate::i18n::Language::Chinese), "redis 7.0.15，虚拟时钟");
+        assert_eq!(live, Environment::Servers { servers: "redis 7.0.15".into(), clock: EnvironmentClock::Virtual });
+        assert_eq!(Environment::from("").description(), Text::default());
     }
 }
-//@ Place Environment, PlaceClock EnvironmentClock, Elsewhere Other, words description, clock_of parse_clock, on_servers parse_servers, times digits, hastened scaled, a_place_reads_back_as_it_was_written display_round_trips

@@ -14,7 +14,7 @@ pub struct Event {
     /// Global time, which clients and servers cannot observe.
     pub at: Time,
     /// The event's type and data.
-    pub what: What,
+    pub kind: EventKind,
 }
 
 const _: () = assert!(size_of::<Event>() <= 64, "histories hold many events, so each should fit in a cache line");
@@ -23,9 +23,16 @@ const _: () = assert!(size_of::<Event>() <= 64, "histories hold many events, so 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the variants document their fields")]
-pub enum What {
+pub enum EventKind {
     /// A client sent a command.
-    Sent { client: ClientId, node: NodeId, request: RequestId, phase: Phase, code: Option<Code>, command: Arc<Command> },
+    Sent {
+        client: ClientId,
+        node: NodeId,
+        request: RequestId,
+        phase: Phase,
+        location: Option<CodeLocation>,
+        command: Arc<Command>,
+    },
     /// A server executed a command. `client` is `None` for an operator, and `reply` is `None` if the command blocks
     /// (WAIT, BLPOP).
     Executed {
@@ -37,9 +44,9 @@ pub enum What {
         reply: Option<Arc<Reply>>,
     },
     /// A client received a reply.
-    Got { client: ClientId, node: NodeId, request: RequestId, phase: Phase, reply: Arc<Reply> },
+    Received { client: ClientId, node: NodeId, request: RequestId, phase: Phase, reply: Arc<Reply> },
     /// A request got no reply.
-    Missed { client: ClientId, node: NodeId, request: RequestId, why: LossReason },
+    RequestFailed { client: ClientId, node: NodeId, request: RequestId, reason: LossReason },
     /// A server pushed a message to a client (pub/sub, watch).
     Pushed { client: ClientId, node: NodeId, message: Arc<Reply> },
     /// A client changed its local state.
@@ -54,7 +61,7 @@ pub enum What {
     Fault(FaultEvent),
     /// The scenario's fault number `fault` (starting at 1) had no effect. Either its trigger `at` never occurred, or it
     /// was `triggered` but had no target.
-    Unstruck { fault: u32, at: Arc<str>, came: bool },
+    IneffectiveFault { fault: u32, at: Arc<str>, triggered: bool },
     /// A machine's wall clock now differs from global time by `error` microseconds.
     Clock { machine: Machine, error: i64 },
     /// The run ended.
@@ -115,7 +122,7 @@ impl Section {
 
 /// A position in a lock definition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Code {
+pub struct CodeLocation {
     /// The section.
     pub section: Section,
     /// The line in the header's lock definition, starting at 1.
@@ -149,15 +156,15 @@ pub enum ClientEvent {
     /// does not start a new one.
     Entered { lock: LockId, hold: u32, mode: Mode },
     /// The client left the critical section.
-    Left { lock: LockId, hold: u32, why: LeaveReason },
+    Left { lock: LockId, hold: u32, reason: LeaveReason },
     /// The lock implementation reported an event.
     Lock { lock: LockId, event: LockEvent },
     /// The client sent a request to the resource, which records the result as an [`Effect`].
-    Asked { request: RequestId, operation: Operation, cell: CellId },
+    ResourceRequest { request: RequestId, operation: Operation, cell: CellId },
     /// The client received the resource's reply.
-    Answered { request: RequestId, accepted: bool },
+    ResourceReply { request: RequestId, accepted: bool },
     /// A request to the resource timed out or hit a partition.
-    Unanswered { request: RequestId },
+    ResourceTimeout { request: RequestId },
     /// The client finished. `done` is false if it gave up (lock not acquired, write rejected, or sold out).
     Finished { done: bool },
 }
@@ -169,9 +176,9 @@ pub enum LeaveReason {
     /// The client began to release the lock.
     Releasing,
     /// The client crashed.
-    Died,
+    Crashed,
     /// The client learned that it had lost the lock and aborted its work.
-    Stopped,
+    Aborted,
 }
 
 /// A change to a record.
@@ -189,7 +196,7 @@ pub enum KeyChange {
     /// The server evicted the record to free memory.
     Evicted,
     /// The record was lost in a restart or a failover.
-    Vanished,
+    Lost,
 }
 
 /// The reason that a run ended.
@@ -197,10 +204,9 @@ pub enum KeyChange {
 #[serde(rename_all = "kebab-case")]
 pub enum EndReason {
     /// No events were pending.
-    Quiet,
+    Idle,
     /// The run reached the scenario's `until` time.
-    Until,
+    TimeLimit,
     /// The run reached the event limit.
-    Bound,
+    EventLimit,
 }
-//@ What EventKind, what kind, Got Received, Missed RequestFailed, why reason, Unstruck IneffectiveFault, came triggered, Code CodeLocation, code location, Asked ResourceRequest, Answered ResourceReply, Unanswered ResourceTimeout, Died Crashed, Stopped Aborted, Vanished Lost, Quiet Idle, Until TimeLimit, Bound EventLimit

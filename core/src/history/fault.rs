@@ -26,7 +26,7 @@ pub enum Machine {
 pub enum FaultEvent {
     /// A client was paused. If `task` is set, only its worker is paused and background timers keep running. `duration`
     /// is present if the scenario specifies it.
-    Paused { client: ClientId, task: bool, length: Option<Span> },
+    Paused { client: ClientId, task: bool, duration: Option<Span> },
     /// A client resumed. Timers and messages that became due during the pause are handled now.
     Resumed { client: ClientId },
     /// A client crashed.
@@ -40,17 +40,17 @@ pub enum FaultEvent {
     /// A replica was promoted to master, and clients switched to it.
     Promoted { node: NodeId },
     /// The network between two machines was partitioned.
-    Cut { from: Machine, to: Machine },
+    Partitioned { from: Machine, to: Machine },
     /// A partition healed.
     Healed { from: Machine, to: Machine },
     /// A fault affected a request to a server or to the resource.
-    Request { client: ClientId, to: Machine, request: RequestId, trouble: Trouble },
+    Request { client: ClientId, to: Machine, request: RequestId, fault: MessageFault },
     /// A fault affected a reply.
-    Reply { client: ClientId, to: Machine, request: RequestId, trouble: Trouble },
+    Reply { client: ClientId, to: Machine, request: RequestId, fault: MessageFault },
     /// A wall clock jumped by `by` microseconds.
-    Stepped { machine: Machine, by: i64 },
+    ClockJumped { machine: Machine, by: i64 },
     /// A clock began to drift by `ppm` parts per million (positive is fast).
-    Drifts { machine: Machine, ppm: i64 },
+    ClockDrifted { machine: Machine, ppm: i64 },
     /// A server now takes `by` to execute each command. Zero ends the slowdown.
     Slowed { node: NodeId, by: Span },
     /// A server evicted a key.
@@ -64,12 +64,11 @@ pub enum FaultEvent {
 /// A fault that affects a single message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Trouble {
+pub enum MessageFault {
     /// The message is dropped.
     Lost,
     /// The message is delayed by this duration.
     Delayed(Span),
     /// The message is delivered twice.
-    Doubled,
+    Duplicated,
 }
-//@ Trouble MessageFault, trouble fault, Doubled Duplicated, Cut Partitioned, Stepped ClockJumped, Drifts ClockDrifted, length duration

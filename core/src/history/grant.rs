@@ -16,11 +16,11 @@ pub struct GrantId(pub u32);
 #[expect(missing_docs, reason = "the variants document their fields")]
 pub enum GrantEvent {
     /// A grant began. `expires_at` is the first instant at which it is no longer valid, or `None` if it has no TTL.
-    Granted { grant: GrantId, holder: ClientId, mode: Mode, ends: Option<Time> },
+    Granted { grant: GrantId, holder: ClientId, mode: Mode, expires_at: Option<Time> },
     /// The client `by` changed the grant's expiry.
-    Moved { grant: GrantId, ends: Option<Time>, by: Option<ClientId> },
+    ExpiryChanged { grant: GrantId, expires_at: Option<Time>, by: Option<ClientId> },
     /// The grant ended. `by` is the client whose command ended it, if any.
-    Ended { grant: GrantId, why: GrantEnd, by: Option<ClientId> },
+    Ended { grant: GrantId, reason: GrantEnd, by: Option<ClientId> },
 }
 
 /// The reason that a grant ended.
@@ -32,6 +32,5 @@ pub enum GrantEnd {
     /// The lease expired.
     Expired,
     /// The lock's records were lost through a failover, a restart without persistence, or eviction.
-    Vanished,
+    Lost,
 }
-//@ ends expires_at, Moved ExpiryChanged, why reason, Vanished Lost

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CellId, Place};
+use super::{CellId, Environment};
 use crate::i18n::Text;
 use crate::time::Span;
 
@@ -20,11 +20,11 @@ pub struct Header {
     /// The lock's canonical name.
     pub lock: String,
     /// The lock definition that [`super::Code::line`] refers to.
-    pub listing: String,
+    pub definition: String,
     /// The requested lease duration, or `None` if the lock never expires.
     pub ttl: Option<Span>,
     /// The guarantees that the lock claims.
-    pub promises: Promises,
+    pub guarantees: Guarantees,
     /// The time after the last fault within which a client must acquire the lock (`progress`, `available`).
     pub within: Span,
     /// The clients, by id.
@@ -36,18 +36,18 @@ pub struct Header {
     /// The protected resource.
     pub resource: ResourceInfo,
     /// The environment in which the run executed.
-    pub played_on: Place,
+    pub environment: Environment,
 }
 
 /// The guarantees that a lock claims. They determine which properties apply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Promises {
+pub struct Guarantees {
     /// Critical sections are mutually exclusive. False for the lock `none`.
     pub exclusion: bool,
     /// Every grant has a higher fencing token than the previous one.
     pub fencing: bool,
     /// The maximum number of times that a waiter is overtaken, or `None` if the lock is not fair.
-    pub overtaking: Option<u32>,
+    pub max_overtakes: Option<u32>,
 }
 
 /// A client of the run.
@@ -133,4 +133,3 @@ pub enum Guard {
     /// Rejects an invalid state transition, such as paying for an order twice.
     StateMachine,
 }
-//@ Promises Guarantees, promises guarantees, listing definition, played_on environment, overtaking max_overtakes

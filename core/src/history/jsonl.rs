@@ -11,16 +11,16 @@ use super::{Event, Header, History, VERSION};
 
 /// An error in a history file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LinesError {
+pub struct HistoryError {
     /// The line number, starting at 1.
     pub line: usize,
     /// The cause.
-    pub problem: Problem,
+    pub kind: HistoryErrorKind,
 }
 
 /// The reason that a line of a history was rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Problem {
+pub enum HistoryErrorKind {
     /// The input is empty.
     Empty,
     /// The first line is not an object with a `version`.
@@ -46,7 +46,7 @@ pub enum Problem {
 
 impl History {
     /// Serializes the history as JSON Lines, with a trailing newline.
-    pub fn to_lines(&self) -> String {
+    pub fn to_jsonl(&self) -> String {
         self.lines().collect()
     }
 
@@ -54,14 +54,14 @@ impl History {
     ///
     /// # Errors
     /// Fails at the first line that is malformed, out of order, or refers to an undeclared id.
-    pub fn from_lines(text: &str) -> Result<History, LinesError> {
+    pub fn from_jsonl(text: &str) -> Result<History, HistoryError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let mut lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty());
-        let (line, first) = lines.next().ok_or(LinesError { line: 1, problem: Problem::Empty })?;
-        let header = parse_header(first).map_err(|problem| LinesError { line, problem })?;
+        let (line, first) = lines.next().ok_or(HistoryError { line: 1, kind: HistoryErrorKind::Empty })?;
+        let header = parse_header(first).map_err(|kind| HistoryError { line, kind })?;
         let mut events: Vec<Event> = Vec::new();
         for (line, text) in lines {
-            let event = parse_event(text, &header, events.last()).map_err(|problem| LinesError { line, problem })?;
+            let event = parse_event(text, &header, events.last()).map_err(|kind| HistoryError { line, kind })?;
             events.push(event);
         }
         Ok(History { header, events })
@@ -75,7 +75,7 @@ impl History {
 
 impl Event {
     /// Serializes the event as one line of JSON, without a newline.
-    pub fn to_line(&self) -> String {
+    pub fn to_json(&self) -> String {
         serialize(self)
     }
 
@@ -83,30 +83,30 @@ impl Event {
     ///
     /// # Errors
     /// Fails if the line is not valid JSON or not an event.
-    pub fn from_line(line: &str) -> Result<Event, Problem> {
+    pub fn from_json(line: &str) -> Result<Event, HistoryErrorKind> {
         deserialize(line)
     }
 }
 
-fn parse_header(line: &str) -> Result<Header, Problem> {
+fn parse_header(line: &str) -> Result<Header, HistoryErrorKind> {
     #[derive(Deserialize)]
     struct Versioned {
         version: u64,
     }
 
     match deserialize(line) {
-        Ok(Versioned { version }) if version > u64::from(VERSION) => Err(Problem::UnsupportedVersion(version)),
+        Ok(Versioned { version }) if version > u64::from(VERSION) => Err(HistoryErrorKind::UnsupportedVersion(version)),
         Ok(_) => deserialize(line),
-        Err(Problem::Schema(_)) => Err(Problem::MissingHeader),
+        Err(HistoryErrorKind::Schema(_)) => Err(HistoryErrorKind::MissingHeader),
         Err(error) => Err(error),
     }
 }
 
-fn parse_event(line: &str, header: &Header, previous: Option<&Event>) -> Result<Event, Problem> {
-    let event = Event::from_line(line)?;
-    check_ids(&event.what, header)?;
+fn parse_event(line: &str, header: &Header, previous: Option<&Event>) -> Result<Event, HistoryErrorKind> {
+    let event = Event::from_json(line)?;
+    check_ids(&event.kind, header)?;
     if previous.is_some_and(|previous| previous.at > event.at) {
-        return Err(Problem::OutOfOrder);
+        return Err(HistoryErrorKind::OutOfOrder);
     }
     Ok(event)
 }
@@ -116,8 +116,7 @@ fn serialize(value: &impl Serialize) -> String {
 }
 
 /// Goes through `Value` to separate syntax errors from schema errors, and to keep "at line 1" out of the latter.
-fn deserialize<T: DeserializeOwned>(line: &str) -> Result<T, Problem> {
-    let value = serde_json::from_str(line).map_err(|error| Problem::Syntax(error.column()))?;
-    serde_json::from_value(value).map_err(|error| Problem::Schema(error.to_string()))
+fn deserialize<T: DeserializeOwned>(line: &str) -> Result<T, HistoryErrorKind> {
+    let value = serde_json::from_str(line).map_err(|error| HistoryErrorKind::Syntax(error.column()))?;
+    serde_json::from_value(value).map_err(|error| HistoryErrorKind::Schema(error.to_string()))
 }
-//@ LinesError HistoryError, Problem HistoryErrorKind, problem kind, to_lines to_jsonl, from_lines from_jsonl, to_line to_json, from_line from_json

@@ -15,35 +15,35 @@ pub enum LockEvent {
     /// An acquisition started.
     Acquiring,
     /// The client read its clock to check that the lease is still valid (the last step of a Redlock acquisition).
-    Checked,
+    ValidityChecked,
     /// The acquisition succeeded. `valid_for` is the client's estimate of the remaining lease.
     Acquired { token: Option<Token>, valid_for: Option<Span> },
     /// The holder acquired the lock again. `count` is the new hold count, at least 2.
     Reentered { count: u32 },
     /// The acquisition failed and the client stopped trying.
-    Refused { why: Refusal },
+    AcquireFailed { reason: LockFailure },
     /// The client checked whether it still owns the lock.
-    Looked { mine: bool },
+    OwnershipChecked { is_owner: bool },
     /// A renewal succeeded.
-    Extended { valid_for: Option<Span> },
+    Renewed { valid_for: Option<Span> },
     /// A renewal failed and may be retried.
-    ExtendFailed { why: Refusal },
+    RenewFailed { reason: LockFailure },
     /// The client learned that it no longer owns the lock.
     Lost,
     /// A release started.
     Releasing,
     /// A reentrant acquisition was released. `count` is the remaining hold count.
-    Descended { count: u32 },
+    ReleasedNested { count: u32 },
     /// The release succeeded.
     Released,
     /// The release had no effect, or its outcome is unknown.
-    ReleaseFailed { why: Refusal },
+    ReleaseFailed { reason: LockFailure },
 }
 
 /// The reason that a lock operation failed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Refusal {
+pub enum LockFailure {
     /// Another client still held the lock when the wait ended.
     Held,
     /// The lease had already expired, by the client's clock, when the operation completed.
@@ -56,11 +56,11 @@ pub enum Refusal {
     TimedOut,
     /// The connection was refused or reset.
     Disconnected,
-    /// The server replied with this error code. See also [`Refusal::UNEXPECTED`].
+    /// The server replied with this error code. See also [`LockFailure::UNEXPECTED`].
     Error(Arc<str>),
 }
 
-impl Refusal {
+impl LockFailure {
     /// The pseudo error code for a reply that the lock does not handle.
     pub const UNEXPECTED: &str = "UNEXPECTED";
 }
@@ -75,4 +75,3 @@ pub enum Mode {
     /// Allows other shared holders.
     Shared,
 }
-//@ Refusal LockFailure, Refused AcquireFailed, why reason, Checked ValidityChecked, Looked OwnershipChecked, mine is_owner, Extended Renewed, ExtendFailed RenewFailed, Descended ReleasedNested

@@ -15,14 +15,16 @@ mod validate;
 use serde::{Deserialize, Serialize};
 
 pub use digest::Digest;
-pub use effect::{CellId, Effect, Effected, Operation, Outcome, Token, Written};
-pub use environment::{Place, PlaceClock};
-pub use event::{ClientEvent, Code, EndReason, Event, KeyChange, LeaveReason, LossReason, Phase, Section, What};
-pub use fault::{FaultEvent, Machine, Trouble};
+pub use effect::{CellId, Effect, Operation, Outcome, Token, VersionedValue, WriteId};
+pub use environment::{Environment, EnvironmentClock};
+pub use event::{
+    ClientEvent, CodeLocation, EndReason, Event, EventKind, KeyChange, LeaveReason, LossReason, Phase, Section,
+};
+pub use fault::{FaultEvent, Machine, MessageFault};
 pub use grant::{GrantEnd, GrantEvent, GrantId};
-pub use header::{ClientInfo, Guard, Header, LockInfo, NodeInfo, NodeRole, Promises, ResourceInfo, ResourceKind};
-pub use jsonl::{LinesError, Problem};
-pub use lock::{LockEvent, Mode, Refusal};
+pub use header::{ClientInfo, Guarantees, Guard, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind};
+pub use jsonl::{HistoryError, HistoryErrorKind};
+pub use lock::{LockEvent, LockFailure, Mode};
 
 /// The version of the history format that this build writes.
 pub const VERSION: u32 = 1;

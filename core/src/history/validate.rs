@@ -1,32 +1,32 @@
 //! Validates the ids in untrusted events. Checkers and renderers use ids as indexes into the header.
 
-use super::{CellId, ClientEvent, FaultEvent, GrantEvent, Header, Machine, Problem, What};
+use super::{CellId, ClientEvent, EventKind, FaultEvent, GrantEvent, Header, HistoryErrorKind, Machine};
 use crate::wire::{ClientId, LockId, NodeId};
 
-type Result = std::result::Result<(), Problem>;
+type Result = std::result::Result<(), HistoryErrorKind>;
 
 /// Checks that `header` declares every client, node, lock and cell that `event` refers to.
-pub(super) fn check_ids(event: &What, header: &Header) -> Result {
+pub(super) fn check_ids(event: &EventKind, header: &Header) -> Result {
     let ids = Ids(header);
     match event {
-        What::Sent { client, node, .. }
-        | What::Got { client, node, .. }
-        | What::Missed { client, node, .. }
-        | What::Pushed { client, node, .. } => ids.client(*client).and(ids.node(*node)),
-        What::Executed { client, node, .. } => ids.client(*client).and(ids.node(*node)),
-        What::Client { client, event } => ids.client(*client).and(ids.client_event(event)),
-        What::Key { node, record, by, .. } => {
+        EventKind::Sent { client, node, .. }
+        | EventKind::Received { client, node, .. }
+        | EventKind::RequestFailed { client, node, .. }
+        | EventKind::Pushed { client, node, .. } => ids.client(*client).and(ids.node(*node)),
+        EventKind::Executed { client, node, .. } => ids.client(*client).and(ids.node(*node)),
+        EventKind::Client { client, event } => ids.client(*client).and(ids.client_event(event)),
+        EventKind::Key { node, record, by, .. } => {
             let creator = record.as_ref().and_then(|record| record.created_by);
             ids.node(*node).and(ids.client(creator)).and(ids.client(*by))
         }
-        What::Grant { lock, event } => ids.lock(*lock).and(match event {
+        EventKind::Grant { lock, event } => ids.lock(*lock).and(match event {
             GrantEvent::Granted { holder, .. } => ids.client(*holder),
-            GrantEvent::Moved { by, .. } | GrantEvent::Ended { by, .. } => ids.client(*by),
+            GrantEvent::ExpiryChanged { by, .. } | GrantEvent::Ended { by, .. } => ids.client(*by),
         }),
-        What::Effect(effect) => ids.client(effect.client).and(ids.cell(effect.cell)),
-        What::Fault(fault) => ids.fault(fault),
-        What::Clock { machine, .. } => ids.machine(*machine),
-        What::Unstruck { .. } | What::End(_) => Ok(()),
+        EventKind::Effect(effect) => ids.client(effect.client).and(ids.cell(effect.cell)),
+        EventKind::Fault(fault) => ids.fault(fault),
+        EventKind::Clock { machine, .. } => ids.machine(*machine),
+        EventKind::IneffectiveFault { .. } | EventKind::End(_) => Ok(()),
     }
 }
 
@@ -38,11 +38,11 @@ impl Ids<'_> {
             ClientEvent::Entered { lock, .. } | ClientEvent::Left { lock, .. } | ClientEvent::Lock { lock, .. } => {
                 self.lock(*lock)
             }
-            ClientEvent::Asked { cell, .. } => self.cell(*cell),
+            ClientEvent::ResourceRequest { cell, .. } => self.cell(*cell),
             ClientEvent::Started { .. }
             | ClientEvent::Step { .. }
-            | ClientEvent::Answered { .. }
-            | ClientEvent::Unanswered { .. }
+            | ClientEvent::ResourceReply { .. }
+            | ClientEvent::ResourceTimeout { .. }
             | ClientEvent::Finished { .. } => Ok(()),
         }
     }
@@ -60,13 +60,15 @@ impl Ids<'_> {
             | FaultEvent::Evicted { node, .. }
             | FaultEvent::ScriptsFlushed { node }
             | FaultEvent::Operator { node, .. } => self.node(*node),
-            FaultEvent::Cut { from, to } | FaultEvent::Healed { from, to } => {
+            FaultEvent::Partitioned { from, to } | FaultEvent::Healed { from, to } => {
                 self.machine(*from).and(self.machine(*to))
             }
             FaultEvent::Request { client, to, .. } | FaultEvent::Reply { client, to, .. } => {
                 self.client(*client).and(self.machine(*to))
             }
-            FaultEvent::Stepped { machine, .. } | FaultEvent::Drifts { machine, .. } => self.machine(*machine),
+            FaultEvent::ClockJumped { machine, .. } | FaultEvent::ClockDrifted { machine, .. } => {
+                self.machine(*machine)
+            }
         }
     }
 
@@ -96,5 +98,5 @@ impl Ids<'_> {
 }
 
 fn check_range(kind: &'static str, id: usize, count: usize) -> Result {
-    if id < count { Ok(()) } else { Err(Problem::UnknownId { kind, id, count }) }
+    if id < count { Ok(()) } else { Err(HistoryErrorKind::UnknownId { kind, id, count }) }
 }

@@ -26,7 +26,7 @@ impl Language {
     }
 
     /// Returns the language's name in that language.
-    pub fn own_name(self) -> &'static str {
+    pub fn native_name(self) -> &'static str {
         match self {
             Language::English => "English",
             Language::Chinese => "中文",
@@ -47,4 +47,3 @@ impl Language {
         Language::ALL.into_iter().find(|language| primary.eq_ignore_ascii_case(language.tag()))
     }
 }
-//@ own_name native_name

@@ -133,8 +133,11 @@ impl<T: Localize> Localize for [T] {
             [one] => one.localize(language),
             [first @ .., last] => {
                 let first: Vec<String> = first.iter().map(|item| item.localize(language)).collect();
-                let and =
-                    if language == Language::Chinese { tight(and, &first, &last.localize(language)) } else { and };
+                let and = if language == Language::Chinese {
+                    trim_conjunction(and, &first, &last.localize(language))
+                } else {
+                    and
+                };
                 format!("{}{and}{}", first.join(comma), last.localize(language))
             }
         }
@@ -148,7 +151,7 @@ impl<T: Localize> Localize for Vec<T> {
 }
 
 /// Trims the spaces around `和` unless it is next to a Latin letter or a digit.
-fn tight<'a>(and: &'a str, first: &[String], last: &str) -> &'a str {
+fn trim_conjunction<'a>(and: &'a str, first: &[String], last: &str) -> &'a str {
     let latin = |char: Option<char>| char.is_some_and(|char| char.is_ascii_alphanumeric());
     let before = first.last().and_then(|word| word.chars().next_back());
     if latin(before) || latin(last.chars().next()) { and } else { and.trim() }
@@ -159,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sentence_has_both_languages_and_their_units() {
+    fn units_are_localized() {
         let text = tr!("{who} waited for {span}", "{who} 等了 {span}", who = "A", span = Span::from_millis(1_500));
         assert_eq!(text, Text::new("A waited for 1.5 s", "A 等了 1.5 秒"));
         assert_eq!(Span::from_secs(120).localize(Language::English), "2 min");
@@ -167,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_are_joined_as_each_language_does() {
+    fn list_separators_are_localized() {
         let names = ["A", "B", "C"];
         assert_eq!(names[..2].localize(Language::English), "A and B");
         assert_eq!(names[..].localize(Language::English), "A, B and C");
@@ -181,4 +184,3 @@ mod tests {
         assert_eq!(12_u32.localize(Language::Chinese), "12");
     }
 }
-//@ tight trim_conjunction, a_sentence_has_both_languages_and_their_units units_are_localized, lists_are_joined_as_each_language_does list_separators_are_localized

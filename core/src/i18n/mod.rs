@@ -10,5 +10,5 @@ mod text;
 
 pub use language::Language;
 pub use localize::{Localize, Short};
-pub use nearest::{by_likeness, did_you_mean, nearest, nearest_or_all};
+pub use nearest::{did_you_mean, nearest, sort_by_similarity, suggest_or_list};
 pub use text::Text;

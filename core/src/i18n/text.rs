@@ -7,10 +7,8 @@ use super::{Language, Localize};
 /// A message in English and Chinese.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Text {
-    /// English.
-    pub en: String,
-    /// Simplified Chinese.
-    pub zh: String,
+    en: String,
+    zh: String,
 }
 
 impl Text {
@@ -39,14 +37,24 @@ impl Text {
     /// Joins names with each language's list separator: `A, B, C`, `A、B、C`.
     pub fn list<N: AsRef<str>>(names: impl IntoIterator<Item = N>) -> Text {
         let names: Vec<N> = names.into_iter().collect();
-        let joined = |mark: &str| names.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(mark);
-        Text::new(joined(", "), joined("、"))
+        let join = |separator: &str| names.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(separator);
+        Text::new(join(", "), join("、"))
     }
 
     /// Joins clauses with each language's comma.
-    pub fn joined(parts: impl IntoIterator<Item = Text>) -> Text {
+    pub fn join_clauses(parts: impl IntoIterator<Item = Text>) -> Text {
         let (en, zh): (Vec<String>, Vec<String>) = parts.into_iter().map(|Text { en, zh }| (en, zh)).unzip();
         Text::new(en.join(", "), zh.join("，"))
+    }
+
+    /// Returns the English text.
+    pub fn english(&self) -> &str {
+        &self.en
+    }
+
+    /// Returns the Simplified Chinese text.
+    pub fn chinese(&self) -> &str {
+        &self.zh
     }
 
     /// Returns the translation for `language`.
@@ -64,4 +72,3 @@ impl From<[&str; 2]> for Text {
         Text::new(en, zh)
     }
 }
-//@ list.joined join, Text.joined join_clauses, mark separator

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::choices::ChoiceLabel;
-use crate::history::{Code, LockEvent, Phase};
+use crate::choices::ChoiceKind;
+use crate::history::{CodeLocation, LockEvent, Phase};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, NodeId, Reply};
 
@@ -61,7 +61,7 @@ pub enum Output {
         /// The lock operation that the command belongs to.
         phase: Phase,
         /// The line of the lock's source that sends the command.
-        code: Option<Code>,
+        code: Option<CodeLocation>,
         /// The command.
         command: Arc<Command>,
     },
@@ -75,7 +75,7 @@ pub enum Output {
     /// Select an index in `0..count`. The next input must be [`Input::Chosen`].
     Choose {
         /// The purpose of the choice.
-        label: ChoiceLabel,
+        label: ChoiceKind,
         /// The number of options, at least 1.
         count: u32,
     },

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use crate::history::LockEvent;
-use crate::locks::{Identity, Input, LockClient, LockRequest, Needs, Output};
+use crate::locks::{Identity, Input, LockClient, LockRequest, Output, ServerRequirement};
 use crate::time::{LocalTime, Span};
 use crate::wire::{NodeId, Reply};
 
@@ -54,13 +54,13 @@ impl ContractChecker {
                 assert!(std::mem::take(&mut self.acquiring), "acquired without an acquire");
                 self.holds += 1;
             }
-            Output::Event(LockEvent::Refused { .. }) => {
+            Output::Event(LockEvent::AcquireFailed { .. }) => {
                 assert!(std::mem::take(&mut self.acquiring), "refused without an acquire");
             }
-            Output::Event(LockEvent::Released | LockEvent::Descended { .. } | LockEvent::ReleaseFailed { .. }) => {
+            Output::Event(LockEvent::Released | LockEvent::ReleasedNested { .. } | LockEvent::ReleaseFailed { .. }) => {
                 assert!(std::mem::take(&mut self.releasing), "released without a release");
             }
-            Output::Event(LockEvent::Looked { .. }) => {
+            Output::Event(LockEvent::OwnershipChecked { .. }) => {
                 assert!(std::mem::take(&mut self.checking), "check result without a check");
             }
             Output::Event(_) | Output::Cancel { .. } | Output::Choose { .. } | Output::Wait { .. } => {}
@@ -75,10 +75,10 @@ impl ContractChecker {
 proptest! {
     #[test]
     fn every_operation_completes_exactly_once(
-        spec in 0..crate::locks::kinds().len(), timeout in prop::option::of(1_u64..2_000), jitter in 0_u64..50, actions in actions()
+        spec in 0..crate::locks::all_specs().len(), timeout in prop::option::of(1_u64..2_000), jitter in 0_u64..50, actions in actions()
     ) {
-        let spec = &crate::locks::kinds()[spec];
-        let nodes = if let Needs::IndependentRedis { nodes } = spec.needs { nodes } else { 1 };
+        let spec = &crate::locks::all_specs()[spec];
+        let nodes = if let ServerRequirement::IndependentRedis { nodes } = spec.requires { nodes } else { 1 };
         let mut params = spec.default_params("lock".into(), (0..nodes).map(NodeId).collect());
         params.timeout = timeout.map(Span::from_millis);
         params.jitter = Span(jitter);

@@ -2,7 +2,9 @@
 
 use std::hash::Hasher;
 
-use super::{Consul, Etcd, Input, Interpreter, Kubernetes, LockClient, Multi, Output, Redisson, Redlock, ZooKeeper};
+use super::{
+    Consul, Etcd, Input, Interpreter, Kubernetes, LockClient, MultiLock, Output, Redisson, Redlock, ZooKeeper,
+};
 use crate::time::LocalTime;
 
 macro_rules! clients {
@@ -59,10 +61,10 @@ macro_rules! clients {
 impl Client {
     /// Returns whether the client or its commands may depend on the absolute wall-clock time, rather than only on
     /// elapsed time. Errs on the side of `true`.
-    pub fn tells_wall_clock(&self) -> bool {
+    pub fn depends_on_wall_clock(&self) -> bool {
         match self {
-            Client::Interpreted(client) => client.tells_wall_clock(),
-            Client::Redlock(client) => client.tells_wall_clock(),
+            Client::Interpreted(client) => client.depends_on_wall_clock(),
+            Client::Redlock(client) => client.depends_on_wall_clock(),
             Client::Redisson(_)
             | Client::Multi(_)
             | Client::ZooKeeper(_)
@@ -81,7 +83,7 @@ clients! {
     /// One of Redisson's locks.
     Redisson(Redisson),
     /// A Redisson multi-lock.
-    Multi(Multi),
+    Multi(MultiLock),
     /// Sequential znodes on ZooKeeper.
     ZooKeeper(ZooKeeper),
     /// A queue of keys on etcd.
@@ -91,4 +93,3 @@ clients! {
     /// A session that acquires a key on Consul.
     Consul(Consul),
 }
-//@ tells_wall_clock depends_on_wall_clock

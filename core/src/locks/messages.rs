@@ -42,7 +42,7 @@ impl ParamError {
                 name,
                 allowed = Text::list(allowed)
             ),
-            ParamProblem::Range(range) => {
+            ParamProblem::OutOfRange(range) => {
                 tr!("\"{name}\" must be {range}", "\"{name}\" 必须是 {range}", name, range = range.describe())
             }
             ParamProblem::NotWholeSeconds => tr!(
@@ -75,18 +75,17 @@ impl Range {
     /// Describes the accepted values, such as "an integer from 1 to 15".
     pub fn describe(&self) -> Text {
         match self {
-            Range::Switch => Text::new("true or false", "true 或 false"),
-            Range::Number { least: i64::MIN, most: i64::MAX } => Text::new("an integer", "整数"),
-            Range::Number { least, most } => {
-                let (from, to) = (least.to_string(), most.to_string());
+            Range::Bool => Text::new("true or false", "true 或 false"),
+            Range::Integer { min: i64::MIN, max: i64::MAX } => Text::new("an integer", "整数"),
+            Range::Integer { min, max } => {
+                let (from, to) = (min.to_string(), max.to_string());
                 tr!("an integer from {from} to {to}", "{from} 到 {to} 的整数", from, to)
             }
-            Range::Span { least, most } => {
-                let (from, to) = (least.to_string(), most.to_string());
+            Range::Span { min, max } => {
+                let (from, to) = (min.to_string(), max.to_string());
                 tr!("a duration from {from} to {to}", "{from} 到 {to} 的时长", from, to)
             }
-            Range::Word(keywords) => tr!("one of {keywords}", "{keywords} 之一", keywords = Text::list(*keywords)),
+            Range::Keyword(keywords) => tr!("one of {keywords}", "{keywords} 之一", keywords = Text::list(*keywords)),
         }
     }
 }
-//@ least min, most max

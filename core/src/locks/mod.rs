@@ -42,14 +42,15 @@ pub use consul::Consul;
 pub use dispatch::Client;
 pub use dsl::interpreter::{Interpreter, MAX_RENEWALS, RENEW_EVERY};
 pub use etcd::Etcd;
-pub use holder::{ChangeCause, Fields, GrantTracker, Holding, NodeRecords, Place, Reading};
+pub use holder::{ChangeCause, GrantTracker, HashLayout, HashLocation, HolderRule, NodeRecords, Ownership};
 pub use kubernetes::Kubernetes;
-pub use params::{Identity, Params, TokenForm, Value};
-pub use redisson::{Multi, Redisson};
+pub use params::{Identity, Params, TokenFormat, Value};
+pub use redisson::{MultiLock, Redisson};
 pub use redlock::Redlock;
-pub use registry::{Difference, Preset, UnknownLock, find, kinds, preset};
+pub use registry::{Preset, PresetOverride, UnknownLock, all_specs, find, preset};
 pub use spec::{
-    Defaults, Implementation, Kind, LONGEST_TTL, Needs, ParamError, ParamProblem, Parameter, Range, Standing,
+    Defaults, Implementation, LockCategory, LockSpec, MAX_TTL, ParamError, ParamProblem, Parameter, Range,
+    ServerRequirement,
 };
 pub use tables::tables;
 pub use zookeeper::ZooKeeper;

@@ -5,41 +5,41 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use super::{LockRequest, Output};
-use crate::choices::ChoiceLabel;
-use crate::history::{Code, LockEvent, Phase};
+use crate::choices::ChoiceKind;
+use crate::history::{CodeLocation, LockEvent, Phase};
 use crate::wire::{Command, NodeId};
 
 /// Queues a client's outputs until the driver polls them, and allocates request IDs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Outbox {
     requests: u32,
-    due: VecDeque<Output>,
+    queue: VecDeque<Output>,
 }
 
 impl Outbox {
     /// Queues a command and returns its request ID.
-    pub fn send(&mut self, to: NodeId, phase: Phase, code: Code, command: Arc<Command>) -> LockRequest {
+    pub fn send(&mut self, to: NodeId, phase: Phase, code: CodeLocation, command: Arc<Command>) -> LockRequest {
         let request = LockRequest(self.requests);
         self.requests += 1;
-        self.due.push_back(Output::Send { to, request, phase, code: Some(code), command });
+        self.queue.push_back(Output::Send { to, request, phase, code: Some(code), command });
         request
     }
 
     pub fn cancel(&mut self, request: LockRequest) {
-        self.due.push_back(Output::Cancel { request });
+        self.queue.push_back(Output::Cancel { request });
     }
 
-    pub fn tell(&mut self, event: LockEvent) {
-        self.due.push_back(Output::Event(event));
+    pub fn emit(&mut self, event: LockEvent) {
+        self.queue.push_back(Output::Event(event));
     }
 
     /// Requests a choice in `0..count`. `count` must be at least 1.
-    pub fn choose(&mut self, label: ChoiceLabel, count: u32) {
-        self.due.push_back(Output::Choose { label, count });
+    pub fn choose(&mut self, label: ChoiceKind, count: u32) {
+        self.queue.push_back(Output::Choose { label, count });
     }
 
-    pub fn take(&mut self) -> Option<Output> {
-        self.due.pop_front()
+    pub fn pop(&mut self) -> Option<Output> {
+        self.queue.pop_front()
     }
 
     /// Returns the number of requests sent so far.
@@ -50,9 +50,8 @@ impl Outbox {
     pub fn hash_state(&self, hasher: &mut impl Hasher) {
         let Outbox {
             requests: _, // Callers hash request IDs relative to this counter.
-            due,
+            queue,
         } = self;
-        due.hash(hasher);
+        queue.hash(hasher);
     }
 }
-//@ due queue, take pop, tell emit

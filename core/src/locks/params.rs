@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::history::Mode;
-use crate::time::{Span, later};
+use crate::time::{Span, add_span};
 use crate::wire::NodeId;
 
 /// The parameters of a lock client.
@@ -24,7 +24,7 @@ pub struct Params {
     /// How long to wait for a reply before dropping the connection. `None` waits until the connection closes.
     pub timeout: Option<Span>,
     /// The format of the owner token.
-    pub token: TokenForm,
+    pub token: TokenFormat,
     /// The nodes that store the lock: one for most locks, several for Redlock.
     pub nodes: Vec<NodeId>,
     /// Lock-specific parameters by name, such as `renew_every` or `drift`.
@@ -33,8 +33,8 @@ pub struct Params {
 
 impl Params {
     /// Returns the local time at which a request sent at `sent` times out, if a timeout is set.
-    pub(super) fn late_at(&self, sent: i64) -> Option<i64> {
-        self.timeout.map(|timeout| later(sent, timeout))
+    pub(super) fn timeout_at(&self, sent: i64) -> Option<i64> {
+        self.timeout.map(|timeout| add_span(sent, timeout))
     }
 
     /// Returns the jitter in microseconds, capped so that adding 1 cannot overflow.
@@ -42,16 +42,16 @@ impl Params {
         u32::try_from(self.jitter.micros()).unwrap_or(u32::MAX - 1).min(u32::MAX - 1)
     }
 
-    pub(super) fn switch(&self, name: &str) -> Option<bool> {
+    pub(super) fn flag(&self, name: &str) -> Option<bool> {
         match self.extra.get(name) {
-            Some(Value::Switch(on)) => Some(*on),
+            Some(Value::Bool(on)) => Some(*on),
             _ => None,
         }
     }
 
-    pub(super) fn number(&self, name: &str) -> Option<i64> {
+    pub(super) fn integer(&self, name: &str) -> Option<i64> {
         match self.extra.get(name) {
-            Some(Value::Number(number)) => Some(*number),
+            Some(Value::Integer(number)) => Some(*number),
             _ => None,
         }
     }
@@ -63,9 +63,9 @@ impl Params {
         }
     }
 
-    pub(super) fn word(&self, name: &str) -> Option<&str> {
+    pub(super) fn keyword(&self, name: &str) -> Option<&str> {
         match self.extra.get(name) {
-            Some(Value::Word(word)) => Some(word),
+            Some(Value::Keyword(keyword)) => Some(keyword),
             _ => None,
         }
     }
@@ -94,11 +94,11 @@ impl Identity {
     }
 
     /// Returns the owner token for acquisition `number`.
-    pub(super) fn token(&self, form: TokenForm, number: u32) -> String {
-        match form {
-            TokenForm::Unique => [&self.name, "-", &number.to_string()].concat(),
-            TokenForm::PerClient => self.name.to_string(),
-            TokenForm::Fixed => "locked".to_owned(),
+    pub(super) fn token(&self, format: TokenFormat, number: u32) -> String {
+        match format {
+            TokenFormat::Unique => [&self.name, "-", &number.to_string()].concat(),
+            TokenFormat::PerClient => self.name.to_string(),
+            TokenFormat::Fixed => "locked".to_owned(),
         }
     }
 }
@@ -107,18 +107,18 @@ impl Identity {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Value {
     /// `true` or `false`.
-    Switch(bool),
+    Bool(bool),
     /// An integer.
-    Number(i64),
+    Integer(i64),
     /// A duration.
     Span(Span),
     /// One of the keywords that the parameter accepts.
-    Word(String),
+    Keyword(String),
 }
 
 /// The format of the owner token that a client stores in the lock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum TokenForm {
+pub enum TokenFormat {
     /// `A-1`, `A-2`: unique for each acquisition.
     #[default]
     Unique,
@@ -127,4 +127,3 @@ pub enum TokenForm {
     /// `locked`: the same for all clients.
     Fixed,
 }
-//@ Switch Bool, Number Integer, Word Keyword, switch flag, Params.number integer, word keyword, TokenForm TokenFormat, form format, late_at timeout_at

@@ -2,31 +2,31 @@
 
 use std::sync::Arc;
 
-use super::dsl::{Listing, ListingError};
-use super::{Client, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, Reading, TokenForm, Value};
-use crate::history::Promises;
+use super::dsl::{Definition, DefinitionError};
+use super::{Client, HolderRule, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, TokenFormat, Value};
+use crate::history::Guarantees;
 use crate::i18n::{Text, nearest};
 use crate::time::Span;
 
 /// A lock that a scenario can select, either built in or user-defined.
 #[derive(Clone, Debug)]
-pub struct Kind {
+pub struct LockSpec {
     /// The canonical name.
     pub name: Arc<str>,
     /// Alternative names that [`find`](super::find) accepts.
     pub aliases: &'static [&'static str],
     /// Whether this is a distinct algorithm or a preset of one.
-    pub standing: Standing,
+    pub category: LockCategory,
     /// A one-line description.
     pub summary: Text,
     /// The long description in Markdown. Empty for user-defined locks.
     pub explanation: Text,
     /// The lock definition, or pseudocode if the lock is implemented in Rust.
-    pub code: Arc<str>,
+    pub source: Arc<str>,
     /// The servers that the lock runs on.
-    pub needs: Needs,
+    pub requires: ServerRequirement,
     /// The guarantees that the lock claims. They determine which properties are checked.
-    pub promises: Promises,
+    pub guarantees: Guarantees,
     /// Whether the lock expires unless it is renewed.
     pub has_lease: bool,
     /// Default values of the parameters common to all locks.
@@ -39,17 +39,17 @@ pub struct Kind {
 
 /// Distinguishes algorithms from presets, which `compare` includes only on request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub enum Standing {
+pub enum LockCategory {
     /// A distinct locking algorithm.
     #[default]
-    Mechanism,
+    Algorithm,
     /// An algorithm as configured by a particular library or article.
     Preset,
 }
 
 /// The servers that a lock runs on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Needs {
+pub enum ServerRequirement {
     /// A standalone Redis server, or a master with replicas.
     Redis,
     /// Several Redis masters with no replication between them.
@@ -81,7 +81,7 @@ pub struct Defaults {
     /// The request timeout, or `None` to wait until the connection closes.
     pub timeout: Option<Span>,
     /// The format of the owner token.
-    pub token: TokenForm,
+    pub token: TokenFormat,
 }
 
 impl Default for Defaults {
@@ -91,7 +91,7 @@ impl Default for Defaults {
             retry: Span::from_millis(100),
             jitter: Span::ZERO,
             timeout: None,
-            token: TokenForm::Unique,
+            token: TokenFormat::Unique,
         }
     }
 }
@@ -113,36 +113,36 @@ pub struct Parameter {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Range {
     /// `true` or `false`.
-    Switch,
+    Bool,
     /// An integer.
-    Number {
+    Integer {
         /// The inclusive lower bound.
-        least: i64,
+        min: i64,
         /// The inclusive upper bound.
-        most: i64,
+        max: i64,
     },
     /// A duration.
     Span {
         /// The inclusive lower bound.
-        least: Span,
+        min: Span,
         /// The inclusive upper bound.
-        most: Span,
+        max: Span,
     },
     /// One of the listed keywords.
-    Word(&'static [&'static str]),
+    Keyword(&'static [&'static str]),
 }
 
 /// The implementation of a lock's client.
 #[derive(Clone, Debug)]
 pub enum Implementation {
     /// A lock definition, run by the [`Interpreter`].
-    Listing(Arc<Listing>),
+    Interpreted(Arc<Definition>),
     /// A state machine in Rust.
-    Machine {
+    Native {
         /// Builds a client.
         build: fn(&Params, Identity) -> Client,
         /// Builds the rule that identifies the lock's holder.
-        reading: fn(&Params) -> Reading,
+        holder_rule: fn(&Params) -> HolderRule,
     },
 }
 
@@ -150,30 +150,31 @@ pub enum Implementation {
 pub(super) const LOCK_DELAY: &str = "lock_delay";
 
 /// The maximum lease duration: 100 days.
-pub const LONGEST_TTL: Span = Span::from_secs(100 * 86_400);
+pub const MAX_TTL: Span = Span::from_secs(100 * 86_400);
 
-impl Kind {
+impl LockSpec {
     /// Creates a spec from the text of a lock definition.
     ///
     /// # Errors
     /// Returns every error in the definition with its position. The list is never empty.
-    pub fn from_listing(name: &str, text: &str) -> Result<Kind, Vec<ListingError>> {
-        let listing = Listing::parse(text)?;
-        let parameters = listing_parameters(&listing);
-        let promises = Promises { exclusion: true, fencing: listing.fences(), overtaking: None };
-        Ok(Kind {
+    pub fn from_definition(name: &str, text: &str) -> Result<LockSpec, Vec<DefinitionError>> {
+        let definition = Definition::parse(text)?;
+        let parameters = definition_parameters(&definition);
+        let guarantees =
+            Guarantees { exclusion: true, fencing: definition.issues_fencing_tokens(), max_overtakes: None };
+        Ok(LockSpec {
             name: name.into(),
             aliases: &[],
-            standing: Standing::Mechanism,
+            category: LockCategory::Algorithm,
             summary: Text::new("A user-defined lock.", "自定义锁。"),
             explanation: Text::default(),
-            code: listing.text.clone(),
-            needs: if listing.speaks_sql() { Needs::Database } else { Needs::Redis },
-            promises,
-            has_lease: listing.has_lease(),
+            source: definition.text.clone(),
+            requires: if definition.is_sql() { ServerRequirement::Database } else { ServerRequirement::Redis },
+            guarantees,
+            has_lease: definition.has_lease(),
             defaults: Defaults::default(),
             parameters,
-            implementation: Implementation::Listing(Arc::new(listing)),
+            implementation: Implementation::Interpreted(Arc::new(definition)),
         })
     }
 
@@ -186,24 +187,28 @@ impl Kind {
             }
         }
         match &self.implementation {
-            Implementation::Listing(listing) => {
-                Client::Interpreted(Interpreter::new(listing.clone(), params, identity))
+            Implementation::Interpreted(definition) => {
+                Client::Interpreted(Interpreter::new(definition.clone(), params, identity))
             }
-            Implementation::Machine { build, .. } => build(&params, identity),
+            Implementation::Native { build, .. } => build(&params, identity),
         }
     }
 
     /// Returns the rule that derives this lock's holder from the servers' records.
-    pub fn reading(&self, params: &Params) -> Reading {
+    pub fn holder_rule(&self, params: &Params) -> HolderRule {
         match &self.implementation {
-            Implementation::Listing(_) if !self.promises.exclusion => Reading::Nobody,
-            Implementation::Listing(_) if self.needs == Needs::Database => Reading::Session { key: params.key.clone() },
-            Implementation::Listing(listing) if listing.stamps() => Reading::Stamped { key: params.key.clone() },
-            Implementation::Listing(listing) if listing.heeds_token() => {
-                Reading::Named { key: params.key.clone(), token: params.token }
+            Implementation::Interpreted(_) if !self.guarantees.exclusion => HolderRule::NoHolder,
+            Implementation::Interpreted(_) if self.requires == ServerRequirement::Database => {
+                HolderRule::Session { key: params.key.clone() }
             }
-            Implementation::Listing(_) => Reading::Creator { key: params.key.clone() },
-            Implementation::Machine { reading, .. } => reading(params),
+            Implementation::Interpreted(definition) if definition.stores_timestamp() => {
+                HolderRule::Timestamp { key: params.key.clone() }
+            }
+            Implementation::Interpreted(definition) if definition.checks_owner() => {
+                HolderRule::OwnerToken { key: params.key.clone(), token: params.token }
+            }
+            Implementation::Interpreted(_) => HolderRule::Creator { key: params.key.clone() },
+            Implementation::Native { holder_rule, .. } => holder_rule(params),
         }
     }
 
@@ -218,23 +223,23 @@ impl Kind {
     /// # Errors
     /// Returns the first parameter that is unknown, has the wrong type or is out of range.
     pub fn check(&self, params: &Params) -> Result<(), ParamError> {
-        let wrong = |name: &str, problem| Err(ParamError { name: name.to_owned(), problem });
-        let range = Range::Span { least: Span::from_millis(1), most: LONGEST_TTL };
+        let invalid = |name: &str, problem| Err(ParamError { name: name.to_owned(), problem });
+        let range = Range::Span { min: Span::from_millis(1), max: MAX_TTL };
         if !range.contains(&Value::Span(params.ttl)) {
-            return wrong("ttl", ParamProblem::Range(range));
+            return invalid("ttl", ParamProblem::OutOfRange(range));
         }
         if !params.ttl.micros().is_multiple_of(1_000) {
-            return wrong("ttl", ParamProblem::NotWholeMilliseconds);
+            return invalid("ttl", ParamProblem::NotWholeMilliseconds);
         }
-        if self.speaks_seconds() && !params.ttl.micros().is_multiple_of(1_000_000) {
-            return wrong("ttl", ParamProblem::NotWholeSeconds);
+        if self.uses_whole_seconds() && !params.ttl.micros().is_multiple_of(1_000_000) {
+            return invalid("ttl", ParamProblem::NotWholeSeconds);
         }
-        for (name, span, least) in
+        for (name, span, min) in
             [("retry", params.retry, 1), ("backoff", params.backoff, 0), ("jitter", params.jitter, 0)]
         {
-            let range = Range::Span { least: Span(least), most: Span::from_secs(3_600) };
+            let range = Range::Span { min: Span(min), max: Span::from_secs(3_600) };
             if !range.contains(&Value::Span(span)) {
-                return wrong(name, ParamProblem::Range(range));
+                return invalid(name, ParamProblem::OutOfRange(range));
             }
         }
         params.extra.iter().try_for_each(|(name, value)| self.parameter(name)?.check(value))
@@ -263,20 +268,22 @@ impl Kind {
     }
 
     /// Returns whether the lock sends no commands at all, like the `none` baseline.
-    pub fn asks_nobody(&self) -> bool {
-        matches!(&self.implementation, Implementation::Listing(listing) if listing.lines.is_empty())
+    pub fn is_no_op(&self) -> bool {
+        matches!(&self.implementation, Implementation::Interpreted(definition) if definition.lines.is_empty())
     }
 
     /// Returns whether the lock is scoped to a transaction, so that releasing it also commits the holder's writes.
-    pub fn is_transaction(&self) -> bool {
-        matches!(&self.implementation, Implementation::Listing(listing) if listing.is_transaction())
+    pub fn is_transaction_scoped(&self) -> bool {
+        matches!(&self.implementation, Implementation::Interpreted(definition) if definition.is_transaction_scoped())
     }
 
     /// etcd, Kubernetes and Redis commands such as `EXPIRE` take a TTL in whole seconds.
-    fn speaks_seconds(&self) -> bool {
+    fn uses_whole_seconds(&self) -> bool {
         match &self.implementation {
-            Implementation::Listing(listing) => listing.speaks_seconds(),
-            Implementation::Machine { .. } => matches!(self.needs, Needs::Etcd | Needs::Kubernetes),
+            Implementation::Interpreted(definition) => definition.uses_whole_seconds(),
+            Implementation::Native { .. } => {
+                matches!(self.requires, ServerRequirement::Etcd | ServerRequirement::Kubernetes)
+            }
         }
     }
 }
@@ -288,10 +295,10 @@ impl Parameter {
     /// Fails if the value has the wrong type or is out of range.
     pub fn parse(&self, text: &str) -> Result<Value, ParamError> {
         let value = match &self.range {
-            Range::Switch => text.parse().ok().map(Value::Switch),
-            Range::Number { .. } => text.parse().ok().map(Value::Number),
+            Range::Bool => text.parse().ok().map(Value::Bool),
+            Range::Integer { .. } => text.parse().ok().map(Value::Integer),
             Range::Span { .. } => text.parse().ok().map(Value::Span),
-            Range::Word(_) => Some(Value::Word(text.to_owned())),
+            Range::Keyword(_) => Some(Value::Keyword(text.to_owned())),
         };
         let value = value.ok_or_else(|| self.out_of_range())?;
         self.check(&value)?;
@@ -307,7 +314,7 @@ impl Parameter {
     }
 
     fn out_of_range(&self) -> ParamError {
-        ParamError { name: self.name.clone(), problem: ParamProblem::Range(self.range.clone()) }
+        ParamError { name: self.name.clone(), problem: ParamProblem::OutOfRange(self.range.clone()) }
     }
 }
 
@@ -315,10 +322,10 @@ impl Range {
     /// Returns whether `value` has the right type and is within the bounds.
     pub fn contains(&self, value: &Value) -> bool {
         match (self, value) {
-            (Range::Switch, Value::Switch(_)) => true,
-            (Range::Number { least, most }, Value::Number(number)) => (least..=most).contains(&number),
-            (Range::Span { least, most }, Value::Span(span)) => (least..=most).contains(&span),
-            (Range::Word(words), Value::Word(word)) => words.contains(&word.as_str()),
+            (Range::Bool, Value::Bool(_)) => true,
+            (Range::Integer { min, max }, Value::Integer(number)) => (min..=max).contains(&number),
+            (Range::Span { min, max }, Value::Span(span)) => (min..=max).contains(&span),
+            (Range::Keyword(keywords), Value::Keyword(keyword)) => keywords.contains(&keyword.as_str()),
             _ => false,
         }
     }
@@ -346,7 +353,7 @@ pub enum ParamProblem {
         nearest: Option<String>,
     },
     /// The value is outside this range.
-    Range(Range),
+    OutOfRange(Range),
     /// The TTL is not a whole number of milliseconds.
     NotWholeMilliseconds,
     /// The lock sets its TTL in seconds, and the TTL is not a whole number of seconds.
@@ -354,33 +361,32 @@ pub enum ParamProblem {
 }
 
 /// Returns the parameters that a definition declares, plus the renewal parameters if it has a `renew` section.
-pub(super) fn listing_parameters(listing: &Listing) -> Vec<Parameter> {
-    let own = listing.parameters.iter().map(|(name, default)| {
+pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
+    let declared = definition.parameters.iter().map(|(name, default)| {
         let range = match default {
-            Value::Span(_) => Range::Span { least: Span::ZERO, most: LONGEST_TTL },
-            _ => Range::Number { least: i64::MIN, most: i64::MAX },
+            Value::Span(_) => Range::Span { min: Span::ZERO, max: MAX_TTL },
+            _ => Range::Integer { min: i64::MIN, max: i64::MAX },
         };
         let summary = Text::new("Declared in the lock definition.", "锁定义中声明的参数。");
         Parameter { name: name.clone(), range, default: Some(default.clone()), summary }
     });
-    let renew_every = listing.renewal.map(|_| Parameter {
+    let renew_every = definition.renewal.map(|_| Parameter {
         name: RENEW_EVERY.to_owned(),
-        range: Range::Span { least: Span::from_millis(1), most: LONGEST_TTL },
+        range: Range::Span { min: Span::from_millis(1), max: MAX_TTL },
         default: None,
         summary: Text::new(
             "Renewal interval. Defaults to the interval in the lock definition.",
             "续期间隔，默认使用锁定义中的间隔。",
         ),
     });
-    let max_renewals = listing.renewal.map(|_| Parameter {
+    let max_renewals = definition.renewal.map(|_| Parameter {
         name: MAX_RENEWALS.to_owned(),
-        range: Range::Number { least: 1, most: i64::from(u32::MAX) },
+        range: Range::Integer { min: 1, max: i64::from(u32::MAX) },
         default: None,
         summary: Text::new(
             "Maximum number of renewals per acquisition. Unlimited by default.",
             "每次获取锁后的最大续期次数，默认不限。",
         ),
     });
-    own.chain(renew_every).chain(max_renewals).collect()
+    declared.chain(renew_every).chain(max_renewals).collect()
 }
-//@ Kind LockSpec, Standing LockCategory, standing category, Mechanism Algorithm, code source, Needs ServerRequirement, needs requires, promises guarantees, Switch Bool, Number Integer, Word Keyword, words keywords, word keyword, Listing Interpreted, Machine Native, reading holder_rule, LONGEST_TTL MAX_TTL, from_listing from_definition, wrong invalid, asks_nobody is_no_op, is_transaction is_transaction_scoped, speaks_seconds uses_whole_seconds, listing_parameters definition_parameters, own declared, ParamProblem.Range OutOfRange, listing definition, least min, most max

@@ -3,22 +3,22 @@
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
 
-use super::AddressError;
+use super::ReplayCodeError;
 
 /// The maximum decompressed size in bytes: twice the maximum scenario size.
-const MOST_UNPACKED: usize = 2 << 20;
+const MAX_DECOMPRESSED_BYTES: usize = 2 << 20;
 
 /// The compression level. Code length matters more than speed.
 const LEVEL: u8 = 9;
 
 /// Compresses `bytes`.
-pub fn deflated(bytes: &[u8]) -> Vec<u8> {
+pub fn compress(bytes: &[u8]) -> Vec<u8> {
     compress_to_vec(bytes, LEVEL)
 }
 
-/// Decompresses `bytes`. Fails if the result would exceed [`MOST_UNPACKED`].
-pub fn inflated(bytes: &[u8]) -> Result<Vec<u8>, AddressError> {
-    decompress_to_vec_with_limit(bytes, MOST_UNPACKED).map_err(|_| AddressError::Senseless)
+/// Decompresses `bytes`. Fails if the result would exceed [`MAX_DECOMPRESSED_BYTES`].
+pub fn decompress(bytes: &[u8]) -> Result<Vec<u8>, ReplayCodeError> {
+    decompress_to_vec_with_limit(bytes, MAX_DECOMPRESSED_BYTES).map_err(|_| ReplayCodeError::Malformed)
 }
 
 /// Encodes the body of a replay code.
@@ -39,7 +39,7 @@ impl Writer {
     }
 
     /// Writes an unsigned LEB128 integer.
-    pub fn number(&mut self, mut number: u64) {
+    pub fn varint(&mut self, mut number: u64) {
         while number >= 0x80 {
             self.bytes.push(number as u8 | 0x80);
             number >>= 7;
@@ -48,8 +48,8 @@ impl Writer {
     }
 
     /// Writes a length-prefixed string.
-    pub fn text(&mut self, text: &str) {
-        self.number(text.len() as u64);
+    pub fn string(&mut self, text: &str) {
+        self.varint(text.len() as u64);
         self.raw(text.as_bytes());
     }
 
@@ -59,7 +59,7 @@ impl Writer {
     }
 }
 
-/// Decodes the output of a [`Writer`]. Truncated or invalid input yields [`AddressError::Senseless`].
+/// Decodes the output of a [`Writer`]. Truncated or invalid input yields [`ReplayCodeError::Malformed`].
 #[derive(Debug)]
 pub struct Reader<'b> {
     bytes: &'b [u8],
@@ -72,50 +72,49 @@ impl<'b> Reader<'b> {
     }
 
     /// Returns the number of unread bytes.
-    pub fn left(&self) -> usize {
+    pub fn remaining(&self) -> usize {
         self.bytes.len()
     }
 
     /// Reads one byte.
-    pub fn byte(&mut self) -> Result<u8, AddressError> {
+    pub fn byte(&mut self) -> Result<u8, ReplayCodeError> {
         Ok(self.raw(1)?[0])
     }
 
     /// Reads `count` bytes.
-    pub fn raw(&mut self, count: usize) -> Result<&'b [u8], AddressError> {
-        let (taken, rest) = self.bytes.split_at_checked(count).ok_or(AddressError::Senseless)?;
+    pub fn raw(&mut self, count: usize) -> Result<&'b [u8], ReplayCodeError> {
+        let (taken, rest) = self.bytes.split_at_checked(count).ok_or(ReplayCodeError::Malformed)?;
         self.bytes = rest;
         Ok(taken)
     }
 
     /// Reads an unsigned LEB128 integer of at most 64 bits.
-    pub fn number(&mut self) -> Result<u64, AddressError> {
+    pub fn varint(&mut self) -> Result<u64, ReplayCodeError> {
         let mut number: u64 = 0;
         for shift in (0..64).step_by(7) {
             let byte = self.byte()?;
             let bits = u64::from(byte & 0x7f);
             if bits << shift >> shift != bits {
-                return Err(AddressError::Senseless);
+                return Err(ReplayCodeError::Malformed);
             }
             number |= bits << shift;
             if byte < 0x80 {
                 return Ok(number);
             }
         }
-        Err(AddressError::Senseless)
+        Err(ReplayCodeError::Malformed)
     }
 
     /// Reads an element count, and checks that the input can hold that many elements of at least `size` bytes.
-    pub fn count(&mut self, size: usize) -> Result<usize, AddressError> {
-        let count = usize::try_from(self.number()?).map_err(|_| AddressError::Senseless)?;
-        if count > self.left() / size { Err(AddressError::Senseless) } else { Ok(count) }
+    pub fn count(&mut self, size: usize) -> Result<usize, ReplayCodeError> {
+        let count = usize::try_from(self.varint()?).map_err(|_| ReplayCodeError::Malformed)?;
+        if count > self.remaining() / size { Err(ReplayCodeError::Malformed) } else { Ok(count) }
     }
 
     /// Reads a length-prefixed UTF-8 string.
-    pub fn text(&mut self) -> Result<String, AddressError> {
+    pub fn string(&mut self) -> Result<String, ReplayCodeError> {
         let length = self.count(1)?;
-        let text = std::str::from_utf8(self.raw(length)?).map_err(|_| AddressError::Senseless)?;
+        let text = std::str::from_utf8(self.raw(length)?).map_err(|_| ReplayCodeError::Malformed)?;
         Ok(text.to_owned())
     }
 }
-//@ MOST_UNPACKED MAX_DECOMPRESSED_BYTES, deflated compress, inflated decompress, Writer.number varint, Reader.number varint, Writer.text string, Reader.text string, left remaining

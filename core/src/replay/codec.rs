@@ -7,184 +7,185 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use base64::{DecodeError, Engine};
 use sha2::{Digest, Sha256};
 
-use super::bytes::{Reader, Writer, deflated, inflated};
-use super::{Address, AddressError, Change, Check, ChoicesAddress, MOST_TEXT, ScenarioAddress, VERSION};
-use crate::choices::Taken;
+use super::bytes::{Reader, Writer, compress, decompress};
+use super::{Checksum, ChoiceSpec, MAX_CODE_BYTES, Override, ReplayCode, ReplayCodeError, ScenarioRef, VERSION};
+use crate::choices::Choice;
 
 const STORED: u8 = 0;
 const DEFLATED: u8 = 1;
 
 const BUILT_IN: u8 = 0;
-const INSIDE: u8 = 1;
+const EMBEDDED: u8 = 1;
 const FILE: u8 = 2;
 
 const DEFAULTS: u8 = 0;
 const SEED: u8 = 1;
-const TAKEN: u8 = 2;
+const RECORDED: u8 = 2;
 
 /// The length of the checksum that detects copying errors.
-const SUM: usize = 4;
+const CHECKSUM_BYTES: usize = 4;
 
-impl fmt::Display for Address {
+impl fmt::Display for ReplayCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let body = body(self);
-        let packed = deflated(&body);
-        let (packing, body) = if packed.len() < body.len() { (DEFLATED, packed) } else { (STORED, body) };
-        let mut bytes = vec![packing];
+        let compressed = compress(&body);
+        let (compression, body) = if compressed.len() < body.len() { (DEFLATED, compressed) } else { (STORED, body) };
+        let mut bytes = vec![compression];
         bytes.extend_from_slice(&body);
-        let sum = sum(&bytes);
-        bytes.extend_from_slice(&sum);
+        let trailer = trailer(&bytes);
+        bytes.extend_from_slice(&trailer);
         write!(f, "L{VERSION}-{}", URL_SAFE_NO_PAD.encode(bytes))
     }
 }
 
-impl FromStr for Address {
-    type Err = AddressError;
+impl FromStr for ReplayCode {
+    type Err = ReplayCodeError;
 
     /// Parses a replay code. Whitespace is ignored, because email clients wrap long lines.
-    fn from_str(text: &str) -> Result<Address, AddressError> {
-        if text.len() > MOST_TEXT {
-            return Err(AddressError::TooLong);
+    fn from_str(text: &str) -> Result<ReplayCode, ReplayCodeError> {
+        if text.len() > MAX_CODE_BYTES {
+            return Err(ReplayCodeError::TooLong);
         }
         let text: String = text.chars().filter(|char| !char.is_whitespace()).collect();
-        let (version, coded) = opening(&text)?;
+        let (version, payload) = split_prefix(&text)?;
         if version != VERSION {
-            return Err(AddressError::Newer { version });
+            return Err(ReplayCodeError::UnsupportedVersion { version });
         }
-        let start = text.len() - coded.len();
-        let bytes = URL_SAFE_NO_PAD.decode(coded).map_err(|error| match error {
-            DecodeError::InvalidByte(at, _) => AddressError::Foreign { at: characters_until(&text, start + at) },
+        let start = text.len() - payload.len();
+        let bytes = URL_SAFE_NO_PAD.decode(payload).map_err(|error| match error {
+            DecodeError::InvalidByte(at, _) => {
+                ReplayCodeError::InvalidCharacter { at: char_position(&text, start + at) }
+            }
             DecodeError::InvalidLength(_) | DecodeError::InvalidLastSymbol { .. } | DecodeError::InvalidPadding => {
-                AddressError::Damaged
+                ReplayCodeError::Corrupted
             }
         })?;
-        let (bytes, given) = bytes.split_last_chunk::<SUM>().ok_or(AddressError::Damaged)?;
-        if sum(bytes) != *given {
-            return Err(AddressError::Damaged);
+        let (bytes, given) = bytes.split_last_chunk::<CHECKSUM_BYTES>().ok_or(ReplayCodeError::Corrupted)?;
+        if trailer(bytes) != *given {
+            return Err(ReplayCodeError::Corrupted);
         }
         match bytes.split_first() {
-            Some((&STORED, body)) => read(body),
-            Some((&DEFLATED, body)) => read(&inflated(body)?),
-            _ => Err(AddressError::Senseless),
+            Some((&STORED, body)) => decode_body(body),
+            Some((&DEFLATED, body)) => decode_body(&decompress(body)?),
+            _ => Err(ReplayCodeError::Malformed),
         }
     }
 }
 
 /// Converts a byte offset to a character position, starting at 1.
-fn characters_until(text: &str, byte: usize) -> usize {
+fn char_position(text: &str, byte: usize) -> usize {
     text.char_indices().take_while(|(start, _)| *start <= byte).count()
 }
 
 /// Splits `L<version>-<payload>` into version and payload.
-fn opening(text: &str) -> Result<(u32, &str), AddressError> {
-    let (version, coded) = text
+fn split_prefix(text: &str) -> Result<(u32, &str), ReplayCodeError> {
+    let (version, payload) = text
         .strip_prefix('L')
         .and_then(|rest| rest.split_once('-'))
         .filter(|(version, _)| version.bytes().all(|byte| byte.is_ascii_digit()))
-        .ok_or(AddressError::NotAnAddress)?;
-    let version = version.parse().ok().filter(|version| *version > 0).ok_or(AddressError::NotAnAddress)?;
-    Ok((version, coded))
+        .ok_or(ReplayCodeError::MissingPrefix)?;
+    let version = version.parse().ok().filter(|version| *version > 0).ok_or(ReplayCodeError::MissingPrefix)?;
+    Ok((version, payload))
 }
 
-fn sum(bytes: &[u8]) -> [u8; SUM] {
+fn trailer(bytes: &[u8]) -> [u8; CHECKSUM_BYTES] {
     let digest = Sha256::digest(bytes);
     *digest.first_chunk().expect("a SHA-256 has 32 bytes")
 }
 
-fn body(address: &Address) -> Vec<u8> {
+fn body(code: &ReplayCode) -> Vec<u8> {
     let mut writer = Writer::default();
-    match &address.scenario {
-        ScenarioAddress::BuiltIn { name, check } => {
+    match &code.scenario {
+        ScenarioRef::BuiltIn { name, checksum } => {
             writer.byte(BUILT_IN);
-            writer.text(name);
-            writer.raw(&check.0);
+            writer.string(name);
+            writer.raw(&checksum.0);
         }
-        ScenarioAddress::Inside { name, text } => {
-            writer.byte(INSIDE);
-            writer.text(name);
-            writer.text(text);
+        ScenarioRef::Embedded { name, text } => {
+            writer.byte(EMBEDDED);
+            writer.string(name);
+            writer.string(text);
         }
-        ScenarioAddress::File { path, check } => {
+        ScenarioRef::File { path, checksum } => {
             writer.byte(FILE);
-            writer.text(path);
-            writer.raw(&check.0);
+            writer.string(path);
+            writer.raw(&checksum.0);
         }
     }
-    writer.text(&address.lock);
-    writer.number(address.changes.len() as u64);
-    for change in &address.changes {
-        writer.text(&change.key);
-        writer.text(&change.value);
+    writer.string(&code.lock);
+    writer.varint(code.overrides.len() as u64);
+    for change in &code.overrides {
+        writer.string(&change.key);
+        writer.string(&change.value);
     }
-    match &address.choices {
-        ChoicesAddress::Defaults => writer.byte(DEFAULTS),
-        ChoicesAddress::Seed(seed) => {
+    match &code.choices {
+        ChoiceSpec::Defaults => writer.byte(DEFAULTS),
+        ChoiceSpec::Seed(seed) => {
             writer.byte(SEED);
-            writer.number(*seed);
+            writer.varint(*seed);
         }
-        ChoicesAddress::Taken(taken) => {
-            writer.byte(TAKEN);
-            write_taken(taken, &mut writer);
+        ChoiceSpec::Recorded(recorded) => {
+            writer.byte(RECORDED);
+            write_choices(recorded, &mut writer);
         }
     }
-    writer.raw(&address.check.0);
+    writer.raw(&code.checksum.0);
     writer.finish()
 }
 
 /// Writes the choices with delta-encoded positions, which usually fit in one byte.
-fn write_taken(taken: &[Taken], writer: &mut Writer) {
-    writer.number(taken.len() as u64);
+fn write_choices(recorded: &[Choice], writer: &mut Writer) {
+    writer.varint(recorded.len() as u64);
     let mut next = 0;
-    for choice in taken {
+    for choice in recorded {
         let at = u64::from(choice.at);
-        writer.number(at.saturating_sub(next));
-        writer.number(u64::from(choice.index));
+        writer.varint(at.saturating_sub(next));
+        writer.varint(u64::from(choice.index));
         next = at + 1;
     }
 }
 
-fn read(body: &[u8]) -> Result<Address, AddressError> {
+fn decode_body(body: &[u8]) -> Result<ReplayCode, ReplayCodeError> {
     let mut reader = Reader::new(body);
     let scenario = match reader.byte()? {
-        BUILT_IN => ScenarioAddress::BuiltIn { name: reader.text()?, check: check(&mut reader)? },
-        INSIDE => ScenarioAddress::Inside { name: reader.text()?, text: reader.text()? },
-        FILE => ScenarioAddress::File { path: reader.text()?, check: check(&mut reader)? },
-        _ => return Err(AddressError::Senseless),
+        BUILT_IN => ScenarioRef::BuiltIn { name: reader.string()?, checksum: checksum(&mut reader)? },
+        EMBEDDED => ScenarioRef::Embedded { name: reader.string()?, text: reader.string()? },
+        FILE => ScenarioRef::File { path: reader.string()?, checksum: checksum(&mut reader)? },
+        _ => return Err(ReplayCodeError::Malformed),
     };
-    let lock = reader.text()?;
-    let mut changes = Vec::new();
+    let lock = reader.string()?;
+    let mut overrides = Vec::new();
     for _ in 0..reader.count(2)? {
-        changes.push(Change { key: reader.text()?, value: reader.text()? });
+        overrides.push(Override { key: reader.string()?, value: reader.string()? });
     }
     let choices = match reader.byte()? {
-        DEFAULTS => ChoicesAddress::Defaults,
-        SEED => ChoicesAddress::Seed(reader.number()?),
-        TAKEN => ChoicesAddress::Taken(read_taken(&mut reader)?),
-        _ => return Err(AddressError::Senseless),
+        DEFAULTS => ChoiceSpec::Defaults,
+        SEED => ChoiceSpec::Seed(reader.varint()?),
+        RECORDED => ChoiceSpec::Recorded(read_choices(&mut reader)?),
+        _ => return Err(ReplayCodeError::Malformed),
     };
-    let check = check(&mut reader)?;
-    if reader.left() > 0 {
-        return Err(AddressError::Senseless);
+    let checksum = checksum(&mut reader)?;
+    if reader.remaining() > 0 {
+        return Err(ReplayCodeError::Malformed);
     }
-    Ok(Address { scenario, lock, changes, choices, check })
+    Ok(ReplayCode { scenario, lock, overrides, choices, checksum })
 }
 
-fn check(reader: &mut Reader<'_>) -> Result<Check, AddressError> {
-    let mut check = [0; 6];
-    check.copy_from_slice(reader.raw(6)?);
-    Ok(Check(check))
+fn checksum(reader: &mut Reader<'_>) -> Result<Checksum, ReplayCodeError> {
+    let mut checksum = [0; 6];
+    checksum.copy_from_slice(reader.raw(6)?);
+    Ok(Checksum(checksum))
 }
 
-fn read_taken(reader: &mut Reader<'_>) -> Result<Vec<Taken>, AddressError> {
-    let mut taken = Vec::new();
+fn read_choices(reader: &mut Reader<'_>) -> Result<Vec<Choice>, ReplayCodeError> {
+    let mut recorded = Vec::new();
     let mut next: u64 = 0;
     for _ in 0..reader.count(2)? {
-        let at = next.checked_add(reader.number()?).and_then(|at| u32::try_from(at).ok());
-        let index = u32::try_from(reader.number()?).ok().filter(|index| *index > 0);
-        let (Some(at), Some(index)) = (at, index) else { return Err(AddressError::Senseless) };
-        taken.push(Taken { at, index });
+        let at = next.checked_add(reader.varint()?).and_then(|at| u32::try_from(at).ok());
+        let index = u32::try_from(reader.varint()?).ok().filter(|index| *index > 0);
+        let (Some(at), Some(index)) = (at, index) else { return Err(ReplayCodeError::Malformed) };
+        recorded.push(Choice { at, index });
         next = u64::from(at) + 1;
     }
-    Ok(taken)
+    Ok(recorded)
 }
-//@ INSIDE EMBEDDED, TAKEN RECORDED, SUM CHECKSUM_BYTES, packed compressed, packing compression, coded payload, characters_until char_position, opening split_prefix, sum trailer, address code, write_taken write_choices, read_taken read_choices, taken recorded, read decode_body, check checksum

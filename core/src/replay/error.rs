@@ -2,81 +2,83 @@
 
 use std::fmt;
 
-use super::{MOST_TEXT, VERSION};
+use super::{MAX_CODE_BYTES, VERSION};
 use crate::i18n::{Language, Text};
 use crate::tr;
 
 /// An error from parsing a replay code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum AddressError {
+pub enum ReplayCodeError {
     /// The `L<version>-` prefix is missing.
-    NotAnAddress,
-    /// The input exceeds [`MOST_TEXT`].
+    MissingPrefix,
+    /// The input exceeds [`MAX_CODE_BYTES`].
     TooLong,
     /// The code was written by a newer version of Locklab.
-    Newer {
+    UnsupportedVersion {
         /// The code's format version.
         version: u32,
     },
     /// The code contains a character outside the base64url alphabet.
-    Foreign {
+    InvalidCharacter {
         /// The position in characters, starting at 1.
         at: usize,
     },
     /// The code was truncated or altered.
-    Damaged,
+    Corrupted,
     /// The checksum matches, but the body is invalid.
-    Senseless,
+    Malformed,
 }
 
-impl AddressError {
+impl ReplayCodeError {
     /// Returns the error message.
     pub fn message(&self) -> Text {
         match self {
-            AddressError::NotAnAddress => {
+            ReplayCodeError::MissingPrefix => {
                 tr!("not a replay code", "这不是重放码")
             }
-            AddressError::TooLong => tr!(
-                "replay code is too long (at most {most} characters)",
-                "重放码过长（最多 {most} 个字符）",
-                most = MOST_TEXT as u64
+            ReplayCodeError::TooLong => tr!(
+                "replay code is too long (at most {max} characters)",
+                "重放码过长（最多 {max} 个字符）",
+                max = MAX_CODE_BYTES as u64
             ),
-            AddressError::Newer { version } => tr!(
-                "unsupported replay code version {version} (this build reads version {own})",
-                "不支持版本为 {version} 的重放码（本程序支持版本 {own}）",
+            ReplayCodeError::UnsupportedVersion { version } => tr!(
+                "unsupported replay code version {version} (this build reads version {supported})",
+                "不支持版本为 {version} 的重放码（本程序支持版本 {supported}）",
                 version,
-                own = VERSION
+                supported = VERSION
             ),
-            AddressError::Foreign { at } => {
-                tr!("invalid character at position {at} of the replay code", "重放码的第 {at} 个字符无效", at = *at as u64)
+            ReplayCodeError::InvalidCharacter { at } => {
+                tr!(
+                    "invalid character at position {at} of the replay code",
+                    "重放码的第 {at} 个字符无效",
+                    at = *at as u64
+                )
             }
-            AddressError::Damaged => {
+            ReplayCodeError::Corrupted => {
                 tr!("replay code is truncated or corrupted", "重放码已被截断或损坏")
             }
-            AddressError::Senseless => tr!("malformed replay code", "重放码格式有误"),
+            ReplayCodeError::Malformed => tr!("malformed replay code", "重放码格式有误"),
         }
     }
 
     /// Returns a suggested fix.
     pub fn hint(&self) -> Text {
         match self {
-            AddressError::Newer { .. } => tr!("upgrade Locklab", "请使用更新版本的 Locklab"),
-            AddressError::NotAnAddress | AddressError::Foreign { .. } => tr!(
-                "a replay code starts with L{own}-; copy it from the last line of a report or the end of a shared link",
-                "重放码以 L{own}- 开头，可从报告的最后一行或分享链接的末尾复制",
-                own = VERSION
+            ReplayCodeError::UnsupportedVersion { .. } => tr!("upgrade Locklab", "请使用更新版本的 Locklab"),
+            ReplayCodeError::MissingPrefix | ReplayCodeError::InvalidCharacter { .. } => tr!(
+                "a replay code starts with L{supported}-; copy it from the last line of a report or the end of a shared link",
+                "重放码以 L{supported}- 开头，可从报告的最后一行或分享链接的末尾复制",
+                supported = VERSION
             ),
-            AddressError::TooLong | AddressError::Damaged | AddressError::Senseless => {
+            ReplayCodeError::TooLong | ReplayCodeError::Corrupted | ReplayCodeError::Malformed => {
                 tr!("copy the entire code again", "请重新复制完整的重放码")
             }
         }
     }
 }
 
-impl fmt::Display for AddressError {
+impl fmt::Display for ReplayCodeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.message().in_language(Language::English))
     }
 }
-//@ AddressError ReplayCodeError, NotAnAddress MissingPrefix, Newer UnsupportedVersion, Foreign InvalidCharacter, Damaged Corrupted, Senseless Malformed, own supported
-//@ most max

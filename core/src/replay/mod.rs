@@ -15,14 +15,14 @@ mod bytes;
 mod codec;
 mod error;
 
-pub use error::AddressError;
+pub use error::ReplayCodeError;
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::choices::{Choices, Taken};
+use crate::choices::{Choice, Choices};
 use crate::i18n::Text;
 use crate::tr;
 
@@ -30,58 +30,58 @@ use crate::tr;
 pub const VERSION: u32 = 1;
 
 /// The maximum compressed size of an embedded scenario in bytes. Larger scenarios are referenced by path.
-pub const MOST_INSIDE: usize = 8 * 1024;
+pub const MAX_EMBEDDED_BYTES: usize = 8 * 1024;
 
 /// The maximum length of a replay code in bytes.
-pub const MOST_TEXT: usize = 256 * 1024;
+pub const MAX_CODE_BYTES: usize = 256 * 1024;
 
 /// A decoded replay code. Use `Display` and `FromStr` to convert it to and from text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
-pub struct Address {
+pub struct ReplayCode {
     /// The scenario.
-    pub scenario: ScenarioAddress,
+    pub scenario: ScenarioRef,
     /// The lock's canonical name.
     pub lock: String,
     /// The parameter overrides, in the order of application.
-    pub changes: Vec<Change>,
+    pub overrides: Vec<Override>,
     /// The run's choices.
-    pub choices: ChoicesAddress,
+    pub choices: ChoiceSpec,
     /// The checksum of the original run's history.
-    pub check: Check,
+    pub checksum: Checksum,
 }
 
-impl From<Address> for String {
-    fn from(code: Address) -> String {
+impl From<ReplayCode> for String {
+    fn from(code: ReplayCode) -> String {
         code.to_string()
     }
 }
 
-impl TryFrom<String> for Address {
-    type Error = AddressError;
+impl TryFrom<String> for ReplayCode {
+    type Error = ReplayCodeError;
 
-    fn try_from(text: String) -> Result<Address, AddressError> {
+    fn try_from(text: String) -> Result<ReplayCode, ReplayCodeError> {
         text.parse()
     }
 }
 
 /// A parameter override: `--set KEY=VALUE`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Change {
+pub struct Override {
     /// The key; see [`crate::scenario::set`].
     pub key: String,
     /// The unparsed value.
     pub value: String,
 }
 
-impl Change {
+impl Override {
     /// Returns the note that lists the overrides under a scenario's title.
-    pub fn told(changes: &Text) -> Text {
-        tr!("Overrides: {changes}", "参数覆盖：{changes}", changes)
+    pub fn note(overrides: &Text) -> Text {
+        tr!("Overrides: {overrides}", "参数覆盖：{overrides}", overrides)
     }
 }
 
-impl fmt::Display for Change {
+impl fmt::Display for Override {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} = {}", self.key, self.value)
     }
@@ -89,16 +89,16 @@ impl fmt::Display for Change {
 
 /// The scenario of a replay code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ScenarioAddress {
+pub enum ScenarioRef {
     /// A built-in scenario.
     BuiltIn {
         /// The name, such as `expiry/gc-pause`.
         name: String,
         /// The checksum of the source.
-        check: Check,
+        checksum: Checksum,
     },
     /// A scenario that is embedded in the code.
-    Inside {
+    Embedded {
         /// The name.
         name: String,
         /// The TOML source.
@@ -109,71 +109,70 @@ pub enum ScenarioAddress {
         /// The path, as given by the user.
         path: String,
         /// The checksum of the source.
-        check: Check,
+        checksum: Checksum,
     },
 }
 
 /// A serializable description of a run's [`Choices`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ChoicesAddress {
+pub enum ChoiceSpec {
     /// The default at every choice point.
     #[default]
     Defaults,
     /// Random choices from this seed.
     Seed(u64),
     /// These recorded choices, and the default elsewhere.
-    Taken(Vec<Taken>),
+    Recorded(Vec<Choice>),
 }
 
 /// The first 48 bits of a SHA-256 hash. Detects accidental changes, but not tampering.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Check(pub [u8; 6]);
+pub struct Checksum(pub [u8; 6]);
 
-impl Check {
+impl Checksum {
     /// Computes the checksum of `bytes`.
-    pub fn of(bytes: impl AsRef<[u8]>) -> Check {
+    pub fn new(bytes: impl AsRef<[u8]>) -> Checksum {
         let digest = Sha256::digest(bytes);
-        let mut check = [0; 6];
-        check.copy_from_slice(&digest[..6]);
-        Check(check)
+        let mut checksum = [0; 6];
+        checksum.copy_from_slice(&digest[..6]);
+        Checksum(checksum)
     }
 }
 
-impl ScenarioAddress {
+impl ScenarioRef {
     /// Refers to a built-in scenario.
-    pub fn built_in(name: &str, text: &str) -> ScenarioAddress {
-        ScenarioAddress::BuiltIn { name: name.to_owned(), check: Check::of(text) }
+    pub fn built_in(name: &str, text: &str) -> ScenarioRef {
+        ScenarioRef::BuiltIn { name: name.to_owned(), checksum: Checksum::new(text) }
     }
 
     /// Embeds a user's scenario, or refers to `path` if the scenario is too large.
-    pub fn of(path: &str, text: &str) -> ScenarioAddress {
-        if bytes::deflated(text.as_bytes()).len() <= MOST_INSIDE {
-            ScenarioAddress::Inside { name: path.to_owned(), text: text.to_owned() }
+    pub fn custom(path: &str, text: &str) -> ScenarioRef {
+        if bytes::compress(text.as_bytes()).len() <= MAX_EMBEDDED_BYTES {
+            ScenarioRef::Embedded { name: path.to_owned(), text: text.to_owned() }
         } else {
-            ScenarioAddress::File { path: path.to_owned(), check: Check::of(text) }
+            ScenarioRef::File { path: path.to_owned(), checksum: Checksum::new(text) }
         }
     }
 
     /// Returns the scenario's name or path.
     pub fn name(&self) -> &str {
         match self {
-            ScenarioAddress::BuiltIn { name, .. } | ScenarioAddress::Inside { name, .. } => name,
-            ScenarioAddress::File { path, .. } => path,
+            ScenarioRef::BuiltIn { name, .. } | ScenarioRef::Embedded { name, .. } => name,
+            ScenarioRef::File { path, .. } => path,
         }
     }
 }
 
-impl ChoicesAddress {
+impl ChoiceSpec {
     /// Creates the [`Choices`] for a new run.
     pub fn choices(&self) -> Choices {
         match self {
-            ChoicesAddress::Defaults => Choices::scripted(),
-            ChoicesAddress::Seed(seed) => Choices::seeded(*seed),
-            ChoicesAddress::Taken(taken) => Choices::replayed(taken.clone()),
+            ChoiceSpec::Defaults => Choices::scripted(),
+            ChoiceSpec::Seed(seed) => Choices::seeded(*seed),
+            ChoiceSpec::Recorded(recorded) => Choices::replayed(recorded.clone()),
         }
     }
 }
 
 #[cfg(test)]
 mod tests;
-//@ MOST_INSIDE MAX_EMBEDDED_BYTES, MOST_TEXT MAX_CODE_BYTES, Address ReplayCode, ScenarioAddress ScenarioRef, ChoicesAddress ChoiceSpec, Change Override, changes overrides, Check Checksum, check checksum, told note, Inside Embedded, ChoicesAddress.Taken Recorded, taken recorded, Check.of new, ScenarioAddress.of custom

@@ -2,22 +2,22 @@
 
 use std::sync::Arc;
 
-use super::{DatabaseHome, RedisHome};
+use super::{DatabaseObserver, RedisObserver};
 use crate::history::{CellId, Effect, Phase};
 use crate::wire::{ClientId, Command, Reply, RequestId};
 
 /// Derives the effects on a colocated resource from the commands that its server executes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Home {
+pub enum Observer {
     /// In Redis.
-    Redis(RedisHome),
+    Redis(RedisObserver),
     /// In a database.
-    Database(DatabaseHome),
+    Database(DatabaseObserver),
 }
 
 /// A completed command with its context.
 #[derive(Clone, Copy, Debug)]
-pub struct Seen<'a> {
+pub struct ObservedCommand<'a> {
     /// The sender.
     pub client: ClientId,
     /// The number of the sender's current critical section, or 0 outside of one.
@@ -34,30 +34,31 @@ pub struct Seen<'a> {
     pub reply: &'a Reply,
 }
 
-impl Home {
+impl Observer {
     /// Returns the commands that initialize the cells before a run.
-    pub fn set_up(&self, cells: &[Arc<str>]) -> Vec<Command> {
+    pub fn setup_commands(&self, cells: &[Arc<str>]) -> Vec<Command> {
         match self {
-            Home::Redis(home) => home.set_up(cells),
-            Home::Database(home) => home.set_up(cells),
+            Observer::Redis(observer) => observer.setup_commands(cells),
+            Observer::Database(observer) => observer.setup_commands(cells),
         }
     }
 
     /// Returns the effects of a completed command on the resource.
-    pub fn observe(&mut self, seen: Seen<'_>) -> Vec<Effect> {
+    pub fn observe(&mut self, observed: ObservedCommand<'_>) -> Vec<Effect> {
         match self {
-            Home::Redis(home) if seen.phase == Phase::Resource => home.observe(seen).into_iter().collect(),
-            Home::Redis(_) => Vec::new(),
-            Home::Database(home) => home.observe(seen),
+            Observer::Redis(observer) if observed.phase == Phase::Resource => {
+                observer.observe(observed).into_iter().collect()
+            }
+            Observer::Redis(_) => Vec::new(),
+            Observer::Database(observer) => observer.observe(observed),
         }
     }
 
     /// Discards the uncommitted writes of a disconnected client.
-    pub fn forget(&mut self, client: ClientId) {
+    pub fn on_disconnect(&mut self, client: ClientId) {
         match self {
-            Home::Redis(_) => {}
-            Home::Database(home) => home.forget(client),
+            Observer::Redis(_) => {}
+            Observer::Database(observer) => observer.on_disconnect(client),
         }
     }
 }
-//@ Home Observer, home observer, Seen ObservedCommand, seen observed, set_up setup_commands, forget on_disconnect

@@ -12,9 +12,9 @@ mod statements;
 mod value;
 
 pub use cell::Resource;
-pub use colocated::{Home, Seen};
-pub use database::{DatabaseHome, operation as operation_of_statement};
-pub use redis::{RedisHome, SCRIPT};
-pub use request::Ask;
-pub use statements::{Request, Statements};
-pub use value::{changed, initial_text, is_sold_out};
+pub use colocated::{ObservedCommand, Observer};
+pub use database::{DatabaseObserver, operation as operation_of_statement};
+pub use redis::{ATOMIC_SCRIPT, RedisObserver};
+pub use request::ResourceRequest;
+pub use statements::{StatementParams, Statements};
+pub use value::{initial_value, is_sold_out, next_value};

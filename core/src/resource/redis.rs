@@ -5,15 +5,15 @@
 
 use std::sync::Arc;
 
-use super::Seen;
-use super::value::initial_text;
-use crate::history::{CellId, Effect, Effected, Operation, Outcome, ResourceKind};
+use super::ObservedCommand;
+use super::value::initial_value;
+use crate::history::{CellId, Effect, Operation, Outcome, ResourceKind, VersionedValue};
 use crate::wire::{ClientId, Command, Reply};
 
 /// The Lua script for an `atomic` step. Returns the new value, or nil if the stock is sold out.
 ///
 /// `KEYS[1]` is the cell. `ARGV` holds the resource kind, the client name and the amount.
-pub const SCRIPT: &str = "\
+pub const ATOMIC_SCRIPT: &str = "\
 local value = redis.call('GET', KEYS[1])
 local changed
 if ARGV[1] == 'register' then
@@ -29,40 +29,41 @@ return changed
 
 /// Tracks the versions of cells stored in Redis.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct RedisHome {
+pub struct RedisObserver {
     kind: ResourceKind,
     initial: i64,
     versions: Vec<u32>,
-    read: Vec<(ClientId, CellId, u32)>,
+    read_versions: Vec<(ClientId, CellId, u32)>,
 }
 
-impl RedisHome {
+impl RedisObserver {
     /// Creates an observer for `cells` cells (at least one).
-    pub fn new(kind: ResourceKind, initial: i64, cells: usize) -> RedisHome {
-        RedisHome { kind, initial, versions: vec![0; cells.max(1)], read: Vec::new() }
+    pub fn new(kind: ResourceKind, initial: i64, cells: usize) -> RedisObserver {
+        RedisObserver { kind, initial, versions: vec![0; cells.max(1)], read_versions: Vec::new() }
     }
 
     /// Returns the commands that initialize the cells before a run.
-    pub fn set_up(&self, cells: &[Arc<str>]) -> Vec<Command> {
-        cells.iter().map(|cell| Command::new(["SET", cell, &initial_text(self.kind, self.initial)])).collect()
+    pub fn setup_commands(&self, cells: &[Arc<str>]) -> Vec<Command> {
+        cells.iter().map(|cell| Command::new(["SET", cell, &initial_value(self.kind, self.initial)])).collect()
     }
 
     /// Returns the effect of a resource command, or `None` if it failed.
-    pub fn observe(&mut self, seen: Seen<'_>) -> Option<Effect> {
-        let Seen { client, hold, request, cell, command, reply, .. } = seen;
+    pub fn observe(&mut self, observed: ObservedCommand<'_>) -> Option<Effect> {
+        let ObservedCommand { client, hold, request, cell, command, reply, .. } = observed;
         let index = usize::from(cell.0).min(self.versions.len() - 1);
         let version = self.versions[index];
-        let (operation, outcome) = match (command.word(0)?, reply) {
+        let (operation, outcome) = match (command.arg(0)?, reply) {
             ("GET", Reply::Bulk(_) | Reply::Nil) => {
-                self.read.retain(|(reader, of, _)| (*reader, *of) != (client, cell));
-                self.read.push((client, cell, version));
-                let value = reply.text().map_or_else(|| initial_text(self.kind, self.initial), Arc::from);
-                (Operation::Read, Outcome::Accepted(Effected { base: version, version, value }))
+                self.read_versions.retain(|(reader, read_cell, _)| (*reader, *read_cell) != (client, cell));
+                self.read_versions.push((client, cell, version));
+                let value = reply.text().map_or_else(|| initial_value(self.kind, self.initial), Arc::from);
+                (Operation::Read, Outcome::Accepted(VersionedValue { base: version, version, value }))
             }
             ("SET", Reply::Status(_)) => {
-                let read = self.read.iter().find(|(reader, of, _)| (*reader, *of) == (client, cell));
+                let read =
+                    self.read_versions.iter().find(|(reader, read_cell, _)| (*reader, *read_cell) == (client, cell));
                 let base = read.map_or(version, |(_, _, version)| *version);
-                (Operation::Write, self.accept(index, base, command.word(2)?))
+                (Operation::Write, self.accept(index, base, command.arg(2)?))
             }
             ("EVAL", Reply::Bulk(_)) => (Operation::Atomic, self.accept(index, version, &reply.text()?)),
             ("EVAL", Reply::Nil) => (Operation::Atomic, Outcome::SoldOut),
@@ -74,7 +75,6 @@ impl RedisHome {
 
     fn accept(&mut self, index: usize, base: u32, value: &str) -> Outcome {
         self.versions[index] += 1;
-        Outcome::Accepted(Effected { base, version: self.versions[index], value: Arc::from(value) })
+        Outcome::Accepted(VersionedValue { base, version: self.versions[index], value: Arc::from(value) })
     }
 }
-//@ RedisHome RedisObserver, SCRIPT ATOMIC_SCRIPT, RedisHome.read read_versions, set_up setup_commands, seen observed, of read_cell

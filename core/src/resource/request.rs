@@ -7,7 +7,7 @@ use crate::wire::{ClientId, RequestId};
 
 /// A request to the resource.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Ask {
+pub struct ResourceRequest {
     /// The number of the client's current critical section, or 0 outside of one.
     pub hold: u32,
     /// The target cell.
@@ -21,14 +21,13 @@ pub struct Ask {
     /// The amount that an atomic step adds to a ledger.
     pub amount: i64,
     /// The key that the unique-key guard uses to reject duplicates.
-    pub unique: Arc<str>,
+    pub idempotency_key: Arc<str>,
 }
 
-impl Ask {
+impl ResourceRequest {
     /// Builds the history entry for this request and its outcome.
     pub fn effect(&self, client: ClientId, request: RequestId, outcome: Outcome) -> Effect {
-        let Ask { hold, cell, operation, ref token, .. } = *self;
+        let ResourceRequest { hold, cell, operation, ref token, .. } = *self;
         Effect { client, hold, request, cell, operation, token: token.clone(), outcome }
     }
 }
-//@ Ask ResourceRequest, unique idempotency_key

@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use super::initial_text;
-use crate::history::{Effected, Guard, Operation, Outcome, ResourceKind, Token};
+use super::initial_value;
+use crate::history::{Guard, Operation, Outcome, ResourceKind, Token, VersionedValue};
 use crate::wire::{Command, Reply};
 
 /// Builds the SQL statements for one resource.
@@ -22,7 +22,7 @@ pub struct Statements {
 
 /// The values that are substituted into a statement.
 #[derive(Clone, Copy, Debug)]
-pub struct Request<'a> {
+pub struct StatementParams<'a> {
     /// The cell's name.
     pub cell: &'a str,
     /// The client name, which a write appends to a register.
@@ -30,7 +30,7 @@ pub struct Request<'a> {
     /// The amount to add to a ledger.
     pub amount: i64,
     /// The key that the unique-key guard uses to reject duplicates.
-    pub unique: &'a str,
+    pub idempotency_key: &'a str,
     /// The fencing token, if the lock issued one.
     pub token: Option<&'a Token>,
     /// The client's wall clock in milliseconds.
@@ -39,9 +39,9 @@ pub struct Request<'a> {
 
 impl Statements {
     /// Returns the statements that create the table and rows before a run.
-    pub fn set_up(self, cells: &[Arc<str>], initial: i64) -> Vec<Command> {
+    pub fn setup_commands(self, cells: &[Arc<str>], initial: i64) -> Vec<Command> {
         let table = self.table();
-        if self.keeps_keys() {
+        if self.inserts_keys() {
             return vec![Command::sql(&format!("CREATE TABLE {table} (id text PRIMARY KEY)"))];
         }
         let value = if self.kind == ResourceKind::Register { "text" } else { "bigint" };
@@ -53,48 +53,49 @@ impl Statements {
             Guard::None | Guard::UniqueKey => "",
         };
         let create = format!("CREATE TABLE {table} (id text PRIMARY KEY, value {value}{guard})");
-        let first = self.literal(&initial_text(self.kind, initial));
-        let rows = cells.iter().map(|cell| format!("INSERT INTO {table} (id, value) VALUES ('{cell}', {first})"));
+        let initial_literal = self.literal(&initial_value(self.kind, initial));
+        let rows =
+            cells.iter().map(|cell| format!("INSERT INTO {table} (id, value) VALUES ('{cell}', {initial_literal})"));
         [create].into_iter().chain(rows).map(|statement| Command::sql(&statement)).collect()
     }
 
     /// Builds a SELECT for a cell, including its version or timestamp if the guard needs it.
-    pub fn read(self, request: Request<'_>) -> Command {
-        let (table, id) = (self.table(), request.cell);
+    pub fn read(self, params: StatementParams<'_>) -> Command {
+        let (table, id) = (self.table(), params.cell);
         Command::sql(&match self.guard {
             Guard::Version => format!("SELECT value, version FROM {table} WHERE id = '{id}'"),
             Guard::Timestamp => format!("SELECT value, changed_ms FROM {table} WHERE id = '{id}'"),
-            _ if self.keeps_keys() => format!("SELECT count(*) FROM {table} WHERE id = '{}'", request.unique),
+            _ if self.inserts_keys() => format!("SELECT count(*) FROM {table} WHERE id = '{}'", params.idempotency_key),
             _ => format!("SELECT value FROM {table} WHERE id = '{id}'"),
         })
     }
 
     /// Builds a guarded write of `value`. `base` is the version or timestamp that was read.
-    pub fn write(self, request: Request<'_>, base: u32, value: &str) -> Command {
-        if self.keeps_keys() {
-            return self.insert(request);
+    pub fn write(self, params: StatementParams<'_>, base: u32, value: &str) -> Command {
+        if self.inserts_keys() {
+            return self.insert(params);
         }
-        let (sets, conditions) = self.guarded(request, Some(base));
-        let (table, id, value) = (self.table(), request.cell, self.literal(value));
-        Command::sql(&format!("UPDATE {table} SET value = {value}{sets} WHERE id = '{id}'{conditions}"))
+        let (assignments, conditions) = self.guard_clauses(params, Some(base));
+        let (table, id, value) = (self.table(), params.cell, self.literal(value));
+        Command::sql(&format!("UPDATE {table} SET value = {value}{assignments} WHERE id = '{id}'{conditions}"))
     }
 
     /// Builds a guarded read-modify-write statement.
-    pub fn atomic(self, request: Request<'_>) -> Command {
-        if self.keeps_keys() {
-            return self.insert(request);
+    pub fn atomic(self, params: StatementParams<'_>) -> Command {
+        if self.inserts_keys() {
+            return self.insert(params);
         }
-        let (sets, conditions) = self.guarded(request, None);
-        let (table, id) = (self.table(), request.cell);
-        let (change, left) = match self.kind {
-            ResourceKind::Register => (format!("trim(value || ' {}')", request.client), ""),
+        let (assignments, conditions) = self.guard_clauses(params, None);
+        let (table, id) = (self.table(), params.cell);
+        let (change, in_stock) = match self.kind {
+            ResourceKind::Register => (format!("trim(value || ' {}')", params.client), ""),
             ResourceKind::Stock => ("value - 1".to_owned(), " AND value >= 1"),
-            ResourceKind::Ledger if request.amount < 0 => (format!("value - {}", request.amount.unsigned_abs()), ""),
-            ResourceKind::Ledger => (format!("value + {}", request.amount), ""),
+            ResourceKind::Ledger if params.amount < 0 => (format!("value - {}", params.amount.unsigned_abs()), ""),
+            ResourceKind::Ledger => (format!("value + {}", params.amount), ""),
             ResourceKind::Job => ("value + 1".to_owned(), ""),
         };
         Command::sql(&format!(
-            "UPDATE {table} SET value = {change}{sets} WHERE id = '{id}'{left}{conditions} RETURNING value"
+            "UPDATE {table} SET value = {change}{assignments} WHERE id = '{id}'{in_stock}{conditions} RETURNING value"
         ))
     }
 
@@ -102,11 +103,11 @@ impl Statements {
     pub fn outcome(self, operation: Operation, reply: &Reply) -> Outcome {
         let accepted = |value: String, version: i64| {
             let version = u32::try_from(version).unwrap_or(0);
-            Outcome::Accepted(Effected { base: version, version, value: Arc::from(value) })
+            Outcome::Accepted(VersionedValue { base: version, version, value: Arc::from(value) })
         };
-        let no_row = || Outcome::Refused { because: Arc::from("no such row") };
+        let no_row = || Outcome::Rejected { conflict: Arc::from("no such row") };
         match (operation, reply) {
-            (_, Reply::Error(text)) => Outcome::Refused { because: Arc::from(text.as_str()) },
+            (_, Reply::Error(text)) => Outcome::Rejected { conflict: Arc::from(text.as_str()) },
             (_, Reply::Array(row)) => {
                 let value = row.first().and_then(Reply::text).unwrap_or_default();
                 accepted(value, row.get(1).and_then(Reply::integer).unwrap_or(0))
@@ -121,25 +122,25 @@ impl Statements {
     }
 
     /// Returns whether a write inserts its idempotency key as a new row instead of updating the cell.
-    fn keeps_keys(self) -> bool {
+    fn inserts_keys(self) -> bool {
         self.guard == Guard::UniqueKey
     }
 
-    fn insert(self, request: Request<'_>) -> Command {
-        Command::sql(&format!("INSERT INTO {} (id) VALUES ('{}')", self.table(), request.unique))
+    fn insert(self, params: StatementParams<'_>) -> Command {
+        Command::sql(&format!("INSERT INTO {} (id) VALUES ('{}')", self.table(), params.idempotency_key))
     }
 
-    fn guarded(self, request: Request<'_>, base: Option<u32>) -> (String, String) {
-        match (self.guard, request.token, base) {
+    fn guard_clauses(self, params: StatementParams<'_>, base: Option<u32>) -> (String, String) {
+        match (self.guard, params.token, base) {
             (Guard::Version, _, Some(base)) => (", version = version + 1".into(), format!(" AND version = {base}")),
             (Guard::Timestamp, _, base) => {
-                let changed = format!(", changed_ms = {}", request.now);
+                let assignment = format!(", changed_ms = {}", params.now);
                 let resolution = self.resolution.max(1);
-                let seen = base.map(|base| format!(" AND changed_ms <= {}", base / resolution * resolution));
-                (changed, seen.unwrap_or_default())
+                let condition = base.map(|base| format!(" AND changed_ms <= {}", base / resolution * resolution));
+                (assignment, condition.unwrap_or_default())
             }
             (Guard::Version, _, None) => (", version = version + 1".into(), String::new()),
-            (Guard::Fencing, Some(Token::Number(token)), _) => {
+            (Guard::Fencing, Some(Token::Fencing(token)), _) => {
                 (format!(", fence = {token}"), format!(" AND fence <= {token}"))
             }
             // Without a token, use a condition that never matches.
@@ -162,4 +163,3 @@ impl Statements {
         if self.kind == ResourceKind::Register { format!("'{value}'") } else { value.to_owned() }
     }
 }
-//@ Request StatementParams, request params, unique idempotency_key, set_up setup_commands, first initial_literal, left in_stock, keeps_keys inserts_keys, guarded guard_clauses, sets assignments, changed assignment, seen condition

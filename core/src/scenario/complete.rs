@@ -22,7 +22,7 @@ pub struct Completion {
 }
 
 /// The syntactic context of the cursor.
-enum Place {
+enum Context {
     /// A table header.
     Header,
     /// A key.
@@ -38,26 +38,33 @@ pub fn complete(text: &str, at: usize) -> Completion {
     let Some(before) = text.get(..at) else { return none };
     let line =
         before.rfind('\n').map_or(0, |newline| newline + 1)..text[at..].find('\n').map_or(text.len(), |end| at + end);
-    let word = word_at(text, at, &line);
-    let Some(place) = place_at(text, &word, &line) else { return none };
-    let probed = match &place {
-        Place::Header => format!("[{PROBE}]"),
-        Place::Key => format!("{PROBE} = 0"),
-        Place::Quoted(quotes) => {
-            format!("{}{PROBE}{}", &text[line.start..word.start], &text[word.end..quotes.end.max(word.end)])
+    let word_range = word_at(text, at, &line);
+    let Some(context) = context_at(text, &word_range, &line) else { return none };
+    let probed = match &context {
+        Context::Header => format!("[{PROBE}]"),
+        Context::Key => format!("{PROBE} = 0"),
+        Context::Quoted(quotes) => {
+            format!(
+                "{}{PROBE}{}",
+                &text[line.start..word_range.start],
+                &text[word_range.end..quotes.end.max(word_range.end)]
+            )
         }
     };
-    let number = text[..line.start].matches('\n').count() + 1;
+    let line_number = text[..line.start].matches('\n').count() + 1;
     let probed = format!("{}{probed}{}", &text[..line.start], &text[line.end..]);
     let Err(errors) = Scenario::parse("", &probed) else { return none };
-    let problem = errors.problems.into_iter().find(|problem| problem.line == number && !problem.names.is_empty());
-    let Some(problem) = problem else { return none };
-    let (given, are_keys) = (&text[word.clone()], matches!(place, Place::Key));
-    let taken = if are_keys { keys_around(text, &line) } else { Vec::new() };
-    let mut names = problem.names;
-    names.retain(|name| name != given && name.contains(given) && !taken.contains(&name.as_str()));
+    let diagnostic = errors
+        .diagnostics
+        .into_iter()
+        .find(|diagnostic| diagnostic.line == line_number && !diagnostic.names.is_empty());
+    let Some(diagnostic) = diagnostic else { return none };
+    let (given, are_keys) = (&text[word_range.clone()], matches!(context, Context::Key));
+    let existing = if are_keys { sibling_keys(text, &line) } else { Vec::new() };
+    let mut names = diagnostic.names;
+    names.retain(|name| name != given && name.contains(given) && !existing.contains(&name.as_str()));
     names.sort_by_key(|name| !name.starts_with(given));
-    Completion { replaces: word, names, are_keys }
+    Completion { replaces: word_range, names, are_keys }
 }
 
 /// Returns the range of the word at the cursor.
@@ -70,23 +77,23 @@ fn word_at(text: &str, at: usize, line: &Range<usize>) -> Range<usize> {
     start..end
 }
 
-fn place_at(text: &str, word: &Range<usize>, line: &Range<usize>) -> Option<Place> {
-    let before = &text[line.start..word.start];
+fn context_at(text: &str, word_range: &Range<usize>, line: &Range<usize>) -> Option<Context> {
+    let before = &text[line.start..word_range.start];
     if before.trim().is_empty() {
-        return Some(Place::Key);
+        return Some(Context::Key);
     }
     if ["[", "[["].contains(&before.trim()) {
-        return Some(Place::Header);
+        return Some(Context::Header);
     }
     // An odd number of preceding quotes means that the cursor is in a string.
     let is_open = before.matches('"').count() % 2 == 1;
     let opened = before.rfind('"').filter(|_| is_open)?;
-    let closed = text[word.end..line.end].find('"').map_or(line.end, |quote| word.end + quote + 1);
-    Some(Place::Quoted(line.start + opened..closed))
+    let closed = text[word_range.end..line.end].find('"').map_or(line.end, |quote| word_range.end + quote + 1);
+    Some(Context::Quoted(line.start + opened..closed))
 }
 
 /// Returns the other keys of the table that contains `line`.
-fn keys_around<'t>(text: &'t str, line: &Range<usize>) -> Vec<&'t str> {
+fn sibling_keys<'t>(text: &'t str, line: &Range<usize>) -> Vec<&'t str> {
     let is_header = |line: &&str| line.trim_start().starts_with('[');
     let key = |line: &'t str| line.split_once('=').map(|(key, _)| key.trim());
     let before = text[..line.start].lines().rev().take_while(|line| !is_header(line));
@@ -107,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_those_of_the_table_that_are_not_there_yet() {
+    fn completes_unused_keys() {
         let offered = at(&TEXT.replace("ttl = ", "re|\nttl = "));
         assert!(offered.are_keys);
         assert_eq!(offered.names, ["retry"]);
@@ -119,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_the_names_that_an_error_would_list() {
+    fn completes_values() {
         let locks = at(&TEXT.replace("token-lua", "red|"));
         assert!(!locks.are_keys && locks.names.contains(&"redlock".to_owned()), "{locks:?}");
         assert!(at(&TEXT.replace("single", "|")).names.contains(&"replicated".to_owned()));
@@ -131,14 +138,14 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_offered_where_no_name_stands_or_the_text_is_no_toml() {
+    fn offers_nothing_in_durations_or_invalid_toml() {
         assert_eq!(at(&TEXT.replace("10s", "1|0s")).names, [""; 0]);
         assert_eq!(at(&format!("x = = 1\n{TEXT}[lo|")).names, [""; 0]);
         assert_eq!(complete("锁", 1), Completion::default());
     }
 
     #[test]
-    fn no_place_of_any_scenario_is_too_much() {
+    fn replacement_range_is_always_valid() {
         let scenario = library::find("expiry/gc-pause").expect("built-in scenario").text;
         for at in (0..=scenario.len()).step_by(7) {
             let Completion { replaces, .. } = complete(scenario, at);
@@ -146,5 +153,3 @@ mod tests {
         }
     }
 }
-//@ Place Context, place context, place_at context_at, keys_around sibling_keys, taken existing, word word_range, number line_number, keys_are_those_of_the_table_that_are_not_there_yet completes_unused_keys, values_are_the_names_that_an_error_would_list completes_values, nothing_is_offered_where_no_name_stands_or_the_text_is_no_toml offers_nothing_in_durations_or_invalid_toml, no_place_of_any_scenario_is_too_much replacement_range_is_always_valid
-//@ problem diagnostic

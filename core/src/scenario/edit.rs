@@ -60,35 +60,34 @@ mod tests {
     const PAUSE: [(&str, &str); 3] = [("pause", "B"), ("at", "5s"), ("for", "2s")];
 
     #[test]
-    fn a_fault_is_added_and_taken_away_and_every_comment_stays() {
+    fn adding_and_removing_a_fault_preserves_comments() {
         for scenario in library::all() {
             let before = Scenario::parse(scenario.name, scenario.text).expect("built-in scenario");
-            let more =
+            let added =
                 with_fault(scenario.text, &[("clock", &before.clients[0].name), ("at", "1ms"), ("step", "+1ms")])
                     .expect("valid TOML");
-            let after = Scenario::parse(scenario.name, &more).expect("valid with the added fault");
+            let after = Scenario::parse(scenario.name, &added).expect("valid with the added fault");
             assert_eq!(after.faults.len(), before.faults.len() + 1, "{}", scenario.name);
             assert_eq!(after.faults[..before.faults.len()], before.faults);
             // One table can expand to several faults, such as a partition from two nodes.
-            let document: DocumentMut = more.parse().expect("valid TOML");
-            let written = document["fault"].as_array_of_tables().map(ArrayOfTables::len);
-            let written = written.or(document["fault"].as_array().map(Array::len)).expect("there are faults");
-            let less = without_fault(&more, written).expect("valid TOML");
-            assert_eq!(Scenario::parse(scenario.name, &less).expect("as before"), before);
+            let document: DocumentMut = added.parse().expect("valid TOML");
+            let table_count = document["fault"].as_array_of_tables().map(ArrayOfTables::len);
+            let table_count = table_count.or(document["fault"].as_array().map(Array::len)).expect("there are faults");
+            let removed = without_fault(&added, table_count).expect("valid TOML");
+            assert_eq!(Scenario::parse(scenario.name, &removed).expect("as before"), before);
             let comments = |text: &str| text.lines().filter(|line| line.trim_start().starts_with('#')).count();
-            assert_eq!(comments(&more), comments(scenario.text), "{}", scenario.name);
+            assert_eq!(comments(&added), comments(scenario.text), "{}", scenario.name);
         }
     }
 
     #[test]
-    fn faults_in_one_line_take_another_beside_them() {
+    fn inline_fault_arrays_are_edited_in_place() {
         let text = "fault = [{ pause = \"A\", at = \"1s\", for = \"1s\" }] # two\n";
-        let more = with_fault(text, &PAUSE).expect("valid TOML");
-        assert!(more.contains("{ pause = \"B\", at = \"5s\", for = \"2s\" }] # two"), "{more}");
-        let none = without_fault(&without_fault(&more, 1).expect("TOML"), 1).expect("TOML");
+        let added = with_fault(text, &PAUSE).expect("valid TOML");
+        assert!(added.contains("{ pause = \"B\", at = \"5s\", for = \"2s\" }] # two"), "{added}");
+        let none = without_fault(&without_fault(&added, 1).expect("TOML"), 1).expect("TOML");
         assert!(!none.contains("fault"), "{none}");
         assert_eq!(without_fault(text, 7).expect("TOML"), text);
         assert_eq!(without_fault(text, 0).expect("TOML"), text);
     }
 }
-//@ more added, less removed, written table_count, a_fault_is_added_and_taken_away_and_every_comment_stays adding_and_removing_a_fault_preserves_comments, faults_in_one_line_take_another_beside_them inline_fault_arrays_are_edited_in_place

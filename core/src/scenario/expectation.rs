@@ -12,14 +12,14 @@ pub struct Expectation {
     /// The lock's canonical name.
     pub lock: Arc<str>,
     /// The properties that must be violated. All other applicable properties must hold.
-    pub broken: Vec<Property>,
+    pub violated: Vec<Property>,
     /// Events that must occur, such as `B.write-refused`. Required if no violation is expected, because a lock that is
     /// never acquired would otherwise pass.
-    pub happens: Vec<Arc<str>>,
+    pub events: Vec<Arc<str>>,
     /// Expected metric values by canonical name. Other metrics are not checked.
     pub totals: Vec<(&'static str, Amount)>,
     /// The faults, numbered from 1, that have no effect with this lock. All others must take effect.
-    pub unstruck: Vec<u32>,
+    pub ineffective_faults: Vec<u32>,
     /// The reason that this lock cannot be run against real servers, if any.
     pub not_live: Option<Text>,
 }
@@ -27,8 +27,7 @@ pub struct Expectation {
 impl Scenario {
     /// Returns the declared reason that the scenario cannot run live, either at all or with `lock`.
     pub fn not_live(&self, lock: &str) -> Option<&Text> {
-        let of_lock = self.expectations.iter().find(|expectation| *expectation.lock == *lock);
-        self.not_live.as_ref().or(of_lock.and_then(|expectation| expectation.not_live.as_ref()))
+        let for_lock = self.expectations.iter().find(|expectation| *expectation.lock == *lock);
+        self.not_live.as_ref().or(for_lock.and_then(|expectation| expectation.not_live.as_ref()))
     }
 }
-//@ broken violated, happens events, unstruck ineffective_faults, of_lock for_lock

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Milestone;
-use crate::history::{Machine, Trouble};
+use crate::history::{Machine, MessageFault};
 use crate::time::Span;
 use crate::wire::{ClientId, Command, NodeId};
 
@@ -13,7 +13,7 @@ pub struct Fault {
     /// The fault's type and parameters.
     pub kind: FaultKind,
     /// The injection time.
-    pub at: Moment,
+    pub at: FaultTime,
 }
 
 /// The type and parameters of a fault. A `duration` or `restart` of `None` makes the fault permanent.
@@ -21,7 +21,7 @@ pub struct Fault {
 #[expect(missing_docs, reason = "the variants document their fields")]
 pub enum FaultKind {
     /// Pauses a client. If `task` is set, only its worker is paused and background timers keep running.
-    Pause { client: ClientId, task: bool, length: Option<Span> },
+    Pause { client: ClientId, task: bool, duration: Option<Span> },
     /// Crashes a client, which starts again from its first step after `restart`.
     Crash { client: ClientId, restart: Option<Span> },
     /// Crashes a server, which comes back after `restart`. `data_kept` overrides its persistence setting.
@@ -31,15 +31,15 @@ pub enum FaultKind {
     /// Promotes `to` while the master is still running, which can cause a split brain.
     Promote { to: NodeId },
     /// Partitions two machines from each other.
-    Cut { from: Machine, to: Machine, length: Option<Span> },
+    Partition { from: Machine, to: Machine, duration: Option<Span> },
     /// Drops, delays or duplicates the message that the trigger refers to, or else the client's next message.
-    Message { client: ClientId, leg: Leg, trouble: Trouble },
+    Message { client: ClientId, direction: MessageDirection, fault: MessageFault },
     /// Moves a wall clock by `by` microseconds.
-    Step { machine: Machine, by: i64 },
+    ClockJump { machine: Machine, by: i64 },
     /// Makes a clock drift by `ppm` parts per million.
-    Drift { machine: Machine, ppm: i64, length: Option<Span> },
+    ClockDrift { machine: Machine, ppm: i64, duration: Option<Span> },
     /// Makes a server take `by` for each command.
-    Slow { node: NodeId, by: Span, length: Option<Span> },
+    Slow { node: NodeId, by: Span, duration: Option<Span> },
     /// Evicts a key.
     Evict { node: NodeId, key: Arc<str> },
     /// Flushes a server's script cache.
@@ -50,7 +50,7 @@ pub enum FaultKind {
 
 impl FaultKind {
     /// Returns the machine that must be running for the fault to take effect, if any.
-    pub fn victim(&self) -> Option<Machine> {
+    pub fn target(&self) -> Option<Machine> {
         match self {
             FaultKind::Pause { client, .. } | FaultKind::Crash { client, .. } | FaultKind::Message { client, .. } => {
                 Some(Machine::Client(*client))
@@ -61,21 +61,22 @@ impl FaultKind {
             | FaultKind::FlushScripts { node }
             | FaultKind::Operator { node, .. } => Some(Machine::Node(*node)),
             FaultKind::Failover { .. } => Some(Machine::Node(NodeId(0))),
-            FaultKind::Promote { .. } | FaultKind::Cut { .. } | FaultKind::Step { .. } | FaultKind::Drift { .. } => {
-                None
-            }
+            FaultKind::Promote { .. }
+            | FaultKind::Partition { .. }
+            | FaultKind::ClockJump { .. }
+            | FaultKind::ClockDrift { .. } => None,
         }
     }
 
     /// Returns whether the fault crashes its target.
-    pub fn kills(&self) -> bool {
+    pub fn is_crash(&self) -> bool {
         matches!(self, FaultKind::Crash { .. } | FaultKind::Down { .. } | FaultKind::Failover { .. })
     }
 }
 
 /// The direction of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Leg {
+pub enum MessageDirection {
     /// From the client.
     Request,
     /// To the client.
@@ -84,13 +85,13 @@ pub enum Leg {
 
 /// The injection time of a fault, relative to an event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Moment {
+pub struct FaultTime {
     /// The event to wait for.
     pub trigger: Trigger,
     /// The occurrence of the event, starting at 1.
     pub occurrence: u32,
     /// The delay after the event.
-    pub plus: Span,
+    pub delay: Span,
 }
 
 /// An event that can trigger a fault.
@@ -104,8 +105,7 @@ pub enum Trigger {
     /// `A.sent SET`: a client sent this command.
     Sent { client: ClientId, command: Arc<str> },
     /// `A.got SET`: a client received the reply to this command.
-    Got { client: ClientId, command: Arc<str> },
+    Received { client: ClientId, command: Arc<str> },
     /// `redis.executed SET by A`: a server executed this command and has not yet replied.
     Executed { node: NodeId, command: Arc<str>, client: Option<ClientId> },
 }
-//@ Cut Partition, FaultKind.Step ClockJump, Drift ClockDrift, length duration, trouble fault, leg direction, Leg MessageDirection, victim target, kills is_crash, Moment FaultTime, plus delay, Got Received

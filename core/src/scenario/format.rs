@@ -2,31 +2,31 @@
 
 use std::fmt::Write as _;
 
-use super::{Fault, FaultKind, Leg, Moment, Trigger};
-use crate::history::{Header, Machine, Trouble};
+use super::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
+use crate::history::{Header, Machine, MessageFault};
 use crate::time::Span;
 use crate::wire::{ClientId, NodeId};
 
 /// Formats faults as a TOML array of inline tables. `header` supplies the machine names.
-pub fn written_faults(faults: &[Fault], header: &Header) -> String {
-    let names = Names(header);
-    let tables: Vec<String> = faults.iter().map(|fault| names.fault(fault)).collect();
+pub fn format_faults(faults: &[Fault], header: &Header) -> String {
+    let formatter = Formatter(header);
+    let tables: Vec<String> = faults.iter().map(|fault| formatter.fault(fault)).collect();
     format!("[{}]", tables.join(", "))
 }
 
 /// Formats an injection time, such as `A.acquired + 2s`.
-pub fn written_moment(moment: &Moment, header: &Header) -> String {
-    Names(header).moment(moment)
+pub fn format_fault_time(time: &FaultTime, header: &Header) -> String {
+    Formatter(header).time(time)
 }
 
-struct Names<'a>(&'a Header);
+struct Formatter<'a>(&'a Header);
 
-impl Names<'_> {
+impl Formatter<'_> {
     fn fault(&self, fault: &Fault) -> String {
         let mut table = match &fault.kind {
-            FaultKind::Pause { client, task, length } => {
+            FaultKind::Pause { client, task, duration } => {
                 let stops = if *task { ", stops = \"work\"" } else { "" };
-                format!("pause = \"{}\"{}{stops}", self.client(*client), span("for", *length))
+                format!("pause = \"{}\"{}{stops}", self.client(*client), span("for", *duration))
             }
             FaultKind::Crash { client, restart } => {
                 format!("crash = \"{}\"{}", self.client(*client), span("restart_after", *restart))
@@ -41,57 +41,59 @@ impl Names<'_> {
             }
             FaultKind::Failover { to, after } => format!("failover = \"{}\", after = \"{after}\"", self.node(*to)),
             FaultKind::Promote { to } => format!("promote = \"{}\"", self.node(*to)),
-            FaultKind::Cut { from, to, length } => {
+            FaultKind::Partition { from, to, duration } => {
                 let (from, to) = (self.machine(*from), self.machine(*to));
-                format!("partition = \"{from}\", from = \"{to}\"{}", span("for", *length))
+                format!("partition = \"{from}\", from = \"{to}\"{}", span("for", *duration))
             }
-            FaultKind::Message { client, leg, trouble } => {
-                let leg = match leg {
-                    Leg::Request => "request",
-                    Leg::Reply => "reply",
+            FaultKind::Message { client, direction, fault: message_fault } => {
+                let direction = match direction {
+                    MessageDirection::Request => "request",
+                    MessageDirection::Reply => "reply",
                 };
-                let of = self.client(*client);
-                match trouble {
-                    Trouble::Lost => format!("lose = \"{leg}\", of = \"{of}\""),
-                    Trouble::Delayed(by) => format!("delay = \"{leg}\", of = \"{of}\", by = \"{by}\""),
-                    Trouble::Doubled => format!("duplicate = \"{leg}\", of = \"{of}\""),
+                let client_name = self.client(*client);
+                match message_fault {
+                    MessageFault::Lost => format!("lose = \"{direction}\", of = \"{client_name}\""),
+                    MessageFault::Delayed(by) => {
+                        format!("delay = \"{direction}\", of = \"{client_name}\", by = \"{by}\"")
+                    }
+                    MessageFault::Duplicated => format!("duplicate = \"{direction}\", of = \"{client_name}\""),
                 }
             }
-            FaultKind::Step { machine, by } => {
+            FaultKind::ClockJump { machine, by } => {
                 let sign = if *by < 0 { '-' } else { '+' };
                 format!("clock = \"{}\", step = \"{sign}{}\"", self.machine(*machine), Span(by.unsigned_abs()))
             }
-            FaultKind::Drift { machine, ppm, length } => {
-                format!("clock = \"{}\", drift = \"{ppm}ppm\"{}", self.machine(*machine), span("for", *length))
+            FaultKind::ClockDrift { machine, ppm, duration } => {
+                format!("clock = \"{}\", drift = \"{ppm}ppm\"{}", self.machine(*machine), span("for", *duration))
             }
-            FaultKind::Slow { node, by, length } => {
-                format!("slow = \"{}\", by = \"{by}\"{}", self.node(*node), span("for", *length))
+            FaultKind::Slow { node, by, duration } => {
+                format!("slow = \"{}\", by = \"{by}\"{}", self.node(*node), span("for", *duration))
             }
-            FaultKind::Evict { node, key } => format!("evict = {}, on = \"{}\"", quoted(key), self.node(*node)),
+            FaultKind::Evict { node, key } => format!("evict = {}, on = \"{}\"", quote(key), self.node(*node)),
             FaultKind::FlushScripts { node } => format!("flush_scripts = \"{}\"", self.node(*node)),
             FaultKind::Operator { node, command } => {
-                format!("operator = {}, on = \"{}\"", quoted(&command.to_string()), self.node(*node))
+                format!("operator = {}, on = \"{}\"", quote(&command.to_string()), self.node(*node))
             }
         };
-        let _ = write!(table, ", at = \"{}\"", self.moment(&fault.at));
+        let _ = write!(table, ", at = \"{}\"", self.time(&fault.at));
         format!("{{ {table} }}")
     }
 
-    fn moment(&self, moment: &Moment) -> String {
-        let Moment { trigger, occurrence, plus } = moment;
+    fn time(&self, time: &FaultTime) -> String {
+        let FaultTime { trigger, occurrence, delay } = time;
         let head = match trigger {
-            Trigger::Start => return plus.to_string(),
+            Trigger::Start => return delay.to_string(),
             Trigger::Client { client, milestone } => format!("{}.{milestone}", self.client(*client)),
             Trigger::Sent { client, command } => format!("{}.sent {command}", self.client(*client)),
-            Trigger::Got { client, command } => format!("{}.got {command}", self.client(*client)),
+            Trigger::Received { client, command } => format!("{}.got {command}", self.client(*client)),
             Trigger::Executed { node, command, client } => {
                 let by = client.map_or(String::new(), |client| format!(" by {}", self.client(client)));
                 format!("{}.executed {command}{by}", self.node(*node))
             }
         };
         let times = if *occurrence > 1 { format!(" #{occurrence}") } else { String::new() };
-        let plus = if *plus > Span::ZERO { format!(" + {plus}") } else { String::new() };
-        format!("{head}{times}{plus}")
+        let delay = if *delay > Span::ZERO { format!(" + {delay}") } else { String::new() };
+        format!("{head}{times}{delay}")
     }
 
     fn machine(&self, machine: Machine) -> &str {
@@ -116,7 +118,6 @@ fn span(key: &str, span: Option<Span>) -> String {
 }
 
 /// Formats a TOML string literal.
-fn quoted(text: &str) -> String {
+fn quote(text: &str) -> String {
     toml_edit::Value::from(text).to_string()
 }
-//@ written_faults format_faults, written_moment format_fault_time, Names Formatter, names formatter, moment time, quoted quote, length duration, plus delay, leg direction, trouble message_fault, of client_name

@@ -14,7 +14,7 @@ pub enum Milestone {
     /// A server executed an acquire command.
     AcquireExecuted,
     /// The client read its clock to check that the lease is still valid.
-    Checked,
+    ValidityChecked,
     /// The acquisition succeeded.
     Acquired,
     /// The acquisition failed.
@@ -30,7 +30,7 @@ pub enum Milestone {
     /// The client learned that it lost the lock.
     Lost,
     /// The client received the result of an ownership check.
-    Looked,
+    OwnershipChecked,
     /// The client is about to read the resource.
     BeforeRead,
     /// The read completed.
@@ -59,7 +59,7 @@ impl Milestone {
         ("started", Milestone::Started),
         ("acquire-sent", Milestone::AcquireSent),
         ("acquire-executed", Milestone::AcquireExecuted),
-        ("checked", Milestone::Checked),
+        ("checked", Milestone::ValidityChecked),
         ("acquired", Milestone::Acquired),
         ("refused", Milestone::Refused),
         ("renew-sent", Milestone::RenewSent),
@@ -67,7 +67,7 @@ impl Milestone {
         ("renewed", Milestone::Renewed),
         ("renew-failed", Milestone::RenewFailed),
         ("lost", Milestone::Lost),
-        ("looked", Milestone::Looked),
+        ("looked", Milestone::OwnershipChecked),
         ("before-read", Milestone::BeforeRead),
         ("read", Milestone::Read),
         ("before-write", Milestone::BeforeWrite),
@@ -91,13 +91,13 @@ impl Milestone {
     }
 
     /// Returns whether a client with these steps can reach the milestone.
-    pub fn is_on_the_way_of(self, steps: &[Step]) -> bool {
-        let any = |wanted: fn(&Step) -> bool| steps.iter().any(wanted);
+    pub fn is_reachable(self, steps: &[Step]) -> bool {
+        let any = |predicate: fn(&Step) -> bool| steps.iter().any(predicate);
         match self {
             Milestone::Started | Milestone::Finished => true,
             Milestone::AcquireSent
             | Milestone::AcquireExecuted
-            | Milestone::Checked
+            | Milestone::ValidityChecked
             | Milestone::Acquired
             | Milestone::Refused
             | Milestone::RenewSent
@@ -105,7 +105,7 @@ impl Milestone {
             | Milestone::Renewed
             | Milestone::RenewFailed
             | Milestone::Lost => any(|step| matches!(step, Step::Lock { .. })),
-            Milestone::Looked => any(|step| matches!(step, Step::Check { .. })),
+            Milestone::OwnershipChecked => any(|step| matches!(step, Step::Check { .. })),
             Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, Step::Read)),
             Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => {
                 any(|step| matches!(step, Step::Write | Step::Atomic | Step::Call))
@@ -124,4 +124,3 @@ impl fmt::Display for Milestone {
         f.write_str(self.name())
     }
 }
-//@ is_on_the_way_of is_reachable, wanted predicate, Checked ValidityChecked, Looked OwnershipChecked

@@ -13,21 +13,21 @@ mod set;
 mod settings;
 mod verify;
 
-pub use crate::config::{FileErrors, Problem};
+pub use crate::config::{Diagnostic, FileErrors};
 pub use complete::{Completion, complete};
-pub use custom_lock::{own_lock, with_own_lock};
+pub use custom_lock::{parse_custom_lock, with_custom_lock};
 pub use edit::{with_fault, without_fault};
 pub use expectation::Expectation;
-pub use fault::{Fault, FaultKind, Leg, Moment, Trigger};
-pub use format::{written_faults, written_moment};
+pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
+pub use format::{format_fault_time, format_faults};
 pub use milestone::Milestone;
-pub use parse::{SLOWEST, fault_keys, file_keys};
+pub use parse::{MAX_LATENCY, fault_keys, file_keys};
 pub use set::{SetError, set};
 pub use settings::{
-    ClientSetting, DatabaseSetting, LinkSetting, LockSetting, Memory, NetworkSetting, Persistence, ResourceHome,
-    ResourceSetting, ServerSetting, Topology,
+    ClientSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings, Persistence, ResourceHome,
+    ResourceSettings, ServerSettings, Topology,
 };
-pub use verify::Comparison;
+pub use verify::ExpectationDiff;
 
 use std::sync::Arc;
 
@@ -56,15 +56,15 @@ pub struct Scenario {
     /// The reason that the scenario cannot run against real servers, if any.
     pub not_live: Option<Text>,
     /// The servers.
-    pub servers: ServerSetting,
+    pub servers: ServerSettings,
     /// The lock.
-    pub lock: LockSetting,
+    pub lock: LockSettings,
     /// The resource.
-    pub resource: ResourceSetting,
+    pub resource: ResourceSettings,
     /// The clients, in file order.
-    pub clients: Vec<ClientSetting>,
+    pub clients: Vec<ClientSettings>,
     /// The network.
-    pub network: NetworkSetting,
+    pub network: NetworkSettings,
     /// The faults, in file order.
     pub faults: Vec<Fault>,
     /// The expected results, at most one per lock. Empty if the file has no `[expect]` table.

@@ -19,7 +19,7 @@ pub struct SetError {
 const TABLES: [&str; 6] = ["lock", "servers", "resource", "network", "clocks", "expect"];
 
 /// The top-level values that can be set.
-const PLAIN: [&str; 3] = ["seed", "until", "within"];
+const TOP_LEVEL_KEYS: [&str; 3] = ["seed", "until", "within"];
 
 /// Applies `KEY=VALUE` to a scenario's source, preserving its formatting. The key is one of:
 /// - a lock parameter: `ttl`, `lock.ttl`, `renew_every`;
@@ -45,7 +45,7 @@ pub fn set(text: &str, setting: &str) -> Result<String, SetError> {
         hint: None,
     })?;
     let (key, value) = (key.trim(), parse_value(value.trim()));
-    let (table, name) = find(&mut document, key)?;
+    let (table, name) = resolve(&mut document, key)?;
     match table.get_mut(name) {
         // Preserve the surrounding whitespace and comment.
         Some(Item::Value(old)) => {
@@ -58,33 +58,33 @@ pub fn set(text: &str, setting: &str) -> Result<String, SetError> {
         }
     }
     if key == "fault" {
-        forget_unstruck(&mut document);
+        clear_ineffective_faults(&mut document);
     }
     Ok(document.to_string())
 }
 
 /// Removes the `unstruck` lists, whose numbers refer to the replaced faults.
-fn forget_unstruck(document: &mut DocumentMut) {
+fn clear_ineffective_faults(document: &mut DocumentMut) {
     let Some(expect) = document.get_mut("expect").and_then(Item::as_table_like_mut) else { return };
     expect.remove("unstruck");
-    let of_locks = expect.iter_mut().filter_map(|(_, of_lock)| of_lock.as_table_like_mut());
-    of_locks.for_each(|of_lock| drop(of_lock.remove("unstruck")));
+    let tables = expect.iter_mut().filter_map(|(_, table)| table.as_table_like_mut());
+    tables.for_each(|table| drop(table.remove("unstruck")));
 }
 
 /// Resolves a dotted key to its table and its last segment.
-fn find<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d mut Table, &'k str), SetError> {
+fn resolve<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d mut Table, &'k str), SetError> {
     let Some((first, rest)) = key.split_once('.') else {
-        if PLAIN.contains(&key) || key == "fault" {
+        if TOP_LEVEL_KEYS.contains(&key) || key == "fault" {
             return Ok((document.as_table_mut(), key));
         }
-        return child(document.as_table_mut(), "lock", key).map(|table| (table, key));
+        return table_entry(document.as_table_mut(), "lock", key).map(|table| (table, key));
     };
     if first == "fault" {
-        let (number, name) = rest.split_once('.').ok_or_else(|| unknown(key, ["fault.1.for".to_owned()]))?;
+        let (number, name) = rest.split_once('.').ok_or_else(|| unknown_key(key, ["fault.1.for".to_owned()]))?;
         return Ok((fault(document, key, number)?, name));
     }
     if rest.is_empty() || rest.contains('.') {
-        return Err(no_such(key, nested(document, first, rest).as_deref()));
+        return Err(key_error(key, suggest_client_key(document, first, rest).as_deref()));
     }
     let names = client_names(document);
     if let Some(index) = names.iter().position(|name| name == first) {
@@ -103,13 +103,13 @@ fn find<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d mut 
     }
     if !TABLES.contains(&first) {
         let known = TABLES.iter().map(|table| (*table).to_owned()).chain(names).chain(["fault".to_owned()]);
-        return Err(unknown(key, known.map(|table| format!("{table}.{rest}"))));
+        return Err(unknown_key(key, known.map(|table| format!("{table}.{rest}"))));
     }
-    child(document.as_table_mut(), first, key).map(|table| (table, rest))
+    table_entry(document.as_table_mut(), first, key).map(|table| (table, rest))
 }
 
 /// Suggests `A.work` for `client.1.work`: clients are addressed by name.
-fn nested(document: &DocumentMut, first: &str, rest: &str) -> Option<String> {
+fn suggest_client_key(document: &DocumentMut, first: &str, rest: &str) -> Option<String> {
     let (number, name) = rest.split_once('.')?;
     let index = number.parse::<usize>().ok()?.checked_sub(1)?;
     let client = client_names(document).into_iter().nth(index).filter(|_| first == "client")?;
@@ -117,8 +117,8 @@ fn nested(document: &DocumentMut, first: &str, rest: &str) -> Option<String> {
 }
 
 /// Returns the top-level table `name`, creating it if necessary.
-fn child<'d>(document: &'d mut Table, name: &str, key: &str) -> Result<&'d mut Table, SetError> {
-    document.entry(name).or_insert(Item::Table(Table::new())).as_table_mut().ok_or_else(|| unknown(key, []))
+fn table_entry<'d>(document: &'d mut Table, name: &str, key: &str) -> Result<&'d mut Table, SetError> {
+    document.entry(name).or_insert(Item::Table(Table::new())).as_table_mut().ok_or_else(|| unknown_key(key, []))
 }
 
 fn client_names(document: &DocumentMut) -> Vec<String> {
@@ -152,16 +152,16 @@ fn parse_value(text: &str) -> Value {
     text.parse().unwrap_or_else(|_| Value::from(text))
 }
 
-fn unknown(key: &str, known: impl IntoIterator<Item = String>) -> SetError {
+fn unknown_key(key: &str, known: impl IntoIterator<Item = String>) -> SetError {
     let known: Vec<String> = known.into_iter().collect();
-    no_such(key, nearest(key, known.iter().map(String::as_str)))
+    key_error(key, nearest(key, known.iter().map(String::as_str)))
 }
 
-fn no_such(key: &str, meant: Option<&str>) -> SetError {
+fn key_error(key: &str, suggestion: Option<&str>) -> SetError {
     SetError {
         message: tr!("unknown scenario key \"{key}\"", "未知的场景键 \"{key}\"", key),
-        hint: Some(match meant {
-            Some(near) => did_you_mean(near),
+        hint: Some(match suggestion {
+            Some(closest) => did_you_mean(closest),
             None => tr!(
                 "example keys: ttl, lock.ttl, A.work (for client A), fault.1.for",
                 "键可以写成 ttl、lock.ttl、A.work（客户端 A）或 fault.1.for"
@@ -169,5 +169,3 @@ fn no_such(key: &str, meant: Option<&str>) -> SetError {
         }),
     }
 }
-//@ PLAIN TOP_LEVEL_KEYS, forget_unstruck clear_ineffective_faults, of_locks tables, of_lock table, find resolve, nested suggest_client_key, child table_entry, unknown unknown_key, no_such key_error, meant suggestion
-//@ near closest

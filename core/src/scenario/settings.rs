@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::history::{CellId, Guard, Machine, Mode, ResourceKind};
-use crate::locks::{TokenForm, Value};
+use crate::locks::{TokenFormat, Value};
 use crate::time::{Span, Time};
 use crate::wire::LockId;
 use crate::worker::{Reaction, Step};
 
 /// The server configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ServerSetting {
+pub struct ServerSettings {
     /// The topology. `None` selects the lock's default, such as five nodes for Redlock.
     pub topology: Option<Topology>,
     /// The Redis persistence mode.
@@ -21,21 +21,21 @@ pub struct ServerSetting {
     /// Initial clock errors, as `(machine, offset in microseconds, drift in ppm)`.
     pub clocks: Vec<(Machine, i64, i64)>,
     /// The database options.
-    pub database: DatabaseSetting,
+    pub database: DatabaseSettings,
     /// The time for which a restarted node stays unavailable (Redlock's delayed restart).
     pub delayed_restart: Span,
 }
 
-impl ServerSetting {
+impl ServerSettings {
     /// Returns whether data survives a restart by default. It always does for services other than Redis.
-    pub fn keep_data(&self, servers: Option<&Topology>) -> bool {
+    pub fn is_durable(&self, servers: Option<&Topology>) -> bool {
         self.persistence == Persistence::Always || servers.is_some_and(|servers| !servers.is_redis())
     }
 }
 
 /// The database options.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct DatabaseSetting {
+pub struct DatabaseSettings {
     /// The maximum session age in a transaction-mode connection pooler, or `None` if clients connect directly.
     pub pool_lifetime: Option<Span>,
     /// The time until the server closes the session of a partitioned client. Zero closes it immediately.
@@ -117,11 +117,11 @@ pub enum Memory {
 
 /// The lock configuration. The parameters also apply when the scenario runs with a different lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LockSetting {
+pub struct LockSettings {
     /// The canonical name of the scenario's default lock.
     pub kind: Arc<str>,
     /// The inline definition of `kind`, if it is a custom lock.
-    pub listing: Option<Arc<str>>,
+    pub definition: Option<Arc<str>>,
     /// The lock keys, indexed by [`LockId`].
     pub keys: Vec<Arc<str>>,
     /// The lease duration.
@@ -135,14 +135,14 @@ pub struct LockSetting {
     /// The request timeout. Without one, a client waits until the connection closes.
     pub timeout: Option<Span>,
     /// The way in which owner tokens are generated.
-    pub token: TokenForm,
+    pub token: TokenFormat,
     /// Lock-specific parameters.
     pub extra: BTreeMap<String, Value>,
 }
 
 /// The protected resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ResourceSetting {
+pub struct ResourceSettings {
     /// The type of resource.
     pub kind: ResourceKind,
     /// The guard. Defaults to fencing if the lock issues fencing tokens, and to no guard otherwise.
@@ -162,7 +162,7 @@ pub struct ResourceSetting {
 pub enum ResourceHome {
     /// A dedicated server with its own network links.
     #[default]
-    Own,
+    Dedicated,
     /// The lock's Redis, with one string key per cell. The `atomic` step is a Lua script.
     Redis,
     /// The lock's database, with one row per cell. The guard is part of the SQL statements.
@@ -171,7 +171,7 @@ pub enum ResourceHome {
 
 /// The configuration of one client.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClientSetting {
+pub struct ClientSettings {
     /// The client's name.
     pub name: Arc<str>,
     /// The start time.
@@ -192,7 +192,7 @@ pub struct ClientSetting {
     pub amount: i64,
     /// The reaction to a failed acquisition. Defaults to [`Reaction::Stop`].
     pub when_refused: Reaction,
-    /// The reaction to losing the lock. Defaults to [`Reaction::GoOn`], as most libraries do not notify the caller.
+    /// The reaction to losing the lock. Defaults to [`Reaction::Continue`], as most libraries do not notify the caller.
     pub when_lost: Reaction,
     /// The reaction to a rejected write. Defaults to [`Reaction::Stop`].
     pub when_rejected: Reaction,
@@ -204,16 +204,16 @@ pub struct ClientSetting {
 
 /// The network configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct NetworkSetting {
+pub struct NetworkSettings {
     /// The configuration of all links not in `links`.
-    pub default: LinkSetting,
+    pub default: LinkSettings,
     /// Overrides for the links between pairs of machines.
-    pub links: Vec<(Machine, Machine, LinkSetting)>,
+    pub links: Vec<(Machine, Machine, LinkSettings)>,
 }
 
 /// The configuration of a link, for both directions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct LinkSetting {
+pub struct LinkSettings {
     /// The minimum one-way latency.
     pub latency: Span,
     /// The maximum one-way latency. Each message's latency is chosen independently.
@@ -223,4 +223,3 @@ pub struct LinkSetting {
     /// The probability that a message is duplicated, in parts per million.
     pub duplicate_ppm: u32,
 }
-//@ keep_data is_durable, listing definition, Own Dedicated, ServerSetting ServerSettings, DatabaseSetting DatabaseSettings, LockSetting LockSettings, ResourceSetting ResourceSettings, ClientSetting ClientSettings, NetworkSetting NetworkSettings, LinkSetting LinkSettings

@@ -8,12 +8,12 @@ use crate::tr;
 
 /// The differences between a run and its expectation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Comparison {
+pub struct ExpectationDiff {
     /// One message per mismatch.
     pub differences: Vec<Text>,
 }
 
-impl Comparison {
+impl ExpectationDiff {
     /// Returns whether the run matches the expectation.
     pub fn as_expected(&self) -> bool {
         self.differences.is_empty()
@@ -22,9 +22,10 @@ impl Comparison {
 
 impl Expectation {
     /// Compares a run with this expectation. An unknown verdict is always a mismatch.
-    pub fn compare(&self, report: &Report, history: &History) -> Comparison {
-        let verdicts = report.verdicts.iter().filter_map(|(property, verdict)| self.differs(*property, verdict));
-        let happens = self.happens.iter().filter_map(|name| match happened(history, name) {
+    pub fn compare(&self, report: &Report, history: &History) -> ExpectationDiff {
+        let verdicts =
+            report.verdicts.iter().filter_map(|(property, verdict)| self.verdict_mismatch(*property, verdict));
+        let events = self.events.iter().filter_map(|name| match happened(history, name) {
             Ok(true) => None,
             Ok(false) => {
                 Some(tr!("expected event {name} did not occur", "预期发生 {name}，但没有发生", name = &**name))
@@ -44,36 +45,42 @@ impl Expectation {
                 )
             })
         });
-        Comparison { differences: verdicts.chain(happens).chain(totals).chain(self.strikes(report)).collect() }
+        ExpectationDiff {
+            differences: verdicts.chain(events).chain(totals).chain(self.fault_mismatches(report)).collect(),
+        }
     }
 
     /// Checks that exactly the declared faults were ineffective, so that a test cannot pass without its faults.
-    fn strikes<'a>(&'a self, report: &'a Report) -> impl Iterator<Item = Text> + 'a {
-        let was_unstruck = |fault: u32| report.unstruck.iter().any(|unstruck| unstruck.fault == fault);
-        let missing =
-            report.unstruck.iter().filter(|unstruck| !self.unstruck.contains(&unstruck.fault)).map(|unstruck| {
+    fn fault_mismatches<'a>(&'a self, report: &'a Report) -> impl Iterator<Item = Text> + 'a {
+        let was_ineffective =
+            |fault: u32| report.ineffective_faults.iter().any(|ineffective| ineffective.fault == fault);
+        let missing = report
+            .ineffective_faults
+            .iter()
+            .filter(|ineffective| !self.ineffective_faults.contains(&ineffective.fault))
+            .map(|ineffective| {
                 tr!(
                     "fault {fault} had no effect; if this is intended, add unstruck = [{fault}] to [expect]",
                     "故障 {fault} 未生效；如果这符合预期，请在 [expect] 中加上 unstruck = [{fault}]",
-                    fault = unstruck.fault
+                    fault = ineffective.fault
                 )
             });
-        let surplus = self.unstruck.iter().filter(move |fault| !was_unstruck(**fault)).map(|fault| {
+        let unexpected = self.ineffective_faults.iter().filter(move |fault| !was_ineffective(**fault)).map(|fault| {
             tr!(
                 "expected fault {fault} to have no effect, but it was injected",
                 "预期故障 {fault} 不生效，但它已被注入",
                 fault = *fault
             )
         });
-        missing.chain(surplus)
+        missing.chain(unexpected)
     }
 
-    fn differs(&self, property: Property, verdict: &Verdict) -> Option<Text> {
-        let expected = self.broken.contains(&property);
-        let (name, found) = (property.called(), verdict.title());
+    fn verdict_mismatch(&self, property: Property, verdict: &Verdict) -> Option<Text> {
+        let expected = self.violated.contains(&property);
+        let (name, found) = (property.label(), verdict.title());
         match verdict {
-            Verdict::Broken { .. } if expected => None,
-            Verdict::Broken { .. } => {
+            Verdict::Violated { .. } if expected => None,
+            Verdict::Violated { .. } => {
                 Some(tr!("expected {name} to hold, but it was violated", "预期 {name} 成立，实际被违反", name))
             }
             Verdict::Holds | Verdict::NotApplicable if !expected => None,
@@ -89,4 +96,3 @@ impl Expectation {
         }
     }
 }
-//@ Comparison ExpectationDiff, strikes fault_mismatches, was_unstruck was_ineffective, unstruck ineffective, surplus unexpected, differs verdict_mismatch, happens events

@@ -20,7 +20,6 @@ pub use service::{Delivery, Execution, Outcome, Service};
 /// Returns whether an error reply marks a feature that the real server has but its model lacks.
 ///
 /// The marker is part of the reply text because it has to pass through Lua scripts. It is never localized.
-pub fn is_beyond_model(error: &str) -> bool {
+pub fn is_unsupported_error(error: &str) -> bool {
     error.contains(" not modelled")
 }
-//@ is_beyond_model is_unsupported_error

@@ -23,17 +23,17 @@ pub trait Service {
     fn disconnect(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery>;
 
     /// Drops a client's connection without notice. By default, the service detects this immediately.
-    fn cut_off(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery> {
+    fn partition(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery> {
         self.disconnect(now, client)
     }
 
     /// Returns the next deadline that is not a record expiry, such as a lock wait timeout.
-    fn due(&self, _clock: &LocalClock, _now: Time) -> Option<Time> {
+    fn next_deadline(&self, _clock: &LocalClock, _now: Time) -> Option<Time> {
         None
     }
 
     /// Returns the expiries that may not appear in any record yet, such as that of a lease with no keys attached.
-    fn lapses(&self, _clock: &LocalClock, _now: Time) -> Vec<Time> {
+    fn hidden_expiries(&self, _clock: &LocalClock, _now: Time) -> Vec<Time> {
         Vec::new()
     }
 
@@ -41,17 +41,17 @@ pub trait Service {
     fn expire(&mut self, now: LocalTime) -> Vec<Delivery>;
 
     /// Makes the service unavailable after a crash or the loss of its leader. All connections are reset.
-    fn down(&mut self, now: LocalTime);
+    fn stop(&mut self, now: LocalTime);
 
     /// Makes the service available again after a restart or leader election, with or without its data.
-    fn up(&mut self, now: LocalTime, data_kept: bool);
+    fn restart(&mut self, now: LocalTime, data_kept: bool);
 
     /// Returns the service's records at global time `now`, given its `clock`.
     fn records(&self, clock: &LocalClock, now: Time) -> Records;
 
     /// Hashes all state that can affect future replies. Times must be relative to `now`; ids and revisions that clients
     /// can see must be hashed unchanged.
-    fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H);
+    fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H);
 }
 
 /// The result of one command.
@@ -83,7 +83,7 @@ pub struct Delivery {
     /// The message.
     pub message: Reply,
     /// Whether this is the reply to a blocked command, rather than a channel or watch notification.
-    pub answers: bool,
+    pub is_reply: bool,
 }
 
 impl Execution {
@@ -101,4 +101,3 @@ impl From<Reply> for Execution {
         Execution { outcome: Outcome::Reply(reply), deliveries: Vec::new() }
     }
 }
-//@ cut_off partition, due next_deadline, lapses hidden_expiries, down stop, up restart, remember hash_state, answers is_reply

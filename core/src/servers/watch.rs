@@ -9,13 +9,13 @@ pub(super) struct Watches(Vec<(ClientId, String)>);
 
 impl Watches {
     /// Registers a watch and blocks the client without a timeout.
-    pub fn wait(&mut self, client: ClientId, key: &str) -> Outcome {
+    pub fn register(&mut self, client: ClientId, key: &str) -> Outcome {
         self.0.push((client, key.to_owned()));
         Outcome::Blocked { timeout: None }
     }
 
     /// Removes a client's watches.
-    pub fn forget(&mut self, client: ClientId) {
+    pub fn cancel(&mut self, client: ClientId) {
         self.0.retain(|(watcher, _)| *watcher != client);
     }
 
@@ -25,14 +25,13 @@ impl Watches {
     }
 
     /// Fires and removes the watches whose key no longer exists.
-    pub fn answer(&mut self, event: &str, stands: impl Fn(&str) -> bool) -> Vec<Delivery> {
-        let gone = self.0.extract_if(.., |(_, key)| !stands(key));
-        gone.map(|(client, key)| Delivery { client, message: notice(event, &key), answers: true }).collect()
+    pub fn notify_deleted(&mut self, event: &str, exists: impl Fn(&str) -> bool) -> Vec<Delivery> {
+        let fired = self.0.extract_if(.., |(_, key)| !exists(key));
+        fired.map(|(client, key)| Delivery { client, message: notification(event, &key), is_reply: true }).collect()
     }
 }
 
 /// Builds a watch notification.
-pub(super) fn notice(event: &str, key: &str) -> Reply {
+pub(super) fn notification(event: &str, key: &str) -> Reply {
     Reply::Array(vec![Reply::bulk(event), Reply::bulk(key)])
 }
-//@ wait register, forget cancel, answer notify_deleted, stands exists, gone fired, notice notification

@@ -7,25 +7,25 @@
 use std::sync::Arc;
 
 use crate::history::{KeyChange, Outcome};
-use crate::resource::Ask;
+use crate::resource::ResourceRequest;
 pub use crate::servers::Delivery;
 use crate::time::{LocalClock, LocalTime, Span, Time};
 use crate::wire::{ClientId, Command, NodeId, Record, Records, Reply, RequestId};
 use crate::worker::{Input, Output};
 
 /// The clients, servers and resource that a [`World`](super::World) drives.
-pub trait Parts {
+pub trait Backend {
     /// An infrastructure failure, as opposed to an injected fault. The simulated backend cannot fail.
     type Error;
 
     /// Advances to `now` and returns the time reached. A real-time backend sleeps and may overshoot.
-    fn reach(&mut self, now: Time) -> Result<Time, Self::Error> {
+    fn advance_to(&mut self, now: Time) -> Result<Time, Self::Error> {
         Ok(now)
     }
 
     /// Creates a client process that waits for [`Input::Start`]. `incarnation` starts at 1, and `holds` is the number
     /// of critical sections that earlier incarnations entered.
-    fn spawn(&mut self, client: ClientId, life: u32, holds: u32) -> Result<(), Self::Error>;
+    fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), Self::Error>;
     /// Kills a client process.
     fn kill(&mut self, client: ClientId) -> Result<(), Self::Error>;
     /// Pauses or resumes a client process. The world buffers its inputs while it is paused.
@@ -43,48 +43,58 @@ pub trait Parts {
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, Self::Error>;
     /// Completes a blocked command and returns its reply. For WAIT, `acknowledged` is the number of replicas that have
     /// the write. For other commands it is `None`, and the command has timed out.
-    fn unblock(&mut self, at: Instant<'_>, client: ClientId, acknowledged: Option<u64>) -> Result<Reply, Self::Error>;
+    fn unblock(
+        &mut self,
+        at: NodeContext<'_>,
+        client: ClientId,
+        acknowledged: Option<u64>,
+    ) -> Result<Reply, Self::Error>;
     /// Closes a client's connection and releases all server state tied to it.
-    fn disconnect(&mut self, at: Instant<'_>, client: ClientId) -> Result<Executed, Self::Error>;
+    fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, Self::Error>;
     /// Drops a client's connection without notifying the server. Defaults to [`Backend::disconnect`].
-    fn cut_off(&mut self, at: Instant<'_>, client: ClientId) -> Result<Executed, Self::Error> {
+    fn partition(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, Self::Error> {
         self.disconnect(at, client)
     }
     /// Returns the server's next deadline that is not a record expiry, such as a lock wait timeout.
-    fn due(&mut self, _at: Instant<'_>) -> Result<Option<Time>, Self::Error> {
+    fn next_deadline(&mut self, _at: NodeContext<'_>) -> Result<Option<Time>, Self::Error> {
         Ok(None)
     }
     /// Returns the expiries of leases and sessions that may not appear in any record yet.
-    fn lapses(&self, _at: Instant<'_>) -> Vec<Time> {
+    fn hidden_expiries(&self, _at: NodeContext<'_>) -> Vec<Time> {
         Vec::new()
     }
     /// Removes everything that has expired according to the server's clock.
-    fn expire(&mut self, at: Instant<'_>) -> Result<Executed, Self::Error>;
+    fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, Self::Error>;
     /// Returns all records of a server. Called after a change that may affect every key, such as a clock step.
-    fn records(&mut self, at: Instant<'_>) -> Result<Records, Self::Error>;
+    fn records(&mut self, at: NodeContext<'_>) -> Result<Records, Self::Error>;
 
     /// Applies the master's replication stream to a replica, up to the given offset.
-    fn replicate(&mut self, at: Instant<'_>, master: NodeId, upto: u64) -> Result<Vec<Change>, Self::Error>;
+    fn replicate(&mut self, at: NodeContext<'_>, master: NodeId, up_to: u64) -> Result<Vec<RecordChange>, Self::Error>;
     /// Performs a full synchronization of a replica from its master.
-    fn synchronise(&mut self, at: Instant<'_>, master: NodeId) -> Result<(), Self::Error>;
+    fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), Self::Error>;
     /// Promotes a replica to master.
-    fn promote(&mut self, at: Instant<'_>) -> Result<(), Self::Error>;
+    fn promote(&mut self, at: NodeContext<'_>) -> Result<(), Self::Error>;
     /// Kills a server and returns the resulting record changes. For example, etcd leases stop expiring.
-    fn down(&mut self, at: Instant<'_>) -> Result<Vec<Change>, Self::Error>;
+    fn stop_server(&mut self, at: NodeContext<'_>) -> Result<Vec<RecordChange>, Self::Error>;
     /// Restarts a server with or without its data.
-    fn up(&mut self, at: Instant<'_>, data_kept: bool) -> Result<(), Self::Error>;
+    fn start_server(&mut self, at: NodeContext<'_>, data_kept: bool) -> Result<(), Self::Error>;
     /// Evicts a key.
-    fn evict(&mut self, at: Instant<'_>, key: &str) -> Result<Vec<Change>, Self::Error>;
+    fn evict(&mut self, at: NodeContext<'_>, key: &str) -> Result<Vec<RecordChange>, Self::Error>;
     /// Empties a server's script cache.
-    fn flush_scripts(&mut self, at: Instant<'_>) -> Result<(), Self::Error>;
+    fn flush_scripts(&mut self, at: NodeContext<'_>) -> Result<(), Self::Error>;
 
     /// Executes a request on the standalone resource.
-    fn answer(&mut self, client: ClientId, request: RequestId, ask: &Ask) -> Result<Outcome, Self::Error>;
+    fn execute_on_resource(
+        &mut self,
+        client: ClientId,
+        request: RequestId,
+        resource_request: &ResourceRequest,
+    ) -> Result<Outcome, Self::Error>;
 }
 
 /// The server that a backend call addresses, with its clock and the current time.
 #[derive(Clone, Copy, Debug)]
-pub struct Instant<'a> {
+pub struct NodeContext<'a> {
     /// The server.
     pub node: NodeId,
     /// The global time.
@@ -93,7 +103,7 @@ pub struct Instant<'a> {
     pub clock: &'a LocalClock,
 }
 
-impl Instant<'_> {
+impl NodeContext<'_> {
     /// Reads the server's clock.
     pub fn local(&self) -> LocalTime {
         self.clock.read(self.now)
@@ -104,7 +114,7 @@ impl Instant<'_> {
 #[derive(Clone, Copy, Debug)]
 pub struct Call<'a> {
     /// The server and the time.
-    pub at: Instant<'a>,
+    pub at: NodeContext<'a>,
     /// The sender, or `None` for an operator.
     pub client: Option<ClientId>,
     /// The command.
@@ -115,9 +125,9 @@ pub struct Call<'a> {
 #[derive(Clone, Debug, Default)]
 pub struct Executed {
     /// The response to the caller.
-    pub answer: Answer,
+    pub response: Response,
     /// The records that changed on this server, in order.
-    pub changes: Vec<Change>,
+    pub changes: Vec<RecordChange>,
     /// Pub/sub messages and replies to commands that this operation unblocked.
     pub deliveries: Vec<Delivery>,
     /// The server's replication offset after the command.
@@ -126,7 +136,7 @@ pub struct Executed {
 
 /// A server's immediate response to a command.
 #[derive(Clone, Debug)]
-pub enum Answer {
+pub enum Response {
     /// A reply.
     Reply(Reply),
     /// WAIT blocks until enough replicas have reached an offset.
@@ -145,15 +155,15 @@ pub enum Answer {
     },
 }
 
-impl Default for Answer {
-    fn default() -> Answer {
-        Answer::Reply(Reply::ok())
+impl Default for Response {
+    fn default() -> Response {
+        Response::Reply(Reply::ok())
     }
 }
 
 /// A record that changed.
 #[derive(Clone, Debug)]
-pub struct Change {
+pub struct RecordChange {
     /// The key.
     pub key: Arc<str>,
     /// The kind of change.
@@ -161,5 +171,3 @@ pub struct Change {
     /// The new record, or `None` if it was removed.
     pub record: Option<Record>,
 }
-//@ Parts Backend, reach advance_to, cut_off partition, due next_deadline, lapses hidden_expiries, Parts.answer execute_on_resource, Executed.answer response, Instant NodeContext, Answer Response, down stop_server, up start_server, synchronise full_sync, Change RecordChange
-//@ life incarnation, ask resource_request, upto up_to

@@ -2,108 +2,115 @@
 
 use std::sync::Arc;
 
-use super::Parts;
-use super::adversary::Point;
+use super::Backend;
+use super::adversary::InjectionPoint;
 use super::queue::Rank;
-use super::server::Ending;
+use super::server::DisconnectKind;
 use super::sink::Sink;
-use super::state::{ForClient, Lift, Message, Pending, Stopped};
+use super::state::{ClientItem, Message, Paused, Pending, Recovery};
 use super::world::World;
-use crate::history::{ClientEvent, FaultEvent, LeaveReason, LossReason, Machine, Operation, Phase, What};
-use crate::resource::{Ask, operation_of_statement};
+use crate::history::{ClientEvent, EventKind, FaultEvent, LeaveReason, LossReason, Machine, Operation, Phase};
+use crate::resource::{ResourceRequest, operation_of_statement};
 use crate::scenario::Topology;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, Command, NodeId, Reply, RequestId};
 use crate::worker::{Input, Output};
 
-impl<P: Parts, S: Sink> World<P, S> {
+impl<P: Backend, S: Sink> World<P, S> {
     /// Delivers an item to a client. Buffers it during a pause, and drops it if that incarnation has crashed.
-    pub(super) fn for_client(&mut self, client: ClientId, life: u32, item: ForClient) -> Result<(), P::Error> {
+    pub(super) fn deliver_to_client(
+        &mut self,
+        client: ClientId,
+        incarnation: u32,
+        item: ClientItem,
+    ) -> Result<(), P::Error> {
         let state = self.client(client);
-        if !state.up || state.life != life {
+        if !state.up || state.incarnation != incarnation {
             return Ok(());
         }
-        if state.stopped == Stopped::Process {
+        if state.paused == Paused::Process {
             state.backlog.push(item);
             return Ok(());
         }
-        self.notice(client, item)
+        self.handle_client_item(client, item)
     }
 
-    fn notice(&mut self, client: ClientId, item: ForClient) -> Result<(), P::Error> {
+    fn handle_client_item(&mut self, client: ClientId, item: ClientItem) -> Result<(), P::Error> {
         let state = self.client(client);
         let input = match item {
-            ForClient::Timer { generation } if generation == state.timer => {
-                state.wakes = None;
-                state.is_timed = false;
+            ClientItem::Timer { generation } if generation == state.timer_generation => {
+                state.wake_at = None;
+                state.has_queued_timer = false;
                 Input::Timer
             }
-            ForClient::Timer { .. } => return Ok(()),
-            ForClient::Reply { request, .. }
-            | ForClient::Answer { request, .. }
-            | ForClient::Disconnected { request }
-                if !state.settle(request) =>
+            ClientItem::Timer { .. } => return Ok(()),
+            ClientItem::Reply { request, .. }
+            | ClientItem::ResourceReply { request, .. }
+            | ClientItem::Disconnected { request }
+                if !state.complete_request(request) =>
             {
                 return Ok(());
             }
-            ForClient::Reply { node, request, phase, reply } => {
-                self.emit(|| What::Got { client, node, request, phase, reply: reply.clone() });
-                self.strike_at(Point::Got(client))?;
-                if !self.runs(client) {
+            ClientItem::Reply { node, request, phase, reply } => {
+                self.emit(|| EventKind::Received { client, node, request, phase, reply: reply.clone() });
+                self.inject_at(InjectionPoint::Received(client))?;
+                if !self.is_running(client) {
                     // A fault hit between the reply's arrival and its handling. Defer the reply until the client
                     // resumes.
-                    self.client(client).backlog.push(ForClient::Arrived { request, reply });
+                    self.client(client).backlog.push(ClientItem::DeferredReply { request, reply });
                     return Ok(());
                 }
                 // The server's reply cache usually holds a reference, so trying to unwrap the `Arc` is pointless.
                 Input::Reply { request, reply: Reply::clone(&reply) }
             }
-            ForClient::Answer { request, outcome } => Input::Answer { request, outcome },
-            ForClient::Push { node, message } => {
-                self.emit(|| What::Pushed { client, node, message: message.clone() });
+            ClientItem::ResourceReply { request, outcome } => Input::ResourceReply { request, outcome },
+            ClientItem::Push { node, message } => {
+                self.emit(|| EventKind::Pushed { client, node, message: message.clone() });
                 Input::Push { from: node, message: Arc::unwrap_or_clone(message) }
             }
-            ForClient::Disconnected { request } => Input::Disconnected { request },
-            ForClient::Arrived { request, reply } => Input::Reply { request, reply: Arc::unwrap_or_clone(reply) },
+            ClientItem::Disconnected { request } => Input::Disconnected { request },
+            ClientItem::DeferredReply { request, reply } => {
+                Input::Reply { request, reply: Arc::unwrap_or_clone(reply) }
+            }
         };
-        self.give(client, input)
+        self.feed_input(client, input)
     }
 
     /// Passes an input to a running client and processes all of its outputs.
-    pub(super) fn give(&mut self, client: ClientId, input: Input) -> Result<(), P::Error> {
-        debug_assert!(self.runs(client), "only a running client receives input");
+    pub(super) fn feed_input(&mut self, client: ClientId, input: Input) -> Result<(), P::Error> {
+        debug_assert!(self.is_running(client), "only a running client receives input");
         self.drain(client, Some(input))
     }
 
     fn drain(&mut self, client: ClientId, mut input: Option<Input>) -> Result<(), P::Error> {
         loop {
-            if !self.runs(client) {
+            if !self.is_running(client) {
                 self.client(client).interrupted = true;
                 return Ok(());
             }
             // Matching the `Result` in place avoids the copy of the output that `?` makes on this hot path.
-            match self.parts.drive(client, self.local(client), input.take()) {
+            match self.backend.drive(client, self.local_time(client), input.take()) {
                 Err(error) => return Err(error),
-                Ok(Output::Send { to, request, phase, code, command }) => {
+                Ok(Output::Send { to, request, phase, code: location, command }) => {
                     let node = self.route(client, to);
-                    self.emit(|| What::Sent { client, node, request, phase, code, command: command.clone() });
+                    self.emit(|| EventKind::Sent { client, node, request, phase, location, command: command.clone() });
                     if phase == Phase::Resource {
-                        self.asked(client, request, operation_of(&command));
+                        self.emit_resource_request(client, request, operation_of(&command));
                     }
-                    self.strike_at(Point::Sent(client))?;
+                    self.inject_at(InjectionPoint::Sent(client))?;
                     self.send(client, node, Message { request, phase, command });
                 }
-                Ok(Output::Ask { request, ask }) => {
-                    self.asked(client, request, ask.operation);
-                    self.strike_due()?;
-                    self.ask(client, request, ask);
+                Ok(Output::ResourceRequest { request, resource_request }) => {
+                    self.emit_resource_request(client, request, resource_request.operation);
+                    self.inject_triggered()?;
+                    self.send_to_resource(client, request, resource_request);
                 }
                 Ok(Output::Cancel { request }) => self.cancel(client, request)?,
                 Ok(Output::Event(event)) => {
-                    self.note(client, &event);
-                    let point = self.adversary.is_some().then(|| Point::of(client, &event));
-                    self.emit(|| What::Client { client, event });
-                    self.strike_at(point.unwrap_or(Point::Nowhere))?;
+                    self.track_client_event(client, &event);
+                    let point = self.adversary.is_some().then(|| InjectionPoint::after(client, &event));
+                    self.emit(|| EventKind::Client { client, event });
+                    self.inject_at(point.unwrap_or(InjectionPoint::None))?;
                 }
                 Ok(Output::Choose { label, count }) => {
                     input = Some(Input::Chosen(self.choices.choose(label, count)));
@@ -116,34 +123,36 @@ impl<P: Parts, S: Sink> World<P, S> {
         }
     }
 
-    fn asked(&mut self, client: ClientId, request: RequestId, operation: Operation) {
+    fn emit_resource_request(&mut self, client: ClientId, request: RequestId, operation: Operation) {
         let cell = self.plan.clients[usize::from(client.0)].cell;
-        self.emit(|| What::Client { client, event: ClientEvent::Asked { request, operation, cell } });
+        self.emit(|| EventKind::Client { client, event: ClientEvent::ResourceRequest { request, operation, cell } });
     }
 
     fn cancel(&mut self, client: ClientId, request: RequestId) -> Result<(), P::Error> {
-        let outstanding = self.client(client).outstanding.iter().find(|(waited, _)| *waited == request);
+        let outstanding = self.client(client).outstanding.iter().find(|(id, _)| *id == request);
         let Some((_, node)) = outstanding.copied() else { return Ok(()) };
-        self.client(client).settle(request);
+        self.client(client).complete_request(request);
         let Some(node) = node else { return Ok(()) };
-        self.emit(|| What::Missed { client, node, request, why: LossReason::TimedOut });
+        self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::TimedOut });
         // Cancelling a statement closes the connection, which ends the session and its lock waits.
         if self.plan.topology == Topology::Database {
             self.client(client).connected.retain(|connected| *connected != node);
-            self.hang_up(client, node)?;
+            self.close_connection(client, node)?;
         }
         Ok(())
     }
 
     /// Tracks the client's critical sections and whether it has finished.
-    fn note(&mut self, client: ClientId, event: &ClientEvent) {
+    fn track_client_event(&mut self, client: ClientId, event: &ClientEvent) {
         let state = self.client(client);
         match event {
             ClientEvent::Entered { lock, hold, .. } => {
-                state.inside.push((*lock, *hold));
+                state.critical_sections.push((*lock, *hold));
                 state.holds = state.holds.max(*hold);
             }
-            ClientEvent::Left { lock, hold, .. } => state.inside.retain(|inside| inside != &(*lock, *hold)),
+            ClientEvent::Left { lock, hold, .. } => {
+                state.critical_sections.retain(|section| section != &(*lock, *hold))
+            }
             ClientEvent::Started { .. } => state.finished = false,
             ClientEvent::Finished { .. } => state.finished = true,
             _ => {}
@@ -153,51 +162,53 @@ impl<P: Parts, S: Sink> World<P, S> {
     fn set_timer(&mut self, client: ClientId, until: Option<i64>) {
         let now = self.now;
         let state = self.client(client);
-        if state.wakes == until {
+        if state.wake_at == until {
             return;
         }
-        state.wakes = until;
-        state.timer += 1;
-        let (generation, clock) = (state.timer, state.clock);
-        if std::mem::replace(&mut state.is_timed, until.is_some()) {
+        state.wake_at = until;
+        state.timer_generation += 1;
+        let (generation, clock) = (state.timer_generation, state.clock);
+        if std::mem::replace(&mut state.has_queued_timer, until.is_some()) {
             // Remove the superseded timer.
             self.queue.retain(|item| !is_timer_of(item, client));
         }
         if let Some(until) = until {
-            let at = clock.when_monotonic(now, until);
-            self.later(client, at, ForClient::Timer { generation });
+            let at = clock.time_at_monotonic(now, until);
+            self.schedule_for_client(client, at, ClientItem::Timer { generation });
         }
     }
 
     /// Returns the times at which running clients finish their current work or sleep.
     pub(super) fn busy_until(&self) -> impl Iterator<Item = Time> + '_ {
-        let running = (0..).map(ClientId).zip(&self.clients).filter(|(client, _)| self.runs(*client));
-        running.filter_map(|(client, state)| Some(state.clock.when_monotonic(self.now, self.parts.busy_until(client)?)))
+        let running = (0..).map(ClientId).zip(&self.clients).filter(|(client, _)| self.is_running(*client));
+        running.filter_map(|(client, state)| {
+            Some(state.clock.time_at_monotonic(self.now, self.backend.busy_until(client)?))
+        })
     }
 
     /// Reschedules a client's timer after its clock has changed.
     pub(super) fn reset_timer(&mut self, client: ClientId) {
-        let until = self.client(client).wakes.take();
+        let until = self.client(client).wake_at.take();
         self.set_timer(client, until);
     }
 
     /// Starts or restarts a client process.
-    pub(super) fn begin(&mut self, client: ClientId) -> Result<(), P::Error> {
+    pub(super) fn start_client(&mut self, client: ClientId) -> Result<(), P::Error> {
         let state = self.client(client);
         if state.up {
             return Ok(());
         }
         state.up = true;
-        state.life += 1;
-        state.stopped = Stopped::No;
+        state.incarnation += 1;
+        state.paused = Paused::No;
         state.interrupted = false;
         state.finished = false;
-        let (life, holds) = (state.life, state.holds);
-        self.parts.spawn(client, life, holds)?;
-        if life > 1 {
-            self.emit(|| What::Fault(FaultEvent::Restarted { client }));
+        let (incarnation, holds) = (state.incarnation, state.holds);
+        self.backend.spawn(client, incarnation, holds)?;
+        if incarnation > 1 {
+            self.emit(|| EventKind::Fault(FaultEvent::Restarted { client }));
         }
-        self.give(client, Input::Start)
+        self.feed_input(client, Input::Start)
     }
 
     /// Crashes a client. Returns `false` if it was not up.
@@ -205,42 +216,45 @@ impl<P: Parts, S: Sink> World<P, S> {
         if !self.client(client).up {
             return Ok(false);
         }
-        self.emit(|| What::Fault(FaultEvent::Crashed { client }));
+        self.emit(|| EventKind::Fault(FaultEvent::Crashed { client }));
         let state = self.client(client);
         state.up = false;
         state.backlog.clear();
         state.outstanding.clear();
         state.connected.clear();
         state.broken.clear();
-        state.wakes = None;
-        for (lock, hold) in std::mem::take(&mut state.inside) {
-            self.emit(|| What::Client { client, event: ClientEvent::Left { lock, hold, why: LeaveReason::Died } });
+        state.wake_at = None;
+        for (lock, hold) in std::mem::take(&mut state.critical_sections) {
+            self.emit(|| EventKind::Client {
+                client,
+                event: ClientEvent::Left { lock, hold, reason: LeaveReason::Crashed },
+            });
         }
-        self.parts.kill(client)?;
+        self.backend.kill(client)?;
         for node in 0..self.nodes.len() {
-            self.hang_up(client, NodeId(node as u8))?;
+            self.close_connection(client, NodeId(node as u8))?;
         }
         if let Some(restart) = restart {
-            self.queue.push(self.now + restart, Rank::FAULT, Pending::Lift(Lift::Restart(client)));
+            self.queue.push(self.now + restart, Rank::FAULT, Pending::Recovery(Recovery::Restart(client)));
         }
         Ok(true)
     }
 
     /// Pauses a client's process, or only its work `task`. Returns `false` if it is down or already paused.
-    pub(super) fn pause(&mut self, client: ClientId, task: bool, length: Option<Span>) -> Result<bool, P::Error> {
+    pub(super) fn pause(&mut self, client: ClientId, task: bool, duration: Option<Span>) -> Result<bool, P::Error> {
         let state = self.client(client);
-        if !state.up || state.stopped != Stopped::No {
+        if !state.up || state.paused != Paused::No {
             return Ok(false);
         }
-        state.stopped = if task { Stopped::Task } else { Stopped::Process };
-        self.emit(|| What::Fault(FaultEvent::Paused { client, task, length }));
-        if let Some(length) = length {
-            self.queue.push(self.now + length, Rank::FAULT, Pending::Lift(Lift::Resume(client)));
+        state.paused = if task { Paused::Task } else { Paused::Process };
+        self.emit(|| EventKind::Fault(FaultEvent::Paused { client, task, duration }));
+        if let Some(duration) = duration {
+            self.queue.push(self.now + duration, Rank::FAULT, Pending::Recovery(Recovery::Resume(client)));
         }
         if task {
-            self.give(client, Input::Suspend(true))?
+            self.feed_input(client, Input::Suspend(true))?
         } else {
-            self.parts.freeze(client, true)?
+            self.backend.freeze(client, true)?
         }
         Ok(true)
     }
@@ -248,34 +262,34 @@ impl<P: Parts, S: Sink> World<P, S> {
     /// Resumes a client, which finishes its interrupted step before it handles the buffered inputs.
     pub(super) fn resume(&mut self, client: ClientId) -> Result<(), P::Error> {
         let state = self.client(client);
-        let stopped = std::mem::replace(&mut state.stopped, Stopped::No);
-        if !state.up || stopped == Stopped::No {
+        let paused = std::mem::replace(&mut state.paused, Paused::No);
+        if !state.up || paused == Paused::No {
             return Ok(());
         }
-        self.emit(|| What::Fault(FaultEvent::Resumed { client }));
-        if stopped == Stopped::Task {
-            return self.give(client, Input::Suspend(false));
+        self.emit(|| EventKind::Fault(FaultEvent::Resumed { client }));
+        if paused == Paused::Task {
+            return self.feed_input(client, Input::Suspend(false));
         }
-        self.parts.freeze(client, false)?;
+        self.backend.freeze(client, false)?;
         if std::mem::take(&mut self.client(client).interrupted) {
             self.drain(client, None)?;
         }
-        let life = self.client(client).life;
+        let incarnation = self.client(client).incarnation;
         for item in std::mem::take(&mut self.client(client).backlog) {
             // If the client is paused again, this buffers the remaining items.
-            self.for_client(client, life, item)?;
+            self.deliver_to_client(client, incarnation, item)?;
         }
         Ok(())
     }
 
     /// Breaks the connection between a client and `peer`. Drops in-flight messages and fails outstanding requests.
-    pub(super) fn sever(&mut self, client: ClientId, far: Machine) -> Result<(), P::Error> {
-        let target = match far {
+    pub(super) fn break_connection(&mut self, client: ClientId, peer: Machine) -> Result<(), P::Error> {
+        let target = match peer {
             Machine::Node(node) => Some(node),
             Machine::Resource | Machine::Client(_) => None,
         };
-        self.queue.retain(|item| !travels(item, client, target));
-        let broken: Vec<RequestId> = self
+        self.queue.retain(|item| !is_in_flight(item, client, target));
+        let failed: Vec<RequestId> = self
             .client(client)
             .outstanding
             .iter()
@@ -284,87 +298,95 @@ impl<P: Parts, S: Sink> World<P, S> {
             .collect();
         if let Some(node) = target {
             let state = self.client(client);
-            let had = state.connected.iter().position(|connected| *connected == node);
+            let connection = state.connected.iter().position(|connected| *connected == node);
             // Without an outstanding request, the client only detects the failure on its next command.
-            if had.map(|place| state.connected.remove(place)).is_some()
-                && broken.is_empty()
+            if connection.map(|position| state.connected.remove(position)).is_some()
+                && failed.is_empty()
                 && !state.broken.contains(&node)
             {
                 state.broken.push(node);
             }
         }
-        for request in broken {
+        for request in failed {
             if let Some(node) = target {
-                self.emit(|| What::Missed { client, node, request, why: LossReason::Disconnected });
+                self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
             }
-            self.later(client, self.now, ForClient::Disconnected { request });
+            self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
         }
         match target {
-            Some(node) => self.lose_connection(client, node, Ending::Cut),
+            Some(node) => self.handle_disconnect(client, node, DisconnectKind::Partitioned),
             None => Ok(()),
         }
     }
 
-    fn ask(&mut self, client: ClientId, request: RequestId, ask: Arc<Ask>) {
+    fn send_to_resource(&mut self, client: ClientId, request: RequestId, resource_request: Arc<ResourceRequest>) {
         self.client(client).outstanding.push((request, None));
-        if self.is_cut(Machine::Client(client), Machine::Resource) {
-            self.later(client, self.now, ForClient::Disconnected { request });
+        if self.is_partitioned(Machine::Client(client), Machine::Resource) {
+            self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
             return;
         }
-        let trouble = self.client(client).request_trouble.take();
-        let Some(arrivals) = self.travel(client, Machine::Resource, request, trouble, true) else { return };
-        let life = self.client(client).life;
-        self.arrives(client, arrivals, Pending::Ask { client, life, request, ask });
+        let message_fault = self.client(client).request_fault.take();
+        let Some(arrivals) = self.transmit(client, Machine::Resource, request, message_fault, true) else { return };
+        let incarnation = self.client(client).incarnation;
+        self.schedule_arrivals(
+            client,
+            arrivals,
+            Pending::ResourceRequest { client, incarnation, request, resource_request },
+        );
     }
 
     /// Executes a request on the resource and sends the reply.
     pub(super) fn arrive_at_resource(
         &mut self,
         client: ClientId,
-        life: u32,
+        incarnation: u32,
         request: RequestId,
-        ask: Arc<Ask>,
+        resource_request: Arc<ResourceRequest>,
     ) -> Result<(), P::Error> {
-        let outcome = self.parts.answer(client, request, &ask)?;
-        let effect = ask.effect(client, request, outcome.clone());
-        self.emit(|| What::Effect(Arc::new(effect)));
-        self.strike_due()?;
-        if self.client(client).life != life || self.is_cut(Machine::Client(client), Machine::Resource) {
+        let outcome = self.backend.execute_on_resource(client, request, &resource_request)?;
+        let effect = resource_request.effect(client, request, outcome.clone());
+        self.emit(|| EventKind::Effect(Arc::new(effect)));
+        self.inject_triggered()?;
+        if self.client(client).incarnation != incarnation
+            || self.is_partitioned(Machine::Client(client), Machine::Resource)
+        {
             return Ok(());
         }
-        let trouble = self.client(client).reply_trouble.take();
-        if let Some(arrivals) = self.travel(client, Machine::Resource, request, trouble, false) {
-            let item = ForClient::Answer { request, outcome };
-            self.arrives(client, arrivals, Pending::ForClient { client, life, item });
+        let message_fault = self.client(client).reply_fault.take();
+        if let Some(arrivals) = self.transmit(client, Machine::Resource, request, message_fault, false) {
+            let item = ClientItem::ResourceReply { request, outcome };
+            self.schedule_arrivals(client, arrivals, Pending::Client { client, incarnation, item });
         }
         Ok(())
     }
 }
 
 fn is_timer_of(item: &Pending, client: ClientId) -> bool {
-    matches!(item, Pending::ForClient { client: of, item: ForClient::Timer { .. }, .. } if *of == client)
+    matches!(item, Pending::Client { client: owner, item: ClientItem::Timer { .. }, .. } if *owner == client)
 }
 
 /// Returns whether `item` is a message between `client` and `target`, where `None` is the resource.
-fn travels(item: &Pending, client: ClientId, target: Option<NodeId>) -> bool {
+fn is_in_flight(item: &Pending, client: ClientId, target: Option<NodeId>) -> bool {
     match item {
-        Pending::Request { client: from, node, .. } | Pending::HangUp { client: from, node } => {
+        Pending::Request { client: from, node, .. } | Pending::CloseConnection { client: from, node } => {
             *from == client && target == Some(*node)
         }
-        Pending::Ask { client: from, .. } => *from == client && target.is_none(),
-        Pending::ForClient { client: to, item, .. } => {
+        Pending::ResourceRequest { client: from, .. } => *from == client && target.is_none(),
+        Pending::Client { client: to, item, .. } => {
             *to == client
                 && match item {
-                    ForClient::Reply { node, .. } | ForClient::Push { node, .. } => target == Some(*node),
-                    ForClient::Answer { .. } => target.is_none(),
-                    ForClient::Timer { .. } | ForClient::Disconnected { .. } | ForClient::Arrived { .. } => false,
+                    ClientItem::Reply { node, .. } | ClientItem::Push { node, .. } => target == Some(*node),
+                    ClientItem::ResourceReply { .. } => target.is_none(),
+                    ClientItem::Timer { .. } | ClientItem::Disconnected { .. } | ClientItem::DeferredReply { .. } => {
+                        false
+                    }
                 }
         }
         Pending::Replicate { .. }
-        | Pending::Due(_)
-        | Pending::BlockedTooLong { .. }
-        | Pending::Strike(_)
-        | Pending::Lift(_) => false,
+        | Pending::ServerDeadline(_)
+        | Pending::BlockTimeout { .. }
+        | Pending::Inject(_)
+        | Pending::Recovery(_) => false,
     }
 }
 
@@ -373,11 +395,9 @@ fn operation_of(command: &Command) -> Operation {
     if let Some(operation) = operation_of_statement(command) {
         return operation;
     }
-    match command.word(0) {
+    match command.arg(0) {
         Some("GET") => Operation::Read,
         Some("SET") => Operation::Write,
         _ => Operation::Atomic,
     }
 }
-//@ for_client deliver_to_client, notice handle_client_item, give feed_input, asked emit_resource_request, waited id, note track_client_event, inside section, begin start_client, stopped paused, sever break_connection, far peer, broken failed, had connection, World.ask send_to_resource, travels is_in_flight, of owner
-//@ place position, life incarnation, trouble message_fault, ask resource_request, length duration

@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use super::{Model, Plan, Progress, Recorder, World};
 use crate::choices::Choices;
-use crate::history::{Code, Event, What};
+use crate::history::{CodeLocation, Event, EventKind};
 use crate::i18n::Text;
-use crate::locks::{self, Kind};
+use crate::locks::{self, LockSpec};
 use crate::scenario::Scenario;
 use crate::servers::redis;
 use crate::tr;
 
 /// An unknown or invalid lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Unplayable {
+pub struct InvalidLock {
     /// The error message.
     pub message: Text,
     /// A suggested fix.
@@ -21,7 +21,7 @@ pub struct Unplayable {
 }
 
 /// The step limit for the trial run of a custom lock. This is enough to reach all of its scripts.
-const TRIAL: u32 = 20_000;
+const MAX_TRIAL_STEPS: u32 = 20_000;
 
 /// Resolves a lock name in the context of a scenario.
 ///
@@ -30,60 +30,64 @@ const TRIAL: u32 = 20_000;
 /// # Errors
 ///
 /// Fails if the name is unknown, the lock definition is invalid, or one of its scripts does not terminate.
-pub fn kind(scenario: &Scenario, name: &str) -> Result<Kind, Unplayable> {
+pub fn resolve_lock(scenario: &Scenario, name: &str) -> Result<LockSpec, InvalidLock> {
     let setting = &scenario.lock;
-    match &setting.listing {
-        Some(listing) if *setting.kind == *name => {
-            let own = Kind::from_listing(name, listing);
-            let own = own.map_err(|errors| Unplayable { message: errors[0].message(), hint: None })?;
-            match endless_script(scenario, &own) {
-                Some(code) => Err(endless(&own, code)),
-                None => Ok(own),
+    match &setting.definition {
+        Some(definition) if *setting.kind == *name => {
+            let custom_lock = LockSpec::from_definition(name, definition);
+            let custom_lock = custom_lock.map_err(|errors| InvalidLock { message: errors[0].message(), hint: None })?;
+            match find_nonterminating_script(scenario, &custom_lock) {
+                Some(code) => Err(nontermination_error(&custom_lock, code)),
+                None => Ok(custom_lock),
             }
         }
         _ => locks::find(name)
             .cloned()
-            .map_err(|unknown| Unplayable { message: unknown.message(), hint: unknown.hint() }),
+            .map_err(|unknown| InvalidLock { message: unknown.message(), hint: unknown.hint() }),
     }
 }
 
 /// Simulates the scenario and returns the call site of the first script that exceeds its budget.
-fn endless_script(scenario: &Scenario, lock: &Kind) -> Option<Code> {
+fn find_nonterminating_script(scenario: &Scenario, lock: &LockSpec) -> Option<CodeLocation> {
     let plan = Arc::new(Plan::new(scenario, lock).ok()?);
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::scripted());
     let mut seen = 0;
-    for _ in 0..TRIAL {
+    for _ in 0..MAX_TRIAL_STEPS {
         let Ok(progress) = world.step();
         let events = &world.sink().events;
-        if let Some(stopped) = events[seen..].iter().find(|event| is_stopped(event)) {
-            return caller(events, stopped);
+        if let Some(killed) = events[seen..].iter().find(|event| is_killed_script(event)) {
+            return call_site(events, killed);
         }
         seen = events.len();
-        if progress != Progress::Going {
+        if progress != Progress::Running {
             break;
         }
     }
     None
 }
 
-fn is_stopped(event: &Event) -> bool {
-    matches!(&event.what, What::Executed { reply: Some(reply), .. } if redis::was_killed(reply))
+fn is_killed_script(event: &Event) -> bool {
+    matches!(&event.kind, EventKind::Executed { reply: Some(reply), .. } if redis::was_killed(reply))
 }
 
 /// Returns the location in the lock definition that sent an executed command.
-fn caller(events: &[Event], executed: &Event) -> Option<Code> {
-    let What::Executed { client, request, .. } = &executed.what else { return None };
-    events.iter().find_map(|event| match &event.what {
-        What::Sent { client: by, request: sent, code, .. } if (Some(*by), Some(*sent)) == (*client, *request) => *code,
+fn call_site(events: &[Event], executed: &Event) -> Option<CodeLocation> {
+    let EventKind::Executed { client, request, .. } = &executed.kind else { return None };
+    events.iter().find_map(|event| match &event.kind {
+        EventKind::Sent { client: by, request: sent, location, .. }
+            if (Some(*by), Some(*sent)) == (*client, *request) =>
+        {
+            *location
+        }
         _ => None,
     })
 }
 
-fn endless(lock: &Kind, code: Code) -> Unplayable {
+fn nontermination_error(lock: &LockSpec, code: CodeLocation) -> InvalidLock {
     let line = usize::from(code.line);
-    let line_of_code = lock.code.lines().nth(line.saturating_sub(1)).unwrap_or_default();
+    let line_of_code = lock.source.lines().nth(line.saturating_sub(1)).unwrap_or_default();
     let call = line_of_code.split("->").next().unwrap_or_default().trim();
-    Unplayable {
+    InvalidLock {
         message: tr!(
             "lock \"{lock}\": the script called on line {line} does not terminate: {call}",
             "锁 \"{lock}\"：第 {line} 行调用的脚本不会结束：{call}",
@@ -102,7 +106,7 @@ fn endless(lock: &Kind, code: Code) -> Unplayable {
 mod tests {
     use super::*;
 
-    fn own(body: &str) -> Result<Kind, Unplayable> {
+    fn custom_lock(body: &str) -> Result<LockSpec, InvalidLock> {
         let text = format!(
             r#"
 title = "a custom lock"
@@ -125,21 +129,20 @@ work = "1s"
 happens = ["A.acquired"]
 "#
         );
-        kind(&Scenario::parse("mine", &text).expect("valid scenario"), "mine")
+        resolve_lock(&Scenario::parse("mine", &text).expect("valid scenario"), "mine")
     }
 
     #[test]
-    fn a_script_that_never_ends_is_no_lock() {
-        let refused =
-            own("while redis.call('GET', KEYS[1]) do end").expect_err("the key exists, so the loop never ends");
+    fn nonterminating_script_is_rejected() {
+        let error =
+            custom_lock("while redis.call('GET', KEYS[1]) do end").expect_err("the key exists, so the loop never ends");
         assert!(
-            refused.message.en.ends_with("line 4 does not terminate: EVAL @free 1 {key} {token}"),
+            error.message.english().ends_with("line 4 does not terminate: EVAL @free 1 {key} {token}"),
             "{}",
-            refused.message.en
+            error.message.english()
         );
-        assert!(own("return redis.call('DEL', KEYS[1])").is_ok());
+        assert!(custom_lock("return redis.call('DEL', KEYS[1])").is_ok());
         // Other script errors are ordinary replies.
-        assert!(own("error('no')").is_ok());
+        assert!(custom_lock("error('no')").is_ok());
     }
 }
-//@ Unplayable InvalidLock, TRIAL MAX_TRIAL_STEPS, kind resolve_lock, own custom_lock, listing definition, endless_script find_nonterminating_script, stopped killed, is_stopped is_killed_script, caller call_site, endless nontermination_error, refused error, a_script_that_never_ends_is_no_lock nonterminating_script_is_rejected

@@ -25,13 +25,15 @@ mod trigger;
 mod unsupported;
 mod world;
 
-pub use adversary::{Allowance, FaultClass, Habits, Lengths, POLLING_ROUNDS, Placed, ProfileTruncation};
-pub use backend::{Answer, Call, Change, Delivery, Executed, Instant, Parts};
-pub use lock_spec::{Unplayable, kind};
+pub use adversary::{
+    FaultBudget, FaultClass, FaultDurations, InjectedFault, POLLING_ROUNDS, ProfileTruncation, TimingProfile,
+};
+pub use backend::{Backend, Call, Delivery, Executed, NodeContext, RecordChange, Response};
+pub use lock_spec::{InvalidLock, resolve_lock};
 pub use model::Model;
-pub use plan::{NotApplicable, Plan, Player};
-pub use run::{MAX_STEPS, Run, is_news, patience, run, run_with, simulate};
-pub use sink::{Nobody, Recorder, Sink};
-pub use trigger::{moment, occurrences};
-pub(crate) use unsupported::check_modelled;
+pub use plan::{ClientPlan, NotApplicable, Plan};
+pub use run::{MAX_STEPS, Run, idle_limit, is_significant, run, run_with, simulate};
+pub use sink::{NullSink, Recorder, Sink};
+pub use trigger::{last_trigger, occurrences};
+pub(crate) use unsupported::check_supported;
 pub use world::{Progress, World};

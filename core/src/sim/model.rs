@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use educe::Educe;
 
-use super::backend::{Answer, Call, Change, Delivery, Executed};
+use super::backend::{Call, Delivery, Executed, RecordChange, Response};
 use super::plan::Plan;
-use super::service::{Act, Service};
-use super::{Instant, Parts};
+use super::service::{Action, Service};
+use super::{Backend, NodeContext};
 use crate::history::{KeyChange, Outcome};
 use crate::locks::Client;
-use crate::resource::{Ask, Resource};
-use crate::servers::redis::{self, Effect, Kept, Redis};
+use crate::resource::{Resource, ResourceRequest};
+use crate::servers::redis::{self, Effect, Persisted, Redis};
 use crate::time::{LocalTime, Time};
 use crate::wire::{ClientId, NodeId, Records, Reply, RequestId};
 use crate::worker::{Input, Output, Worker};
@@ -39,7 +39,7 @@ impl Model {
         let servers = plan.nodes.iter().map(|_| Arc::new(Service::new(&plan))).collect();
         let resource = &plan.header.resource;
         let resource = Arc::new(Resource::new(resource.kind, resource.guard, resource.initial, resource.cells.len()));
-        let workers = plan.clients.iter().map(|player| player.newborn.clone()).collect();
+        let workers = plan.clients.iter().map(|client| client.initial_worker.clone()).collect();
         let mut model =
             Model { workers, servers, master: NodeId(0), stream: Vec::new(), stream_start: 0, resource, plan };
         model.attach_replicas();
@@ -73,47 +73,47 @@ impl Model {
     }
 
     /// See [`Worker::request_age`].
-    pub(super) fn age(&self, client: ClientId, request: RequestId) -> u32 {
-        self.workers[usize::from(client.0)].age(request)
+    pub(super) fn request_age(&self, client: ClientId, request: RequestId) -> u32 {
+        self.workers[usize::from(client.0)].request_age(request)
     }
 
     /// Hashes a client's state. `now` is the client's local time.
-    pub(super) fn remember_worker<H: Hasher>(&self, client: ClientId, now: LocalTime, hasher: &mut H) {
-        self.workers[usize::from(client.0)].remember_relative(now, hasher);
+    pub(super) fn hash_worker<H: Hasher>(&self, client: ClientId, now: LocalTime, hasher: &mut H) {
+        self.workers[usize::from(client.0)].hash_state(now, hasher);
     }
 
     /// Hashes a server's state. For the master, this includes the effects that a replica has yet to apply.
-    pub(super) fn remember_server<H: Hasher>(&self, at: Instant<'_>, hasher: &mut H) {
+    pub(super) fn hash_server<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
         // Workers and the resource are hashed by `hash_worker` and `hash_resource`.
         let Model { plan, workers: _, servers, master, stream, stream_start, resource: _ } = self;
-        servers[usize::from(at.node.0)].remember(at, hasher);
+        servers[usize::from(at.node.0)].hash_state(at, hasher);
         if plan.is_replicated && at.node == *master {
             let others = servers.iter().enumerate().filter(|(index, _)| *index != usize::from(at.node.0));
             let min_offset = others.map(|(_, server)| server.offset()).min().unwrap_or(u64::MAX);
             let pending = (min_offset.saturating_sub(*stream_start) as usize).min(stream.len());
             for effect in &stream[pending..] {
-                effect.remember(at.local(), hasher);
+                effect.hash_state(at.local(), hasher);
             }
         }
     }
 
     /// Hashes the resource's state.
-    pub(super) fn remember_resource<H: Hasher>(&self, hasher: &mut H) {
+    pub(super) fn hash_resource<H: Hasher>(&self, hasher: &mut H) {
         self.resource.hash(hasher);
     }
 
-    fn keep_stream(&mut self, node: NodeId, effects: Vec<Effect>) {
+    fn append_to_stream(&mut self, node: NodeId, effects: Vec<Effect>) {
         if self.plan.is_replicated && node == self.master {
             self.stream.extend(effects);
         }
     }
 }
 
-impl Parts for Model {
+impl Backend for Model {
     type Error = Infallible;
 
-    fn spawn(&mut self, client: ClientId, life: u32, holds: u32) -> Result<(), Infallible> {
-        self.workers[usize::from(client.0)] = self.plan.worker(client, life, holds);
+    fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), Infallible> {
+        self.workers[usize::from(client.0)] = self.plan.worker(client, incarnation, holds);
         Ok(())
     }
 
@@ -140,76 +140,81 @@ impl Parts for Model {
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, Infallible> {
         let Call { at, client, command } = call;
         let server = self.server_mut(at.node);
-        let Some(redis) = server.redis() else { return Ok(server.act(at, Act::Execute(client, command))) };
+        let Some(redis) = server.redis() else { return Ok(server.apply(at, Action::Execute(client, command))) };
         let execution = redis.execute(at.local(), client, command);
         let changes = if execution.effects.is_empty() { Vec::new() } else { changes(redis, at, &execution) };
         let offset = redis.offset();
         let redis::Execution { outcome, effects, deliveries } = execution;
-        self.keep_stream(at.node, effects);
-        let answer = match outcome {
-            redis::Outcome::Reply(reply) => Answer::Reply(reply),
-            redis::Outcome::Subscribed(replies) => Answer::Reply(Reply::Array(replies)),
+        self.append_to_stream(at.node, effects);
+        let response = match outcome {
+            redis::Outcome::Reply(reply) => Response::Reply(reply),
+            redis::Outcome::Subscribed(replies) => Response::Reply(Reply::Array(replies)),
             redis::Outcome::Blocked(redis::Blocked::Wait { replicas, timeout, offset }) => {
-                Answer::Replicas { count: replicas, offset, timeout }
+                Response::Replicas { count: replicas, offset, timeout }
             }
-            redis::Outcome::Blocked(redis::Blocked::List { timeout }) => Answer::Blocked { timeout },
+            redis::Outcome::Blocked(redis::Blocked::List { timeout }) => Response::Blocked { timeout },
         };
-        let deliveries = deliveries.into_iter().map(|(client, delivery)| delivered(client, delivery)).collect();
-        Ok(Executed { answer, changes, deliveries, offset })
+        let deliveries = deliveries.into_iter().map(|(client, delivery)| convert_delivery(client, delivery)).collect();
+        Ok(Executed { response, changes, deliveries, offset })
     }
 
-    fn unblock(&mut self, at: Instant<'_>, client: ClientId, acknowledged: Option<u64>) -> Result<Reply, Infallible> {
+    fn unblock(
+        &mut self,
+        at: NodeContext<'_>,
+        client: ClientId,
+        acknowledged: Option<u64>,
+    ) -> Result<Reply, Infallible> {
         if let Some(count) = acknowledged {
             return Ok(Reply::Integer(i64::try_from(count).unwrap_or(i64::MAX)));
         }
         if let Some(redis) = self.redis(at.node) {
             return Ok(redis.time_out(client).unwrap_or(Reply::NilArray));
         }
-        match self.server_mut(at.node).act(at, Act::TimeOut(client)).answer {
-            Answer::Reply(reply) => Ok(reply),
-            Answer::Replicas { .. } | Answer::Blocked { .. } => unreachable!("a timeout always produces a reply"),
+        match self.server_mut(at.node).apply(at, Action::TimeOut(client)).response {
+            Response::Reply(reply) => Ok(reply),
+            Response::Replicas { .. } | Response::Blocked { .. } => unreachable!("a timeout always produces a reply"),
         }
     }
 
-    fn disconnect(&mut self, at: Instant<'_>, client: ClientId) -> Result<Executed, Infallible> {
+    fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, Infallible> {
         let Some(redis) = self.redis(at.node) else {
-            return Ok(self.server_mut(at.node).act(at, Act::Disconnect(client)));
+            return Ok(self.server_mut(at.node).apply(at, Action::Disconnect(client)));
         };
         redis.disconnect(client);
         Ok(Executed::default())
     }
 
-    fn cut_off(&mut self, at: Instant<'_>, client: ClientId) -> Result<Executed, Infallible> {
+    fn partition(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, Infallible> {
         match self.redis(at.node) {
             Some(_) => self.disconnect(at, client),
-            None => Ok(self.server_mut(at.node).act(at, Act::CutOff(client))),
+            None => Ok(self.server_mut(at.node).apply(at, Action::Partition(client))),
         }
     }
 
-    fn due(&mut self, at: Instant<'_>) -> Result<Option<Time>, Infallible> {
-        Ok(self.server(at.node).due(at))
+    fn next_deadline(&mut self, at: NodeContext<'_>) -> Result<Option<Time>, Infallible> {
+        Ok(self.server(at.node).next_deadline(at))
     }
 
-    fn lapses(&self, at: Instant<'_>) -> Vec<Time> {
-        self.server(at.node).lapses(at)
+    fn hidden_expiries(&self, at: NodeContext<'_>) -> Vec<Time> {
+        self.server(at.node).hidden_expiries(at)
     }
 
-    fn expire(&mut self, at: Instant<'_>) -> Result<Executed, Infallible> {
-        let Some(redis) = self.redis(at.node) else { return Ok(self.server_mut(at.node).act(at, Act::Expire)) };
+    fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, Infallible> {
+        let Some(redis) = self.redis(at.node) else { return Ok(self.server_mut(at.node).apply(at, Action::Expire)) };
         let execution = redis.active_expire(at.local());
         let changes = changes(redis, at, &execution);
         let offset = redis.offset();
-        self.keep_stream(at.node, execution.effects);
+        self.append_to_stream(at.node, execution.effects);
         Ok(Executed { changes, offset, ..Executed::default() })
     }
 
-    fn records(&mut self, at: Instant<'_>) -> Result<Records, Infallible> {
+    fn records(&mut self, at: NodeContext<'_>) -> Result<Records, Infallible> {
         Ok(self.server(at.node).records(at))
     }
 
-    fn replicate(&mut self, at: Instant<'_>, _master: NodeId, upto: u64) -> Result<Vec<Change>, Infallible> {
+    fn replicate(&mut self, at: NodeContext<'_>, _master: NodeId, up_to: u64) -> Result<Vec<RecordChange>, Infallible> {
         let start = self.server(at.node).offset().saturating_sub(self.stream_start) as usize;
-        let end = (upto.saturating_sub(self.stream_start) as usize).min(self.stream.len());
+        let end = (up_to.saturating_sub(self.stream_start) as usize).min(self.stream.len());
         let effects: Vec<Effect> = self.stream.get(start..end).unwrap_or_default().to_vec();
         let Some(replica) = self.redis(at.node) else { return Ok(Vec::new()) };
         for effect in &effects {
@@ -220,7 +225,7 @@ impl Parts for Model {
         Ok(changes(replica, at, &execution))
     }
 
-    fn promote(&mut self, at: Instant<'_>) -> Result<(), Infallible> {
+    fn promote(&mut self, at: NodeContext<'_>) -> Result<(), Infallible> {
         let Some(replica) = self.redis(at.node) else { return Ok(()) };
         replica.promote();
         self.stream_start = replica.offset();
@@ -229,10 +234,10 @@ impl Parts for Model {
         Ok(())
     }
 
-    fn synchronise(&mut self, at: Instant<'_>, master: NodeId) -> Result<(), Infallible> {
-        let Some(image) = self.redis(master).map(|master| master.image()) else { return Ok(()) };
+    fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), Infallible> {
+        let Some(snapshot) = self.redis(master).map(|master| master.snapshot()) else { return Ok(()) };
         if let Some(replica) = self.redis(at.node) {
-            replica.load(&image);
+            replica.load(&snapshot);
         }
         // The master only tracks the write offsets that WAIT needs while it has a replica attached.
         if let Some(master) = self.redis(master) {
@@ -241,67 +246,70 @@ impl Parts for Model {
         Ok(())
     }
 
-    fn down(&mut self, at: Instant<'_>) -> Result<Vec<Change>, Infallible> {
+    fn stop_server(&mut self, at: NodeContext<'_>) -> Result<Vec<RecordChange>, Infallible> {
         match self.redis(at.node) {
             Some(_) => Ok(Vec::new()),
-            None => Ok(self.server_mut(at.node).act(at, Act::Down).changes),
+            None => Ok(self.server_mut(at.node).apply(at, Action::Down).changes),
         }
     }
 
-    fn up(&mut self, at: Instant<'_>, data_kept: bool) -> Result<(), Infallible> {
+    fn start_server(&mut self, at: NodeContext<'_>, data_kept: bool) -> Result<(), Infallible> {
         match self.redis(at.node) {
-            Some(redis) => redis.restart(if data_kept { Kept::Everything } else { Kept::Nothing }),
-            None => drop(self.server_mut(at.node).act(at, Act::Up(data_kept))),
+            Some(redis) => redis.restart(if data_kept { Persisted::Everything } else { Persisted::Nothing }),
+            None => drop(self.server_mut(at.node).apply(at, Action::Up(data_kept))),
         }
         Ok(())
     }
 
-    fn evict(&mut self, at: Instant<'_>, key: &str) -> Result<Vec<Change>, Infallible> {
+    fn evict(&mut self, at: NodeContext<'_>, key: &str) -> Result<Vec<RecordChange>, Infallible> {
         let Some(redis) = self.redis(at.node) else { return Ok(Vec::new()) };
         let execution = redis.evict(at.local(), key.as_bytes());
         let changes = changes(redis, at, &execution);
-        self.keep_stream(at.node, execution.effects);
+        self.append_to_stream(at.node, execution.effects);
         Ok(changes)
     }
 
-    fn flush_scripts(&mut self, at: Instant<'_>) -> Result<(), Infallible> {
+    fn flush_scripts(&mut self, at: NodeContext<'_>) -> Result<(), Infallible> {
         if let Some(redis) = self.redis(at.node) {
             redis.flush_scripts();
         }
         Ok(())
     }
 
-    fn answer(&mut self, client: ClientId, _request: RequestId, ask: &Ask) -> Result<Outcome, Infallible> {
+    fn execute_on_resource(
+        &mut self,
+        client: ClientId,
+        _request: RequestId,
+        resource_request: &ResourceRequest,
+    ) -> Result<Outcome, Infallible> {
         let name = &self.plan.clients[usize::from(client.0)].worker.name;
-        Ok(Arc::make_mut(&mut self.resource).answer(name, ask))
+        Ok(Arc::make_mut(&mut self.resource).execute(name, resource_request))
     }
 }
 
-fn delivered(client: ClientId, delivery: redis::Delivery) -> Delivery {
+fn convert_delivery(client: ClientId, delivery: redis::Delivery) -> Delivery {
     match delivery {
-        redis::Delivery::Message(message) => Delivery { client, message, answers: false },
-        redis::Delivery::Answer(message) => Delivery { client, message, answers: true },
+        redis::Delivery::Message(message) => Delivery { client, message, is_reply: false },
+        redis::Delivery::Reply(message) => Delivery { client, message, is_reply: true },
     }
 }
 
 /// Converts Redis effects into record changes for the history.
-fn changes(redis: &Redis, at: Instant<'_>, execution: &redis::Execution) -> Vec<Change> {
-    let mut changes: Vec<Change> = Vec::new();
+fn changes(redis: &Redis, at: NodeContext<'_>, execution: &redis::Execution) -> Vec<RecordChange> {
+    let mut changes: Vec<RecordChange> = Vec::new();
     for effect in &execution.effects {
         let Some(key) = effect.change.key() else { continue };
         let record = redis.record(at.clock, at.now, key.as_slice());
         let change = match (&effect.change, &record) {
             (_, Some(_)) => KeyChange::Changed,
-            (redis::Change::Delete { cause: redis::Cause::Expired, .. }, None) => KeyChange::Expired,
-            (redis::Change::Delete { cause: redis::Cause::Evicted, .. }, None) => KeyChange::Evicted,
+            (redis::Change::Delete { cause: redis::DeleteCause::Expired, .. }, None) => KeyChange::Expired,
+            (redis::Change::Delete { cause: redis::DeleteCause::Evicted, .. }, None) => KeyChange::Evicted,
             (_, None) => KeyChange::Deleted,
         };
         let key: Arc<str> = String::from_utf8_lossy(key).into();
         // Report only the last change to each key.
         changes.retain(|earlier| earlier.key != key);
-        changes.push(Change { key, change, record });
+        changes.push(RecordChange { key, change, record });
     }
     changes
 }
-//@ age request_age, remember_worker hash_worker, remember_server hash_server, remember_resource hash_resource, keep_stream append_to_stream, delivered convert_delivery, player client, execute.answer response, image snapshot
-//@ life incarnation, ask resource_request, upto up_to

@@ -48,8 +48,8 @@ impl<T> Queue<T> {
     pub fn push(&mut self, at: Time, rank: Rank, item: T) {
         let entry = Entry { at, rank, item };
         // Insert before equal keys, which are then popped first.
-        let place = self.entries.iter().position(|other| other.key() <= entry.key());
-        self.entries.insert(place.unwrap_or(self.entries.len()), entry);
+        let position = self.entries.iter().position(|other| other.key() <= entry.key());
+        self.entries.insert(position.unwrap_or(self.entries.len()), entry);
     }
 
     /// Returns the time of the next event, ignoring events parked at [`Time::NEVER`].
@@ -57,7 +57,7 @@ impl<T> Queue<T> {
         self.entries.last().map(|entry| entry.at).filter(|at| *at != Time::NEVER)
     }
 
-    pub fn first(&self) -> Option<&T> {
+    pub fn peek(&self) -> Option<&T> {
         self.entries.last().map(|entry| &entry.item)
     }
 
@@ -66,12 +66,12 @@ impl<T> Queue<T> {
     }
 
     /// Moves the matching parked events from [`Time::NEVER`] to `at`, ahead of other events with that time and rank.
-    pub fn hasten(&mut self, at: Time, is_meant: impl Fn(&T) -> bool) {
-        let held = self.entries.iter().take_while(|entry| entry.at == Time::NEVER).count();
-        let meant: Vec<Entry<T>> = self.entries.extract_if(..held, |entry| is_meant(&entry.item)).collect();
-        for entry in meant {
-            let place = self.entries.iter().position(|other| other.key() < (at, entry.rank));
-            self.entries.insert(place.unwrap_or(self.entries.len()), Entry { at, ..entry });
+    pub fn unpark(&mut self, at: Time, predicate: impl Fn(&T) -> bool) {
+        let parked = self.entries.iter().take_while(|entry| entry.at == Time::NEVER).count();
+        let matching: Vec<Entry<T>> = self.entries.extract_if(..parked, |entry| predicate(&entry.item)).collect();
+        for entry in matching {
+            let position = self.entries.iter().position(|other| other.key() < (at, entry.rank));
+            self.entries.insert(position.unwrap_or(self.entries.len()), Entry { at, ..entry });
         }
     }
 
@@ -80,7 +80,7 @@ impl<T> Queue<T> {
     }
 
     /// Returns whether an event with this time and rank is pending.
-    pub fn has(&self, at: Time, rank: Rank) -> bool {
+    pub fn contains(&self, at: Time, rank: Rank) -> bool {
         self.entries.iter().rev().take_while(|entry| entry.at <= at).any(|entry| entry.key() == (at, rank))
     }
 
@@ -96,7 +96,7 @@ impl<T> Queue<T> {
     }
 
     /// Counts the distinct ranks at the next instant. These are the alternatives of an ordering choice.
-    pub fn simultaneous(&self) -> u32 {
+    pub fn simultaneous_ranks(&self) -> u32 {
         let Some(next) = self.entries.last() else { return 0 };
         let same = self.entries.iter().rev().take_while(|entry| entry.at == next.at);
         let mut count = 0;
@@ -113,18 +113,18 @@ impl<T> Queue<T> {
     /// Removes the first event of the `index`-th distinct rank at the next instant.
     pub fn pop_rank(&mut self, index: u32) -> Option<T> {
         let Entry { at, mut rank, .. } = *self.entries.last()?;
-        let (mut place, mut seen) = (self.entries.len() - 1, 0);
+        let (mut position, mut seen) = (self.entries.len() - 1, 0);
         for (candidate, entry) in self.entries.iter().enumerate().rev() {
             if entry.at != at || seen == index {
                 break;
             }
             if entry.rank != rank {
                 rank = entry.rank;
-                place = candidate;
+                position = candidate;
                 seen += 1;
             }
         }
-        Some(self.entries.remove(place).item)
+        Some(self.entries.remove(position).item)
     }
 }
 
@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn simultaneous_events_come_by_rank_then_in_the_order_of_their_making() {
+    fn simultaneous_events_are_ordered_by_rank_then_insertion() {
         let mut queue = Queue::new();
         queue.push(Time(5), Rank(3), "b1");
         queue.push(Time(5), Rank(2), "a1");
@@ -141,24 +141,22 @@ mod tests {
         queue.push(Time(1), Rank(9), "first");
         queue.push(Time(5), Rank(2), "a2");
         assert_eq!(queue.pop(), Some("first"));
-        assert_eq!(queue.simultaneous(), 2);
+        assert_eq!(queue.simultaneous_ranks(), 2);
         assert_eq!(queue.clone().pop_rank(1), Some("b1"));
         let rest: Vec<_> = std::iter::from_fn(|| queue.pop()).collect();
         assert_eq!(rest, ["a1", "a2", "b1", "b2"]);
     }
 
     #[test]
-    fn what_is_held_back_comes_when_it_is_let_go_in_its_old_order() {
+    fn unparked_events_keep_their_order() {
         let mut queue = Queue::new();
         queue.push(Time::NEVER, Rank(2), "parked");
         queue.push(Time::NEVER, Rank(2), "parked later");
-        assert_eq!((queue.next_time(), queue.first().copied()), (None, Some("parked")));
+        assert_eq!((queue.next_time(), queue.peek().copied()), (None, Some("parked")));
         queue.push(Time(5), Rank(2), "scheduled");
         queue.push(Time(5), Rank(1), "a server");
-        queue.hasten(Time(5), |_| true);
+        queue.unpark(Time(5), |_| true);
         let all: Vec<_> = std::iter::from_fn(|| queue.pop()).collect();
         assert_eq!(all, ["a server", "parked", "parked later", "scheduled"]);
     }
 }
-//@ first peek, hasten unpark, is_meant predicate, held parked, meant matching, has contains, simultaneous simultaneous_ranks, simultaneous_events_come_by_rank_then_in_the_order_of_their_making simultaneous_events_are_ordered_by_rank_then_insertion, what_is_held_back_comes_when_it_is_let_go_in_its_old_order unparked_events_keep_their_order
-//@ place position

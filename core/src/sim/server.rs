@@ -2,60 +2,60 @@
 
 use std::sync::Arc;
 
-use super::adversary::Point;
-use super::backend::{Answer, Call, Change, Delivery, Executed};
+use super::adversary::InjectionPoint;
+use super::backend::{Call, Delivery, Executed, RecordChange, Response};
 use super::queue::Rank;
 use super::sink::Sink;
-use super::state::{Blocked, ForClient, Message, Pending};
+use super::state::{Blocked, ClientItem, Message, Pending};
 use super::world::World;
-use super::{Instant, Parts};
-use crate::history::{FaultEvent, GrantEvent, KeyChange, Machine, Phase, What};
+use super::{Backend, NodeContext};
+use crate::history::{EventKind, FaultEvent, GrantEvent, KeyChange, Machine, Phase};
 use crate::locks::{ChangeCause, NodeRecords};
-use crate::resource::Seen;
+use crate::resource::ObservedCommand;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
 
 /// The way a connection ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum DisconnectKind {
     /// The client closed it or crashed, and the server is notified.
     Closed,
     /// The network drops all traffic, and the server is not notified.
-    Cut,
+    Partitioned,
 }
 
-impl<P: Parts, S: Sink> World<P, S> {
+impl<P: Backend, S: Sink> World<P, S> {
     /// Handles a command that arrives at a server.
-    pub(super) fn arrive(
+    pub(super) fn handle_request(
         &mut self,
         client: ClientId,
-        life: u32,
+        incarnation: u32,
         node: NodeId,
         boot: u32,
         message: Message,
-        served: bool,
+        delay_elapsed: bool,
     ) -> Result<(), P::Error> {
         let state = self.node(node);
-        if !state.serves() || state.boot != boot {
+        if !state.is_available() || state.boot != boot {
             return Ok(());
         }
-        if state.slow > Span::ZERO && !served {
+        if state.slow > Span::ZERO && !delay_elapsed {
             let at = self.now + self.node(node).slow;
-            let item = Pending::Request { client, life, node, boot, message, served: true };
+            let item = Pending::Request { client, incarnation, node, boot, message, delay_elapsed: true };
             self.queue.push(at, Rank::client(client), item);
             return Ok(());
         }
-        self.commands += 1;
+        self.command_count += 1;
         let Message { request, phase, command } = message;
-        let executed =
-            self.with_clock(node, |parts, at| parts.execute(Call { at, client: Some(client), command: &command }))?;
-        let Executed { answer, changes, deliveries, offset } = executed;
-        let (reply, blocks) = match answer {
-            Answer::Reply(reply) => (Some(self.node(node).share(reply)), None),
-            Answer::Replicas { count, offset, timeout } => (None, Some((Some((count, offset)), timeout))),
-            Answer::Blocked { timeout } => (None, Some((None, timeout))),
+        let executed = self
+            .with_backend(node, |backend, at| backend.execute(Call { at, client: Some(client), command: &command }))?;
+        let Executed { response, changes, deliveries, offset } = executed;
+        let (reply, blocks) = match response {
+            Response::Reply(reply) => (Some(self.node(node).intern_reply(reply)), None),
+            Response::Replicas { count, offset, timeout } => (None, Some((Some((count, offset)), timeout))),
+            Response::Blocked { timeout } => (None, Some((None, timeout))),
         };
-        self.emit(|| What::Executed {
+        self.emit(|| EventKind::Executed {
             client: Some(client),
             node,
             request: Some(request),
@@ -64,38 +64,43 @@ impl<P: Parts, S: Sink> World<P, S> {
             reply: reply.clone(),
         });
         if let Some(reply) = &reply {
-            self.resource_changed(client, request, phase, &command, reply);
+            self.observe_resource(client, request, phase, &command, reply);
         }
-        self.changed(node, changes, ChangeCause::Command(Some(client)));
-        self.written(node, offset);
-        self.strike_at(Point::Executed(client, node))?;
+        self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
+        self.update_offset(node, offset);
+        self.inject_at(InjectionPoint::Executed(client, node))?;
         if let Some(reply) = reply {
-            self.reply(client, life, node, request, phase, reply);
+            self.send_reply(client, incarnation, node, request, phase, reply);
         }
         if let Some((replicas, timeout)) = blocks {
-            self.block(node, Blocked { client, life, request, phase, command, replicas }, timeout);
-            self.acknowledge(node)?;
+            self.block(node, Blocked { client, incarnation, request, phase, command, replicas }, timeout);
+            self.complete_waits(node)?;
         }
         self.deliver(node, deliveries);
-        self.look_ahead(node)
+        self.schedule_deadline(node)
     }
 
     /// Executes an operator command. `reported` is `false` for setup commands, which the history omits.
-    pub(super) fn operator(&mut self, node: NodeId, command: &Arc<Command>, reported: bool) -> Result<(), P::Error> {
-        let executed = self.with_clock(node, |parts, at| parts.execute(Call { at, client: None, command }))?;
-        if reported && let Answer::Reply(reply) = executed.answer {
+    pub(super) fn execute_as_operator(
+        &mut self,
+        node: NodeId,
+        command: &Arc<Command>,
+        reported: bool,
+    ) -> Result<(), P::Error> {
+        let executed = self.with_backend(node, |backend, at| backend.execute(Call { at, client: None, command }))?;
+        if reported && let Response::Reply(reply) = executed.response {
             let reply = Some(Arc::new(reply));
             let (command, phase) = (command.clone(), Phase::Check);
-            self.emit(|| What::Executed { client: None, node, request: None, phase, command, reply });
+            self.emit(|| EventKind::Executed { client: None, node, request: None, phase, command, reply });
         }
         // An operator command such as FLUSHALL can affect any key.
-        self.reread(node, ChangeCause::Command(None))?;
-        self.written(node, executed.offset);
+        self.reload_records(node, ChangeCause::Command(None))?;
+        self.update_offset(node, executed.offset);
         self.deliver(node, executed.deliveries);
-        self.look_ahead(node)
+        self.schedule_deadline(node)
     }
 
-    fn resource_changed(
+    fn observe_resource(
         &mut self,
         client: ClientId,
         request: RequestId,
@@ -103,72 +108,72 @@ impl<P: Parts, S: Sink> World<P, S> {
         command: &Command,
         reply: &Reply,
     ) {
-        let Some(home) = &mut self.home else { return };
+        let Some(observer) = &mut self.observer else { return };
         let cell = self.plan.clients[usize::from(client.0)].cell;
-        let hold = self.clients[usize::from(client.0)].inside.last().map_or(0, |(_, hold)| *hold);
-        for effect in home.observe(Seen { client, hold, request, phase, cell, command, reply }) {
-            self.emit(|| What::Effect(Arc::new(effect)));
+        let hold = self.clients[usize::from(client.0)].critical_sections.last().map_or(0, |(_, hold)| *hold);
+        for effect in observer.observe(ObservedCommand { client, hold, request, phase, cell, command, reply }) {
+            self.emit(|| EventKind::Effect(Arc::new(effect)));
         }
     }
 
     /// Sends a reply, unless the client has stopped waiting for it.
-    pub(super) fn reply(
+    pub(super) fn send_reply(
         &mut self,
         client: ClientId,
-        life: u32,
+        incarnation: u32,
         node: NodeId,
         request: RequestId,
         phase: Phase,
         reply: Arc<Reply>,
     ) {
         let state = self.client(client);
-        let waits = state.life == life && state.outstanding.iter().any(|(waited, _)| *waited == request);
-        if !waits {
+        let is_outstanding = state.incarnation == incarnation && state.outstanding.iter().any(|(id, _)| *id == request);
+        if !is_outstanding {
             return;
         }
-        let trouble = state.reply_trouble.take();
-        if let Some(arrivals) = self.travel(client, Machine::Node(node), request, trouble, false) {
-            let item = ForClient::Reply { node, request, phase, reply };
-            self.arrives(client, arrivals, Pending::ForClient { client, life, item });
+        let message_fault = state.reply_fault.take();
+        if let Some(arrivals) = self.transmit(client, Machine::Node(node), request, message_fault, false) {
+            let item = ClientItem::Reply { node, request, phase, reply };
+            self.schedule_arrivals(client, arrivals, Pending::Client { client, incarnation, item });
         }
     }
 
     fn deliver(&mut self, node: NodeId, deliveries: Vec<Delivery>) {
-        for Delivery { client, message, answers } in deliveries {
-            if answers {
+        for Delivery { client, message, is_reply } in deliveries {
+            if is_reply {
                 let blocked = &mut self.node(node).blocked;
-                if let Some(place) = blocked.iter().position(|blocked| blocked.client == client) {
-                    let Blocked { life, request, phase, command, .. } = blocked.remove(place);
-                    self.resource_changed(client, request, phase, &command, &message);
-                    self.reply(client, life, node, request, phase, Arc::new(message));
+                if let Some(position) = blocked.iter().position(|blocked| blocked.client == client) {
+                    let Blocked { incarnation, request, phase, command, .. } = blocked.remove(position);
+                    self.observe_resource(client, request, phase, &command, &message);
+                    self.send_reply(client, incarnation, node, request, phase, Arc::new(message));
                 }
                 continue;
             }
-            if let Some(arrivals) = self.travel(client, Machine::Node(node), RequestId::default(), None, false) {
-                let life = self.client(client).life;
-                let item = ForClient::Push { node, message: Arc::new(message) };
-                self.arrives(client, arrivals, Pending::ForClient { client, life, item });
+            if let Some(arrivals) = self.transmit(client, Machine::Node(node), RequestId::default(), None, false) {
+                let incarnation = self.client(client).incarnation;
+                let item = ClientItem::Push { node, message: Arc::new(message) };
+                self.schedule_arrivals(client, arrivals, Pending::Client { client, incarnation, item });
             }
         }
     }
 
     /// Applies record changes to the world's view of a server, emits them and updates the grants.
-    pub(super) fn changed(&mut self, node: NodeId, mut changes: Vec<Change>, cause: ChangeCause) {
+    pub(super) fn apply_changes(&mut self, node: NodeId, mut changes: Vec<RecordChange>, cause: ChangeCause) {
         if let ChangeCause::Command(_) = cause {
             // Do not attribute lazy expiry to the command. In real time, a key can expire earlier than scheduled.
             let ended = changes.extract_if(.., |change| change.change == KeyChange::Expired).collect();
-            self.changed(node, ended, ChangeCause::Expired);
+            self.apply_changes(node, ended, ChangeCause::Expired);
         }
         if changes.is_empty() {
             return;
         }
         // Use a canonical order, since a live run cannot observe the order of writes within a script.
-        changes.sort_by(|one, other| one.key.cmp(&other.key));
+        changes.sort_by(|a, b| a.key.cmp(&b.key));
         let by = match cause {
             ChangeCause::Command(by) => by,
-            ChangeCause::Expired | ChangeCause::Vanished => None,
+            ChangeCause::Expired | ChangeCause::DataLoss => None,
         };
-        for Change { key, change, record } in changes {
+        for RecordChange { key, change, record } in changes {
             let record = record.map(Arc::new);
             let records = Arc::make_mut(&mut self.nodes[usize::from(node.0)].records);
             let before = match &record {
@@ -182,23 +187,23 @@ impl<P: Parts, S: Sink> World<P, S> {
                 (Some(before), Some(record)) if before == *record => continue,
                 (Some(_), _) => change,
             };
-            self.emit(|| What::Key { node, key, change, record, by });
+            self.emit(|| EventKind::Key { node, key, change, record, by });
         }
-        self.observe(node, cause);
+        self.update_grants(node, cause);
     }
 
     /// Reloads all records of a server after a restart, promotion or clock change. Removals are attributed to `cause`.
-    pub(super) fn reread(&mut self, node: NodeId, cause: ChangeCause) -> Result<(), P::Error> {
-        let lost = match cause {
+    pub(super) fn reload_records(&mut self, node: NodeId, cause: ChangeCause) -> Result<(), P::Error> {
+        let removal = match cause {
             ChangeCause::Command(_) => KeyChange::Deleted,
             ChangeCause::Expired => KeyChange::Expired,
-            ChangeCause::Vanished => KeyChange::Vanished,
+            ChangeCause::DataLoss => KeyChange::Lost,
         };
-        let records = self.with_clock(node, |parts, at| parts.records(at))?;
+        let records = self.with_backend(node, |backend, at| backend.records(at))?;
         let old = std::mem::take(&mut self.node(node).records);
         let mut changes = Vec::new();
         for key in old.keys().filter(|key| !records.contains_key(key.as_ref())) {
-            changes.push(Change { key: key.clone(), change: lost, record: None });
+            changes.push(RecordChange { key: key.clone(), change: removal, record: None });
         }
         for (key, record) in records {
             let change = match old.get(key.as_str()) {
@@ -206,71 +211,71 @@ impl<P: Parts, S: Sink> World<P, S> {
                 Some(_) => KeyChange::Changed,
                 None => KeyChange::Created,
             };
-            changes.push(Change { key: key.into(), change, record: Some(record) });
+            changes.push(RecordChange { key: key.into(), change, record: Some(record) });
         }
         self.node(node).records = old;
-        self.changed(node, changes, cause);
+        self.apply_changes(node, changes, cause);
         Ok(())
     }
 
     /// Recomputes the holders of every lock from the server records.
-    pub(super) fn observe(&mut self, node: NodeId, cause: ChangeCause) {
+    pub(super) fn update_grants(&mut self, node: NodeId, cause: ChangeCause) {
         let state = self.node(node);
-        state.next_gone = state.records.values().filter_map(|record| record.gone_at).min().unwrap_or(Time::NEVER);
+        state.next_expiry = state.records.values().filter_map(|record| record.expires_at).min().unwrap_or(Time::NEVER);
         let mut events = Vec::new();
         for lock in 0..self.grants.len() {
-            let boards: Vec<NodeRecords> = self
+            let records: Vec<NodeRecords> = self
                 .nodes
                 .iter()
                 .enumerate()
                 .map(|(index, state)| {
                     let node = NodeId(index as u8);
-                    NodeRecords { node, master: node == self.deciding, records: &state.records }
+                    NodeRecords { node, master: node == self.authority, records: &state.records }
                 })
                 .collect();
-            let reading = &self.plan.readings[lock];
-            let mut holdings = reading.read(self.now, &boards, &self.plan.names);
-            reading.attribute(&mut holdings, cause, &self.grants[lock]);
+            let rule = &self.plan.holder_rules[lock];
+            let mut holdings = rule.holders(self.now, &records, &self.plan.names);
+            rule.attribute(&mut holdings, cause, &self.grants[lock]);
             self.grants[lock].observe(self.now, &holdings, cause, &mut events);
-            self.granted(lock, &mut events);
+            self.emit_grant_events(lock, &mut events);
         }
-        self.look_for_ending();
+        self.update_next_expiry();
     }
 
     /// Must be called after every change to a grant or record.
-    fn look_for_ending(&mut self) {
-        let gone = self.nodes.iter().map(|node| node.next_gone).min().unwrap_or(Time::NEVER);
-        let ends = self.grants.iter().filter_map(|grants| grants.next_end()).min().unwrap_or(Time::NEVER);
-        self.next_ending = gone.min(ends);
+    fn update_next_expiry(&mut self) {
+        let record_expiry = self.nodes.iter().map(|node| node.next_expiry).min().unwrap_or(Time::NEVER);
+        let lease_expiry = self.grants.iter().filter_map(|grants| grants.next_expiry()).min().unwrap_or(Time::NEVER);
+        self.next_expiry = record_expiry.min(lease_expiry);
     }
 
-    fn granted(&mut self, lock: usize, events: &mut Vec<GrantEvent>) {
+    fn emit_grant_events(&mut self, lock: usize, events: &mut Vec<GrantEvent>) {
         for event in events.drain(..) {
-            self.emit(|| What::Grant { lock: LockId(lock as u8), event });
+            self.emit(|| EventKind::Grant { lock: LockId(lock as u8), event });
         }
     }
 
     /// Advances time to `to`, processing expiries in order. Stops early if an expiry schedules an earlier event.
-    pub(super) fn pass(&mut self, mut to: Time) -> Result<(), P::Error> {
+    pub(super) fn advance_to(&mut self, mut to: Time) -> Result<(), P::Error> {
         loop {
-            let next = self.next_ending;
+            let next = self.next_expiry;
             if next > to {
-                self.now = self.parts.reach(self.now.max(to))?;
+                self.now = self.backend.advance_to(self.now.max(to))?;
                 if next > self.now {
                     return Ok(());
                 }
                 // A real-time backend overshot the next expiry.
                 to = self.now;
             }
-            self.now = self.parts.reach(self.now.max(next))?;
+            self.now = self.backend.advance_to(self.now.max(next))?;
             for lock in 0..self.grants.len() {
                 let mut events = Vec::new();
                 self.grants[lock].advance(self.now, &mut events);
-                self.granted(lock, &mut events);
+                self.emit_grant_events(lock, &mut events);
             }
-            self.look_for_ending();
+            self.update_next_expiry();
             for index in 0..self.nodes.len() {
-                if self.nodes[index].next_gone <= self.now {
+                if self.nodes[index].next_expiry <= self.now {
                     self.expire(NodeId(index as u8))?;
                 }
             }
@@ -282,18 +287,19 @@ impl<P: Parts, S: Sink> World<P, S> {
     pub(super) fn expire(&mut self, node: NodeId) -> Result<(), P::Error> {
         // A server that is down cannot delete anything. Its expired records are dropped below.
         if self.node(node).up {
-            let executed = self.with_clock(node, |parts, at| parts.expire(at))?;
+            let executed = self.with_backend(node, |backend, at| backend.expire(at))?;
             // A record without an expiry was ended by the server, with its session or transaction. For real servers,
             // the expiry is an upper bound.
             let records = &self.node(node).records;
-            let timed = |change: &Change| {
+            let has_expiry = |change: &RecordChange| {
                 let record = records.get(change.key.as_ref());
-                record.is_some_and(|record| record.gone_at.is_some())
+                record.is_some_and(|record| record.expires_at.is_some())
             };
-            let (expired, ended): (Vec<Change>, Vec<Change>) = executed.changes.into_iter().partition(timed);
-            self.changed(node, expired, ChangeCause::Expired);
-            self.changed(node, ended, ChangeCause::Vanished);
-            self.written(node, executed.offset);
+            let (expired, ended): (Vec<RecordChange>, Vec<RecordChange>) =
+                executed.changes.into_iter().partition(has_expiry);
+            self.apply_changes(node, expired, ChangeCause::Expired);
+            self.apply_changes(node, ended, ChangeCause::DataLoss);
+            self.update_offset(node, executed.offset);
             self.deliver(node, executed.deliveries);
         }
         // Drop overdue records even if the server still has them, or the same expiry would be scheduled forever.
@@ -302,75 +308,78 @@ impl<P: Parts, S: Sink> World<P, S> {
         let overdue: Vec<Arc<str>> = state
             .records
             .iter()
-            .filter(|(_, record)| record.gone_at.is_some_and(|at| at <= now))
+            .filter(|(_, record)| record.expires_at.is_some_and(|at| at <= now))
             .map(|(key, _)| key.clone())
             .collect();
-        let changes = overdue.into_iter().map(|key| Change { key, change: KeyChange::Expired, record: None }).collect();
-        self.changed(node, changes, ChangeCause::Expired);
-        self.look_ahead(node)
+        let changes =
+            overdue.into_iter().map(|key| RecordChange { key, change: KeyChange::Expired, record: None }).collect();
+        self.apply_changes(node, changes, ChangeCause::Expired);
+        self.schedule_deadline(node)
     }
 
     /// Schedules the server's [next deadline](Backend::next_deadline), replacing the previous one.
-    pub(super) fn look_ahead(&mut self, node: NodeId) -> Result<(), P::Error> {
-        let due = self.with_clock(node, |parts, at| parts.due(at))?.filter(|_| self.nodes[usize::from(node.0)].up);
-        if due == self.node(node).due {
+    pub(super) fn schedule_deadline(&mut self, node: NodeId) -> Result<(), P::Error> {
+        let deadline = self
+            .with_backend(node, |backend, at| backend.next_deadline(at))?
+            .filter(|_| self.nodes[usize::from(node.0)].up);
+        if deadline == self.node(node).deadline {
             return Ok(());
         }
-        self.node(node).due = due;
-        self.queue.retain(|item| !matches!(item, Pending::Due(of) if *of == node));
-        if let Some(at) = due {
-            self.queue.push(at.max(self.now), Rank::SERVER, Pending::Due(node));
+        self.node(node).deadline = deadline;
+        self.queue.retain(|item| !matches!(item, Pending::ServerDeadline(owner) if *owner == node));
+        if let Some(at) = deadline {
+            self.queue.push(at.max(self.now), Rank::SERVER, Pending::ServerDeadline(node));
         }
         Ok(())
     }
 
     /// Records a server's replication offset and, on the master, replicates any new writes.
-    fn written(&mut self, node: NodeId, offset: u64) {
+    fn update_offset(&mut self, node: NodeId, offset: u64) {
         let state = self.node(node);
         if offset == state.offset {
             return;
         }
         state.offset = offset;
         if node == self.master && self.plan.is_replicated {
-            self.stream();
+            self.schedule_replication();
         }
     }
 
     /// Schedules the unsent part of the replication stream for each reachable replica, after its lag.
-    pub(super) fn stream(&mut self) {
-        let (master, upto) = (self.master, self.node(self.master).offset);
+    pub(super) fn schedule_replication(&mut self) {
+        let (master, up_to) = (self.master, self.node(self.master).offset);
         for index in 0..self.nodes.len() {
             let replica = NodeId(index as u8);
-            let cut = self.is_cut(Machine::Node(master), Machine::Node(replica));
+            let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(replica));
             let state = self.node(replica);
-            if replica == master || !state.is_replica || !state.up || cut || state.asked >= upto {
+            if replica == master || !state.is_replica || !state.up || is_partitioned || state.sent_offset >= up_to {
                 continue;
             }
-            state.asked = upto;
+            state.sent_offset = up_to;
             let boot = state.boot;
             let at = self.now + self.node(replica).lag;
-            self.queue.push(at, Rank::SERVER, Pending::Replicate { replica, boot, upto });
+            self.queue.push(at, Rank::SERVER, Pending::Replicate { replica, boot, up_to });
         }
     }
 
     /// Applies the stream on a replica and completes the WAIT commands that this satisfies.
-    pub(super) fn replicate(&mut self, replica: NodeId, boot: u32, upto: u64) -> Result<(), P::Error> {
+    pub(super) fn replicate(&mut self, replica: NodeId, boot: u32, up_to: u64) -> Result<(), P::Error> {
         let master = self.master;
-        let cut = self.is_cut(Machine::Node(master), Machine::Node(replica));
+        let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(replica));
         let master_up = self.nodes[usize::from(master.0)].up;
         let state = self.node(replica);
         if !state.up || !state.is_replica || state.boot != boot {
             return Ok(());
         }
-        if cut || !master_up {
+        if is_partitioned || !master_up {
             // The data in flight is lost. It is sent again when the partition heals.
-            state.asked = state.applied;
+            state.sent_offset = state.applied_offset;
             return Ok(());
         }
-        state.applied = upto;
-        let changes = self.with_clock(replica, |parts, at| parts.replicate(at, master, upto))?;
-        self.changed(replica, changes, ChangeCause::Command(None));
-        self.acknowledge(master)
+        state.applied_offset = up_to;
+        let changes = self.with_backend(replica, |backend, at| backend.replicate(at, master, up_to))?;
+        self.apply_changes(replica, changes, ChangeCause::Command(None));
+        self.complete_waits(master)
     }
 
     fn block(&mut self, node: NodeId, blocked: Blocked, timeout: Option<Span>) {
@@ -378,123 +387,129 @@ impl<P: Parts, S: Sink> World<P, S> {
             // Servers compare whole milliseconds and time out only once the timeout is exceeded.
             let state = self.node(node);
             let clock = state.clock;
-            let due = (clock.read(self.now).monotonic.div_euclid(1_000) + timeout.as_millis() as i64 + 1) * 1_000;
-            let at = clock.when_monotonic(self.now, due);
+            let deadline = (clock.read(self.now).monotonic.div_euclid(1_000) + timeout.as_millis() as i64 + 1) * 1_000;
+            let at = clock.time_at_monotonic(self.now, deadline);
             let (client, request) = (blocked.client, blocked.request);
-            self.queue.push(at, Rank::SERVER, Pending::BlockedTooLong { node, client, request });
+            self.queue.push(at, Rank::SERVER, Pending::BlockTimeout { node, client, request });
         }
         self.node(node).blocked.push(blocked);
     }
 
     /// Completes the WAIT commands that have enough acknowledgements.
-    fn acknowledge(&mut self, node: NodeId) -> Result<(), P::Error> {
-        let mut place = 0;
-        while place < self.node(node).blocked.len() {
-            let enough = match self.node(node).blocked[place].replicas {
-                Some((count, offset)) => self.acknowledged(node, offset) >= count,
+    fn complete_waits(&mut self, node: NodeId) -> Result<(), P::Error> {
+        let mut position = 0;
+        while position < self.node(node).blocked.len() {
+            let enough = match self.node(node).blocked[position].replicas {
+                Some((count, offset)) => self.count_acks(node, offset) >= count,
                 None => false,
             };
             if enough {
-                let blocked = self.node(node).blocked.remove(place);
+                let blocked = self.node(node).blocked.remove(position);
                 self.unblock(node, blocked)?;
             } else {
-                place += 1;
+                position += 1;
             }
         }
         Ok(())
     }
 
-    fn acknowledged(&self, master: NodeId, offset: u64) -> u64 {
+    fn count_acks(&self, master: NodeId, offset: u64) -> u64 {
         let reached = |index: usize| {
             let state = &self.nodes[index];
-            let cut = self.is_cut(Machine::Node(master), Machine::Node(NodeId(index as u8)));
-            state.is_replica && state.up && !cut && state.applied >= offset
+            let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(NodeId(index as u8)));
+            state.is_replica && state.up && !is_partitioned && state.applied_offset >= offset
         };
         (0..self.nodes.len()).filter(|index| reached(*index)).count() as u64
     }
 
     fn unblock(&mut self, node: NodeId, blocked: Blocked) -> Result<(), P::Error> {
-        let Blocked { client, life, request, phase, replicas, .. } = blocked;
-        let acknowledged = replicas.map(|(_, offset)| self.acknowledged(node, offset));
-        let reply = self.with_clock(node, |parts, at| parts.unblock(at, client, acknowledged))?;
-        self.reply(client, life, node, request, phase, Arc::new(reply));
+        let Blocked { client, incarnation, request, phase, replicas, .. } = blocked;
+        let acknowledged = replicas.map(|(_, offset)| self.count_acks(node, offset));
+        let reply = self.with_backend(node, |backend, at| backend.unblock(at, client, acknowledged))?;
+        self.send_reply(client, incarnation, node, request, phase, Arc::new(reply));
         Ok(())
     }
 
-    pub(super) fn blocked_too_long(
+    pub(super) fn time_out_blocked(
         &mut self,
         node: NodeId,
         client: ClientId,
         request: RequestId,
     ) -> Result<(), P::Error> {
         let blocked = &mut self.node(node).blocked;
-        let Some(place) = blocked.iter().position(|blocked| blocked.client == client && blocked.request == request)
+        let Some(position) = blocked.iter().position(|blocked| blocked.client == client && blocked.request == request)
         else {
             return Ok(());
         };
-        let blocked = blocked.remove(place);
+        let blocked = blocked.remove(position);
         self.unblock(node, blocked)
     }
 
     /// Handles a lost connection on the server side. Blocked commands, subscriptions and session state are released,
     /// although a service may take time to detect a partition.
-    pub(super) fn lose_connection(&mut self, client: ClientId, node: NodeId, ending: Ending) -> Result<(), P::Error> {
+    pub(super) fn handle_disconnect(
+        &mut self,
+        client: ClientId,
+        node: NodeId,
+        kind: DisconnectKind,
+    ) -> Result<(), P::Error> {
         self.node(node).blocked.retain(|blocked| blocked.client != client);
-        if let Some(home) = &mut self.home {
-            home.forget(client);
+        if let Some(observer) = &mut self.observer {
+            observer.on_disconnect(client);
         }
-        let executed = self.with_clock(node, |parts, at| match ending {
-            Ending::Closed => parts.disconnect(at, client),
-            Ending::Cut => parts.cut_off(at, client),
+        let executed = self.with_backend(node, |backend, at| match kind {
+            DisconnectKind::Closed => backend.disconnect(at, client),
+            DisconnectKind::Partitioned => backend.partition(at, client),
         })?;
-        let cause = match ending {
-            Ending::Closed => ChangeCause::Command(Some(client)),
-            Ending::Cut => ChangeCause::Vanished,
+        let cause = match kind {
+            DisconnectKind::Closed => ChangeCause::Command(Some(client)),
+            DisconnectKind::Partitioned => ChangeCause::DataLoss,
         };
-        self.changed(node, executed.changes, cause);
+        self.apply_changes(node, executed.changes, cause);
         self.deliver(node, executed.deliveries);
-        self.look_ahead(node)
+        self.schedule_deadline(node)
     }
 
     /// Kills a server and resets its connections. Unless its data is kept, its records vanish immediately.
-    pub(super) fn take_down(&mut self, node: NodeId, data_kept: bool) -> Result<(), P::Error> {
-        self.emit(|| What::Fault(FaultEvent::Down { node }));
+    pub(super) fn stop_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), P::Error> {
+        self.emit(|| EventKind::Fault(FaultEvent::Down { node }));
         self.node(node).up = false;
         self.node(node).blocked.clear();
-        self.node(node).due = None;
-        self.queue.retain(|item| !matches!(item, Pending::Due(of) if *of == node));
-        let changes = self.with_clock(node, |parts, at: Instant<'_>| parts.down(at))?;
-        self.changed(node, changes, ChangeCause::Vanished);
+        self.node(node).deadline = None;
+        self.queue.retain(|item| !matches!(item, Pending::ServerDeadline(owner) if *owner == node));
+        let changes = self.with_backend(node, |backend, at: NodeContext<'_>| backend.stop_server(at))?;
+        self.apply_changes(node, changes, ChangeCause::DataLoss);
         for client in 0..self.clients.len() {
-            self.sever(ClientId(client as u16), Machine::Node(node))?;
+            self.break_connection(ClientId(client as u16), Machine::Node(node))?;
         }
         if data_kept {
             return Ok(());
         }
         let keys = self.node(node).records.keys();
-        let changes = keys.map(|key| Change { key: key.clone(), change: KeyChange::Vanished, record: None }).collect();
-        self.changed(node, changes, ChangeCause::Vanished);
+        let changes =
+            keys.map(|key| RecordChange { key: key.clone(), change: KeyChange::Lost, record: None }).collect();
+        self.apply_changes(node, changes, ChangeCause::DataLoss);
         Ok(())
     }
 
     /// Restarts a server that is down.
-    pub(super) fn bring_up(&mut self, node: NodeId, data_kept: bool) -> Result<(), P::Error> {
+    pub(super) fn start_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), P::Error> {
         if self.node(node).up {
             return Ok(());
         }
-        self.emit(|| What::Fault(FaultEvent::Up { node, data_kept }));
-        self.with_clock(node, |parts, at| parts.up(at, data_kept))?;
+        self.emit(|| EventKind::Fault(FaultEvent::Up { node, data_kept }));
+        self.with_backend(node, |backend, at| backend.start_server(at, data_kept))?;
         let state = self.node(node);
         state.up = true;
         state.boot += 1;
-        self.reread(node, ChangeCause::Vanished)?;
-        self.look_ahead(node)?;
-        self.synchronise(node)
+        self.reload_records(node, ChangeCause::DataLoss)?;
+        self.schedule_deadline(node)?;
+        self.full_sync(node)
     }
 
     /// Performs a full synchronization of `node`, or of all replicas if it is the master. Replicas lose any data that
     /// the master lacks.
-    fn synchronise(&mut self, node: NodeId) -> Result<(), P::Error> {
+    fn full_sync(&mut self, node: NodeId) -> Result<(), P::Error> {
         let master = self.master;
         if !self.plan.is_replicated || !self.nodes[usize::from(master.0)].up {
             return Ok(());
@@ -502,15 +517,15 @@ impl<P: Parts, S: Sink> World<P, S> {
         let offset = self.node(master).offset;
         for index in 0..self.nodes.len() {
             let replica = NodeId(index as u8);
-            let cut = self.is_cut(Machine::Node(master), Machine::Node(replica));
+            let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(replica));
             let state = self.node(replica);
-            if !state.up || !state.is_replica || cut || (node != master && node != replica) {
+            if !state.up || !state.is_replica || is_partitioned || (node != master && node != replica) {
                 continue;
             }
-            state.applied = offset;
-            state.asked = offset;
-            self.with_clock(replica, |parts, at| parts.synchronise(at, master))?;
-            self.reread(replica, ChangeCause::Vanished)?;
+            state.applied_offset = offset;
+            state.sent_offset = offset;
+            self.with_backend(replica, |backend, at| backend.full_sync(at, master))?;
+            self.reload_records(replica, ChangeCause::DataLoss)?;
         }
         Ok(())
     }
@@ -520,15 +535,15 @@ impl<P: Parts, S: Sink> World<P, S> {
         if !self.node(node).up || !self.node(node).is_replica {
             return Ok(false);
         }
-        self.emit(|| What::Fault(FaultEvent::Promoted { node }));
-        self.with_clock(node, |parts, at| parts.promote(at))?;
+        self.emit(|| EventKind::Fault(FaultEvent::Promoted { node }));
+        self.with_backend(node, |backend, at| backend.promote(at))?;
         let state = self.node(node);
         state.is_replica = false;
-        state.offset = state.applied;
+        state.offset = state.applied_offset;
         self.master = node;
-        self.deciding = node;
-        self.reread(node, ChangeCause::Vanished)?;
-        self.synchronise(node)?;
+        self.authority = node;
+        self.reload_records(node, ChangeCause::DataLoss)?;
+        self.full_sync(node)?;
         Ok(true)
     }
 }
@@ -542,25 +557,23 @@ mod tests {
     use crate::sim::{Model, Plan, Recorder};
 
     #[test]
-    fn a_command_that_finds_a_lease_over_has_not_removed_it() {
+    fn lazy_expiry_is_not_attributed_to_the_command() {
         let text = library::find("expiry/gc-pause").expect("built-in scenario").text;
         let scenario = Scenario::parse("a lease", text).expect("valid scenario");
         let lock = crate::locks::find("token-lua").expect("built-in lock");
         let plan = Arc::new(Plan::new(&scenario, lock).expect("compatible lock"));
         let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::scripted());
-        while world.grants[0].live().count() == 0 {
+        while world.grants[0].active().count() == 0 {
             let Ok(_) = world.step();
         }
         let key = world.nodes[0].records.keys().next().expect("a lease has a record").clone();
-        let over = Change { key, change: KeyChange::Expired, record: None };
-        world.changed(NodeId(0), vec![over], ChangeCause::Command(Some(ClientId(1))));
-        let ends = |event: &crate::history::Event| match event.what {
-            What::Grant { event: GrantEvent::Ended { why, by, .. }, .. } => Some((why, by)),
+        let expired = RecordChange { key, change: KeyChange::Expired, record: None };
+        world.apply_changes(NodeId(0), vec![expired], ChangeCause::Command(Some(ClientId(1))));
+        let ends = |event: &crate::history::Event| match event.kind {
+            EventKind::Grant { event: GrantEvent::Ended { reason, by, .. }, .. } => Some((reason, by)),
             _ => None,
         };
         let ended: Vec<_> = world.into_sink().events.iter().filter_map(ends).collect();
         assert_eq!(ended, [(GrantEnd::Expired, None)]);
     }
 }
-//@ Ending DisconnectKind, ending kind, Cut Partitioned, arrive handle_request, served delay_elapsed, answer response, operator execute_as_operator, resource_changed observe_resource, home observer, World.reply send_reply, waits is_outstanding, waited id, answers is_reply, changed apply_changes, reread reload_records, lost removal, observe update_grants, boards records, reading rule, look_for_ending update_next_expiry, gone record_expiry, look_for_ending.ends lease_expiry, granted emit_grant_events, pass advance_to, timed has_expiry, look_ahead schedule_deadline, due deadline, of owner, written update_offset, stream schedule_replication, cut is_partitioned, acknowledge complete_waits, World.acknowledged count_acks, blocked_too_long time_out_blocked, lose_connection handle_disconnect, take_down stop_server, bring_up start_server, synchronise full_sync, over expired, one a, other b, a_command_that_finds_a_lease_over_has_not_removed_it lazy_expiry_is_not_attributed_to_the_command
-//@ place position, life incarnation, parts backend, trouble message_fault, upto up_to

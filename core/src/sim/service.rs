@@ -5,8 +5,8 @@
 
 use std::hash::Hasher;
 
-use super::Instant;
-use super::backend::{Answer, Change, Delivery, Executed};
+use super::NodeContext;
+use super::backend::{Delivery, Executed, RecordChange, Response};
 use super::plan::Plan;
 use crate::history::KeyChange;
 use crate::scenario::Topology;
@@ -60,18 +60,18 @@ impl Service {
     }
 
     /// Applies `action` to a service other than Redis and detects changes by comparing its records.
-    pub(super) fn act(&mut self, at: Instant<'_>, act: Act<'_>) -> Executed {
-        let gone = if matches!(act, Act::Expire) { KeyChange::Expired } else { KeyChange::Deleted };
+    pub(super) fn apply(&mut self, at: NodeContext<'_>, action: Action<'_>) -> Executed {
+        let removal = if matches!(action, Action::Expire) { KeyChange::Expired } else { KeyChange::Deleted };
         let before = self.records(at);
-        let Execution { outcome, deliveries } = self.run(at, act);
-        let answer = match outcome {
-            Outcome::Reply(reply) => Answer::Reply(reply),
-            Outcome::Blocked { timeout } => Answer::Blocked { timeout },
+        let Execution { outcome, deliveries } = self.run(at, action);
+        let response = match outcome {
+            Outcome::Reply(reply) => Response::Reply(reply),
+            Outcome::Blocked { timeout } => Response::Blocked { timeout },
         };
-        Executed { answer, changes: changes(&before, self.records(at), gone), deliveries, offset: 0 }
+        Executed { response, changes: changes(&before, self.records(at), removal), deliveries, offset: 0 }
     }
 
-    pub(super) fn records(&self, at: Instant<'_>) -> Records {
+    pub(super) fn records(&self, at: NodeContext<'_>) -> Records {
         match self {
             Service::Redis(service) => service.records(at.clock, at.now),
             Service::ZooKeeper(service) => service.records(at.clock, at.now),
@@ -82,97 +82,95 @@ impl Service {
         }
     }
 
-    pub(super) fn remember<H: Hasher>(&self, at: Instant<'_>, hasher: &mut H) {
+    pub(super) fn hash_state<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
         match self {
-            Service::Redis(service) => service.remember(at.local(), hasher),
-            Service::ZooKeeper(service) => service.remember(at.local(), hasher),
-            Service::Etcd(service) => service.remember(at.local(), hasher),
-            Service::Database(service) => service.remember(at.local(), hasher),
-            Service::Kubernetes(service) => service.remember(at.local(), hasher),
-            Service::Consul(service) => service.remember(at.local(), hasher),
+            Service::Redis(service) => service.hash_state(at.local(), hasher),
+            Service::ZooKeeper(service) => service.hash_state(at.local(), hasher),
+            Service::Etcd(service) => service.hash_state(at.local(), hasher),
+            Service::Database(service) => service.hash_state(at.local(), hasher),
+            Service::Kubernetes(service) => service.hash_state(at.local(), hasher),
+            Service::Consul(service) => service.hash_state(at.local(), hasher),
         }
     }
 
-    pub(super) fn due(&self, at: Instant<'_>) -> Option<Time> {
+    pub(super) fn next_deadline(&self, at: NodeContext<'_>) -> Option<Time> {
         match self {
             Service::Redis(_) => None,
-            Service::ZooKeeper(service) => service.due(at.clock, at.now),
-            Service::Etcd(service) => service.due(at.clock, at.now),
-            Service::Database(service) => service.due(at.clock, at.now),
-            Service::Kubernetes(service) => service.due(at.clock, at.now),
-            Service::Consul(service) => service.due(at.clock, at.now),
+            Service::ZooKeeper(service) => service.next_deadline(at.clock, at.now),
+            Service::Etcd(service) => service.next_deadline(at.clock, at.now),
+            Service::Database(service) => service.next_deadline(at.clock, at.now),
+            Service::Kubernetes(service) => service.next_deadline(at.clock, at.now),
+            Service::Consul(service) => service.next_deadline(at.clock, at.now),
         }
     }
 
-    pub(super) fn lapses(&self, at: Instant<'_>) -> Vec<Time> {
+    pub(super) fn hidden_expiries(&self, at: NodeContext<'_>) -> Vec<Time> {
         match self {
             Service::Redis(_) => Vec::new(),
-            Service::ZooKeeper(service) => service.lapses(at.clock, at.now),
-            Service::Etcd(service) => service.lapses(at.clock, at.now),
-            Service::Database(service) => service.lapses(at.clock, at.now),
-            Service::Kubernetes(service) => service.lapses(at.clock, at.now),
-            Service::Consul(service) => service.lapses(at.clock, at.now),
+            Service::ZooKeeper(service) => service.hidden_expiries(at.clock, at.now),
+            Service::Etcd(service) => service.hidden_expiries(at.clock, at.now),
+            Service::Database(service) => service.hidden_expiries(at.clock, at.now),
+            Service::Kubernetes(service) => service.hidden_expiries(at.clock, at.now),
+            Service::Consul(service) => service.hidden_expiries(at.clock, at.now),
         }
     }
 
-    fn run(&mut self, at: Instant<'_>, act: Act<'_>) -> Execution {
+    fn run(&mut self, at: NodeContext<'_>, action: Action<'_>) -> Execution {
         match self {
             Service::Redis(_) => unreachable!("the model drives Redis directly"),
-            Service::ZooKeeper(service) => act.on(service, at),
-            Service::Etcd(service) => act.on(service, at),
-            Service::Database(service) => act.on(service, at),
-            Service::Kubernetes(service) => act.on(service, at),
-            Service::Consul(service) => act.on(service, at),
+            Service::ZooKeeper(service) => action.apply_to(service, at),
+            Service::Etcd(service) => action.apply_to(service, at),
+            Service::Database(service) => action.apply_to(service, at),
+            Service::Kubernetes(service) => action.apply_to(service, at),
+            Service::Consul(service) => action.apply_to(service, at),
         }
     }
 }
 
 /// A call to one of the mutating methods of [`servers::Service`](crate::servers::Service).
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Act<'a> {
+pub(super) enum Action<'a> {
     Execute(Option<ClientId>, &'a Command),
     TimeOut(ClientId),
     Disconnect(ClientId),
-    CutOff(ClientId),
+    Partition(ClientId),
     Expire,
     Down,
     /// Restarts the service. The flag is set if it keeps its data.
     Up(bool),
 }
 
-impl Act<'_> {
-    fn on(self, service: &mut impl crate::servers::Service, at: Instant<'_>) -> Execution {
+impl Action<'_> {
+    fn apply_to(self, service: &mut impl crate::servers::Service, at: NodeContext<'_>) -> Execution {
         let now = at.local();
-        let silent = |deliveries: Vec<Delivery>| Execution { outcome: Outcome::Reply(Reply::ok()), deliveries };
+        let without_reply = |deliveries: Vec<Delivery>| Execution { outcome: Outcome::Reply(Reply::ok()), deliveries };
         match self {
-            Act::Execute(client, command) => service.execute(now, client, command),
-            Act::TimeOut(client) => service.time_out(now, client).into(),
-            Act::Disconnect(client) => silent(service.disconnect(now, client)),
-            Act::CutOff(client) => silent(service.cut_off(now, client)),
-            Act::Expire => silent(service.expire(now)),
-            Act::Down => {
-                service.down(now);
-                silent(Vec::new())
+            Action::Execute(client, command) => service.execute(now, client, command),
+            Action::TimeOut(client) => service.time_out(now, client).into(),
+            Action::Disconnect(client) => without_reply(service.disconnect(now, client)),
+            Action::Partition(client) => without_reply(service.partition(now, client)),
+            Action::Expire => without_reply(service.expire(now)),
+            Action::Down => {
+                service.stop(now);
+                without_reply(Vec::new())
             }
-            Act::Up(data_kept) => {
-                service.up(now, data_kept);
-                silent(Vec::new())
+            Action::Up(data_kept) => {
+                service.restart(now, data_kept);
+                without_reply(Vec::new())
             }
         }
     }
 }
 
-fn changes(before: &Records, after: Records, gone: KeyChange) -> Vec<Change> {
-    let lost = before.keys().filter(|key| !after.contains_key(*key));
-    let mut changes: Vec<Change> =
-        lost.map(|key| Change { key: key.as_str().into(), change: gone, record: None }).collect();
-    let touched = after.into_iter().filter(|(key, record)| before.get(key) != Some(record));
-    changes.extend(touched.map(|(key, record)| Change {
+fn changes(before: &Records, after: Records, removal: KeyChange) -> Vec<RecordChange> {
+    let removed = before.keys().filter(|key| !after.contains_key(*key));
+    let mut changes: Vec<RecordChange> =
+        removed.map(|key| RecordChange { key: key.as_str().into(), change: removal, record: None }).collect();
+    let modified = after.into_iter().filter(|(key, record)| before.get(key) != Some(record));
+    changes.extend(modified.map(|(key, record)| RecordChange {
         key: key.into(),
         change: KeyChange::Changed,
         record: Some(record),
     }));
     changes
 }
-//@ Act Action, Service.act apply, act action, on apply_to, CutOff Partition, silent without_reply, gone removal, lost removed, touched modified, answer response
-//@ remember hash_state, due next_deadline, lapses hidden_expiries

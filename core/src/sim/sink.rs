@@ -5,10 +5,10 @@ use crate::history::Event;
 /// Receives events in the order in which they take effect.
 pub trait Sink {
     /// Whether the sink uses events. If not, the world only constructs them while a fault trigger needs them.
-    const LOOKS: bool;
+    const ENABLED: bool;
 
     /// Handles one event.
-    fn take(&mut self, event: Event);
+    fn on_event(&mut self, event: Event);
 }
 
 /// A sink that records every event.
@@ -19,20 +19,19 @@ pub struct Recorder {
 }
 
 impl Sink for Recorder {
-    const LOOKS: bool = true;
+    const ENABLED: bool = true;
 
-    fn take(&mut self, event: Event) {
+    fn on_event(&mut self, event: Event) {
         self.events.push(event);
     }
 }
 
 /// A sink that discards all events.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Nobody;
+pub struct NullSink;
 
-impl Sink for Nobody {
-    const LOOKS: bool = false;
+impl Sink for NullSink {
+    const ENABLED: bool = false;
 
-    fn take(&mut self, _event: Event) {}
+    fn on_event(&mut self, _event: Event) {}
 }
-//@ LOOKS ENABLED, take on_event, Nobody NullSink

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use smallvec::SmallVec;
 
-use crate::history::{Machine, Outcome, Phase, Trouble};
-use crate::resource::Ask;
+use crate::history::{Machine, MessageFault, Outcome, Phase};
+use crate::resource::ResourceRequest;
 use crate::time::{LocalClock, Span, Time};
 use crate::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId, SharedRecords};
 
@@ -13,24 +13,24 @@ use crate::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId, SharedRec
 #[derive(Clone, Debug)]
 pub(super) enum Pending {
     /// An input for one incarnation of a client.
-    ForClient { client: ClientId, life: u32, item: ForClient },
+    Client { client: ClientId, incarnation: u32, item: ClientItem },
     /// A command arrives at a server, unless the server has restarted since `boot`. `delay_elapsed` is set once a slow
     /// server's extra delay has been applied.
-    Request { client: ClientId, life: u32, node: NodeId, boot: u32, message: Message, served: bool },
+    Request { client: ClientId, incarnation: u32, node: NodeId, boot: u32, message: Message, delay_elapsed: bool },
     /// A client's connection closes after its in-flight messages.
-    HangUp { client: ClientId, node: NodeId },
+    CloseConnection { client: ClientId, node: NodeId },
     /// A request arrives at the resource.
-    Ask { client: ClientId, life: u32, request: RequestId, ask: Arc<Ask> },
+    ResourceRequest { client: ClientId, incarnation: u32, request: RequestId, resource_request: Arc<ResourceRequest> },
     /// A replica applies its master's stream.
-    Replicate { replica: NodeId, boot: u32, upto: u64 },
+    Replicate { replica: NodeId, boot: u32, up_to: u64 },
     /// A server reaches its [next deadline](super::Backend::next_deadline).
-    Due(NodeId),
+    ServerDeadline(NodeId),
     /// A blocked command times out.
-    BlockedTooLong { node: NodeId, client: ClientId, request: RequestId },
+    BlockTimeout { node: NodeId, client: ClientId, request: RequestId },
     /// A fault is injected. Indexes the adversary's faults if there is an adversary, otherwise the plan's.
-    Strike(usize),
+    Inject(usize),
     /// A fault ends.
-    Lift(Lift),
+    Recovery(Recovery),
 }
 
 const _: () =
@@ -38,7 +38,7 @@ const _: () =
 
 /// An input on its way to a client.
 #[derive(Clone, Debug)]
-pub(super) enum ForClient {
+pub(super) enum ClientItem {
     Timer {
         generation: u32,
     },
@@ -48,7 +48,7 @@ pub(super) enum ForClient {
         phase: Phase,
         reply: Arc<Reply>,
     },
-    Answer {
+    ResourceReply {
         request: RequestId,
         outcome: Outcome,
     },
@@ -60,7 +60,7 @@ pub(super) enum ForClient {
         request: RequestId,
     },
     /// A reply whose arrival was already reported when the client was paused.
-    Arrived {
+    DeferredReply {
         request: RequestId,
         reply: Arc<Reply>,
     },
@@ -76,7 +76,7 @@ pub(super) struct Message {
 
 /// The end of a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Lift {
+pub(super) enum Recovery {
     Resume(ClientId),
     /// Also used for a client's first start.
     Restart(ClientId),
@@ -84,16 +84,16 @@ pub(super) enum Lift {
         node: NodeId,
         data_kept: bool,
     },
-    InUse(NodeId),
+    EndQuarantine(NodeId),
     Promote(NodeId),
     Heal(Machine, Machine),
-    Drift(Machine),
-    Slow(NodeId),
+    EndDrift(Machine),
+    EndSlowdown(NodeId),
 }
 
 /// The part of a client that is paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Stopped {
+pub(super) enum Paused {
     No,
     /// Only the application's work. Background tasks such as a watchdog keep running.
     Task,
@@ -106,21 +106,21 @@ pub(super) enum Stopped {
 pub(super) struct ClientState {
     pub clock: LocalClock,
     /// The number of times the process has started.
-    pub life: u32,
+    pub incarnation: u32,
     pub up: bool,
-    pub stopped: Stopped,
+    pub paused: Paused,
     /// Whether a pause interrupted the processing of outputs, which must continue on resume.
     pub interrupted: bool,
     /// The inputs that arrived during a pause.
-    pub backlog: Vec<ForClient>,
+    pub backlog: Vec<ClientItem>,
     /// The requests awaiting a reply, with their destination (`None` for the resource).
     pub outstanding: SmallVec<[(RequestId, Option<NodeId>); 2]>,
     /// Timers of an older generation are ignored.
-    pub timer: u32,
+    pub timer_generation: u32,
     /// The timer's deadline, in microseconds on the client's monotonic clock.
-    pub wakes: Option<i64>,
+    pub wake_at: Option<i64>,
     /// Whether the queue may contain a timer for this client, possibly from an earlier incarnation.
-    pub is_timed: bool,
+    pub has_queued_timer: bool,
     /// The open database connections.
     pub connected: Vec<NodeId>,
     /// The database connections that broke while idle. The next statement on each fails.
@@ -128,51 +128,51 @@ pub(super) struct ClientState {
     /// Whether the client has finished its current run.
     pub finished: bool,
     /// The critical sections that the client is in, as lock id and hold number.
-    pub inside: SmallVec<[(LockId, u32); 2]>,
+    pub critical_sections: SmallVec<[(LockId, u32); 2]>,
     /// The number of critical sections entered by all incarnations.
     pub holds: u32,
     /// The faults to apply to the client's next request and next reply.
-    pub request_trouble: Option<Trouble>,
-    pub reply_trouble: Option<Trouble>,
+    pub request_fault: Option<MessageFault>,
+    pub reply_fault: Option<MessageFault>,
 }
 
 impl ClientState {
     pub fn new(clock: LocalClock) -> ClientState {
         ClientState {
             clock,
-            life: 0,
+            incarnation: 0,
             up: false,
-            stopped: Stopped::No,
+            paused: Paused::No,
             interrupted: false,
             backlog: Vec::new(),
             outstanding: SmallVec::new(),
-            timer: 0,
-            wakes: None,
-            is_timed: false,
+            timer_generation: 0,
+            wake_at: None,
+            has_queued_timer: false,
             connected: Vec::new(),
             broken: Vec::new(),
             finished: false,
-            inside: SmallVec::new(),
+            critical_sections: SmallVec::new(),
             holds: 0,
-            request_trouble: None,
-            reply_trouble: None,
+            request_fault: None,
+            reply_fault: None,
         }
     }
 
     /// Returns whether the client has finished and has no further run scheduled.
     pub fn is_done(&self) -> bool {
-        self.finished && self.wakes.is_none()
+        self.finished && self.wake_at.is_none()
     }
 
     /// Returns whether the client is paused, crashed or done.
-    pub fn is_out_of_play(&self) -> bool {
-        self.stopped == Stopped::Process || self.is_done() || (!self.up && self.life > 0)
+    pub fn is_inactive(&self) -> bool {
+        self.paused == Paused::Process || self.is_done() || (!self.up && self.incarnation > 0)
     }
 
     /// Removes an outstanding request. Returns `false` if it was not outstanding.
-    pub fn settle(&mut self, request: RequestId) -> bool {
-        let place = self.outstanding.iter().position(|(waited, _)| *waited == request);
-        place.map(|place| self.outstanding.swap_remove(place)).is_some()
+    pub fn complete_request(&mut self, request: RequestId) -> bool {
+        let position = self.outstanding.iter().position(|(id, _)| *id == request);
+        position.map(|position| self.outstanding.swap_remove(position)).is_some()
     }
 }
 
@@ -180,7 +180,7 @@ impl ClientState {
 #[derive(Clone, Debug)]
 pub(super) struct Blocked {
     pub client: ClientId,
-    pub life: u32,
+    pub incarnation: u32,
     pub request: RequestId,
     pub phase: Phase,
     pub command: Arc<Command>,
@@ -194,26 +194,26 @@ pub(super) struct NodeState {
     pub clock: LocalClock,
     pub up: bool,
     /// Whether the server is up but rejects clients because of a delayed restart.
-    pub resting: bool,
+    pub quarantined: bool,
     /// The number of restarts.
     pub boot: u32,
     pub slow: Span,
     /// For a replica, the replication offsets that it has applied and that it has been sent.
-    pub applied: u64,
-    pub asked: u64,
+    pub applied_offset: u64,
+    pub sent_offset: u64,
     pub lag: Span,
     /// A master's replication offset.
     pub offset: u64,
     pub is_replica: bool,
     pub blocked: Vec<Blocked>,
     /// Reused for identical replies, which are common while clients poll a held lock.
-    pub answered: Arc<Reply>,
+    pub last_reply: Arc<Reply>,
     /// The server's records as last observed.
     pub records: Arc<SharedRecords>,
     /// The earliest expiry among the records.
-    pub next_gone: Time,
+    pub next_expiry: Time,
     /// The time of the scheduled [`Pending::ServerDeadline`].
-    pub due: Option<Time>,
+    pub deadline: Option<Time>,
 }
 
 impl NodeState {
@@ -221,34 +221,32 @@ impl NodeState {
         NodeState {
             clock,
             up: true,
-            resting: false,
+            quarantined: false,
             boot: 0,
             slow: Span::ZERO,
-            applied: 0,
-            asked: 0,
+            applied_offset: 0,
+            sent_offset: 0,
             lag,
             offset: 0,
             is_replica,
             blocked: Vec::new(),
-            answered: Arc::new(Reply::Nil),
+            last_reply: Arc::new(Reply::Nil),
             records: Arc::default(),
-            next_gone: Time::NEVER,
-            due: None,
+            next_expiry: Time::NEVER,
+            deadline: None,
         }
     }
 
     /// Wraps a reply in an `Arc`, reusing the previous allocation if the reply is the same.
-    pub fn share(&mut self, reply: Reply) -> Arc<Reply> {
-        if *self.answered != reply {
-            self.answered = Arc::new(reply);
+    pub fn intern_reply(&mut self, reply: Reply) -> Arc<Reply> {
+        if *self.last_reply != reply {
+            self.last_reply = Arc::new(reply);
         }
-        self.answered.clone()
+        self.last_reply.clone()
     }
 
     /// Returns whether the server accepts client requests.
-    pub fn serves(&self) -> bool {
-        self.up && !self.resting
+    pub fn is_available(&self) -> bool {
+        self.up && !self.quarantined
     }
 }
-//@ Pending.ForClient Client, ForClient ClientItem, served delay_elapsed, HangUp CloseConnection, Ask ResourceRequest, Due ServerDeadline, BlockedTooLong BlockTimeout, Strike Inject, Lift Recovery, Answer ResourceReply, Arrived DeferredReply, InUse EndQuarantine, Drift EndDrift, Slow EndSlowdown, Stopped Paused, stopped paused, timer timer_generation, wakes wake_at, is_timed has_queued_timer, inside critical_sections, is_out_of_play is_inactive, settle complete_request, waited id, resting quarantined, applied applied_offset, asked sent_offset, answered last_reply, next_gone next_expiry, due deadline, share intern_reply, serves is_available
-//@ place position, life incarnation, request_trouble request_fault, reply_trouble reply_fault, ask resource_request, upto up_to

@@ -1,7 +1,7 @@
 //! Detects runs that use a feature which the server models lack. Such a run gets no verdict.
 
 use super::NotApplicable;
-use crate::history::{Event, What};
+use crate::history::{Event, EventKind};
 use crate::servers;
 use crate::tr;
 use crate::wire::Reply;
@@ -11,25 +11,25 @@ use crate::wire::Reply;
 /// # Errors
 ///
 /// Returns [`NotApplicable`] for the first unsupported command.
-pub(crate) fn check_modelled(events: &[Event]) -> Result<(), NotApplicable> {
-    let replies = events.iter().filter_map(|event| match &event.what {
-        What::Executed { command, reply: Some(reply), .. } => Some((command, reply)),
+pub(crate) fn check_supported(events: &[Event]) -> Result<(), NotApplicable> {
+    let replies = events.iter().filter_map(|event| match &event.kind {
+        EventKind::Executed { command, reply: Some(reply), .. } => Some((command, reply)),
         _ => None,
     });
     for (command, reply) in replies {
         if let Reply::Error(error) = &**reply
-            && servers::is_beyond_model(error)
+            && servers::is_unsupported_error(error)
         {
-            let verb = command.words().first().map(|verb| String::from_utf8_lossy(verb)).unwrap_or_default();
+            let verb = command.args().first().map(|verb| String::from_utf8_lossy(verb)).unwrap_or_default();
             // Strip the source location from script errors.
-            let gap = error.split(" script: ").next().unwrap_or_default();
+            let reason = error.split(" script: ").next().unwrap_or_default();
             let why = tr!(
-                "the simulator cannot execute {verb}: {gap}. Use --live to run on real servers",
-                "模拟器无法执行 {verb}：{gap}。请使用 --live 在真实服务器上运行",
+                "the simulator cannot execute {verb}: {reason}. Use --live to run on real servers",
+                "模拟器无法执行 {verb}：{reason}。请使用 --live 在真实服务器上运行",
                 verb = &*verb,
-                gap
+                reason
             );
-            return Err(NotApplicable { why });
+            return Err(NotApplicable { reason: why });
         }
     }
     Ok(())
@@ -40,13 +40,13 @@ mod tests {
     use std::sync::Arc;
 
     use crate::choices::Choices;
-    use crate::locks::Kind;
+    use crate::locks::LockSpec;
     use crate::scenario::{Scenario, library};
     use crate::sim::{self, Plan};
 
     #[test]
-    fn a_script_that_uses_what_is_not_modelled_is_not_judged() {
-        let listing = "\
+    fn unsupported_lua_library_gives_no_verdict() {
+        let definition = "\
 acquire:
     EVAL @take 1 {key} {token} {ttl_ms} -> OK: next, nil: retry
 release:
@@ -54,14 +54,13 @@ release:
 script take:
     return redis.call('SET', KEYS[1], cjson.encode({ARGV[1]}), 'NX', 'PX', ARGV[2])
 ";
-        let lock = Kind::from_listing("mine", listing).expect("valid lock definition");
+        let lock = LockSpec::from_definition("mine", definition).expect("valid lock definition");
         let text = library::find("expiry/gc-pause").expect("built-in scenario").text;
         let scenario = Scenario::parse("expiry/gc-pause", text).expect("valid scenario");
         let plan = Arc::new(Plan::new(&scenario, &lock).expect("compatible lock"));
-        let refused = sim::simulate(plan, Choices::scripted(), 1_000).expect_err("the model has no cjson");
+        let error = sim::simulate(plan, Choices::scripted(), 1_000).expect_err("the model has no cjson");
         let expected = "the simulator cannot execute EVAL: ERR the library 'cjson' is not modelled. \
              Use --live to run on real servers";
-        assert_eq!(refused.why.en, expected);
+        assert_eq!(error.reason.english(), expected);
     }
 }
-//@ check_modelled check_supported, gap reason, listing definition, refused error, a_script_that_uses_what_is_not_modelled_is_not_judged unsupported_lua_library_gives_no_verdict

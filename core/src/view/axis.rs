@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{BarKind, Element, Point, Scene, Weight};
+use super::{BarKind, Element, Point, Prominence, Scene};
 use crate::time::Time;
 
 /// The scale of the time axis.
@@ -26,7 +26,7 @@ pub struct Axis {
     knots: Arc<[Knot]>,
     times: Arc<[Time]>,
     /// The `x` of the last knot, at least 1.
-    whole: i64,
+    unscaled_width: i64,
     width: i64,
 }
 
@@ -55,7 +55,7 @@ impl Axis {
         Axis {
             knots: [first, last].into(),
             times: scene.times.as_slice().into(),
-            whole: 1,
+            unscaled_width: 1,
             width: i64::from(width.max(1)),
         }
     }
@@ -64,22 +64,22 @@ impl Axis {
         let events = scene.times.len() as u32;
         let mut knots = vec![Knot { event: 0, at: Time::START, x: 0 }];
         let mut raw = 0;
-        let mut room = 0;
-        for (event, needs) in turns(scene) {
+        let mut spacing = 0;
+        for (event, next_spacing) in anchors(scene) {
             let last = knots[knots.len() - 1];
             let at = scene.times[event as usize];
-            raw += room + silence(at.since(last.at).micros());
-            room = needs;
+            raw += spacing + gap_width(at.since(last.at).micros());
+            spacing = next_spacing;
             match event {
                 0 => knots[0] = Knot { event, at, x: raw },
                 _ => knots.push(Knot { event, at, x: raw }),
             }
         }
         let last = knots[knots.len() - 1];
-        let whole = (raw + room + silence(scene.end.since(last.at).micros())).max(1);
-        knots.push(Knot { event: events, at: scene.end, x: whole });
+        let unscaled_width = (raw + spacing + gap_width(scene.end.since(last.at).micros())).max(1);
+        knots.push(Knot { event: events, at: scene.end, x: unscaled_width });
         let times = scene.times.as_slice().into();
-        Axis { knots: knots.into(), times, whole, width: i64::from(width.max(1)) }
+        Axis { knots: knots.into(), times, unscaled_width, width: i64::from(width.max(1)) }
     }
 
     /// Returns a copy scaled to `width` pixels (at least 1).
@@ -93,12 +93,12 @@ impl Axis {
     }
 
     /// Returns the width in pixels at which every event gets its preferred spacing.
-    pub fn comfortable(&self) -> i64 {
-        self.whole
+    pub fn preferred_width(&self) -> i64 {
+        self.unscaled_width
     }
 
-    fn place(&self, knot: Knot) -> i64 {
-        knot.x * self.width / self.whole
+    fn scaled_x(&self, knot: Knot) -> i64 {
+        knot.x * self.width / self.unscaled_width
     }
 
     /// Returns the width in pixels.
@@ -111,9 +111,9 @@ impl Axis {
         let next = self.knots.partition_point(|knot| knot.event <= point.event).max(1);
         let knot = self.knots[next - 1];
         match self.knots.get(next) {
-            Some(_) if knot.event == point.event && self.knots.len() > 2 => self.place(knot),
-            Some(following) => self.between(point.at, knot, *following),
-            None => self.place(knot),
+            Some(_) if knot.event == point.event && self.knots.len() > 2 => self.scaled_x(knot),
+            Some(following) => self.interpolate(point.at, knot, *following),
+            None => self.scaled_x(knot),
         }
     }
 
@@ -129,25 +129,25 @@ impl Axis {
     pub fn x_of_time(&self, at: Time) -> i64 {
         let next = self.knots.partition_point(|knot| knot.at <= at).max(1);
         let knot = self.knots[next - 1];
-        self.knots.get(next).map_or(self.place(knot), |following| self.between(at, knot, *following))
+        self.knots.get(next).map_or(self.scaled_x(knot), |following| self.interpolate(at, knot, *following))
     }
 
     /// Returns the position of time `at`, before any of its events.
     pub fn start_of_time(&self, at: Time) -> i64 {
         let first = self.knots.partition_point(|knot| knot.at < at);
         match self.knots.get(first) {
-            Some(knot) if knot.at == at => self.place(*knot),
+            Some(knot) if knot.at == at => self.scaled_x(*knot),
             _ => self.x_of_time(at),
         }
     }
 
     /// Returns the time at pixel `x`. This inverts [`Axis::x_of_time`] to pixel precision.
     pub fn time_at(&self, x: i64) -> Time {
-        let next = self.knots.partition_point(|knot| self.place(*knot) <= x).max(1);
+        let next = self.knots.partition_point(|knot| self.scaled_x(*knot) <= x).max(1);
         let knot = self.knots[next - 1];
         let Some(following) = self.knots.get(next) else { return knot.at };
-        let from = self.place(knot);
-        let (span, length) = (following.at.0 - knot.at.0, (self.place(*following) - from).max(1));
+        let from = self.scaled_x(knot);
+        let (span, length) = (following.at.0 - knot.at.0, (self.scaled_x(*following) - from).max(1));
         // Round up to get the earliest time drawn at this pixel.
         let part = (u128::from(span) * (x - from).max(0) as u128).div_ceil(length as u128);
         Time(knot.at.0 + part as u64)
@@ -166,8 +166,8 @@ impl Axis {
         low.checked_sub(1)
     }
 
-    fn between(&self, at: Time, before: Knot, after: Knot) -> i64 {
-        let (from, to) = (self.place(before), self.place(after));
+    fn interpolate(&self, at: Time, before: Knot, after: Knot) -> i64 {
+        let (from, to) = (self.scaled_x(before), self.scaled_x(after));
         let span = after.at.0.saturating_sub(before.at.0);
         if span == 0 {
             return from;
@@ -178,7 +178,7 @@ impl Axis {
 }
 
 /// Returns the unscaled width of a gap between events, which is logarithmic in its duration.
-fn silence(micros: u64) -> i64 {
+fn gap_width(micros: u64) -> i64 {
     match micros {
         0 => 0,
         1..1_000 => 8,
@@ -187,44 +187,44 @@ fn silence(micros: u64) -> i64 {
 }
 
 /// Returns `(event index, spacing after it)` for each event that gets a knot, in order.
-fn turns(scene: &Scene) -> Vec<(u32, i64)> {
-    let mut turns: Vec<(u32, i64)> = Vec::new();
+fn anchors(scene: &Scene) -> Vec<(u32, i64)> {
+    let mut anchors: Vec<(u32, i64)> = Vec::new();
     let mut attached = BTreeSet::new();
     for (index, exchange) in scene.exchanges.iter().enumerate() {
         // Immediate effects share the exchange's position, so the spacing follows them.
-        let settled = scene.settled(Element::Exchange(index as u32), exchange.told_at());
-        attached.extend(exchange.told_at().event + 1..=settled);
-        turns.push((settled, 26));
-        turns.push((exchange.told_at().event, 0));
-        turns.extend(
-            [Some(exchange.sent), exchange.heard, exchange.missed.map(|(at, _)| at)]
+        let last_effect = scene.last_immediate_effect(Element::Exchange(index as u32), exchange.anchor());
+        attached.extend(exchange.anchor().event + 1..=last_effect);
+        anchors.push((last_effect, 26));
+        anchors.push((exchange.anchor().event, 0));
+        anchors.extend(
+            [Some(exchange.sent), exchange.received, exchange.failure.map(|(at, _)| at)]
                 .into_iter()
                 .flatten()
                 .map(|at| (at.event, 0)),
         );
     }
-    turns.extend(scene.folds.iter().flat_map(|fold| [(fold.from.event, 30), (fold.until.event, 6)]));
-    turns.extend(scene.marks.iter().map(|mark| {
-        let room = match mark.weight {
-            Weight::Quiet => 0,
-            Weight::Plain => 8,
-            Weight::Loud => 16,
+    anchors.extend(scene.folds.iter().flat_map(|fold| [(fold.from.event, 30), (fold.until.event, 6)]));
+    anchors.extend(scene.marks.iter().map(|mark| {
+        let spacing = match mark.prominence {
+            Prominence::Low => 0,
+            Prominence::Normal => 8,
+            Prominence::High => 16,
         };
-        (mark.at.event, room)
+        (mark.at.event, spacing)
     }));
     for bar in &scene.bars {
-        let room = |event| if attached.contains(&event) { 0 } else { 4 };
-        turns.push((bar.from.event, if bar.kind == BarKind::Work { 24 } else { room(bar.from.event) }));
-        turns.push((bar.until.event, room(bar.until.event)));
+        let spacing = |event| if attached.contains(&event) { 0 } else { 4 };
+        anchors.push((bar.from.event, if bar.kind == BarKind::Work { 24 } else { spacing(bar.from.event) }));
+        anchors.push((bar.until.event, spacing(bar.until.event)));
     }
     let events = scene.times.len() as u32;
-    turns.retain(|(event, _)| *event < events && !is_inside_fold(scene, *event));
-    turns.sort_unstable();
+    anchors.retain(|(event, _)| *event < events && !is_inside_fold(scene, *event));
+    anchors.sort_unstable();
     // Keep the largest spacing for each event.
-    turns.reverse();
-    turns.dedup_by_key(|(event, _)| *event);
-    turns.reverse();
-    turns
+    anchors.reverse();
+    anchors.dedup_by_key(|(event, _)| *event);
+    anchors.reverse();
+    anchors
 }
 
 /// Returns whether an event belongs to a fold and is not one of its endpoints.
@@ -253,29 +253,29 @@ mod tests {
     }
 
     #[test]
-    fn simultaneous_turns_keep_their_order_and_a_silence_does_not_swallow_the_page() {
+    fn orders_simultaneous_events_and_compresses_gaps() {
         let scene = scene(&gc_pause(), Vec::new());
         let axis = Axis::new(&scene, AxisMode::Readable, 1_000);
-        let entered = scene.marks.iter().find(|mark| mark.label.en == "enters").expect("A enters");
-        assert!(axis.x(entered.at) > axis.x(scene.exchanges[0].told_at()));
-        let silence = axis.x_of_time(Time(16_000_000)) - axis.x_of_time(Time(13_000_000));
-        assert!(silence < 150, "a 3 s gap takes {silence} pixels");
+        let entered = scene.marks.iter().find(|mark| mark.label.english() == "enters").expect("A enters");
+        assert!(axis.x(entered.at) > axis.x(scene.exchanges[0].anchor()));
+        let gap_width = axis.x_of_time(Time(16_000_000)) - axis.x_of_time(Time(13_000_000));
+        assert!(gap_width < 150, "a 3 s gap takes {gap_width} pixels");
     }
 
     proptest! {
         #[test]
-        fn later_is_never_further_left(width in 1_u32..3_000, times in prop::collection::vec(0_u64..18_000_000, 2)) {
+        fn positions_are_monotonic(width in 1_u32..3_000, times in prop::collection::vec(0_u64..18_000_000, 2)) {
             for axis in axes(width) {
                 let (early, late) = (Time(times[0].min(times[1])), Time(times[0].max(times[1])));
                 prop_assert!(axis.x_of_time(early) <= axis.x_of_time(late));
-                let places: Vec<i64> = (0..axis.times.len() as u32).map(|event| axis.x_of_event(event)).collect();
-                prop_assert!(places.is_sorted());
-                prop_assert!(places.iter().all(|x| (0..=axis.width()).contains(x)));
+                let positions: Vec<i64> = (0..axis.times.len() as u32).map(|event| axis.x_of_event(event)).collect();
+                prop_assert!(positions.is_sorted());
+                prop_assert!(positions.iter().all(|x| (0..=axis.width()).contains(x)));
             }
         }
 
         #[test]
-        fn a_pixel_leads_back_to_what_is_drawn_there(width in 1_u32..3_000, part in 0_u32..1_000) {
+        fn pixel_lookup_inverts_positions(width in 1_u32..3_000, part in 0_u32..1_000) {
             for axis in axes(width) {
                 let x = i64::from(part) * axis.width() / 1_000;
                 let time = axis.time_at(x);
@@ -291,4 +291,3 @@ mod tests {
         }
     }
 }
-//@ whole unscaled_width, room spacing, needs next_spacing, comfortable preferred_width, place scaled_x, between interpolate, silence gap_width, turns anchors, settled last_effect, places positions, simultaneous_turns_keep_their_order_and_a_silence_does_not_swallow_the_page orders_simultaneous_events_and_compresses_gaps, later_is_never_further_left positions_are_monotonic, a_pixel_leads_back_to_what_is_drawn_there pixel_lookup_inverts_positions

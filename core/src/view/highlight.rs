@@ -10,12 +10,12 @@ use crate::tr;
 
 impl Highlight {
     /// Returns a highlight for each violation in `report`, in the same order.
-    pub fn of(report: &Report, header: &Header) -> Vec<Highlight> {
+    pub fn from_report(report: &Report, header: &Header) -> Vec<Highlight> {
         report.violations.iter().map(|violation| highlight(violation, Names(header))).collect()
     }
 
     /// Returns the point at which the highlight starts.
-    pub fn begins(&self, scene: &Scene) -> Point {
+    pub fn start(&self, scene: &Scene) -> Point {
         let at = self.from;
         let event = self.event.unwrap_or_else(|| scene.times.partition_point(|time| *time < at) as u32);
         Point { at, event }
@@ -29,27 +29,27 @@ impl Highlight {
 
 /// Anchors each highlight to an event at its start time: the one that the checker reported, or else the last write,
 /// critical section entry or lease end.
-pub(super) fn place(scene: &mut Scene) {
+pub(super) fn anchor_to_events(scene: &mut Scene) {
     let entered = scene.bars.iter().filter(|bar| bar.kind == BarKind::Section).map(|bar| bar.from);
     let ended = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease).map(|bar| bar.until);
-    let mut turns: Vec<Point> = entered.chain(ended).collect();
-    let changed = scene.exchanges.iter().filter(|exchange| matches!(exchange.target, ExchangeTarget::Changing(_)));
+    let mut transitions: Vec<Point> = entered.chain(ended).collect();
+    let changed = scene.exchanges.iter().filter(|exchange| matches!(exchange.target, ExchangeTarget::Write(_)));
     let mut changes: Vec<Point> = changed.filter_map(|exchange| exchange.executed).collect();
-    turns.sort_unstable();
+    transitions.sort_unstable();
     changes.sort_unstable();
     for highlight in &mut scene.highlights {
         let at = highlight.from;
-        let points = if highlight.resource { &changes } else { &turns };
+        let points = if highlight.resource { &changes } else { &transitions };
         let latest = points[..points.partition_point(|point| point.at <= at)].last().filter(|point| point.at == at);
-        let named = highlight.event.filter(|event| scene.times.get(*event as usize) == Some(&at));
-        highlight.event = named.or(latest.map(|point| point.event));
+        let reported = highlight.event.filter(|event| scene.times.get(*event as usize) == Some(&at));
+        highlight.event = reported.or(latest.map(|point| point.event));
     }
 }
 
 fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
-    let lasting = matches!(violation.property, Property::MutualExclusion | Property::NoOverrun);
+    let is_interval = matches!(violation.property, Property::MutualExclusion | Property::NoOverrun);
     let name = violation.property.violation();
-    let duration = match violation.length() {
+    let duration = match violation.duration() {
         Some(span) if violation.until > violation.from => tr!(" for {span}", "，持续 {span}", span = Short(span)),
         Some(_) => Text::default(),
         None => tr!(" forever", "，永久持续"),
@@ -60,11 +60,11 @@ fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
     Highlight {
         from: violation.from,
         until: violation.until,
-        event: (!lasting).then_some(violation.event as u32),
+        event: (!is_interval).then_some(violation.event as u32),
         clients: violation.clients.clone(),
         resource: violation.cell.is_some(),
         label: tr!("{name}{involved}{duration}", "{name}{involved}{duration}", name, involved, duration),
-        words: tr!("{name}: {detail}{duration}", "{name}：{detail}{duration}", name, detail, duration),
+        description: tr!("{name}: {detail}{duration}", "{name}：{detail}{duration}", name, detail, duration),
     }
 }
 
@@ -108,5 +108,3 @@ fn describe(violation: &Violation, clients: &[String]) -> Text {
         Property::Fairness => tr!("{first} overtakes {second}", "{first} 插队到 {second} 之前", first, second),
     }
 }
-//@ of from_report, begins start, place anchor_to_events, turns transitions, named reported, lasting is_interval
-//@ words description

@@ -8,10 +8,10 @@ pub(in crate::view) struct Markup {
     text: String,
     open: Vec<&'static str>,
     /// The innermost collapsible group, buffered while it has at most one child.
-    thin: Option<Thin>,
+    pending: Option<PendingGroup>,
 }
 
-struct Thin {
+struct PendingGroup {
     attributes: Attributes,
     shape: Option<(&'static str, Attributes)>,
 }
@@ -26,16 +26,16 @@ impl Markup {
     }
 
     /// Opens a `<g>` that is merged into its child if it has only one. This roughly halves the size of the DOM.
-    pub fn open_thin(&mut self, attributes: &[(&'static str, &dyn Display)]) {
-        self.settle();
-        self.thin = Some(Thin { attributes: owned(attributes), shape: None });
+    pub fn open_collapsible(&mut self, attributes: &[(&'static str, &dyn Display)]) {
+        self.flush_pending();
+        self.pending = Some(PendingGroup { attributes: owned(attributes), shape: None });
     }
 
     /// Closes the element that was opened last.
     pub fn close(&mut self) {
-        if let Some(Thin { attributes, shape }) = self.thin.take() {
-            let (name, own) = shape.unwrap_or(("g", Vec::new()));
-            self.tag(name, &borrowed(&joined(attributes, own)), "/>\n");
+        if let Some(PendingGroup { attributes, shape }) = self.pending.take() {
+            let (name, child_attributes) = shape.unwrap_or(("g", Vec::new()));
+            self.tag(name, &borrowed(&merge_attributes(attributes, child_attributes)), "/>\n");
         } else if let Some(name) = self.open.pop() {
             let _ = writeln!(self.text, "</{name}>");
         }
@@ -43,8 +43,8 @@ impl Markup {
 
     /// Writes an element without children.
     pub fn leaf(&mut self, name: &'static str, attributes: &[(&'static str, &dyn Display)]) {
-        match &mut self.thin {
-            Some(Thin { shape: shape @ None, .. }) => *shape = Some((name, owned(attributes))),
+        match &mut self.pending {
+            Some(PendingGroup { shape: shape @ None, .. }) => *shape = Some((name, owned(attributes))),
             _ => self.tag(name, attributes, "/>\n"),
         }
     }
@@ -58,28 +58,28 @@ impl Markup {
 
     /// Writes trusted markup without escaping it. Never pass text from a history.
     pub fn raw(&mut self, markup: &str) {
-        self.settle();
+        self.flush_pending();
         self.text.push_str(markup);
     }
 
     /// Closes any open elements and returns the document.
     pub fn finish(mut self) -> String {
-        while self.thin.is_some() || !self.open.is_empty() {
+        while self.pending.is_some() || !self.open.is_empty() {
             self.close();
         }
         self.text
     }
 
     /// Writes the pending group as an ordinary `<g>`.
-    fn settle(&mut self) {
-        if let Some(Thin { attributes, shape }) = self.thin.take() {
+    fn flush_pending(&mut self) {
+        if let Some(PendingGroup { attributes, shape }) = self.pending.take() {
             self.open("g", &borrowed(&attributes));
             shape.into_iter().for_each(|(name, attributes)| self.leaf(name, &borrowed(&attributes)));
         }
     }
 
     fn tag(&mut self, name: &str, attributes: &[(&str, &dyn Display)], end: &str) {
-        self.settle();
+        self.flush_pending();
         let _ = write!(self.text, "<{name}");
         for (key, value) in attributes {
             self.text.extend([" ", key, "=\""]);
@@ -99,16 +99,16 @@ fn borrowed(attributes: &Attributes) -> Vec<(&'static str, &dyn Display)> {
 }
 
 /// Merges a group's attributes with its child's. Classes are concatenated; otherwise the group wins.
-fn joined(group: Attributes, shape: Attributes) -> Attributes {
-    let mut joined = group;
+fn merge_attributes(group: Attributes, shape: Attributes) -> Attributes {
+    let mut merged = group;
     for (key, value) in shape {
-        match joined.iter_mut().find(|(known, _)| *known == key) {
+        match merged.iter_mut().find(|(known, _)| *known == key) {
             Some((_, classes)) if key == "class" && !value.is_empty() => *classes += &format!(" {value}"),
             Some(_) => {}
-            None => joined.push((key, value)),
+            None => merged.push((key, value)),
         }
     }
-    joined
+    merged
 }
 
 /// A writer that escapes its input.
@@ -153,10 +153,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_group_stands_only_around_what_is_more_than_one_shape() {
+    fn single_child_group_is_collapsed() {
         let mut markup = Markup::default();
         for shapes in 0..3 {
-            markup.open_thin(&[("id", &shapes), ("class", &"bar")]);
+            markup.open_collapsible(&[("id", &shapes), ("class", &"bar")]);
             (0..shapes).for_each(|shape| markup.leaf("line", &[("class", &"soft"), ("x1", &shape)]));
             markup.close();
         }
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hostile_name_stays_text() {
+    fn escapes_text_and_attributes() {
         let mut markup = Markup::default();
         markup.text("title", &[("class", &"a\"b")], "</title><script>alert('x')\u{0}</script>");
         assert_eq!(
@@ -175,4 +175,3 @@ mod tests {
         );
     }
 }
-//@ Thin PendingGroup, thin pending, open_thin open_collapsible, settle flush_pending, joined merge_attributes, joined.joined merged, own child_attributes, a_group_stands_only_around_what_is_more_than_one_shape single_child_group_is_collapsed, a_hostile_name_stays_text escapes_text_and_attributes

@@ -32,10 +32,10 @@ pub use difference::{Difference, differences};
 pub use html::html;
 pub use markup::escape;
 pub use scene::{
-    Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, Highlight, Lane, LaneId, Mark, MarkKind, NoElement, Point,
-    Scene, Tone, Weight, Whose, scene,
+    Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,
+    ParseElementError, Point, Prominence, Scene, Tone, scene,
 };
-pub use snapshot::{Belief, CellMoment, ClientMoment, Lease, Moment, Moments, NodeMoment};
+pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, Lease, NodeSnapshot, Snapshot, Snapshots};
 pub use state::StateLine;
 pub use step::{Step, steps};
 pub use text::{Fragment, Line, Style, Timeline, timeline};

@@ -1,8 +1,8 @@
 //! Formats a snapshot as one line of text per machine.
 
-use super::Whose;
-use super::scene::{Names, signed, value};
-use super::snapshot::{Belief, ClientMoment, Moment, NodeMoment};
+use super::LaneOwner;
+use super::scene::{Names, clock_offset, value};
+use super::snapshot::{Belief, ClientSnapshot, NodeSnapshot, Snapshot};
 use crate::history::{CellId, Header};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
@@ -13,7 +13,7 @@ use crate::wire::{ClientId, NodeId, Record, RecordValue};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateLine {
     /// The machine.
-    pub whose: Whose,
+    pub owner: LaneOwner,
     /// The display name.
     pub name: Text,
     /// The parts of its state, most important first.
@@ -30,7 +30,7 @@ impl StateLine {
     }
 }
 
-impl Moment {
+impl Snapshot {
     /// Returns a line for each client, server and resource cell, in that order.
     pub fn lines(&self, header: &Header) -> Vec<StateLine> {
         let names = Names(header);
@@ -38,41 +38,41 @@ impl Moment {
         for (index, client) in self.clients.iter().enumerate() {
             let id = ClientId(index as u16);
             let (parts, code) = (self.client_state(client), code(client, header));
-            lines.push(StateLine { whose: Whose::Client(id), name: Text::same(names.client(id)), parts, code });
+            lines.push(StateLine { owner: LaneOwner::Client(id), name: Text::same(names.client(id)), parts, code });
         }
         for (index, node) in self.nodes.iter().enumerate() {
             let id = NodeId(index as u8);
             let parts = self.node_state(node);
-            lines.push(StateLine { whose: Whose::Node(id), name: Text::same(names.node(id)), parts, code: None });
+            lines.push(StateLine { owner: LaneOwner::Node(id), name: Text::same(names.node(id)), parts, code: None });
         }
         for (index, cell) in header.resource.cells.iter().enumerate() {
             let part = match self.cells.get(&CellId(index as u8)) {
                 None => tr!("not accessed yet", "尚未被访问"),
-                Some(held) => {
-                    let (version, by) = (held.version.to_string(), names.client(held.by));
+                Some(stored) => {
+                    let (version, by) = (stored.version.to_string(), names.client(stored.by));
                     tr!(
                         "{value}, version {version}, last accessed by {by}",
                         "{value}，版本 {version}，最近由 {by} 访问",
-                        value = value(&held.value),
+                        value = value(&stored.value),
                         version,
                         by
                     )
                 }
             };
-            lines.push(StateLine { whose: Whose::Resource, name: Text::same(cell), parts: vec![part], code: None });
+            lines.push(StateLine { owner: LaneOwner::Resource, name: Text::same(cell), parts: vec![part], code: None });
         }
         lines
     }
 
-    fn client_state(&self, client: &ClientMoment) -> Vec<Text> {
+    fn client_state(&self, client: &ClientSnapshot) -> Vec<Text> {
         let mut parts = vec![match client.belief {
             Belief::Idle => tr!("outside the critical section", "在临界区外"),
             Belief::Waiting => tr!("waiting for the lock", "等待锁"),
-            Belief::Inside => tr!("in the critical section", "在临界区内"),
+            Belief::Holding => tr!("in the critical section", "在临界区内"),
             Belief::Lost => tr!("knows it lost the lock", "得知锁已丢失"),
-            Belief::Dead => tr!("crashed", "已崩溃"),
+            Belief::Crashed => tr!("crashed", "已崩溃"),
         }];
-        if let (Belief::Inside, Some(until)) = (client.belief, client.sure_until) {
+        if let (Belief::Holding, Some(until)) = (client.belief, client.valid_until) {
             parts.push(match until > self.at {
                 true => {
                     tr!(
@@ -84,7 +84,7 @@ impl Moment {
                 false => tr!("its lease was valid until {until}", "租约有效期截至 {until}", until),
             });
         }
-        if let Some(since) = client.stopped_since {
+        if let Some(since) = client.paused_since {
             parts.push(tr!("paused since {since}", "从 {since}起暂停", since));
         }
         if let Some(step) = &client.step {
@@ -97,7 +97,7 @@ impl Moment {
         parts
     }
 
-    fn node_state(&self, node: &NodeMoment) -> Vec<Text> {
+    fn node_state(&self, node: &NodeSnapshot) -> Vec<Text> {
         let mut parts = Vec::new();
         if node.is_down {
             parts.push(tr!("down", "宕机"));
@@ -127,15 +127,13 @@ impl Moment {
     }
 }
 
-fn code(client: &ClientMoment, header: &Header) -> Option<Text> {
+fn code(client: &ClientSnapshot, header: &Header) -> Option<Text> {
     let code = client.code?;
-    let line = header.listing.lines().nth(usize::from(code.line).checked_sub(1)?)?;
+    let line = header.definition.lines().nth(usize::from(code.line).checked_sub(1)?)?;
     let number = code.line.to_string();
     Some(tr!("line {number}: {line}", "代码第 {number} 行：{line}", number, line = line.trim()))
 }
 
 fn clock(error: i64) -> Option<Text> {
-    (error != 0).then(|| tr!("clock {error}", "时钟 {error}", error = signed(error)))
+    (error != 0).then(|| tr!("clock {error}", "时钟 {error}", error = clock_offset(error)))
 }
-//@ held stored
-//@ whose owner

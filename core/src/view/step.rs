@@ -15,7 +15,7 @@ pub struct Step {
     /// The element that shows the step.
     pub element: Option<Element>,
     /// A one-sentence description.
-    pub words: Text,
+    pub description: Text,
     /// Whether the step reports a violation.
     pub is_violation: bool,
 }
@@ -26,8 +26,8 @@ pub fn steps(scene: &Scene) -> Vec<Step> {
     let step = |row: super::text::rows::Row| {
         events = events.max(row.state as usize + 1).min(scene.times.len());
         let element = scene.owners.get(row.at.event as usize).copied();
-        let is_violation = row.style == Style::Broken;
-        Step { at: row.at, events, element, words: row.words, is_violation }
+        let is_violation = row.style == Style::Violation;
+        Step { at: row.at, events, element, description: row.description, is_violation }
     };
     rows(scene).into_iter().map(step).collect()
 }
@@ -48,4 +48,3 @@ mod tests {
         assert!(steps.iter().all(|step| step.events <= history.events.len() && step.element.is_some()));
     }
 }
-//@ words description

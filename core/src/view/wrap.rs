@@ -8,13 +8,13 @@ use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 pub(super) fn wrap(text: &str, first: usize, rest: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     let mut line = String::new();
-    for piece in pieces(text) {
+    for segment in segments(text) {
         let width = |lines: &[String]| if lines.is_empty() { first } else { rest }.max(2);
-        let fits = line.width() + piece.trim_end().width() <= width(&lines);
+        let fits = line.width() + segment.trim_end().width() <= width(&lines);
         if !fits && !line.trim().is_empty() {
             lines.push(std::mem::take(&mut line).trim_end().to_owned());
         }
-        for char in piece.chars() {
+        for char in segment.chars() {
             if line.is_empty() && char == ' ' && !lines.is_empty() {
                 continue;
             }
@@ -34,8 +34,8 @@ pub(super) fn wrap(text: &str, first: usize, rest: usize) -> Vec<String> {
 }
 
 /// Splits `text` at line break opportunities, keeping trailing spaces.
-fn pieces(text: &str) -> Vec<&str> {
-    let mut pieces = Vec::new();
+fn segments(text: &str) -> Vec<&str> {
+    let mut segments = Vec::new();
     let mut start = 0;
     let mut previous: Option<char> = None;
     for (index, char) in text.char_indices() {
@@ -44,13 +44,13 @@ fn pieces(text: &str) -> Vec<&str> {
         let before_wide =
             is_wide(char) && previous.is_some_and(|previous| previous != ' ') && !forbidden_at_start(char);
         if index > start && (after_space || between_wide || before_wide) {
-            pieces.push(&text[start..index]);
+            segments.push(&text[start..index]);
             start = index;
         }
         previous = Some(char);
     }
-    pieces.push(&text[start..]);
-    pieces
+    segments.push(&text[start..]);
+    segments
 }
 
 fn is_wide(char: char) -> bool {
@@ -63,7 +63,7 @@ fn forbidden_at_start(char: char) -> bool {
 }
 
 /// Truncates `text` to `width` columns, including an ellipsis.
-pub(super) fn cut(text: &str, width: usize) -> String {
+pub(super) fn truncate(text: &str, width: usize) -> String {
     if text.width() <= width {
         return text.to_owned();
     }
@@ -82,13 +82,13 @@ pub(super) fn cut(text: &str, width: usize) -> String {
 
 /// Truncates a name in the middle, so that `replica-1` and `replica-2` stay distinct. At very small widths, the suffix
 /// is kept only if it ends in a digit.
-pub(super) fn cut_name(name: &str, width: usize) -> String {
+pub(super) fn truncate_name(name: &str, width: usize) -> String {
     let tail: String = name.chars().skip(name.chars().count().saturating_sub(2)).collect();
     let head = if name.ends_with(|last: char| last.is_ascii_digit()) { 1 } else { 2 };
     if name.width() <= width || width < tail.width() + head {
-        return cut(name, width);
+        return truncate(name, width);
     }
-    cut(name, width - tail.width()) + &tail
+    truncate(name, width - tail.width()) + &tail
 }
 
 #[cfg(test)]
@@ -98,23 +98,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn chinese_is_broken_between_characters_but_not_before_a_full_stop() {
+    fn chinese_wraps_between_characters_but_not_before_punctuation() {
         assert_eq!(wrap("A 的租约到期。", 12, 12), ["A 的租约到", "期。"]);
         assert_eq!(wrap("SET lock A-1", 8, 8), ["SET lock", "A-1"]);
         assert_eq!(wrap("abcdefghij", 4, 3), ["abcd", "efg", "hij"]);
     }
 
     #[test]
-    fn a_long_name_keeps_the_end_that_tells_it_from_others() {
-        assert_eq!(cut_name("replica-2", 7), "repl…-2");
-        assert_eq!(cut_name("node-2", 4), "n…-2");
-        assert_eq!(cut_name("redis", 7), "redis");
-        assert_eq!((cut_name("web-2", 3), cut_name("alice", 3)), ("…-2".into(), "al…".into()));
+    fn truncated_name_keeps_suffix() {
+        assert_eq!(truncate_name("replica-2", 7), "repl…-2");
+        assert_eq!(truncate_name("node-2", 4), "n…-2");
+        assert_eq!(truncate_name("redis", 7), "redis");
+        assert_eq!((truncate_name("web-2", 3), truncate_name("alice", 3)), ("…-2".into(), "al…".into()));
     }
 
     proptest! {
         #[test]
-        fn nothing_is_lost_and_no_line_is_too_wide(text in "[a-z锁，。 ]{0,60}", width in 2_usize..30) {
+        fn wrapping_preserves_text_and_fits(text in "[a-z锁，。 ]{0,60}", width in 2_usize..30) {
             let lines = wrap(&text, width, width);
             prop_assert!(lines.iter().all(|line| line.width() <= width));
             let kept: String = lines.concat().chars().filter(|char| *char != ' ').collect();
@@ -123,10 +123,9 @@ mod tests {
         }
 
         #[test]
-        fn a_cut_text_fits(text in "[a-z锁]{0,20}", width in 0_usize..12) {
-            prop_assert!(cut(&text, width).width() <= width);
-            prop_assert!(cut_name(&text, width).width() <= width);
+        fn truncated_text_fits(text in "[a-z锁]{0,20}", width in 0_usize..12) {
+            prop_assert!(truncate(&text, width).width() <= width);
+            prop_assert!(truncate_name(&text, width).width() <= width);
         }
     }
 }
-//@ pieces segments, piece segment, cut truncate, cut_name truncate_name, a_long_name_keeps_the_end_that_tells_it_from_others truncated_name_keeps_suffix, nothing_is_lost_and_no_line_is_too_wide wrapping_preserves_text_and_fits, a_cut_text_fits truncated_text_fits, chinese_is_broken_between_characters_but_not_before_a_full_stop chinese_wraps_between_characters_but_not_before_punctuation

@@ -18,7 +18,7 @@ impl Bytes {
     }
 
     /// Decodes the bytes as UTF-8, replacing invalid sequences with U+FFFD.
-    pub fn text(&self) -> String {
+    pub fn to_string_lossy(&self) -> String {
         String::from_utf8_lossy(&self.0).into_owned()
     }
 }
@@ -97,4 +97,3 @@ pub(super) mod text_or_array {
         }))
     }
 }
-//@ Bytes.text to_string_lossy

@@ -27,11 +27,11 @@ pub struct Record {
     /// The value.
     pub value: RecordValue,
     /// The first global time at which the record is expired, or `None` if it has no TTL.
-    pub gone_at: Option<Time>,
+    pub expires_at: Option<Time>,
     /// The client that created the record, or `None` for an operator or the initial setup.
     pub created_by: Option<ClientId>,
     /// A per-node creation counter, which distinguishes a re-created record from its predecessor.
-    pub created: u64,
+    pub generation: u64,
 }
 
 /// The records of one node, by key.
@@ -39,4 +39,3 @@ pub type Records = BTreeMap<String, Record>;
 
 /// Like [`Records`], but cheap to clone.
 pub type SharedRecords = LiteMap<Arc<str>, Arc<Record>>;
-//@ gone_at expires_at, created generation

@@ -88,11 +88,11 @@ impl fmt::Display for Reply {
 }
 
 /// Writes a command argument, quoting it only if necessary.
-pub(super) fn write_word(f: &mut fmt::Formatter<'_>, word: &[u8]) -> fmt::Result {
+pub(super) fn write_arg(f: &mut fmt::Formatter<'_>, arg: &[u8]) -> fmt::Result {
     let plain = |byte: &u8| byte.is_ascii_graphic() && !matches!(byte, b'"' | b'\'' | b'\\');
-    match std::str::from_utf8(word) {
-        Ok(text) if !word.is_empty() && word.iter().all(plain) => f.write_str(text),
-        _ => write_quoted(f, word),
+    match std::str::from_utf8(arg) {
+        Ok(text) if !arg.is_empty() && arg.iter().all(plain) => f.write_str(text),
+        _ => write_quoted(f, arg),
     }
 }
 
@@ -132,4 +132,3 @@ mod tests {
         assert_eq!(Reply::Error("READONLY You".into()).error_code(), Some("READONLY"));
     }
 }
-//@ write_word write_arg, word arg

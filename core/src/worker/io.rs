@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::choices::ChoiceLabel;
-use crate::history::{ClientEvent, Code, Outcome, Phase};
-use crate::resource::Ask;
+use crate::choices::ChoiceKind;
+use crate::history::{ClientEvent, CodeLocation, Outcome, Phase};
+use crate::resource::ResourceRequest;
 use crate::wire::{Command, NodeId, Reply, RequestId};
 
 /// An input to a worker.
@@ -20,7 +20,7 @@ pub enum Input {
         reply: Reply,
     },
     /// The standalone resource replied.
-    Answer {
+    ResourceReply {
         /// The request id.
         request: RequestId,
         /// The result of the request.
@@ -60,16 +60,16 @@ pub enum Output {
         /// The purpose of the command.
         phase: Phase,
         /// The location in the lock definition that sends the command.
-        code: Option<Code>,
+        code: Option<CodeLocation>,
         /// The command.
         command: Arc<Command>,
     },
     /// Send a request to the standalone resource.
-    Ask {
+    ResourceRequest {
         /// The request id.
         request: RequestId,
         /// The request.
-        ask: Arc<Ask>,
+        resource_request: Arc<ResourceRequest>,
     },
     /// Abandon a request and close its connection.
     Cancel {
@@ -81,7 +81,7 @@ pub enum Output {
     /// Choose an index below `count`. The next input must be [`Input::Chosen`].
     Choose {
         /// The kind of choice.
-        label: ChoiceLabel,
+        label: ChoiceKind,
         /// The number of alternatives, at least 1.
         count: u32,
     },
@@ -91,5 +91,3 @@ pub enum Output {
         until: Option<i64>,
     },
 }
-//@ Answer ResourceReply, Ask ResourceRequest
-//@ ask resource_request

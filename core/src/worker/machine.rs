@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::slot::{OWN, Slot, request_id, split_request};
+use super::slot::{RESOURCE_SLOT, Slot, request_id, split_request};
 use super::{Input, Output, Plan, Reaction, Step};
 use crate::history::{ClientEvent, LeaveReason, LockEvent};
 use crate::locks::{self, LockClient};
@@ -12,7 +12,7 @@ use crate::wire::{Reply, RequestId};
 
 /// The worker's progress within the current step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Doing {
+pub(super) enum State {
     /// Not started, or finished.
     Idle,
     /// Ready to emit the event that announces the next step.
@@ -20,16 +20,16 @@ pub(super) enum Doing {
     /// Ready to execute the announced step. A fault can be injected in between.
     Announced,
     /// Waiting for a lock client to acquire, release or check the lock.
-    Lock { slot: usize },
+    AwaitingLock { slot: usize },
     /// Waiting for a local monotonic time: the end of work, of a retry delay or of the interval between runs.
-    Until { at: i64, then: Then },
+    Sleeping { at: i64, then: AfterSleep },
     /// Waiting for the resource to reply.
-    Asking { request: RequestId, deadline: Option<i64> },
+    AwaitingResource { request: RequestId, deadline: Option<i64> },
 }
 
 /// The action that follows a sleep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Then {
+pub(super) enum AfterSleep {
     NextStep,
     SameStep,
     NextRun,
@@ -43,9 +43,9 @@ pub(super) enum Then {
 pub struct Worker<L> {
     pub(super) plan: Arc<Plan>,
     pub(super) slots: Vec<Slot<L>>,
-    pub(super) doing: Doing,
+    pub(super) state: State,
     /// Whether the worker is skipping the remaining steps and only releasing its locks.
-    pub(super) stopping: bool,
+    pub(super) aborting: bool,
     /// See [`Input::Suspend`].
     pub(super) suspended: bool,
     pub(super) position: usize,
@@ -55,7 +55,7 @@ pub struct Worker<L> {
     /// The number of rejected writes in this run.
     pub(super) rejected: u32,
     /// The version and value from the last read.
-    pub(super) read: Option<(u32, Arc<str>)>,
+    pub(super) last_read: Option<(u32, Arc<str>)>,
     pub(super) next_request: u32,
     pub(super) outputs: VecDeque<Output>,
     /// The slot that is waiting for [`Input::Chosen`].
@@ -71,21 +71,21 @@ impl<L: LockClient> Worker<L> {
     /// Panics unless `locks` has one client for each lock in the plan, and at most 15.
     pub fn new(plan: Arc<Plan>, locks: Vec<L>, holds: u32) -> Worker<L> {
         assert_eq!(plan.locks.len(), locks.len(), "a worker has one lock client for each slot");
-        assert!(locks.len() <= OWN, "a worker has at most 15 locks");
+        assert!(locks.len() <= RESOURCE_SLOT, "a worker has at most 15 locks");
         let slots =
             plan.locks.iter().zip(locks).map(|((lock, mode), client)| Slot::new(*lock, *mode, client)).collect();
         Worker {
             plan,
             slots,
-            doing: Doing::Idle,
-            stopping: false,
+            state: State::Idle,
+            aborting: false,
             suspended: false,
             position: 0,
             run: 0,
             run_started: 0,
             holds,
             rejected: 0,
-            read: None,
+            last_read: None,
             next_request: 0,
             outputs: VecDeque::new(),
             choosing: None,
@@ -102,34 +102,34 @@ impl<L: LockClient> Worker<L> {
         match input {
             Input::Start => self.start_run(now),
             Input::Reply { request, reply } => match split_request(request) {
-                (OWN, _) => self.service_answered(request, &reply),
-                (slot, request) => self.tell(slot, now, locks::Input::Reply { request, reply }),
+                (RESOURCE_SLOT, _) => self.on_colocated_reply(request, &reply),
+                (slot, request) => self.forward_to_lock(slot, now, locks::Input::Reply { request, reply }),
             },
             Input::Disconnected { request } => match split_request(request) {
-                (OWN, _) => self.unanswered(now, request),
-                (slot, request) => self.tell(slot, now, locks::Input::Disconnected { request }),
+                (RESOURCE_SLOT, _) => self.on_resource_failure(now, request),
+                (slot, request) => self.forward_to_lock(slot, now, locks::Input::Disconnected { request }),
             },
-            Input::Answer { request, outcome } => self.answered(request, outcome),
+            Input::ResourceReply { request, outcome } => self.on_resource_reply(request, outcome),
             Input::Push { from, message } => {
                 for slot in 0..self.slots.len() {
-                    self.tell(slot, now, locks::Input::Push { from, message: message.clone() });
+                    self.forward_to_lock(slot, now, locks::Input::Push { from, message: message.clone() });
                 }
             }
             Input::Suspend(suspended) => {
                 self.suspended = suspended;
-                self.timer(now);
+                self.on_timer(now);
             }
             Input::Timer => {
                 for slot in 0..self.slots.len() {
                     if self.slots[slot].until.is_some_and(|until| until <= now.monotonic) {
-                        self.tell(slot, now, locks::Input::Timer);
+                        self.forward_to_lock(slot, now, locks::Input::Timer);
                     }
                 }
-                self.timer(now);
+                self.on_timer(now);
             }
             Input::Chosen(index) => {
                 let slot = self.choosing.take().expect("Input::Chosen follows Output::Choose");
-                self.tell(slot, now, locks::Input::Chosen(index));
+                self.forward_to_lock(slot, now, locks::Input::Chosen(index));
             }
         }
     }
@@ -146,7 +146,7 @@ impl<L: LockClient> Worker<L> {
                 }
                 continue;
             }
-            let ready = matches!(self.doing, Doing::Ready | Doing::Announced);
+            let ready = matches!(self.state, State::Ready | State::Announced);
             if !ready || self.suspended {
                 return Output::Wait { until: self.next_timer() };
             }
@@ -162,7 +162,7 @@ impl<L: LockClient> Worker<L> {
             }
             locks::Output::Cancel { request } => Some(Output::Cancel { request: request_id(slot, request) }),
             locks::Output::Event(event) => {
-                self.lock_reported(slot, &event, now);
+                self.on_lock_event(slot, &event, now);
                 let lock = self.slots[slot].lock;
                 Some(Output::Event(ClientEvent::Lock { lock, event }))
             }
@@ -178,8 +178,8 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    fn lock_reported(&mut self, slot: usize, event: &LockEvent, now: LocalTime) {
-        let waited_for = self.doing == Doing::Lock { slot };
+    fn on_lock_event(&mut self, slot: usize, event: &LockEvent, now: LocalTime) {
+        let is_awaited = self.state == State::AwaitingLock { slot };
         match event {
             LockEvent::Acquired { token, .. } => {
                 self.slots[slot].token = token.clone();
@@ -190,36 +190,36 @@ impl<L: LockClient> Worker<L> {
                 self.slots[slot].depth = *count;
                 self.next_step();
             }
-            LockEvent::Refused { .. } => {
-                self.refused(slot);
+            LockEvent::AcquireFailed { .. } => {
+                self.on_acquire_failed(slot);
                 self.react(self.plan.when_refused, now);
             }
-            LockEvent::Looked { mine: true } if waited_for => self.next_step(),
-            LockEvent::Looked { mine: false } if waited_for => {
-                self.leave(slot, LeaveReason::Stopped);
-                self.stop();
+            LockEvent::OwnershipChecked { is_owner: true } if is_awaited => self.next_step(),
+            LockEvent::OwnershipChecked { is_owner: false } if is_awaited => {
+                self.leave(slot, LeaveReason::Aborted);
+                self.abort();
             }
-            LockEvent::Lost if self.plan.when_lost != Reaction::GoOn && self.slots[slot].inside.is_some() => {
-                self.leave(slot, LeaveReason::Stopped);
-                self.stop();
+            LockEvent::Lost if self.plan.when_lost != Reaction::Continue && self.slots[slot].hold.is_some() => {
+                self.leave(slot, LeaveReason::Aborted);
+                self.abort();
             }
-            LockEvent::Released | LockEvent::Descended { .. } | LockEvent::ReleaseFailed { .. } => {
+            LockEvent::Released | LockEvent::ReleasedNested { .. } | LockEvent::ReleaseFailed { .. } => {
                 self.slots[slot].depth = self.slots[slot].depth.saturating_sub(1);
                 self.next_step();
             }
             LockEvent::Acquiring
-            | LockEvent::Checked
-            | LockEvent::Looked { .. }
-            | LockEvent::Extended { .. }
-            | LockEvent::ExtendFailed { .. }
+            | LockEvent::ValidityChecked
+            | LockEvent::OwnershipChecked { .. }
+            | LockEvent::Renewed { .. }
+            | LockEvent::RenewFailed { .. }
             | LockEvent::Lost
             | LockEvent::Releasing => {}
         }
     }
 
     /// A client that fails open enters the critical section without the lock.
-    fn refused(&mut self, slot: usize) {
-        if self.plan.when_refused == Reaction::GoOn && self.slots[slot].inside.is_none() {
+    fn on_acquire_failed(&mut self, slot: usize) {
+        if self.plan.when_refused == Reaction::Continue && self.slots[slot].hold.is_none() {
             self.enter(slot);
             self.slots[slot].without_lock = true;
         }
@@ -230,33 +230,33 @@ impl<L: LockClient> Worker<L> {
             self.slots[slot].depth = 0;
         }
         self.slots[slot].depth += 1;
-        if self.slots[slot].inside.is_some() {
+        if self.slots[slot].hold.is_some() {
             return;
         }
         self.holds += 1;
-        self.slots[slot].inside = Some(self.holds);
+        self.slots[slot].hold = Some(self.holds);
         let (lock, hold, mode) = (self.slots[slot].lock, self.holds, self.slots[slot].mode);
         self.outputs.push_back(Output::Event(ClientEvent::Entered { lock, hold, mode }));
     }
 
-    fn leave(&mut self, slot: usize, why: LeaveReason) {
-        let Some(hold) = self.slots[slot].inside.take() else { return };
+    fn leave(&mut self, slot: usize, reason: LeaveReason) {
+        let Some(hold) = self.slots[slot].hold.take() else { return };
         self.slots[slot].depth = 0;
         self.slots[slot].without_lock = false;
         let lock = self.slots[slot].lock;
-        self.outputs.push_back(Output::Event(ClientEvent::Left { lock, hold, why }));
+        self.outputs.push_back(Output::Event(ClientEvent::Left { lock, hold, reason }));
     }
 
     /// Announces the next step, or executes it if it has been announced.
     fn advance(&mut self, now: LocalTime) {
-        if self.stopping {
+        if self.aborting {
             return self.unlock_or_finish(now);
         }
         let Some(step) = self.plan.steps.get(self.position).copied() else {
             return self.finish(now);
         };
-        if self.doing == Doing::Ready {
-            self.doing = Doing::Announced;
+        if self.state == State::Ready {
+            self.state = State::Announced;
             let step = self.plan.labels[self.position].clone();
             self.outputs.push_back(Output::Event(ClientEvent::Step { step }));
             return;
@@ -264,22 +264,23 @@ impl<L: LockClient> Worker<L> {
         match step {
             Step::Lock { slot } => self.lock_step(slot, now, locks::Input::Acquire { wait: self.plan.wait }),
             Step::Check { slot } => self.lock_step(slot, now, locks::Input::Check),
-            Step::Unlock { slot } if self.slots[usize::from(slot)].inside.is_some() => {
+            Step::Unlock { slot } if self.slots[usize::from(slot)].hold.is_some() => {
                 self.release(usize::from(slot), now)
             }
             // The lock was lost or never acquired, so there is nothing to release.
             Step::Unlock { .. } => self.next_step(),
             Step::Work(span) => {
-                self.doing = Doing::Until { at: now.monotonic.saturating_add(span.0 as i64), then: Then::NextStep };
+                self.state =
+                    State::Sleeping { at: now.monotonic.saturating_add(span.0 as i64), then: AfterSleep::NextStep };
             }
-            Step::Read | Step::Write | Step::Atomic | Step::Call => self.ask(step, now),
+            Step::Read | Step::Write | Step::Atomic | Step::Call => self.send_resource_request(step, now),
         }
     }
 
     fn lock_step(&mut self, slot: u8, now: LocalTime, input: locks::Input) {
         let slot = usize::from(slot);
-        self.doing = Doing::Lock { slot };
-        self.tell(slot, now, input);
+        self.state = State::AwaitingLock { slot };
+        self.forward_to_lock(slot, now, input);
     }
 
     fn release(&mut self, slot: usize, now: LocalTime) {
@@ -290,13 +291,13 @@ impl<L: LockClient> Worker<L> {
         if self.slots[slot].depth <= 1 {
             self.leave(slot, LeaveReason::Releasing);
         }
-        self.doing = Doing::Lock { slot };
-        self.tell(slot, now, locks::Input::Release);
+        self.state = State::AwaitingLock { slot };
+        self.forward_to_lock(slot, now, locks::Input::Release);
     }
 
     /// While aborting, releases the held locks in reverse slot order and then finishes.
     fn unlock_or_finish(&mut self, now: LocalTime) {
-        match self.slots.iter().rposition(|slot| slot.inside.is_some()) {
+        match self.slots.iter().rposition(|slot| slot.hold.is_some()) {
             Some(slot) => self.release(slot, now),
             None => self.finish(now),
         }
@@ -304,53 +305,53 @@ impl<L: LockClient> Worker<L> {
 
     fn finish(&mut self, now: LocalTime) {
         for slot in 0..self.slots.len() {
-            self.leave(slot, LeaveReason::Stopped);
+            self.leave(slot, LeaveReason::Aborted);
         }
-        self.outputs.push_back(Output::Event(ClientEvent::Finished { done: !self.stopping }));
-        self.doing = Doing::Idle;
+        self.outputs.push_back(Output::Event(ClientEvent::Finished { done: !self.aborting }));
+        self.state = State::Idle;
         if self.run < self.plan.runs {
             let due = self.run_started.saturating_add(self.plan.every.0 as i64);
-            self.doing = Doing::Until { at: due.max(now.monotonic), then: Then::NextRun };
+            self.state = State::Sleeping { at: due.max(now.monotonic), then: AfterSleep::NextRun };
         }
     }
 
     fn start_run(&mut self, now: LocalTime) {
         // Periodic runs follow a fixed-rate schedule, even after a late start.
         let due = self.run_started.saturating_add(self.plan.every.0 as i64);
-        let on_beat = self.run > 0 && self.plan.every > Span::ZERO;
-        self.run_started = if on_beat { due } else { now.monotonic };
+        let is_periodic = self.run > 0 && self.plan.every > Span::ZERO;
+        self.run_started = if is_periodic { due } else { now.monotonic };
         self.run += 1;
         self.position = 0;
-        self.stopping = false;
+        self.aborting = false;
         self.rejected = 0;
-        self.read = None;
-        self.doing = Doing::Ready;
+        self.last_read = None;
+        self.state = State::Ready;
         self.outputs.push_back(Output::Event(ClientEvent::Started { run: self.run }));
     }
 
     pub(super) fn next_step(&mut self) {
-        if !self.stopping {
+        if !self.aborting {
             self.position += 1;
         }
-        self.doing = Doing::Ready;
+        self.state = State::Ready;
     }
 
-    pub(super) fn stop(&mut self) {
-        self.stopping = true;
-        if !matches!(self.doing, Doing::Asking { .. }) {
-            self.doing = Doing::Ready;
+    pub(super) fn abort(&mut self) {
+        self.aborting = true;
+        if !matches!(self.state, State::AwaitingResource { .. }) {
+            self.state = State::Ready;
         }
     }
 
     /// Applies the configured reaction to a failed step.
     pub(super) fn react(&mut self, reaction: Reaction, now: LocalTime) {
-        self.doing = Doing::Ready;
+        self.state = State::Ready;
         match reaction {
-            Reaction::Stop => self.stop(),
-            Reaction::GoOn => self.next_step(),
+            Reaction::Stop => self.abort(),
+            Reaction::Continue => self.next_step(),
             Reaction::Retry => {
                 let at = now.monotonic.saturating_add(self.plan.retry.0 as i64);
-                self.doing = Doing::Until { at, then: Then::SameStep };
+                self.state = State::Sleeping { at, then: AfterSleep::SameStep };
             }
         }
     }
@@ -359,22 +360,22 @@ impl<L: LockClient> Worker<L> {
     pub(super) fn rewind_to_read(&mut self) {
         let before = &self.plan.steps[..=self.position];
         self.position = before.iter().rposition(|step| *step == Step::Read).unwrap_or(self.position);
-        self.doing = Doing::Ready;
+        self.state = State::Ready;
     }
 
-    fn timer(&mut self, now: LocalTime) {
+    fn on_timer(&mut self, now: LocalTime) {
         if self.suspended {
             return;
         }
-        match self.doing {
-            Doing::Until { at, then } if at <= now.monotonic => match then {
-                Then::NextStep => self.next_step(),
-                Then::SameStep => self.doing = Doing::Ready,
-                Then::NextRun => self.start_run(now),
+        match self.state {
+            State::Sleeping { at, then } if at <= now.monotonic => match then {
+                AfterSleep::NextStep => self.next_step(),
+                AfterSleep::SameStep => self.state = State::Ready,
+                AfterSleep::NextRun => self.start_run(now),
             },
-            Doing::Asking { request, deadline: Some(deadline) } if deadline <= now.monotonic => {
+            State::AwaitingResource { request, deadline: Some(deadline) } if deadline <= now.monotonic => {
                 self.outputs.push_back(Output::Cancel { request });
-                self.unanswered(now, request);
+                self.on_resource_failure(now, request);
             }
             _ => {}
         }
@@ -382,31 +383,31 @@ impl<L: LockClient> Worker<L> {
 
     /// Returns when the current work or sleep ends, in microseconds on the client's monotonic clock.
     pub fn busy_until(&self) -> Option<i64> {
-        match self.doing {
-            Doing::Until { at, .. } if !self.suspended => Some(at),
+        match self.state {
+            State::Sleeping { at, .. } if !self.suspended => Some(at),
             _ => None,
         }
     }
 
     fn next_timer(&self) -> Option<i64> {
-        let own = match self.doing {
-            Doing::Asking { deadline, .. } if !self.suspended => deadline,
+        let worker_deadline = match self.state {
+            State::AwaitingResource { deadline, .. } if !self.suspended => deadline,
             _ => self.busy_until(),
         };
-        self.slots.iter().filter_map(|slot| slot.until).chain(own).min()
+        self.slots.iter().filter_map(|slot| slot.until).chain(worker_deadline).min()
     }
 
-    fn tell(&mut self, slot: usize, now: LocalTime, input: locks::Input) {
+    fn forward_to_lock(&mut self, slot: usize, now: LocalTime, input: locks::Input) {
         self.slots[slot].client.handle(now, input);
         self.slots[slot].drained = false;
     }
 
     /// Returns the hold number (0 if none) and fencing token of the innermost critical section.
-    pub(super) fn proof(&self) -> (u32, Option<crate::history::Token>) {
-        let inside = self.slots.iter().rev().find(|slot| slot.inside.is_some());
+    pub(super) fn hold_and_token(&self) -> (u32, Option<crate::history::Token>) {
+        let innermost = self.slots.iter().rev().find(|slot| slot.hold.is_some());
         // Outside a critical section, the client still sends the last token that it received.
-        let shown = inside.or_else(|| self.slots.iter().rev().find(|slot| slot.token.is_some()));
-        shown.map_or((0, None), |slot| (slot.inside.unwrap_or(0), slot.token.clone()))
+        let source = innermost.or_else(|| self.slots.iter().rev().find(|slot| slot.token.is_some()));
+        source.map_or((0, None), |slot| (slot.hold.unwrap_or(0), slot.token.clone()))
     }
 
     /// Returns the number of the current run, starting at 1.
@@ -414,14 +415,12 @@ impl<L: LockClient> Worker<L> {
         self.run
     }
 
-    pub(super) fn step(&self) -> Step {
+    pub(super) fn current_step(&self) -> Step {
         self.plan.steps[self.position]
     }
 
-    fn service_answered(&mut self, request: RequestId, reply: &Reply) {
-        let outcome = self.outcome(reply);
-        self.answered(request, outcome);
+    fn on_colocated_reply(&mut self, request: RequestId, reply: &Reply) {
+        let outcome = self.parse_outcome(reply);
+        self.on_resource_reply(request, outcome);
     }
 }
-//@ Doing State, doing state, Lock AwaitingLock, Until Sleeping, Asking AwaitingResource, Then AfterSleep, stopping aborting, stop abort, read last_read, lock_reported on_lock_event, waited_for is_awaited, refused on_acquire_failed, why reason, on_beat is_periodic, timer on_timer, own worker_deadline, tell forward_to_lock, proof hold_and_token, inside innermost, shown source, Worker.step current_step, service_answered on_colocated_reply
-//@ most max

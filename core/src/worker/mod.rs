@@ -12,5 +12,5 @@ mod step;
 
 pub use io::{Input, Output};
 pub use machine::Worker;
-pub use plan::{Home, Plan, Reaction};
+pub use plan::{Plan, Reaction, ResourceLocation};
 pub use step::Step;

@@ -36,7 +36,7 @@ pub struct Plan {
     /// The amount that a write adds to a ledger.
     pub amount: i64,
     /// The location of the resource.
-    pub home: Home,
+    pub location: ResourceLocation,
     /// The reaction to a failed acquire.
     pub when_refused: Reaction,
     /// The reaction to detecting that the lock is lost.
@@ -51,9 +51,9 @@ pub struct Plan {
 
 /// The location of the protected resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Home {
+pub enum ResourceLocation {
     /// On a separate server.
-    Own,
+    Standalone,
     /// In the lock's Redis.
     Redis(NodeId),
     /// In the lock's database.
@@ -67,8 +67,7 @@ pub enum Reaction {
     #[default]
     Stop,
     /// Ignore the failure and continue with the next step.
-    GoOn,
+    Continue,
     /// Retry the failed step. A rejected write is retried from the preceding read.
     Retry,
 }
-//@ Home ResourceLocation, home location, Own Standalone, GoOn Continue

@@ -2,65 +2,75 @@
 
 use std::sync::Arc;
 
-use super::machine::{Doing, Worker};
-use super::slot::{OWN, request_id};
-use super::{Home, Output, Reaction, Step};
-use crate::history::{ClientEvent, Effected, Operation, Outcome, Phase, ResourceKind};
+use super::machine::{State, Worker};
+use super::slot::{RESOURCE_SLOT, request_id};
+use super::{Output, Reaction, ResourceLocation, Step};
+use crate::history::{ClientEvent, Operation, Outcome, Phase, ResourceKind, VersionedValue};
 use crate::locks::{LockClient, LockRequest};
-use crate::resource::{self, Ask, SCRIPT, Statements, changed, initial_text, is_sold_out};
+use crate::resource::{self, ATOMIC_SCRIPT, ResourceRequest, Statements, initial_value, is_sold_out, next_value};
 use crate::time::LocalTime;
 use crate::wire::{Command, Reply, RequestId};
 
 impl<L: LockClient> Worker<L> {
     /// Sends the request for a `read`, `write`, `atomic` or `call` step.
-    pub(super) fn ask(&mut self, step: Step, now: LocalTime) {
+    pub(super) fn send_resource_request(&mut self, step: Step, now: LocalTime) {
         let write = match step {
-            Step::Write => self.computed(),
+            Step::Write => self.pending_write(),
             _ => None,
         };
-        if let (Step::Write, Some((_, value))) = (step, &self.read)
+        if let (Step::Write, Some((_, value))) = (step, &self.last_read)
             && is_sold_out(self.plan.kind, value)
         {
-            return self.stop();
+            return self.abort();
         }
-        let request = request_id(OWN, LockRequest(self.next_request));
+        let request = request_id(RESOURCE_SLOT, LockRequest(self.next_request));
         self.next_request += 1;
         let deadline = self.plan.timeout.map(|timeout| now.monotonic.saturating_add(timeout.0 as i64));
-        self.doing = Doing::Asking { request, deadline };
-        let command = match self.plan.home {
-            Home::Redis(node) if step != Step::Call => Some((node, self.redis_command(step, write.as_ref()))),
-            Home::Database(node, statements) if step != Step::Call => {
+        self.state = State::AwaitingResource { request, deadline };
+        let command = match self.plan.location {
+            ResourceLocation::Redis(node) if step != Step::Call => {
+                Some((node, self.redis_command(step, write.as_ref())))
+            }
+            ResourceLocation::Database(node, statements) if step != Step::Call => {
                 Some((node, self.statement(statements, step, write.as_ref(), now)))
             }
-            Home::Own | Home::Redis(_) | Home::Database(..) => None,
+            ResourceLocation::Standalone | ResourceLocation::Redis(_) | ResourceLocation::Database(..) => None,
         };
         self.outputs.push_back(match command {
             Some((to, command)) => {
                 Output::Send { to, request, phase: Phase::Resource, code: None, command: Arc::new(command) }
             }
-            None => Output::Ask { request, ask: Arc::new(self.request(step, write)) },
+            None => Output::ResourceRequest { request, resource_request: Arc::new(self.build_request(step, write)) },
         });
     }
 
     /// Returns the version that was last read and the new value computed from it.
-    fn computed(&self) -> Option<(u32, Arc<str>)> {
-        let (base, value) = self.read.as_ref()?;
-        Some((*base, changed(self.plan.kind, value, &self.plan.name, self.plan.amount)))
+    fn pending_write(&self) -> Option<(u32, Arc<str>)> {
+        let (base, value) = self.last_read.as_ref()?;
+        Some((*base, next_value(self.plan.kind, value, &self.plan.name, self.plan.amount)))
     }
 
-    fn request(&self, step: Step, write: Option<(u32, Arc<str>)>) -> Ask {
-        let (hold, token) = self.proof();
-        let unique = self.unique();
-        Ask { hold, cell: self.plan.cell.0, operation: operation(step), token, write, amount: self.plan.amount, unique }
+    fn build_request(&self, step: Step, write: Option<(u32, Arc<str>)>) -> ResourceRequest {
+        let (hold, token) = self.hold_and_token();
+        let idempotency_key = self.idempotency_key();
+        ResourceRequest {
+            hold,
+            cell: self.plan.cell.0,
+            operation: operation(step),
+            token,
+            write,
+            amount: self.plan.amount,
+            idempotency_key,
+        }
     }
 
-    fn unique(&self) -> Arc<str> {
+    fn idempotency_key(&self) -> Arc<str> {
         // All clients share the key for a run of a job. Other writes have a key per client.
-        let what = match self.plan.kind {
+        let prefix = match self.plan.kind {
             ResourceKind::Job => &self.plan.cell.1,
             _ => &self.plan.name,
         };
-        Arc::from(format!("{what}-{}", self.run()))
+        Arc::from(format!("{prefix}-{}", self.run()))
     }
 
     fn statement(
@@ -70,13 +80,13 @@ impl<L: LockClient> Worker<L> {
         write: Option<&(u32, Arc<str>)>,
         now: LocalTime,
     ) -> Command {
-        let (_, token) = self.proof();
-        let unique = self.unique();
-        let request = resource::Request {
+        let (_, token) = self.hold_and_token();
+        let idempotency_key = self.idempotency_key();
+        let request = resource::StatementParams {
             cell: &self.plan.cell.1,
             client: &self.plan.name,
             amount: self.plan.amount,
-            unique: &unique,
+            idempotency_key: &idempotency_key,
             token: token.as_ref(),
             now: now.wall_millis(),
         };
@@ -99,37 +109,37 @@ impl<L: LockClient> Worker<L> {
                     ResourceKind::Ledger => ("ledger", self.plan.amount),
                     ResourceKind::Job => ("job", 1),
                 };
-                Command::new(["EVAL", SCRIPT, "1", cell, kind, &self.plan.name, &change.to_string()])
+                Command::new(["EVAL", ATOMIC_SCRIPT, "1", cell, kind, &self.plan.name, &change.to_string()])
             }
         }
     }
 
     /// Interprets a reply from a colocated resource.
-    pub(super) fn outcome(&self, reply: &Reply) -> Outcome {
-        let step = self.step();
-        match self.plan.home {
-            Home::Database(_, statements) => statements.outcome(operation(step), reply),
-            Home::Redis(_) | Home::Own => redis_outcome(step, reply),
+    pub(super) fn parse_outcome(&self, reply: &Reply) -> Outcome {
+        let step = self.current_step();
+        match self.plan.location {
+            ResourceLocation::Database(_, statements) => statements.outcome(operation(step), reply),
+            ResourceLocation::Redis(_) | ResourceLocation::Standalone => redis_outcome(step, reply),
         }
     }
 
     /// Handles the result of a resource request, unless the request has been abandoned.
-    pub(super) fn answered(&mut self, request: RequestId, outcome: Outcome) {
-        if !matches!(self.doing, Doing::Asking { request: waited, .. } if waited == request) {
+    pub(super) fn on_resource_reply(&mut self, request: RequestId, outcome: Outcome) {
+        if !matches!(self.state, State::AwaitingResource { request: pending, .. } if pending == request) {
             return;
         }
-        self.doing = Doing::Ready;
+        self.state = State::Ready;
         let accepted = matches!(outcome, Outcome::Accepted(_));
-        self.outputs.push_back(Output::Event(ClientEvent::Answered { request, accepted }));
+        self.outputs.push_back(Output::Event(ClientEvent::ResourceReply { request, accepted }));
         match outcome {
-            Outcome::Accepted(effected) => {
-                self.remember(effected);
+            Outcome::Accepted(result) => {
+                self.update_last_read(result);
                 self.next_step();
             }
-            Outcome::SoldOut => self.stop(),
-            Outcome::Refused { .. } => match self.plan.when_rejected {
-                Reaction::Stop => self.stop(),
-                Reaction::GoOn => self.next_step(),
+            Outcome::SoldOut => self.abort(),
+            Outcome::Rejected { .. } => match self.plan.when_rejected {
+                Reaction::Stop => self.abort(),
+                Reaction::Continue => self.next_step(),
                 Reaction::Retry => self.retry_write(),
             },
         }
@@ -138,31 +148,31 @@ impl<L: LockClient> Worker<L> {
     fn retry_write(&mut self) {
         self.rejected += 1;
         match self.plan.attempts {
-            Some(most) if self.rejected >= most => self.stop(),
+            Some(max) if self.rejected >= max => self.abort(),
             _ => self.rewind_to_read(),
         }
     }
 
-    fn remember(&mut self, effected: Effected) {
-        match self.step() {
+    fn update_last_read(&mut self, result: VersionedValue) {
+        match self.current_step() {
             Step::Read => {
                 let value = match self.plan.kind {
-                    ResourceKind::Register => effected.value,
-                    kind if effected.value.is_empty() => initial_text(kind, 0),
-                    _ => effected.value,
+                    ResourceKind::Register => result.value,
+                    kind if result.value.is_empty() => initial_value(kind, 0),
+                    _ => result.value,
                 };
-                self.read = Some((effected.version, value));
+                self.last_read = Some((result.version, value));
             }
-            _ => self.read = None,
+            _ => self.last_read = None,
         }
     }
 
     /// Handles a resource request that timed out or was disconnected.
-    pub(super) fn unanswered(&mut self, now: LocalTime, request: RequestId) {
-        if !matches!(self.doing, Doing::Asking { request: waited, .. } if waited == request) {
+    pub(super) fn on_resource_failure(&mut self, now: LocalTime, request: RequestId) {
+        if !matches!(self.state, State::AwaitingResource { request: pending, .. } if pending == request) {
             return;
         }
-        self.outputs.push_back(Output::Event(ClientEvent::Unanswered { request }));
+        self.outputs.push_back(Output::Event(ClientEvent::ResourceTimeout { request }));
         self.react(self.plan.when_unanswered, now);
     }
 }
@@ -180,13 +190,11 @@ fn operation(step: Step) -> Operation {
 
 fn redis_outcome(step: Step, reply: &Reply) -> Outcome {
     match (step, reply) {
-        (_, Reply::Error(text)) => Outcome::Refused { because: Arc::from(text.as_str()) },
+        (_, Reply::Error(text)) => Outcome::Rejected { conflict: Arc::from(text.as_str()) },
         (Step::Atomic, Reply::Nil) => Outcome::SoldOut,
         _ => {
             let value = reply.text().unwrap_or_default();
-            Outcome::Accepted(Effected { base: 0, version: 0, value: Arc::from(value) })
+            Outcome::Accepted(VersionedValue { base: 0, version: 0, value: Arc::from(value) })
         }
     }
 }
-//@ ask send_resource_request, computed pending_write, Worker.request build_request, unique idempotency_key, what prefix, Worker.outcome parse_outcome, answered on_resource_reply, waited pending, remember update_last_read, effected result, unanswered on_resource_failure
-//@ most max

@@ -11,7 +11,7 @@ pub(super) struct Slot<L> {
     pub mode: Mode,
     pub client: L,
     /// The number of the current critical section, or `None` outside of one.
-    pub inside: Option<u32>,
+    pub hold: Option<u32>,
     /// Whether the worker entered after a failed acquire, and so has nothing to release.
     pub without_lock: bool,
     /// The reentrancy depth.
@@ -24,8 +24,8 @@ pub(super) struct Slot<L> {
 
 impl<L> Slot<L> {
     pub fn new(lock: LockId, mode: Mode, client: L) -> Slot<L> {
-        let (inside, without_lock, depth, token, until) = (None, false, 0, None, None);
-        Slot { lock, mode, client, inside, without_lock, depth, token, drained: true, until }
+        let (hold, without_lock, depth, token, until) = (None, false, 0, None, None);
+        Slot { lock, mode, client, hold, without_lock, depth, token, drained: true, until }
     }
 }
 
@@ -42,5 +42,4 @@ pub(super) fn split_request(request: RequestId) -> (usize, LockRequest) {
 }
 
 /// The slot number reserved for resource requests.
-pub(super) const OWN: usize = 15;
-//@ inside hold, OWN RESOURCE_SLOT
+pub(super) const RESOURCE_SLOT: usize = 15;

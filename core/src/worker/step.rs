@@ -36,7 +36,7 @@ pub enum Step {
 
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (word, slot) = match self {
+        let (name, slot) = match self {
             Step::Lock { slot } => ("lock", *slot),
             Step::Unlock { slot } => ("unlock", *slot),
             Step::Check { slot } => ("check", *slot),
@@ -47,9 +47,8 @@ impl fmt::Display for Step {
             Step::Call => ("call", 0),
         };
         match slot {
-            0 => f.write_str(word),
-            slot => write!(f, "{word} {}", slot + 1),
+            0 => f.write_str(name),
+            slot => write!(f, "{name} {}", slot + 1),
         }
     }
 }
-//@ word name

@@ -1,8 +1,8 @@
 //! The recommendations of `advise` for typical situations.
 
 use locklab_core::compare::advice::{Advice, Check, Remedy, Server, Situation, Stakes, Task, advise};
-use locklab_core::compare::{Answer, Means, Threat};
-use locklab_core::locks::Needs;
+use locklab_core::compare::{CellVerdict, FailureMode, Protection};
+use locklab_core::locks::ServerRequirement;
 use locklab_core::time::Span;
 
 fn advice(task: Task, stakes: Stakes, check: Check, servers: &[Server]) -> Advice {
@@ -14,23 +14,26 @@ fn names(advice: &Advice) -> Vec<String> {
 }
 
 fn is_redis(advice: &Advice) -> bool {
-    advice.choice.lock.promises.exclusion
-        && matches!(advice.choice.lock.needs, Needs::Redis | Needs::IndependentRedis { .. })
+    advice.choice.lock.guarantees.exclusion
+        && matches!(advice.choice.lock.requires, ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. })
 }
 
 #[test]
-fn ordinary_business_has_enough_in_one_redis_with_a_watchdog() {
+fn efficiency_lock_gets_a_watchdog() {
     let advice = advice(Task::Update, Stakes::Waste, Check::Nothing, &[Server::Redis]);
     assert_eq!(advice.choice.name(), "watchdog");
     // The simpler lock is rejected because of a failing run.
     assert_eq!(advice.rejected[0].cell.mechanism.name(), "token-lua");
-    assert_eq!((advice.rejected[0].cell.threat, &advice.rejected[0].found.answer), (Threat::LongWork, &Answer::Broken));
+    assert_eq!(
+        (advice.rejected[0].cell.failure_mode, &advice.rejected[0].result.verdict),
+        (FailureMode::LongWork, &CellVerdict::Broken)
+    );
     // Pauses are reported as a remaining risk.
-    assert!(advice.left.iter().any(|reason| reason.cell.threat == Threat::Pause));
+    assert!(advice.remaining_risks.iter().any(|reason| reason.cell.failure_mode == FailureMode::Pause));
 }
 
 #[test]
-fn work_that_is_surely_short_needs_no_watchdog() {
+fn short_work_needs_no_watchdog() {
     let work = Some(Span::from_millis(200));
     let servers = vec![Server::Redis];
     let situation = Situation { task: Task::Update, stakes: Stakes::Waste, check: Check::Nothing, work, servers };
@@ -38,11 +41,11 @@ fn work_that_is_surely_short_needs_no_watchdog() {
 }
 
 #[test]
-fn very_high_demands_take_no_redis_lock_but_an_optimistic_one() {
+fn financial_update_gets_optimistic_locking() {
     let servers = [Server::Redis, Server::ZooKeeper, Server::Etcd, Server::Database];
     let advice = advice(Task::Update, Stakes::Money, Check::Condition, &servers);
     assert_eq!(advice.choice.name(), "none+version");
-    assert!(advice.needs_no_lock() && advice.is_enough());
+    assert!(advice.needs_no_lock() && advice.is_sufficient());
     let redis = ["token-lua", "watchdog", "fenced"];
     assert!(
         !names(&advice).iter().any(|name| redis.iter().any(|redis| name.starts_with(redis))),
@@ -52,24 +55,26 @@ fn very_high_demands_take_no_redis_lock_but_an_optimistic_one() {
 }
 
 #[test]
-fn redlock_where_it_must_be_has_the_resource_as_its_last_line() {
+fn redlock_is_combined_with_a_guard() {
     let advice = advice(Task::Several, Stakes::Harm, Check::Condition, &[Server::Redlock]);
     assert_eq!(advice.choice.name(), "redlock+version");
-    assert!(advice.is_enough());
-    assert_ne!(advice.choice.means, Means::Nothing);
+    assert!(advice.is_sufficient());
+    assert_ne!(advice.choice.protection, Protection::Nothing);
 }
 
 #[test]
-fn what_must_only_be_done_once_wants_a_unique_key() {
+fn exactly_once_task_gets_a_unique_key() {
     for stakes in [Stakes::Waste, Stakes::Harm, Stakes::Money] {
         let advice = advice(Task::Once, stakes, Check::Condition, &[Server::Redis, Server::Database]);
         assert_eq!(advice.choice.name(), "none+unique-key");
-        assert!(advice.reasons.iter().any(|reason| reason.cell.threat == Threat::Duplicate && reason.is_good()));
+        assert!(
+            advice.reasons.iter().any(|reason| reason.cell.failure_mode == FailureMode::Duplicate && reason.passes())
+        );
     }
 }
 
 #[test]
-fn a_stock_wants_one_script_or_one_conditional_update() {
+fn counter_gets_an_atomic_update() {
     let script = advice(Task::Counter, Stakes::Harm, Check::Nothing, &[Server::Redis]);
     assert_eq!(script.choice.name(), "none+script");
     let update = advice(Task::Counter, Stakes::Harm, Check::Condition, &[Server::Database]);
@@ -79,41 +84,47 @@ fn a_stock_wants_one_script_or_one_conditional_update() {
     assert_eq!(both.choice.name(), "none+atomic");
     // A Redis script is not sufficient for money, because a failover can lose a decrement.
     let money = advice(Task::Counter, Stakes::Money, Check::Nothing, &[Server::Redis]);
-    assert!(!money.is_enough() && money.left.iter().any(|reason| reason.cell.threat == Threat::Failover));
+    assert!(
+        !money.is_sufficient()
+            && money.remaining_risks.iter().any(|reason| reason.cell.failure_mode == FailureMode::Failover)
+    );
 }
 
 #[test]
-fn one_operation_over_several_resources_wants_a_lock() {
+fn multi_resource_update_gets_a_lock() {
     let advice = advice(Task::Several, Stakes::Waste, Check::Condition, &[Server::Redis, Server::Database]);
-    assert!(!advice.needs_no_lock() && advice.is_enough());
+    assert!(!advice.needs_no_lock() && advice.is_sufficient());
     assert_eq!(advice.choice.name(), "watchdog");
 }
 
 #[test]
-fn a_scheduled_job_wants_a_lock_or_the_lease_of_its_cluster() {
+fn scheduled_job_prefers_a_kubernetes_lease() {
     let lock = advice(Task::Job, Stakes::Waste, Check::Nothing, &[Server::Redis]);
     assert!(!lock.needs_no_lock());
     let lease = advice(Task::Job, Stakes::Waste, Check::Nothing, &[Server::Redis, Server::Kubernetes]);
-    assert_eq!(lease.choice.lock.needs, Needs::Kubernetes);
+    assert_eq!(lease.choice.lock.requires, ServerRequirement::Kubernetes);
 }
 
 #[test]
-fn strong_consistency_of_money_is_not_for_redis() {
+fn strong_consistency_rules_out_redis() {
     let servers = [Server::Redis, Server::Redlock, Server::ZooKeeper, Server::Etcd];
     let advice = advice(Task::Several, Stakes::Money, Check::Token, &servers);
-    assert!(!is_redis(&advice) && advice.is_enough(), "{:?}", names(&advice));
-    assert_eq!(advice.choice.means, Means::Fencing);
-    let redis = advice.rejected.iter().filter(|reason| reason.cell.mechanism.lock.needs == Needs::Redis);
+    assert!(!is_redis(&advice) && advice.is_sufficient(), "{:?}", names(&advice));
+    assert_eq!(advice.choice.protection, Protection::Fencing);
+    let redis = advice.rejected.iter().filter(|reason| reason.cell.mechanism.lock.requires == ServerRequirement::Redis);
     assert!(redis.count() > 0);
 }
 
 #[test]
-fn where_nothing_is_enough_the_advice_says_what_is_left_to_fix() {
+fn insufficient_advice_lists_remedies() {
     let advice = advice(Task::Update, Stakes::Harm, Check::Nothing, &[Server::Redis]);
-    assert!(!advice.is_enough());
-    let pause = advice.left.iter().find(|reason| reason.cell.threat == Threat::Pause).expect("pauses remain a risk");
+    assert!(!advice.is_sufficient());
+    let pause = advice
+        .remaining_risks
+        .iter()
+        .find(|reason| reason.cell.failure_mode == FailureMode::Pause)
+        .expect("pauses remain a risk");
     assert_eq!(pause.remedy(Check::Nothing), Remedy::AddValidationLayer);
     assert_eq!(pause.remedy(Check::Token), Remedy::AddGuard);
-    assert!(advice.left.iter().all(|reason| !reason.remedy(Check::Nothing).message().zh.is_empty()));
+    assert!(advice.remaining_risks.iter().all(|reason| !reason.remedy(Check::Nothing).message().chinese().is_empty()));
 }
-//@ ordinary_business_has_enough_in_one_redis_with_a_watchdog efficiency_lock_gets_a_watchdog, work_that_is_surely_short_needs_no_watchdog short_work_needs_no_watchdog, very_high_demands_take_no_redis_lock_but_an_optimistic_one financial_update_gets_optimistic_locking, redlock_where_it_must_be_has_the_resource_as_its_last_line redlock_is_combined_with_a_guard, what_must_only_be_done_once_wants_a_unique_key exactly_once_task_gets_a_unique_key, a_stock_wants_one_script_or_one_conditional_update counter_gets_an_atomic_update, one_operation_over_several_resources_wants_a_lock multi_resource_update_gets_a_lock, a_scheduled_job_wants_a_lock_or_the_lease_of_its_cluster scheduled_job_prefers_a_kubernetes_lease, strong_consistency_of_money_is_not_for_redis strong_consistency_rules_out_redis, where_nothing_is_enough_the_advice_says_what_is_left_to_fix insufficient_advice_lists_remedies

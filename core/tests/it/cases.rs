@@ -13,21 +13,21 @@ const BEGIN: &str = "<!-- played: written by a test from the `source` of each sc
 const END: &str = "<!-- end -->\n";
 
 /// Maps a case number, such as 8 for `BB-08`, to the scenarios that reproduce it.
-type Played = BTreeMap<u32, Vec<Scenario>>;
+type CaseIndex = BTreeMap<u32, Vec<Scenario>>;
 
-fn page(name: &str) -> PathBuf {
+fn doc(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(name)
 }
 
-fn played() -> Played {
-    let mut played = Played::new();
+fn case_index() -> CaseIndex {
+    let mut case_index = CaseIndex::new();
     for built_in in library::all() {
         let scenario = Scenario::parse(built_in.name, built_in.text).unwrap_or_else(|errors| panic!("{errors}"));
         for case in cases(scenario.source.as_deref().unwrap_or_default()) {
-            played.entry(case).or_default().push(scenario.clone());
+            case_index.entry(case).or_default().push(scenario.clone());
         }
     }
-    played
+    case_index
 }
 
 /// Extracts the case numbers from a scenario's `source`.
@@ -45,33 +45,33 @@ fn cases(source: &str) -> Vec<u32> {
 
 /// Formats the URLs in `source` as Markdown links.
 fn links(source: &str) -> Vec<String> {
-    let addresses = source.split([' ', ',', ';']).filter(|word| word.starts_with("http"));
-    addresses.map(|address| format!("[{}]({address})", label(address))).collect()
+    let urls = source.split([' ', ',', ';']).filter(|token| token.starts_with("http"));
+    urls.map(|url| format!("[{}]({url})", label(url))).collect()
 }
 
 /// Returns `owner/repo#number` for a GitHub issue or pull request, and the host for other URLs.
-fn label(address: &str) -> String {
-    let path: Vec<&str> = address.split("//").nth(1).unwrap_or_default().split('/').collect();
+fn label(url: &str) -> String {
+    let path: Vec<&str> = url.split("//").nth(1).unwrap_or_default().split('/').collect();
     match path[..] {
         ["github.com", owner, repository, "issues" | "pull", number] => format!("{owner}/{repository}#{number}"),
         [host, ..] => host.to_owned(),
-        [] => address.to_owned(),
+        [] => url.to_owned(),
     }
 }
 
-fn table(played: &Played, language: Language) -> String {
+fn table(case_index: &CaseIndex, language: Language) -> String {
     let mut table = match language {
         Language::English => "| case | scenario | what it shows | reported in |\n| --- | --- | --- | --- |\n",
         Language::Chinese => "| 案例 | 场景 | 内容 | 出处 |\n| --- | --- | --- | --- |\n",
     }
     .to_owned();
-    let up = if language == Language::English { ".." } else { "../.." };
-    for (case, scenarios) in played {
+    let root = if language == Language::English { ".." } else { "../.." };
+    for (case, scenarios) in case_index {
         for scenario in scenarios {
             let name = &scenario.name;
             let title = scenario.title.in_language(language);
             let links = links(scenario.source.as_deref().unwrap_or_default()).join(", ");
-            writeln!(table, "| BB-{case:02} | [{name}]({up}/scenarios/{name}.toml) | {title} | {links} |")
+            writeln!(table, "| BB-{case:02} | [{name}]({root}/scenarios/{name}.toml) | {title} | {links} |")
                 .expect("writing to a String cannot fail");
         }
     }
@@ -79,8 +79,8 @@ fn table(played: &Played, language: Language) -> String {
 }
 
 /// Replaces the text between the markers with `table`.
-fn written(page: &str, table: &str) -> String {
-    let (head, rest) = page.split_once(BEGIN).expect("the page has a start marker");
+fn replace_table(doc: &str, table: &str) -> String {
+    let (head, rest) = doc.split_once(BEGIN).expect("the page has a start marker");
     let (_, tail) = rest.split_once(END).expect("the page has an end marker");
     format!("{head}{BEGIN}{table}{END}{tail}")
 }
@@ -91,20 +91,19 @@ fn read(path: &Path) -> String {
 }
 
 #[test]
-fn the_pages_of_cases_name_every_scenario_that_plays_one() {
-    let played = played();
+fn case_tables_are_up_to_date() {
+    let case_index = case_index();
     for (name, language) in [("cases.md", Language::English), ("zh/cases.md", Language::Chinese)] {
-        let path = page(name);
+        let path = doc(name);
         let text = read(&path);
-        expect_file![path].assert_eq(&written(&text, &table(&played, language)));
+        expect_file![path].assert_eq(&replace_table(&text, &table(&case_index, language)));
     }
 }
 
 #[test]
-fn a_source_that_names_a_case_names_its_report() {
-    for scenario in played().values().flatten() {
+fn every_case_links_to_its_report() {
+    for scenario in case_index().values().flatten() {
         let source = scenario.source.as_deref().unwrap_or_default();
         assert!(!links(source).is_empty(), "{}: \"{source}\"", scenario.name);
     }
 }
-//@ Played CaseIndex, played case_index, address url, addresses urls, written replace_table, up root, page doc, word token, the_pages_of_cases_name_every_scenario_that_plays_one case_tables_are_up_to_date, a_source_that_names_a_case_names_its_report every_case_links_to_its_report

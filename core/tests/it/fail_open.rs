@@ -7,7 +7,7 @@ use locklab_core::time::Span;
 use crate::support;
 
 /// Runs a scenario in which A holds the lock for 3 s, while B starts `steps` at 1 s and never waits for the lock.
-fn played(steps: &str) -> (History, Report) {
+fn run_steps(steps: &str) -> (History, Report) {
     let text = format!(
         r#"
         title = "Fail open"
@@ -32,8 +32,8 @@ fn played(steps: &str) -> (History, Report) {
 }
 
 #[test]
-fn who_goes_on_without_the_lock_is_inside_without_a_lease() {
-    let (history, report) = played(r#""lock", "1s", "unlock", "1s""#);
+fn failing_open_enters_the_critical_section_without_a_lease() {
+    let (history, report) = run_steps(r#""lock", "1s", "unlock", "1s""#);
     assert_eq!(report.totals.overlap, Span::from_secs(1));
     assert_eq!(report.totals.overrun, Span::from_secs(1));
     assert_eq!((report.totals.grants, report.totals.false_success), (1, 0), "B's acquire never reported success");
@@ -42,8 +42,8 @@ fn who_goes_on_without_the_lock_is_inside_without_a_lease() {
 }
 
 #[test]
-fn who_gets_the_lock_in_the_end_gives_it_back_once() {
-    let (history, report) = played(r#""lock", "3s", "lock", "1s", "unlock", "unlock""#);
+fn lock_acquired_after_failing_open_is_released_once() {
+    let (history, report) = run_steps(r#""lock", "3s", "lock", "1s", "unlock", "unlock""#);
     assert_eq!(report.totals.overlap, Span::from_secs(2));
     assert_eq!(report.totals.grants, 2);
     assert_eq!(happened(&history, "B.released"), Ok(true));
@@ -51,8 +51,7 @@ fn who_gets_the_lock_in_the_end_gives_it_back_once() {
 }
 
 #[test]
-fn who_is_refused_twice_is_inside_once() {
-    let (_, report) = played(r#""lock", "500ms", "lock", "500ms", "unlock", "1s", "unlock""#);
+fn failing_open_twice_enters_the_critical_section_once() {
+    let (_, report) = run_steps(r#""lock", "500ms", "lock", "500ms", "unlock", "1s", "unlock""#);
     assert_eq!(report.totals.overlap, Span::from_secs(1));
 }
-//@ played run_steps, who_goes_on_without_the_lock_is_inside_without_a_lease failing_open_enters_the_critical_section_without_a_lease, who_gets_the_lock_in_the_end_gives_it_back_once lock_acquired_after_failing_open_is_released_once, who_is_refused_twice_is_inside_once failing_open_twice_enters_the_critical_section_once

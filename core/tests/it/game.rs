@@ -5,76 +5,75 @@ use std::collections::BTreeSet;
 use locklab_core::check::check;
 use locklab_core::choices::Choices;
 use locklab_core::explore::{Answer, Progress};
-use locklab_core::scenario::{Scenario, library, written_faults};
+use locklab_core::scenario::{Scenario, format_faults, library};
 use locklab_core::sim::{self, FaultClass};
-use locklab_core::teach::game::{LEVELS, Level, OverBudget};
+use locklab_core::teach::game::{AttemptError, LEVELS, Level};
 
 /// Searches a level to completion.
-fn answer(level: &Level) -> Answer {
+fn solve(level: &Level) -> Answer {
     let mut search = level.search();
-    while search.advance(1_000) == Progress::Going {
+    while search.advance(1_000) == Progress::Running {
         assert!(search.states() < 200_000, "{}: too many states for an interactive search", level.name);
     }
-    let (_, answer) = search.answers().next().expect("one property was checked");
-    answer
+    let (_, result) = search.answers().next().expect("one property was checked");
+    result
 }
 
 #[test]
-fn a_level_is_unbroken_before_the_first_move() {
+fn no_level_is_violated_without_faults() {
     for level in LEVELS {
         let scenario = level.scenario();
         let run = sim::run(&scenario, level.lock(), Choices::scripted()).expect("the lock applies");
         let report = check(&run.history);
-        assert!(!report.verdict(level.goal()).is_broken(), "{}", level.name);
+        assert!(!report.verdict(level.goal()).is_violated(), "{}", level.name);
         let expectation = &scenario.expectations[0];
         assert!(expectation.compare(&report, &run.history).as_expected(), "{}", level.name);
     }
 }
 
 #[test]
-fn all_levels_but_the_last_can_be_broken_with_what_is_allowed() {
+fn all_levels_but_the_last_are_solvable_within_the_budget() {
     for level in LEVELS {
-        let (answer, plan) = (answer(level), level.search().plan().clone());
+        let (result, plan) = (solve(level), level.search().plan().clone());
         if level.name == "fenced" {
-            assert_eq!(answer, Answer::Holds);
+            assert_eq!(result, Answer::Holds);
             continue;
         }
-        let Answer::Broken(attack) = answer else { panic!("{}: {answer:?}", level.name) };
+        let Answer::Violated(attack) = result else { panic!("{}: {result:?}", level.name) };
         assert!(!attack.faults.is_empty(), "{}", level.name);
         let hints = level.hints(&attack, &plan);
         assert_eq!(hints.len(), 3, "{}: {hints:?}", level.name);
 
         // The faults in the last hint must parse and solve the level.
-        let faults = written_faults(&attack.faults, &plan.header);
+        let faults = format_faults(&attack.faults, &plan.header);
         let text = level.text().replace("until    =", &format!("fault = {faults}\nuntil ="));
         let attempt =
             Scenario::parse(level.name, &text).unwrap_or_else(|error| panic!("{}: {error}\n{text}", level.name));
         let attempt = level.attempt(&attempt).unwrap_or_else(|error| panic!("{}: {error}", level.name));
         assert_eq!(attempt.faults as u32, attack.cost.faults(), "{}", level.name);
-        assert!(attempt.breaks || attack.cost.choices() > 0, "{}: {faults}", level.name);
+        assert!(attempt.violates_goal || attack.cost.choices() > 0, "{}: {faults}", level.name);
     }
 }
 
 #[test]
-fn what_the_budget_does_not_allow_does_not_count() {
+fn an_attempt_over_the_budget_is_rejected() {
     let level = Level::find("token").expect("a level");
     let with = |faults: &str| Scenario::parse("attempt", &(level.text() + faults)).expect("a scenario");
     let pause = "\n[[fault]]\npause = \"A\"\nat = \"A.acquired\"\nfor = \"15s\"\n";
-    assert!(level.attempt(&with(pause)).expect("within the budget").breaks);
-    let twice = OverBudget::TooMany { class: FaultClass::Pause, placed: 2, allowed: 1 };
+    assert!(level.attempt(&with(pause)).expect("within the budget").violates_goal);
+    let twice = AttemptError::TooMany { class: FaultClass::Pause, placed: 2, allowed: 1 };
     assert_eq!(level.attempt(&with(&pause.repeat(2))), Err(twice));
     let crash = level.attempt(&with("\n[[fault]]\ncrash = \"A\"\nat = \"A.acquired\"\n"));
-    assert!(matches!(crash, Err(OverBudget::TooMany { class: FaultClass::Crash, .. })));
+    assert!(matches!(crash, Err(AttemptError::TooMany { class: FaultClass::Crash, .. })));
     assert!(matches!(
         level.attempt(&with("\n[[fault]]\nevict = \"lock\"\nat = \"A.acquired\"\n")),
-        Err(OverBudget::Kind(_))
+        Err(AttemptError::UnsupportedFault(_))
     ));
 }
 
 #[test]
-fn levels_have_names_of_their_own() {
+fn level_names_are_unique() {
     let names: BTreeSet<&str> = LEVELS.iter().map(|level| level.name).collect();
     assert_eq!(names.len(), LEVELS.len());
     assert!(library::all().iter().all(|scenario| !names.contains(scenario.name)));
 }
-//@ answer.answer result, all_levels_but_the_last_can_be_broken_with_what_is_allowed.answer result, answer solve, a_level_is_unbroken_before_the_first_move no_level_is_violated_without_faults, all_levels_but_the_last_can_be_broken_with_what_is_allowed all_levels_but_the_last_are_solvable_within_the_budget, what_the_budget_does_not_allow_does_not_count an_attempt_over_the_budget_is_rejected, levels_have_names_of_their_own level_names_are_unique

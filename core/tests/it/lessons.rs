@@ -8,7 +8,7 @@ use locklab_core::check::check;
 use locklab_core::i18n::Language;
 use locklab_core::scenario::library;
 use locklab_core::sim::Run;
-use locklab_core::teach::lesson::{COURSE, Lesson, Scene};
+use locklab_core::teach::lesson::{COURSE, Demo, Lesson};
 
 use crate::support;
 
@@ -31,16 +31,16 @@ fn lesson(stem: &str, language: Language) -> Lesson {
     Lesson::parse(&text, language).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-fn play(scene: &Scene) -> Run {
-    let built_in = library::find(&scene.scenario).unwrap_or_else(|| panic!("no scenario {}", scene.scenario));
+fn run_demo(demo: &Demo) -> Run {
+    let built_in = library::find(&demo.scenario).unwrap_or_else(|| panic!("no scenario {}", demo.scenario));
     let scenario = support::scenario(built_in.name, built_in.text);
-    let expected = scenario.expectations.iter().any(|expectation| *expectation.lock == *scene.lock);
-    assert!(expected, "{} has no expectation for {}", scene.scenario, scene.lock);
-    support::run(&scenario, &scene.lock)
+    let expected = scenario.expectations.iter().any(|expectation| *expectation.lock == *demo.lock);
+    assert!(expected, "{} has no expectation for {}", demo.scenario, demo.lock);
+    support::run(&scenario, &demo.lock)
 }
 
 #[test]
-fn the_course_is_the_files_that_are_there() {
+fn the_course_lists_every_lesson_file() {
     for language in Language::ALL {
         let files = fs::read_dir(folder(language)).expect("a folder of lessons").flatten();
         let stems =
@@ -57,23 +57,23 @@ fn the_course_is_the_files_that_are_there() {
 fn exactly_one_answer_of_each_lesson_is_right() {
     for stem in COURSE {
         let lesson = lesson(stem, Language::English);
-        let run = play(&lesson.reveal);
+        let run = run_demo(&lesson.reveal);
         let report = check(&run.history);
-        let right = lesson.answers.iter().filter(|answer| {
-            let told = answer.claim.is_true(&run.history, &report);
-            told.unwrap_or_else(|error| panic!("{stem}: {error}"))
+        let correct = lesson.answers.iter().filter(|answer| {
+            let is_true = answer.claim.is_true(&run.history, &report);
+            is_true.unwrap_or_else(|error| panic!("{stem}: {error}"))
         });
-        let right: Vec<&str> = right.map(|answer| answer.text.as_str()).collect();
-        assert_eq!(right.len(), 1, "{stem}: {right:?}");
+        let correct: Vec<&str> = correct.map(|answer| answer.text.as_str()).collect();
+        assert_eq!(correct.len(), 1, "{stem}: {correct:?}");
     }
 }
 
 #[test]
-fn the_two_runs_of_a_lesson_come_to_different_ends() {
+fn the_two_runs_of_a_lesson_have_different_verdicts() {
     for stem in COURSE {
         let lesson = lesson(stem, Language::English);
-        let ends = [&lesson.reveal, &lesson.change].map(|scene| check(&play(scene).history).verdicts);
-        assert_ne!(ends[0], ends[1], "{stem}");
+        let verdicts = [&lesson.reveal, &lesson.variation].map(|demo| check(&run_demo(demo).history).verdicts);
+        assert_ne!(verdicts[0], verdicts[1], "{stem}");
     }
 }
 
@@ -82,31 +82,36 @@ fn a_lesson_is_the_same_in_both_languages() {
     for stem in COURSE {
         let [english, chinese] = Language::ALL.map(|language| lesson(stem, language));
         let runs = |lesson: &Lesson| {
-            [&lesson.reveal, &lesson.change].map(|scene| (scene.scenario.clone(), scene.lock.clone()))
+            [&lesson.reveal, &lesson.variation].map(|demo| (demo.scenario.clone(), demo.lock.clone()))
         };
         let claims = |lesson: &Lesson| lesson.answers.iter().map(|answer| answer.claim.clone()).collect::<Vec<_>>();
         assert_eq!(runs(&english), runs(&chinese), "{stem}");
         assert_eq!(claims(&english), claims(&chinese), "{stem}");
-        assert_eq!(english.take_home.len(), chinese.take_home.len(), "{stem}");
-        for text in
-            [&english.story, &english.question, &english.teacher, &chinese.story, &chinese.question, &chinese.teacher]
-        {
+        assert_eq!(english.key_points.len(), chinese.key_points.len(), "{stem}");
+        for text in [
+            &english.introduction,
+            &english.question,
+            &english.teacher_notes,
+            &chinese.introduction,
+            &chinese.question,
+            &chinese.teacher_notes,
+        ] {
             assert!(!text.is_empty(), "{stem}");
         }
     }
 }
 
 #[test]
-fn what_is_wrong_with_a_lesson_is_told_with_its_line() {
-    let whole = read(&folder(Language::English).join("01-setnx.md"));
+fn lesson_errors_include_the_line_number() {
+    let valid = read(&folder(Language::English).join("01-setnx.md"));
     let error = |text: &str| Lesson::parse(text, Language::English).expect_err("something is wrong").to_string();
     let errors = [
         error(""),
-        error(&whole.replace("## Predict", "## Guess")),
-        error(&whole.replace("<!-- happens B.acquired -->", "")),
-        error(&whole.replace("happens B.acquired", "perhaps B.acquired")),
-        error(&whole.replace("broken no-deadlock", "broken no-deadlok")),
-        error(&whole.replacen("locklab run", "run", 1)),
+        error(&valid.replace("## Predict", "## Guess")),
+        error(&valid.replace("<!-- happens B.acquired -->", "")),
+        error(&valid.replace("happens B.acquired", "perhaps B.acquired")),
+        error(&valid.replace("broken no-deadlock", "broken no-deadlok")),
+        error(&valid.replacen("locklab run", "run", 1)),
     ];
     expect_test::expect![[r###"
         line 1: a lesson begins with its title, `# ...`
@@ -117,4 +122,3 @@ fn what_is_wrong_with_a_lesson_is_told_with_its_line() {
         line 25: a console block with `locklab run SCENARIO --lock LOCK` is expected here"###]]
     .assert_eq(&errors.join("\n"));
 }
-//@ play run_demo, scene demo, told is_true, right correct, ends verdicts, whole valid, the_course_is_the_files_that_are_there the_course_lists_every_lesson_file, the_two_runs_of_a_lesson_come_to_different_ends the_two_runs_of_a_lesson_have_different_verdicts, what_is_wrong_with_a_lesson_is_told_with_its_line lesson_errors_include_the_line_number

@@ -6,7 +6,7 @@ use locklab_core::{scenario, view};
 use crate::support;
 
 #[test]
-fn a_long_story_is_told_without_its_middle() {
+fn long_timeline_omits_middle_rows() {
     let built_in = scenario::library::find("basics/uncontended").expect("a built-in scenario");
     let settings = ["A.runs=2000", "A.every=1s"];
     let text = settings
@@ -15,13 +15,13 @@ fn a_long_story_is_told_without_its_middle() {
     let run = support::run(&support::scenario(built_in.name, &text), "token-lua");
     let scene = view::scene(&run.history, Vec::new());
     let lines = view::timeline(&scene, Language::English, 100).lines;
-    let left_out = lines.iter().filter(|line| line.to_string().contains("rows omitted")).count();
-    assert_eq!(left_out, 1);
+    let omissions = lines.iter().filter(|line| line.to_string().contains("rows omitted")).count();
+    assert_eq!(omissions, 1);
     assert!(lines.len() < 10_000, "{} lines", lines.len());
 }
 
 #[test]
-fn a_client_that_refuses_itself_again_and_again_is_told_once() {
+fn repeated_local_failures_are_folded() {
     let built_in = scenario::library::find("compare/update").expect("a built-in scenario");
     let settings =
         ["A.steps=[\"lock\", \"lock\", \"read\", \"write\", \"unlock\", \"unlock\"]", "ttl=10s", "until=80s"];
@@ -31,7 +31,6 @@ fn a_client_that_refuses_itself_again_and_again_is_told_once() {
     // The Consul client rejects re-entry locally, without a request, while it keeps renewing its session.
     let run = support::run(&support::scenario(built_in.name, &text), "consul");
     let timeline = view::timeline(&view::scene(&run.history, Vec::new()), Language::English, 100).lines;
-    let told = timeline.iter().filter(|line| line.to_string().contains("A fails to acquire")).count();
-    assert_eq!(told, 2, "one row for the first failure and one for the repeats");
+    let failures = timeline.iter().filter(|line| line.to_string().contains("A fails to acquire")).count();
+    assert_eq!(failures, 2, "one row for the first failure and one for the repeats");
 }
-//@ a_long_story_is_told_without_its_middle long_timeline_omits_middle_rows, a_client_that_refuses_itself_again_and_again_is_told_once repeated_local_failures_are_folded, left_out omissions, told failures

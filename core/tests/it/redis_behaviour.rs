@@ -1,7 +1,8 @@
 //! Stateful behavior of the Redis model: expiry, replication, restarts, blocking commands and records.
 
 use locklab_core::servers::redis::{
-    Blocked, Cause, Change, Delivery, Execution, Kept, Link, Outcome, Redis, ScriptBudget, Scripting, Settings,
+    Blocked, Change, DeleteCause, Delivery, Execution, Link, Outcome, Persisted, Redis, ScriptBudget, Scripting,
+    Settings,
 };
 use locklab_core::time::{LocalClock, LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, RecordValue, Reply};
@@ -44,7 +45,7 @@ fn replica() -> Redis {
 }
 
 #[test]
-fn a_key_is_present_at_its_expiry_and_gone_a_millisecond_later() {
+fn key_expires_one_millisecond_after_its_expiry_time() {
     let mut redis = Redis::default();
     assert_eq!(reply(&mut redis, 0, A, "SET lock A NX PX 100"), "OK");
     assert_eq!(reply(&mut redis, 100, B, "PTTL lock"), "(integer) 0");
@@ -56,7 +57,7 @@ fn a_key_is_present_at_its_expiry_and_gone_a_millisecond_later() {
 }
 
 #[test]
-fn the_stream_carries_absolute_instants_and_nothing_of_a_refused_command() {
+fn replication_uses_absolute_expiries_and_omits_failed_writes() {
     let mut redis = Redis::default();
     assert_eq!(stream(&run(&mut redis, 7, A, "SET lock A NX PX 100")), ["SET lock A PXAT 107"]);
     assert_eq!(stream(&run(&mut redis, 8, B, "SET lock B NX PX 100")), [""; 0]);
@@ -66,12 +67,12 @@ fn the_stream_carries_absolute_instants_and_nothing_of_a_refused_command() {
     run(&mut redis, 10, A, "SET lock A PX 5");
     let expired = run(&mut redis, 16, B, "SET lock B NX PX 5");
     assert_eq!(stream(&expired), ["DEL lock", "SET lock B PXAT 21"]);
-    assert!(matches!(expired.effects[0].change, Change::Delete { cause: Cause::Expired, .. }));
+    assert!(matches!(expired.effects[0].change, Change::Delete { cause: DeleteCause::Expired, .. }));
     assert_eq!((expired.effects[0].by, expired.effects[1].by), (None, Some(B)));
 }
 
 #[test]
-fn a_replica_hides_an_expired_key_by_its_own_clock_and_keeps_it_until_its_master_deletes_it() {
+fn replica_hides_expired_keys_without_deleting_them() {
     let (mut master, mut replica) = (Redis::default(), replica());
     let set = run(&mut master, 0, A, "SET lock A NX PX 30000");
     apply(&mut replica, 0, &set);
@@ -85,10 +86,10 @@ fn a_replica_hides_an_expired_key_by_its_own_clock_and_keeps_it_until_its_master
 }
 
 #[test]
-fn a_failover_loses_what_was_not_replicated() {
+fn failover_loses_unreplicated_writes() {
     let (mut master, mut replica) = (Redis::default(), replica());
-    let warm = run(&mut master, 0, A, "SET other 1");
-    apply(&mut replica, 0, &warm);
+    let replicated = run(&mut master, 0, A, "SET other 1");
+    apply(&mut replica, 0, &replicated);
     assert_eq!(reply(&mut master, 1, A, "SET lock A NX PX 30000"), "OK");
     replica.promote();
     assert_eq!(reply(&mut replica, 2, B, "SET lock B NX PX 30000"), "OK");
@@ -96,12 +97,12 @@ fn a_failover_loses_what_was_not_replicated() {
     // The old master rejoins as a replica and synchronizes from the new one.
     master.replicate_from(NodeId(1));
     assert_eq!(reply(&mut master, 3, A, "GET lock"), "\"A\"");
-    master.load(&replica.image());
+    master.load(&replica.snapshot());
     assert_eq!(reply(&mut master, 3, A, "GET lock"), "\"B\"");
 }
 
 #[test]
-fn wait_counts_the_replicas_that_have_what_the_caller_wrote() {
+fn wait_counts_replicas_that_acknowledged_the_callers_writes() {
     let mut master = Redis::default();
     master.attach(NodeId(1), 0);
     master.attach(NodeId(2), 0);
@@ -120,7 +121,7 @@ fn wait_counts_the_replicas_that_have_what_the_caller_wrote() {
 }
 
 #[test]
-fn a_blocked_pop_is_answered_by_the_first_push_in_the_order_of_waiting() {
+fn blocked_pops_are_served_in_arrival_order() {
     let mut redis = Redis::default();
     for client in [B, A] {
         let blocked = run(&mut redis, 0, client, "BLPOP signal 2.5");
@@ -129,7 +130,7 @@ fn a_blocked_pop_is_answered_by_the_first_push_in_the_order_of_waiting() {
     }
     let pushed = run(&mut redis, 1, ClientId(2), "RPUSH signal go");
     let item = Reply::Array(vec![Reply::bulk("signal"), Reply::bulk("go")]);
-    assert_eq!(pushed.deliveries, [(B, Delivery::Answer(item))]);
+    assert_eq!(pushed.deliveries, [(B, Delivery::Reply(item))]);
     assert_eq!(stream(&pushed), ["RPUSH signal go", "LPOP signal"]);
     assert_eq!(redis.time_out(B), None);
     assert_eq!(redis.time_out(A), Some(Reply::NilArray));
@@ -137,38 +138,38 @@ fn a_blocked_pop_is_answered_by_the_first_push_in_the_order_of_waiting() {
 }
 
 #[test]
-fn what_a_restart_keeps_is_what_the_disk_had() {
+fn restart_keeps_only_persisted_data() {
     let mut redis = Redis::default();
     run(&mut redis, 0, A, "SET old 1");
-    let snapshot = redis.image();
+    let snapshot = redis.snapshot();
     run(&mut redis, 0, A, "SET lock A NX PX 5000");
     run(&mut redis, 0, A, "SCRIPT LOAD return");
-    let after = |kept: Kept, millis: i64| {
+    let after = |persisted: Persisted, millis: i64| {
         let mut redis = redis.clone();
-        redis.restart(kept);
+        redis.restart(persisted);
         ["old", "lock"].map(|key| reply(&mut redis, millis, B, &format!("EXISTS {key}")))
     };
     let (yes, no) = ("(integer) 1", "(integer) 0");
-    assert_eq!(after(Kept::Nothing, 10), [no, no]);
-    assert_eq!(after(Kept::Everything, 10), [yes, yes]);
-    assert_eq!(after(Kept::Everything, 5_001), [yes, no], "keys expire while the server is down");
-    assert_eq!(after(Kept::Image(snapshot), 10), [yes, no]);
-    redis.restart(Kept::Everything);
+    assert_eq!(after(Persisted::Nothing, 10), [no, no]);
+    assert_eq!(after(Persisted::Everything, 10), [yes, yes]);
+    assert_eq!(after(Persisted::Everything, 5_001), [yes, no], "keys expire while the server is down");
+    assert_eq!(after(Persisted::Snapshot(snapshot), 10), [yes, no]);
+    redis.restart(Persisted::Everything);
     let digest = "63143b6f8007b98c53ca2149822777b3566f9241";
     assert_eq!(reply(&mut redis, 0, A, &format!("SCRIPT EXISTS {digest}")), "[(integer) 0]");
 }
 
 #[test]
-fn an_evicted_key_is_gone_whatever_its_expiry() {
+fn eviction_ignores_the_ttl() {
     let mut redis = Redis::default();
     run(&mut redis, 0, A, "SET lock A PX 5000");
     let evicted = redis.evict(at(1), b"lock");
-    assert!(matches!(evicted.effects[0].change, Change::Delete { cause: Cause::Evicted, .. }));
+    assert!(matches!(evicted.effects[0].change, Change::Delete { cause: DeleteCause::Evicted, .. }));
     assert_eq!(reply(&mut redis, 2, B, "SET lock B NX PX 5000"), "OK");
 }
 
 #[test]
-fn an_observer_sees_who_created_a_key_and_when_it_will_be_gone() {
+fn records_include_creator_and_expiry() {
     let mut redis = Redis::default();
     let mut clock = LocalClock::default();
     clock.step(60_000_000);
@@ -176,15 +177,15 @@ fn an_observer_sees_who_created_a_key_and_when_it_will_be_gone() {
     run(&mut redis, 60_000, B, "SET lock B XX KEEPTTL");
     let record = redis.record(&clock, Time(500), b"lock").expect("the key exists");
     assert_eq!(record.value, RecordValue::Text("B".into()));
-    assert_eq!((record.created_by, record.created), (Some(A), 1));
-    assert_eq!(record.gone_at, Some(Time(1_001_000)));
+    assert_eq!((record.created_by, record.generation), (Some(A), 1));
+    assert_eq!(record.expires_at, Some(Time(1_001_000)));
     assert!(redis.record(&clock, Time(1_000_999), b"lock").is_some());
     assert!(redis.records(&clock, Time(1_001_000)).is_empty());
     assert_eq!(redis.next_expiry(), Some(61_000));
 }
 
 #[test]
-fn a_client_that_disconnects_leaves_no_transaction_and_no_subscription() {
+fn disconnect_drops_transaction_and_subscriptions() {
     let mut redis = Redis::default();
     reply(&mut redis, 0, A, "MULTI");
     run(&mut redis, 0, A, "SUBSCRIBE news");
@@ -194,14 +195,14 @@ fn a_client_that_disconnects_leaves_no_transaction_and_no_subscription() {
 }
 
 #[test]
-fn a_subscribed_client_goes_on_sending_commands_on_its_other_connection() {
+fn subscriber_can_send_commands_on_a_separate_connection() {
     let mut redis = Redis::default();
     run(&mut redis, 0, A, "SUBSCRIBE news");
     assert_eq!(reply(&mut redis, 0, A, "SET lock A NX PX 100"), "OK");
 }
 
 #[test]
-fn a_script_has_no_time_of_its_own_and_leaves_nothing_behind() {
+fn scripts_are_isolated_and_deterministic() {
     let mut redis = Redis::default();
     let mut eval = |source: &str| {
         let command = Command::new(["EVAL", source, "1", "lock"]);
@@ -220,7 +221,7 @@ fn a_script_has_no_time_of_its_own_and_leaves_nothing_behind() {
 #[test]
 fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     let budget = ScriptBudget { instructions: 100_000, memory: 8 << 20 };
-    let mut redis = Redis::new(Settings::default(), Scripting::without_memory(budget));
+    let mut redis = Redis::new(Settings::default(), Scripting::without_memoization(budget));
     let mut eval = |source: &str| {
         let command = Command::new(["EVAL", source, "0"]);
         redis.execute(at(0), Some(A), &command).reply().expect("a reply").to_string()
@@ -238,4 +239,3 @@ fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     assert!(eval("local s = 'x' while true do s = s..s end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s..s..s..s..s..s..s end").contains("not enough memory"));
 }
-//@ kept persisted, warm replicated, a_key_is_present_at_its_expiry_and_gone_a_millisecond_later key_expires_one_millisecond_after_its_expiry_time, the_stream_carries_absolute_instants_and_nothing_of_a_refused_command replication_uses_absolute_expiries_and_omits_failed_writes, a_replica_hides_an_expired_key_by_its_own_clock_and_keeps_it_until_its_master_deletes_it replica_hides_expired_keys_without_deleting_them, a_failover_loses_what_was_not_replicated failover_loses_unreplicated_writes, wait_counts_the_replicas_that_have_what_the_caller_wrote wait_counts_replicas_that_acknowledged_the_callers_writes, a_blocked_pop_is_answered_by_the_first_push_in_the_order_of_waiting blocked_pops_are_served_in_arrival_order, what_a_restart_keeps_is_what_the_disk_had restart_keeps_only_persisted_data, an_evicted_key_is_gone_whatever_its_expiry eviction_ignores_the_ttl, an_observer_sees_who_created_a_key_and_when_it_will_be_gone records_include_creator_and_expiry, a_client_that_disconnects_leaves_no_transaction_and_no_subscription disconnect_drops_transaction_and_subscriptions, a_subscribed_client_goes_on_sending_commands_on_its_other_connection subscriber_can_send_commands_on_a_separate_connection, a_script_has_no_time_of_its_own_and_leaves_nothing_behind scripts_are_isolated_and_deterministic

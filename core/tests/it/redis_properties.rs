@@ -61,7 +61,7 @@ proptest! {
         let budget = ScriptBudget::default();
         let shared = Scripting::new(budget);
         let mut now = 0;
-        let mut interpreted = Redis::new(Settings::default(), Scripting::without_memory(budget));
+        let mut interpreted = Redis::new(Settings::default(), Scripting::without_memoization(budget));
         // The second server hits the cache entries that the first one creates.
         let mut memoized = [0, 1].map(|_| Redis::new(Settings::default(), shared.clone()));
         for (elapsed, client, command) in &steps {

@@ -46,7 +46,7 @@ fn recording() -> Vec<Row> {
             group: text(&row["group"]),
             index: row["i"].as_u64().expect("a number") as usize,
             command: match row["cmd"].as_array() {
-                Some(words) => Ok(words.iter().map(text).collect()),
+                Some(args) => Ok(args.iter().map(text).collect()),
                 None => Err(text(&row["cmd"])),
             },
             is_volatile: row["volatile"].as_bool().expect("a boolean"),
@@ -79,13 +79,13 @@ fn resp(reply: &Reply) -> String {
 /// The time of the recording. No recorded case depends on time passing.
 const NOW: LocalTime = LocalTime { wall: 1_796_035_864_000_000, monotonic: 0 };
 
-fn run(redis: &mut Redis, client: Option<ClientId>, words: &[&str]) -> String {
-    resp(&reply(redis, client, words))
+fn run(redis: &mut Redis, client: Option<ClientId>, args: &[&str]) -> String {
+    resp(&reply(redis, client, args))
 }
 
 /// Executes a command. A blocking command times out immediately.
-fn reply(redis: &mut Redis, client: Option<ClientId>, words: &[&str]) -> Reply {
-    match redis.execute(NOW, client, &Command::new(words)).outcome {
+fn reply(redis: &mut Redis, client: Option<ClientId>, args: &[&str]) -> Reply {
+    match redis.execute(NOW, client, &Command::new(args)).outcome {
         Outcome::Reply(reply) => reply,
         Outcome::Subscribed(replies) => replies[0].clone(),
         Outcome::Blocked(Blocked::Wait { offset, .. }) => Reply::Integer(redis.acknowledged(offset) as i64),
@@ -113,25 +113,25 @@ fn server(group: &str) -> Redis {
 }
 
 #[test]
-fn every_recorded_command_is_answered_as_redis_answered_it() {
+fn replies_match_the_recording() {
     let (mut redis, mut group, mut compared) = (Redis::default(), String::new(), 0);
     let mut differences = Vec::new();
     for row in recording() {
-        let Ok(words) = &row.command else { continue };
+        let Ok(args) = &row.command else { continue };
         if row.group != group {
             group = row.group.clone();
             redis = server(&group);
         }
-        let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        let answer = run(&mut redis, A, &words);
+        let args: Vec<&str> = args.iter().map(String::as_str).collect();
+        let actual = run(&mut redis, A, &args);
         if NOT_MODELLED.iter().any(|(name, rows, _)| *name == group && rows.contains(&row.index)) {
-            assert_ne!(answer, row.reply, "{group} {}: now matches, so remove it from NOT_MODELLED", row.index);
+            assert_ne!(actual, row.reply, "{group} {}: now matches, so remove it from NOT_MODELLED", row.index);
             continue;
         }
         compared += 1;
-        let same = if row.is_volatile { answer[..1] == row.reply[..1] } else { answer == row.reply };
+        let same = if row.is_volatile { actual[..1] == row.reply[..1] } else { actual == row.reply };
         if !same {
-            differences.push(format!("{group} {} {words:?}\n   redis {}\n   model {answer}", row.index, row.reply));
+            differences.push(format!("{group} {} {args:?}\n   redis {}\n   model {actual}", row.index, row.reply));
         }
     }
     assert!(differences.is_empty(), "{} of {compared} differ:\n{}", differences.len(), differences.join("\n"));
@@ -139,14 +139,14 @@ fn every_recorded_command_is_answered_as_redis_answered_it() {
 }
 
 /// Returns a function that looks up a group's recorded replies by row index.
-fn told(group: &str) -> impl Fn(usize) -> String {
+fn recorded_replies(group: &str) -> impl Fn(usize) -> String {
     let rows: Vec<Row> = recording().into_iter().filter(|row| row.group == group).collect();
     move |index| rows.iter().find(|row| row.index == index).expect("the row is recorded").reply.clone()
 }
 
 #[test]
-fn a_watched_key_that_was_set_or_ran_out_makes_exec_answer_nil_as_recorded() {
-    let recorded = told("WATCH conflict");
+fn exec_returns_nil_if_a_watched_key_changed_or_expired() {
+    let recorded = recorded_replies("WATCH conflict");
     for (index, expires) in [(0, false), (1, true)] {
         let mut redis = server("WATCH conflict");
         run(&mut redis, B, &["SET", "w", "v", "PX", "50"]);
@@ -155,7 +155,7 @@ fn a_watched_key_that_was_set_or_ran_out_makes_exec_answer_nil_as_recorded() {
             run(&mut redis, B, &["SET", "w", "v2"]);
         }
         let later = LocalTime { wall: NOW.wall + if expires { 51_000 } else { 0 }, ..NOW };
-        let mut at_later = |words: &[&str]| redis.execute(later, A, &Command::new(words)).reply().map(resp);
+        let mut at_later = |args: &[&str]| redis.execute(later, A, &Command::new(args)).reply().map(resp);
         at_later(&["MULTI"]);
         at_later(&["GET", "w"]);
         assert_eq!(at_later(&["EXEC"]), Some(recorded(index)));
@@ -163,8 +163,8 @@ fn a_watched_key_that_was_set_or_ran_out_makes_exec_answer_nil_as_recorded() {
 }
 
 #[test]
-fn a_subscriber_hears_what_is_published_and_can_do_little_else_as_recorded() {
-    let recorded = told("SUBSCRIBE");
+fn subscriber_replies_match_the_recording() {
+    let recorded = recorded_replies("SUBSCRIBE");
     let mut redis = server("SUBSCRIBE");
     assert_eq!(run(&mut redis, A, &["SUBSCRIBE", "ch"]), recorded(0));
     let published = redis.execute(NOW, B, &Command::new(["PUBLISH", "ch", "hello"]));
@@ -177,16 +177,16 @@ fn a_subscriber_hears_what_is_published_and_can_do_little_else_as_recorded() {
 }
 
 #[test]
-fn a_replica_answers_as_recorded() {
-    let recorded = told("replica");
+fn replica_replies_match_the_recording() {
+    let recorded = recorded_replies("replica");
     let mut master = server("replica");
     run(&mut master, A, &["SET", "k", "v"]);
     let mut replica = server("replica");
     let port = "23876";
     assert_eq!(run(&mut replica, A, &["REPLICAOF", "127.0.0.1", port]), recorded(0));
-    replica.load(&master.image());
+    replica.load(&master.snapshot());
     replica.set_link(Link::Up);
-    for (index, words) in [
+    for (index, args) in [
         (1, vec!["REPLICAOF", "127.0.0.1", port]),
         (2, vec!["GET", "k"]),
         (3, vec!["SET", "k", "x"]),
@@ -202,13 +202,13 @@ fn a_replica_answers_as_recorded() {
         (14, vec!["REPLICAOF", "abc", "def", "ghi"]),
         (15, vec!["REPLICAOF", "127.0.0.1", "abc"]),
     ] {
-        assert_eq!(run(&mut replica, A, &words), recorded(index), "{words:?}");
+        assert_eq!(run(&mut replica, A, &args), recorded(index), "{args:?}");
     }
     // The model counts offsets in effects, and Redis in bytes.
     let without_offset = |text: &str| text.rsplit_once(':').map(|(before, _)| before.to_string());
     assert_eq!(without_offset(&run(&mut replica, A, &["ROLE"])), without_offset(&recorded(9)));
     replica.set_link(Link::Down);
-    replica.settings_mut().stale_reads = StaleReads::Refused;
+    replica.settings_mut().stale_reads = StaleReads::Rejected;
     assert_eq!(run(&mut replica, A, &["GET", "k"]), recorded(23));
     assert_eq!(run(&mut replica, A, &["SET", "k", "x"]), recorded(24));
     assert_eq!(run(&mut replica, A, &["REPLICAOF", "NO", "ONE"]), recorded(25));
@@ -217,8 +217,8 @@ fn a_replica_answers_as_recorded() {
 }
 
 #[test]
-fn a_master_with_too_few_replicas_refuses_writes_as_recorded() {
-    let recorded = told("replica");
+fn master_with_too_few_replicas_rejects_writes() {
+    let recorded = recorded_replies("replica");
     let mut master = server("replica");
     master.attach(NodeId(1), 0);
     master.settings_mut().min_replicas_to_write = 3;
@@ -228,12 +228,10 @@ fn a_master_with_too_few_replicas_refuses_writes_as_recorded() {
 }
 
 #[test]
-fn an_endless_script_ends_as_if_an_operator_had_killed_it() {
-    let recorded = told("BUSY");
+fn infinite_script_returns_the_script_kill_error() {
+    let recorded = recorded_replies("BUSY");
     let mut redis = server("BUSY");
-    let answer = run(&mut redis, A, &["EVAL", "while true do end", "0"]);
+    let actual = run(&mut redis, A, &["EVAL", "while true do end", "0"]);
     // The model omits the line at which the script was killed.
-    assert!(answer.starts_with("-ERR Script killed") && recorded(3).starts_with(&answer), "{answer}");
+    assert!(actual.starts_with("-ERR Script killed") && recorded(3).starts_with(&actual), "{actual}");
 }
-//@ told recorded_replies, answer actual, every_recorded_command_is_answered_as_redis_answered_it replies_match_the_recording, a_watched_key_that_was_set_or_ran_out_makes_exec_answer_nil_as_recorded exec_returns_nil_if_a_watched_key_changed_or_expired, a_subscriber_hears_what_is_published_and_can_do_little_else_as_recorded subscriber_replies_match_the_recording, a_replica_answers_as_recorded replica_replies_match_the_recording, a_master_with_too_few_replicas_refuses_writes_as_recorded master_with_too_few_replicas_rejects_writes, an_endless_script_ends_as_if_an_operator_had_killed_it infinite_script_returns_the_script_kill_error
-//@ words args

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use locklab_core::history::{
-    CellId, ClientEvent, ClientInfo, Effect, Effected, EndReason, Event, FaultEvent, GrantEnd, GrantEvent, GrantId,
-    Guard, Header, History, LeaveReason, LockEvent, LockInfo, Machine, Mode, NodeInfo, NodeRole, Operation, Outcome,
-    Phase, Promises, Refusal, ResourceInfo, ResourceKind, Token, VERSION, What,
+    CellId, ClientEvent, ClientInfo, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId,
+    Guarantees, Guard, Header, History, LeaveReason, LockEvent, LockFailure, LockInfo, Machine, Mode, NodeInfo,
+    NodeRole, Operation, Outcome, Phase, ResourceInfo, ResourceKind, Token, VERSION, VersionedValue,
 };
 use locklab_core::i18n::Text;
 use locklab_core::time::{Span, Time};
@@ -19,7 +19,7 @@ pub const REDIS: NodeId = NodeId(0);
 
 /// Appends events to a history without running the simulator.
 #[derive(Clone)]
-pub struct Run {
+pub struct HistoryBuilder {
     pub header: Header,
     events: Vec<Event>,
     now: Time,
@@ -29,12 +29,12 @@ pub struct Run {
     version: u32,
     value: String,
     /// The version and value that each client last read.
-    read: [(u32, String); 3],
+    last_read: [(u32, String); 3],
 }
 
-impl Run {
+impl HistoryBuilder {
     /// Starts a history with clients A, B and C, one server, one lock with a 10 s TTL and an unguarded register.
-    pub fn new() -> Run {
+    pub fn new() -> HistoryBuilder {
         let client = |name: &str| ClientInfo { name: name.into(), cell: None };
         let header = Header {
             version: VERSION,
@@ -42,9 +42,9 @@ impl Run {
             title: Text::new("A test", "一个测试"),
             question: Text::default(),
             lock: "token-lua".into(),
-            listing: "acquire:\n    SET {key} {token} NX PX {ttl_ms}\n".into(),
+            definition: "acquire:\n    SET {key} {token} NX PX {ttl_ms}\n".into(),
             ttl: Some(Span::from_secs(10)),
-            promises: Promises { exclusion: true, ..Promises::default() },
+            guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
             within: Span::from_secs(30),
             clients: ["A", "B", "C"].map(client).to_vec(),
             nodes: vec![NodeInfo { name: "redis".into(), role: NodeRole::Master }],
@@ -55,9 +55,9 @@ impl Run {
                 initial: 0,
                 cells: vec!["register".into()],
             },
-            played_on: "sim".into(),
+            environment: "sim".into(),
         };
-        Run {
+        HistoryBuilder {
             header,
             events: Vec::new(),
             now: Time::START,
@@ -66,54 +66,54 @@ impl Run {
             requests: 0,
             version: 0,
             value: String::new(),
-            read: Default::default(),
+            last_read: Default::default(),
         }
     }
 
     /// Sets the time of the following events.
-    pub fn at(&mut self, millis: u64) -> &mut Run {
+    pub fn at(&mut self, millis: u64) -> &mut HistoryBuilder {
         self.now = Time::START + Span::from_millis(millis);
         self
     }
 
-    pub fn what(&mut self, what: What) -> &mut Run {
-        self.events.push(Event { at: self.now, what });
+    pub fn event(&mut self, kind: EventKind) -> &mut HistoryBuilder {
+        self.events.push(Event { at: self.now, kind });
         self
     }
 
-    pub fn client(&mut self, client: ClientId, event: ClientEvent) -> &mut Run {
-        self.what(What::Client { client, event })
+    pub fn client(&mut self, client: ClientId, event: ClientEvent) -> &mut HistoryBuilder {
+        self.event(EventKind::Client { client, event })
     }
 
-    pub fn lock(&mut self, client: ClientId, event: LockEvent) -> &mut Run {
+    pub fn lock(&mut self, client: ClientId, event: LockEvent) -> &mut HistoryBuilder {
         self.client(client, ClientEvent::Lock { lock: LOCK, event })
     }
 
-    pub fn fault(&mut self, fault: FaultEvent) -> &mut Run {
-        self.what(What::Fault(fault))
+    pub fn fault(&mut self, fault: FaultEvent) -> &mut HistoryBuilder {
+        self.event(EventKind::Fault(fault))
     }
 
-    pub fn waits(&mut self, client: ClientId) -> &mut Run {
+    pub fn waits(&mut self, client: ClientId) -> &mut HistoryBuilder {
         self.lock(client, LockEvent::Acquiring)
     }
 
     /// The service grants a lease with an optional expiry time.
-    pub fn granted(&mut self, client: ClientId, ends: Option<u64>) -> &mut Run {
+    pub fn granted(&mut self, client: ClientId, expiry: Option<u64>) -> &mut HistoryBuilder {
         self.grants += 1;
-        let ends = ends.map(|millis| Time::START + Span::from_millis(millis));
+        let expiry = expiry.map(|millis| Time::START + Span::from_millis(millis));
         let grant = GrantId(self.grants);
-        self.what(What::Grant {
+        self.event(EventKind::Grant {
             lock: LOCK,
-            event: GrantEvent::Granted { grant, holder: client, mode: Mode::Exclusive, ends },
+            event: GrantEvent::Granted { grant, holder: client, mode: Mode::Exclusive, expires_at: expiry },
         })
     }
 
     /// The client's acquire succeeds and it enters the critical section.
-    pub fn enters(&mut self, client: ClientId) -> &mut Run {
-        self.enters_with(client, None)
+    pub fn enters(&mut self, client: ClientId) -> &mut HistoryBuilder {
+        self.enters_with_token(client, None)
     }
 
-    pub fn enters_with(&mut self, client: ClientId, token: Option<Token>) -> &mut Run {
+    pub fn enters_with_token(&mut self, client: ClientId, token: Option<Token>) -> &mut HistoryBuilder {
         self.holds[usize::from(client.0)] += 1;
         let hold = self.holds[usize::from(client.0)];
         self.lock(client, LockEvent::Acquired { token, valid_for: Some(Span::from_secs(10)) });
@@ -121,113 +121,116 @@ impl Run {
     }
 
     /// The client requests the lock, is granted it and enters the critical section.
-    pub fn acquires(&mut self, client: ClientId, ends: Option<u64>) -> &mut Run {
-        self.waits(client).granted(client, ends).enters(client)
+    pub fn acquires(&mut self, client: ClientId, expiry: Option<u64>) -> &mut HistoryBuilder {
+        self.waits(client).granted(client, expiry).enters(client)
     }
 
-    pub fn ends(&mut self, grant: u32, why: GrantEnd, by: Option<ClientId>) -> &mut Run {
-        self.what(What::Grant { lock: LOCK, event: GrantEvent::Ended { grant: GrantId(grant), why, by } })
+    pub fn grant_ends(&mut self, grant: u32, reason: GrantEnd, by: Option<ClientId>) -> &mut HistoryBuilder {
+        self.event(EventKind::Grant { lock: LOCK, event: GrantEvent::Ended { grant: GrantId(grant), reason, by } })
     }
 
-    pub fn expires(&mut self, grant: u32) -> &mut Run {
-        self.ends(grant, GrantEnd::Expired, None)
+    pub fn expires(&mut self, grant: u32) -> &mut HistoryBuilder {
+        self.grant_ends(grant, GrantEnd::Expired, None)
     }
 
-    pub fn moves(&mut self, grant: u32, ends: Option<u64>, by: ClientId) -> &mut Run {
-        let ends = ends.map(|millis| Time::START + Span::from_millis(millis));
-        self.what(What::Grant { lock: LOCK, event: GrantEvent::Moved { grant: GrantId(grant), ends, by: Some(by) } })
+    pub fn changes_expiry(&mut self, grant: u32, expiry: Option<u64>, by: ClientId) -> &mut HistoryBuilder {
+        let expiry = expiry.map(|millis| Time::START + Span::from_millis(millis));
+        self.event(EventKind::Grant {
+            lock: LOCK,
+            event: GrantEvent::ExpiryChanged { grant: GrantId(grant), expires_at: expiry, by: Some(by) },
+        })
     }
 
-    pub fn leaves(&mut self, client: ClientId, why: LeaveReason) -> &mut Run {
+    pub fn leaves(&mut self, client: ClientId, reason: LeaveReason) -> &mut HistoryBuilder {
         let hold = self.holds[usize::from(client.0)];
-        self.client(client, ClientEvent::Left { lock: LOCK, hold, why })
+        self.client(client, ClientEvent::Left { lock: LOCK, hold, reason })
     }
 
     /// The client leaves the critical section and releases its own grant.
-    pub fn releases(&mut self, client: ClientId, grant: u32) -> &mut Run {
-        self.leaves(client, LeaveReason::Releasing).ends(grant, GrantEnd::Removed, Some(client));
+    pub fn releases(&mut self, client: ClientId, grant: u32) -> &mut HistoryBuilder {
+        self.leaves(client, LeaveReason::Releasing).grant_ends(grant, GrantEnd::Removed, Some(client));
         self.lock(client, LockEvent::Released).client(client, ClientEvent::Finished { done: true })
     }
 
     /// The client leaves the critical section and releases another client's grant.
-    pub fn releases_by(&mut self, client: ClientId, grant: u32) -> &mut Run {
+    pub fn releases_foreign(&mut self, client: ClientId, grant: u32) -> &mut HistoryBuilder {
         self.leaves(client, LeaveReason::Releasing);
-        self.executes(client, Phase::Release, REDIS).ends(grant, GrantEnd::Removed, Some(client));
+        self.executes(client, Phase::Release, REDIS).grant_ends(grant, GrantEnd::Removed, Some(client));
         self.lock(client, LockEvent::Released).client(client, ClientEvent::Finished { done: true })
     }
 
     /// A server executes a client's command.
-    pub fn executes(&mut self, client: ClientId, phase: Phase, node: NodeId) -> &mut Run {
+    pub fn executes(&mut self, client: ClientId, phase: Phase, node: NodeId) -> &mut HistoryBuilder {
         let (command, request) = (Arc::new(Command::new(["PING"])), Some(RequestId(0)));
-        self.what(What::Executed { client: Some(client), node, request, phase, command, reply: None })
+        self.event(EventKind::Executed { client: Some(client), node, request, phase, command, reply: None })
     }
 
-    pub fn executed(&mut self, client: ClientId, node: NodeId) -> &mut Run {
+    pub fn executes_acquire(&mut self, client: ClientId, node: NodeId) -> &mut HistoryBuilder {
         self.executes(client, Phase::Acquire, node)
     }
 
     /// The client leaves the critical section, and its release fails because it is no longer the holder.
-    pub fn releases_nothing(&mut self, client: ClientId) -> &mut Run {
+    pub fn fails_to_release(&mut self, client: ClientId) -> &mut HistoryBuilder {
         self.leaves(client, LeaveReason::Releasing);
-        self.lock(client, LockEvent::ReleaseFailed { why: Refusal::NotHolder });
+        self.lock(client, LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
         self.client(client, ClientEvent::Finished { done: true })
     }
 
-    pub fn reads(&mut self, client: ClientId) -> &mut Run {
-        self.read[usize::from(client.0)] = (self.version, self.value.clone());
-        let effected = Effected { base: self.version, version: self.version, value: self.value.as_str().into() };
-        self.effect(client, Operation::Read, Outcome::Accepted(effected))
+    pub fn reads(&mut self, client: ClientId) -> &mut HistoryBuilder {
+        self.last_read[usize::from(client.0)] = (self.version, self.value.clone());
+        let result = VersionedValue { base: self.version, version: self.version, value: self.value.as_str().into() };
+        self.effect(client, Operation::Read, Outcome::Accepted(result))
     }
 
-    pub fn writes(&mut self, client: ClientId) -> &mut Run {
-        let (base, value) = self.read[usize::from(client.0)].clone();
+    pub fn writes(&mut self, client: ClientId) -> &mut HistoryBuilder {
+        let (base, value) = self.last_read[usize::from(client.0)].clone();
         self.value = format!("{value}{}", self.header.clients[usize::from(client.0)].name);
         self.version += 1;
-        let effected = Effected { base, version: self.version, value: self.value.as_str().into() };
-        self.effect(client, Operation::Write, Outcome::Accepted(effected))
+        let result = VersionedValue { base, version: self.version, value: self.value.as_str().into() };
+        self.effect(client, Operation::Write, Outcome::Accepted(result))
     }
 
-    pub fn write_refused(&mut self, client: ClientId, because: &str) -> &mut Run {
-        self.effect(client, Operation::Write, Outcome::Refused { because: Arc::from(because) })
+    pub fn write_rejected(&mut self, client: ClientId, reason: &str) -> &mut HistoryBuilder {
+        self.effect(client, Operation::Write, Outcome::Rejected { conflict: Arc::from(reason) })
     }
 
-    pub fn write_refused_with(&mut self, client: ClientId, token: Token, because: &str) -> &mut Run {
-        self.write_refused(client, because);
-        if let Some(Event { what: What::Effect(effect), .. }) = self.events.last_mut() {
+    pub fn write_rejected_with_token(&mut self, client: ClientId, token: Token, reason: &str) -> &mut HistoryBuilder {
+        self.write_rejected(client, reason);
+        if let Some(Event { kind: EventKind::Effect(effect), .. }) = self.events.last_mut() {
             Arc::make_mut(effect).token = Some(token);
         }
         self
     }
 
-    pub fn effect(&mut self, client: ClientId, operation: Operation, outcome: Outcome) -> &mut Run {
+    pub fn effect(&mut self, client: ClientId, operation: Operation, outcome: Outcome) -> &mut HistoryBuilder {
         self.requests += 1;
         let (hold, request) = (self.holds[usize::from(client.0)], RequestId(self.requests));
         let effect = Effect { client, hold, request, cell: CellId(0), operation, token: None, outcome };
-        self.what(What::Effect(effect.into()))
+        self.event(EventKind::Effect(effect.into()))
     }
 
-    pub fn pauses(&mut self, client: ClientId, millis: u64) -> &mut Run {
-        self.fault(FaultEvent::Paused { client, task: false, length: Some(Span::from_millis(millis)) })
+    pub fn pauses(&mut self, client: ClientId, millis: u64) -> &mut HistoryBuilder {
+        self.fault(FaultEvent::Paused { client, task: false, duration: Some(Span::from_millis(millis)) })
     }
 
-    pub fn resumes(&mut self, client: ClientId) -> &mut Run {
+    pub fn resumes(&mut self, client: ClientId) -> &mut HistoryBuilder {
         self.fault(FaultEvent::Resumed { client })
     }
 
-    pub fn crashes(&mut self, client: ClientId) -> &mut Run {
+    pub fn crashes(&mut self, client: ClientId) -> &mut HistoryBuilder {
         self.fault(FaultEvent::Crashed { client })
     }
 
-    pub fn cut(&mut self, client: ClientId) -> &mut Run {
-        self.fault(FaultEvent::Cut { from: Machine::Client(client), to: Machine::Node(REDIS) })
+    pub fn partitioned(&mut self, client: ClientId) -> &mut HistoryBuilder {
+        self.fault(FaultEvent::Partitioned { from: Machine::Client(client), to: Machine::Node(REDIS) })
     }
 
     /// Changes all grants and critical sections so far to shared mode.
-    pub fn shared(&mut self) -> &mut Run {
+    pub fn shared(&mut self) -> &mut HistoryBuilder {
         for event in &mut self.events {
-            match &mut event.what {
-                What::Grant { event: GrantEvent::Granted { mode, .. }, .. }
-                | What::Client { event: ClientEvent::Entered { mode, .. }, .. } => *mode = Mode::Shared,
+            match &mut event.kind {
+                EventKind::Grant { event: GrantEvent::Granted { mode, .. }, .. }
+                | EventKind::Client { event: ClientEvent::Entered { mode, .. }, .. } => *mode = Mode::Shared,
                 _ => {}
             }
         }
@@ -235,26 +238,25 @@ impl Run {
     }
 
     /// Appends the end event and returns the history.
-    pub fn end(&mut self, why: EndReason) -> History {
-        self.what(What::End(why));
+    pub fn end(&mut self, reason: EndReason) -> History {
+        self.event(EventKind::End(reason));
         History { header: self.header.clone(), events: self.events.clone() }
     }
 
-    pub fn quiet(&mut self) -> History {
-        self.end(EndReason::Quiet)
+    pub fn finish(&mut self) -> History {
+        self.end(EndReason::Idle)
     }
 }
 
 /// A is paused for 15 s with a 10 s lease. B acquires, writes and releases; then A resumes and makes a stale write.
-pub fn gc_pause() -> Run {
-    let mut run = Run::new();
+pub fn gc_pause() -> HistoryBuilder {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(10_001)).reads(A);
     run.at(1_000).waits(B);
     run.at(2_000).pauses(A, 15_000);
     run.at(10_001).expires(1);
     run.at(10_100).granted(B, Some(20_101)).enters(B).reads(B);
     run.at(12_100).writes(B).releases(B, 2);
-    run.at(17_000).resumes(A).writes(A).releases_nothing(A);
+    run.at(17_000).resumes(A).writes(A).fails_to_release(A);
     run
 }
-//@ Run HistoryBuilder, Run.what event, what kind, read last_read, enters_with enters_with_token, Run.ends grant_ends, ends expiry, why reason, because reason, moves changes_expiry, releases_by releases_foreign, executed executes_acquire, releases_nothing fails_to_release, write_refused write_rejected, write_refused_with write_rejected_with_token, effected result, cut partitioned, quiet finish

@@ -7,7 +7,7 @@ use locklab_core::i18n::Language;
 use locklab_core::scenario::Scenario;
 
 /// A valid scenario, from which each test case is derived.
-const GOOD: &str = r#"title = "A good scenario"
+const VALID: &str = r#"title = "A good scenario"
 
 [servers]
 redis = "single"
@@ -35,7 +35,7 @@ happens = ["B.finished"]
 "#;
 
 /// `(from, to)` replacements that each make the scenario invalid.
-const MISTAKES: &[(&str, &str)] = &[
+const CASES: &[(&str, &str)] = &[
     // The file as a whole.
     ("title = \"A good scenario\"", "title = A good scenario"),
     ("[lock]", "[lock"),
@@ -44,7 +44,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ("title = \"A good scenario\"", "titel = \"A good scenario\""),
     ("title = \"A good scenario\"", "title = \"A\"\nseed = -1\nuntil = \"0s\""),
     ("title = \"A good scenario\"", "title = 7"),
-("happens = [\"B.finished\"]\n", ""),
+    ("happens = [\"B.finished\"]\n", ""),
     // Servers.
     ("redis = \"single\"", "redis = \"sinlge\""),
     ("redis = \"single\"", "redis = \"single\"\nreplicas = 2"),
@@ -138,35 +138,36 @@ const MISTAKES: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn every_kind_of_mistake_is_explained_in_both_languages() {
-    Scenario::parse("good.toml", GOOD).unwrap_or_else(|errors| panic!("{errors}"));
-    let mut page = String::new();
-    for (good, bad) in MISTAKES {
-        assert!(GOOD.contains(good), "`{good}` is not in the valid scenario");
-        let text = GOOD.replacen(good, bad, 1);
+fn diagnostics_match_the_golden_file() {
+    Scenario::parse("good.toml", VALID).unwrap_or_else(|errors| panic!("{errors}"));
+    let mut output = String::new();
+    for (from, to) in CASES {
+        assert!(VALID.contains(from), "`{from}` is not in the valid scenario");
+        let text = VALID.replacen(from, to, 1);
         let errors = match Scenario::parse("bad.toml", &text) {
             Err(errors) => errors,
-            Ok(_) => panic!("`{bad}` is accepted"),
+            Ok(_) => panic!("`{to}` is accepted"),
         };
-        writeln!(page, "{}\n", "=".repeat(100)).expect("writing to a String cannot fail");
-        writeln!(page, "{}\n", errors.render(Language::English)).expect("writing to a String cannot fail");
-        for problem in &errors.problems {
-            let hint = problem.hint.iter().chain(&problem.allowed).map(|hint| format!("（{}）", hint.zh));
-            writeln!(page, "{}{}", problem.message.zh, hint.collect::<String>()).expect("writing to a String cannot fail");
+        writeln!(output, "{}\n", "=".repeat(100)).expect("writing to a String cannot fail");
+        writeln!(output, "{}\n", errors.render(Language::English)).expect("writing to a String cannot fail");
+        for diagnostic in &errors.diagnostics {
+            let hint = diagnostic.hint.iter().chain(&diagnostic.allowed).map(|hint| format!("（{}）", hint.chinese()));
+            writeln!(output, "{}{}", diagnostic.message.chinese(), hint.collect::<String>())
+                .expect("writing to a String cannot fail");
         }
-        page.push('\n');
+        output.push('\n');
     }
-    expect_file!["scenario_errors.golden"].assert_eq(&page);
+    expect_file!["scenario_errors.golden"].assert_eq(&output);
 }
 
 #[test]
-fn what_is_not_text_and_what_is_too_much_text_is_refused() {
+fn binary_and_oversized_input_is_rejected() {
     let errors = Scenario::parse_bytes("x.toml", b"title = \"\xff\xfe\"").expect_err("this is not UTF-8");
     assert!(errors.to_string().starts_with("error: invalid UTF-8\n --> x.toml:1:10"), "{errors}");
     let errors = Scenario::parse("x.toml", &"# much\n".repeat(1_000_000)).expect_err("this is too large");
     assert!(errors.to_string().starts_with("error: the file is too large"), "{errors}");
     let errors = Scenario::parse("x.toml", "\0\u{1}\u{2}").expect_err("these are control characters");
-    assert_eq!(errors.problems[0].line, 1);
+    assert_eq!(errors.diagnostics[0].line, 1);
 }
 
 #[test]
@@ -178,16 +179,16 @@ fn a_deeply_nested_value_does_not_exhaust_the_stack() {
 }
 
 #[test]
-fn a_file_full_of_mistakes_shows_the_first_fifty() {
+fn at_most_fifty_errors_are_reported() {
     let text: String = (0..1_000).map(|number| format!("key{number} = 1\n")).collect();
     let errors = Scenario::parse("x.toml", &text).expect_err("a thousand unknown keys");
-    assert_eq!(errors.problems.len(), 50);
-    assert!(errors.more > 900);
+    assert_eq!(errors.diagnostics.len(), 50);
+    assert!(errors.omitted > 900);
     assert!(errors.to_string().ends_with("more"));
 }
 
 #[test]
-fn a_file_as_large_as_it_may_be_is_explained_as_quickly_as_it_is_read() {
+fn diagnostics_are_bounded_for_maximum_size_input() {
     for line in ["[[client]]\n", "[[fault]]\n", "[[client]]\nname='A'\ncount=64\nwork='1s'\n", "k={}\n", "\"\n"] {
         let mut text = String::new();
         for number in 0.. {
@@ -200,9 +201,7 @@ fn a_file_as_large_as_it_may_be_is_explained_as_quickly_as_it_is_read() {
             text.push_str(&next);
         }
         let errors = Scenario::parse("invalid scenario", &text).expect_err("this is no scenario");
-        assert!(errors.problems.len() <= 50);
+        assert!(errors.diagnostics.len() <= 50);
         assert!(errors.to_string().len() < 100_000);
     }
 }
-//@ GOOD VALID, MISTAKES CASES, good from, bad to, every_kind_of_mistake_is_explained_in_both_languages diagnostics_match_the_golden_file, what_is_not_text_and_what_is_too_much_text_is_refused binary_and_oversized_input_is_rejected, a_file_full_of_mistakes_shows_the_first_fifty at_most_fifty_errors_are_reported, a_file_as_large_as_it_may_be_is_explained_as_quickly_as_it_is_read diagnostics_are_bounded_for_maximum_size_input
-//@ problem diagnostic, page output

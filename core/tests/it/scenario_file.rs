@@ -11,11 +11,11 @@ use locklab_core::worker::Step;
 const GC_PAUSE: &str = include_str!("../../../scenarios/expiry/gc-pause.toml");
 
 #[test]
-fn the_whiteboard_of_the_design_is_a_scenario() {
+fn gc_pause_is_parsed() {
     let scenario = Scenario::parse("expiry/gc-pause", GC_PAUSE).unwrap_or_else(|errors| panic!("{errors}"));
     assert_eq!(scenario.clients.iter().map(|client| &*client.name).collect::<Vec<_>>(), ["A", "B"]);
     let [fault] = &scenario.faults[..] else { panic!("one fault: {:?}", scenario.faults) };
-    let pause = FaultKind::Pause { client: ClientId(0), task: false, length: Some(Span::from_secs(15)) };
+    let pause = FaultKind::Pause { client: ClientId(0), task: false, duration: Some(Span::from_secs(15)) };
     assert_eq!(fault.kind, pause);
     assert!(matches!(fault.at.trigger, Trigger::Client { client: ClientId(0), .. }));
     assert_eq!(scenario.expectations.len(), 2);
@@ -28,30 +28,30 @@ fn expectations_are_optional() {
 }
 
 #[test]
-fn figures_are_expected_by_any_of_their_names_and_one_stretch_needs_no_list() {
-    let expected = |written: &str| {
-        let text = GC_PAUSE.replacen("overlap = \"2s\"", written, 1);
+fn expected_metrics_accept_aliases_and_single_intervals() {
+    let expected = |entry: &str| {
+        let text = GC_PAUSE.replacen("overlap = \"2s\"", entry, 1);
         let scenario = Scenario::parse("expiry/gc-pause", &text).unwrap_or_else(|errors| panic!("{errors}"));
-        let written = TotalInfo::find(written.split(' ').next().unwrap_or_default()).expect("known metric");
+        let entry = TotalInfo::find(entry.split(' ').next().unwrap_or_default()).expect("known metric");
         scenario.expectations[0]
             .totals
             .iter()
-            .find(|total| total.0 == written.name)
+            .find(|total| total.0 == entry.name)
             .cloned()
             .expect("the metric was parsed")
     };
-    let stretch = |from: u64, until: Time| (Time(from * 1_000_000), until);
-    let never = Amount::Intervals(vec![stretch(2, Time::NEVER)]);
+    let interval = |from: u64, until: Time| (Time(from * 1_000_000), until);
+    let never = Amount::Intervals(vec![interval(2, Time::NEVER)]);
     assert_eq!(expected("orphans = [\"2s\", \"never\"]"), ("orphan", never.clone()));
     assert_eq!(expected("orphan = [[\"2s\", \"never\"]]"), ("orphan", never));
-    let two = Amount::Intervals(vec![stretch(1, Time(2_000_000)), stretch(5, Time(8_000_000))]);
+    let two = Amount::Intervals(vec![interval(1, Time(2_000_000)), interval(5, Time(8_000_000))]);
     assert_eq!(expected("idle = [[\"1s\", \"2s\"], [\"5s\", \"8s\"]]"), ("idle", two));
     assert_eq!(expected("idle = []"), ("idle", Amount::Intervals(Vec::new())));
     assert_eq!(expected("overlap_conflicting = \"2s\"").0, "overlap");
 }
 
 #[test]
-fn a_step_may_take_the_lock_in_another_mode_than_its_client() {
+fn a_step_can_override_the_lock_mode() {
     let steps = |mode: &str, steps: &str| {
         let client = format!("steps = {steps}\nmode = \"{mode}\"");
         let text = GC_PAUSE.replacen("work = \"3s\"", &client, 1);
@@ -60,16 +60,16 @@ fn a_step_may_take_the_lock_in_another_mode_than_its_client() {
     let (lock, exclusive, shared) = (LockId(0), Mode::Exclusive, Mode::Shared);
     let plain = steps("shared", r#"["lock", "read", "write", "unlock"]"#).expect("a reader");
     assert_eq!(plain.locks, [(lock, shared)]);
-    let down = steps("exclusive", r#"["lock", "lock shared", "unlock", "read", "write", "unlock shared"]"#);
-    let down = down.expect("a writer that becomes a reader");
-    assert_eq!(down.locks, [(lock, exclusive), (lock, shared)]);
-    assert_eq!((down.steps[1], down.steps[5]), (Step::Lock { slot: 1 }, Step::Unlock { slot: 1 }));
+    let downgrade = steps("exclusive", r#"["lock", "lock shared", "unlock", "read", "write", "unlock shared"]"#);
+    let downgrade = downgrade.expect("a writer that becomes a reader");
+    assert_eq!(downgrade.locks, [(lock, exclusive), (lock, shared)]);
+    assert_eq!((downgrade.steps[1], downgrade.steps[5]), (Step::Lock { slot: 1 }, Step::Unlock { slot: 1 }));
     let errors = steps("exclusive", r#"["lock", "unlock shared"]"#).expect_err("taken in another mode");
     assert!(errors.to_string().contains("\"unlock\" without a matching \"lock\""), "{errors}");
 }
 
 #[test]
-fn every_mistake_is_shown_at_its_place() {
+fn all_errors_are_reported_with_locations() {
     let text = GC_PAUSE.replace("ttl  =", "tll  =").replace("\"3s\"", "\"3\"").replace("A.acquired", "A.aquired");
     let errors = Scenario::parse("wrong.toml", &text).expect_err("three mistakes");
     expect![[r#"
@@ -102,8 +102,8 @@ fn every_mistake_is_shown_at_its_place() {
 }
 
 #[test]
-fn one_value_of_a_scenario_can_be_set() {
-    for (setting, shows) in [
+fn overrides_edit_the_source() {
+    for (setting, expected) in [
         ("ttl=30s", "ttl  = \"30s\""),
         ("lock.ttl=30s", "ttl  = \"30s\""),
         ("A.work=4s", "work = \"4s\""),
@@ -116,13 +116,13 @@ fn one_value_of_a_scenario_can_be_set() {
         ("A.runs=3", "runs = 3"),
     ] {
         let text = set(GC_PAUSE, setting).unwrap_or_else(|error| panic!("{setting}: {error}"));
-        assert!(text.contains(shows), "{setting} shows as\n{text}");
+        assert!(text.contains(expected), "{setting} shows as\n{text}");
     }
 }
 
 #[test]
-fn what_cannot_be_set_is_explained() {
-    let mut page = String::new();
+fn invalid_overrides_have_hints() {
+    let mut output = String::new();
     for setting in [
         "ttl",
         "lok.ttl=3s",
@@ -134,13 +134,13 @@ fn what_cannot_be_set_is_explained() {
         "expect.none=1",
         "tll=3s",
     ] {
-        let said = match set(GC_PAUSE, setting) {
-            Err(error) => format!("{error}; {}", error.hint.as_ref().map_or("", |hint| &hint.en)),
+        let message = match set(GC_PAUSE, setting) {
+            Err(error) => format!("{error}; {}", error.hint.as_ref().map_or("", |hint| &hint.english())),
             // `set` does not validate lock parameters; the parser does.
             Ok(text) => Scenario::parse("x", &text)
-                .map_or_else(|errors| errors.problems[0].message.en.clone(), |_| "fine".into()),
+                .map_or_else(|errors| errors.diagnostics[0].message.english().to_owned(), |_| "fine".into()),
         };
-        page.push_str(&format!("{setting}: {said}\n"));
+        output.push_str(&format!("{setting}: {message}\n"));
     }
     expect![[r#"
         ttl: expected KEY=VALUE, found "ttl"; for example: ttl=5s
@@ -153,26 +153,24 @@ fn what_cannot_be_set_is_explained() {
         expect.none=1: cannot override expectations: they are ignored when a scenario has overrides; edit `[expect]` in the scenario file
         tll=3s: the lock `token-lua` has no parameter `tll`
     "#]]
-    .assert_eq(&page);
+    .assert_eq(&output);
 }
 
 #[test]
-fn the_documentation_shows_a_scenario_and_names_everything_that_a_file_can_say() {
-    for page in [include_str!("../../../docs/scenario.md"), include_str!("../../../docs/zh/scenario.md")] {
-        let example = page.split("```toml").nth(1).and_then(|rest| rest.split("```").next()).expect("an example");
+fn docs_have_a_valid_example_and_cover_every_key() {
+    for doc in [include_str!("../../../docs/scenario.md"), include_str!("../../../docs/zh/scenario.md")] {
+        let example = doc.split("```toml").nth(1).and_then(|rest| rest.split("```").next()).expect("an example");
         Scenario::parse("docs", example).unwrap_or_else(|errors| panic!("{errors}"));
         let names = Milestone::ALL.iter().map(|(name, _)| *name).chain(fault_keys()).chain(file_keys());
         for name in names {
-            let written = [
+            let entry = [
                 format!("`{name}`"),
                 format!("`{name} = "),
                 format!("`{name}="),
                 format!("[{name}]"),
                 format!(".{name}]]"),
             ];
-            assert!(written.iter().any(|written| page.contains(written)), "{name} is not in the documentation");
+            assert!(entry.iter().any(|entry| doc.contains(entry)), "{name} is not in the documentation");
         }
     }
 }
-//@ the_whiteboard_of_the_design_is_a_scenario gc_pause_is_parsed, figures_are_expected_by_any_of_their_names_and_one_stretch_needs_no_list expected_metrics_accept_aliases_and_single_intervals, written entry, stretch interval, down downgrade, a_step_may_take_the_lock_in_another_mode_than_its_client a_step_can_override_the_lock_mode, every_mistake_is_shown_at_its_place all_errors_are_reported_with_locations, one_value_of_a_scenario_can_be_set overrides_edit_the_source, shows expected, what_cannot_be_set_is_explained invalid_overrides_have_hints, said message, the_documentation_shows_a_scenario_and_names_everything_that_a_file_can_say docs_have_a_valid_example_and_cover_every_key, the_documentation_shows_a_scenario_and_names_everything_that_a_file_can_say.page doc
-//@ page output

@@ -15,26 +15,26 @@ fn scenarios() -> impl Iterator<Item = Scenario> {
         .map(|built_in| Scenario::parse(built_in.name, built_in.text).unwrap_or_else(|errors| panic!("{errors}")))
 }
 
-fn folder() -> PathBuf {
+fn scenarios_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios")
 }
 
 #[test]
-fn a_run_that_would_not_end_is_cut_before_it_is_too_long_to_keep() {
+fn long_runs_stop_at_the_event_limit() {
     let mut scenario = scenarios().find(|scenario| &*scenario.name == "basics/uncontended").expect("built-in scenario");
     for client in &mut scenario.clients {
         (client.runs, client.every) = (100_000, Span::from_secs(10));
     }
     let lock = locks::find("token-lua").expect("built-in lock");
     let run = sim::run(&scenario, lock, Choices::scripted()).expect("the lock is applicable");
-    assert_eq!(run.end, EndReason::Bound);
+    assert_eq!(run.end, EndReason::EventLimit);
     assert!(run.history.events.len() < 700_000, "{}", run.history.events.len());
 }
 
 #[test]
 fn every_scenario_is_in_the_library() {
     let mut files = Vec::new();
-    for topic in fs::read_dir(folder()).expect("the scenarios directory exists").flatten() {
+    for topic in fs::read_dir(scenarios_dir()).expect("the scenarios directory exists").flatten() {
         for file in fs::read_dir(topic.path()).into_iter().flatten().flatten() {
             let path = file.path();
             if path.extension().is_some_and(|extension| extension == "toml") {
@@ -50,19 +50,16 @@ fn every_scenario_is_in_the_library() {
 }
 
 #[test]
-fn every_scenario_asks_and_teaches_in_both_languages() {
+fn every_scenario_is_translated() {
     for scenario in scenarios() {
         for text in [&scenario.title, &scenario.question, &scenario.lesson] {
-            assert!(!text.en.is_empty() && text.en.is_ascii(), "{}: {}", scenario.name, text.en);
+            assert!(!text.english().is_empty() && text.english().is_ascii(), "{}: {}", scenario.name, text.english());
             assert!(
-                text.zh.chars().any(|letter| ('\u{4e00}'..='\u{9fff}').contains(&letter)),
+                text.chinese().chars().any(|char| ('\u{4e00}'..='\u{9fff}').contains(&char)),
                 "{}: {}",
                 scenario.name,
-                text.zh
+                text.chinese()
             );
         }
     }
 }
-
-//@ play run_and_check, kind resolve_lock, play.kind lock, listing definition, drawing render, broken violated, folder scenarios_dir, every_scenario_ends_as_it_expects every_scenario_meets_its_expectations, a_run_that_would_not_end_is_cut_before_it_is_too_long_to_keep long_runs_stop_at_the_event_limit, every_scenario_is_drawn_beside_it timelines_match_the_golden_files, every_scenario_asks_and_teaches_in_both_languages every_scenario_is_translated, every_scenario_has_one_history every_scenario_is_deterministic
-//@ letter char, page output

@@ -13,6 +13,5 @@ pub fn scenario(name: &str, text: &str) -> Scenario {
 pub fn run(scenario: &Scenario, lock: &str) -> Run {
     let lock = locks::find(lock).unwrap_or_else(|error| panic!("{error}"));
     sim::run(scenario, lock, Choices::scripted())
-        .unwrap_or_else(|refused| panic!("{} with {}: {}", scenario.name, lock.name, refused.why.en))
+        .unwrap_or_else(|refused| panic!("{} with {}: {}", scenario.name, lock.name, refused.reason.english()))
 }
-//@ refused error

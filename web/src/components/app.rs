@@ -18,8 +18,8 @@ pub struct AppProperties {
 /// Owns the state and renders the header and the active view.
 #[component]
 pub fn App(properties: &AppProperties) -> Html {
-    let first = properties.state.clone();
-    let state = use_reducer(move || first);
+    let initial = properties.state.clone();
+    let state = use_reducer(move || initial);
     // A stable callback lets Yew skip components whose other properties are unchanged.
     let dispatch = {
         let dispatcher = state.dispatcher();
@@ -31,7 +31,7 @@ pub fn App(properties: &AppProperties) -> Html {
     }
     html! {
         <>
-            <Header language={state.language} theme={state.theme} view={state.view} run={state.run_place()}
+            <Header language={state.language} theme={state.theme} view={state.view} run={state.run_route()}
                 dispatch={dispatch.clone()} />
             { match state.view {
                 View::Run | View::Embed => run::view(&state, &dispatch),
@@ -43,4 +43,3 @@ pub fn App(properties: &AppProperties) -> Html {
         </>
     }
 }
-//@ first initial

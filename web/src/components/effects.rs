@@ -63,14 +63,14 @@ where
 fn use_scrolling(state: &State) {
     use_effect_with(state.lessons.large, |_| dom::dispatch_resize());
     // Scenarios and lessons open at the top. The lesson list opens at the previous lesson.
-    let previous = state.lessons.left.and_then(|index| COURSE.get(index));
-    use_effect_with((state.choosing, state.lessons.lesson), move |(_, lesson)| match (previous, lesson) {
+    let previous = state.lessons.previous.and_then(|index| COURSE.get(index));
+    use_effect_with((state.picker_open, state.lessons.lesson), move |(_, lesson)| match (previous, lesson) {
         (Some(stem), None) => dom::scroll_to(&format!(".course a[href$='{stem}']")),
         _ => dom::scroll_to("html"),
     });
     use_effect_with((state.lessons.lesson, state.lessons.stage, state.lessons.notes), |(_, stage, notes)| {
-        if let Some(selector) = stop_of(*stage) {
-            dom::scroll_to(if *notes { NOTES_STOP } else { selector });
+        if let Some(selector) = scroll_target(*stage) {
+            dom::scroll_to(if *notes { CURRENT_NOTES_SECTION } else { selector });
         }
     });
 }
@@ -78,13 +78,13 @@ fn use_scrolling(state: &State) {
 #[hook]
 fn use_routing(state: &State, dispatch: &Callback<Action>) {
     // URL updates are slow and rate-limited. Write a new view or run at once, but debounce cursor and slider moves.
-    let route = state.place();
-    use_effect_with((state.view, state.undo_tree.here()), move |_| {
+    let route = state.route();
+    use_effect_with((state.view, state.undo_tree.current()), move |_| {
         if let Some(route) = route {
             location::replace_route(&route);
         }
     });
-    use_subscription(state.place(), dispatch, |route, _| {
+    use_subscription(state.route(), dispatch, |route, _| {
         route.clone().map(|route| Timeout::new(URL_DEBOUNCE_MILLIS, move || location::replace_route(&route)))
     });
     use_subscription((), dispatch, |(), dispatch| {
@@ -104,12 +104,12 @@ fn use_lessons(state: &State, dispatch: &Callback<Action>) {
             dispatch.emit(Action::Lesson(LessonAction::Follow(lesson, stage)))
         })
     });
-    let missing = if state.view == View::Lessons { state.lessons.wanted(state.language) } else { Vec::new() };
+    let missing = if state.view == View::Lessons { state.lessons.missing(state.language) } else { Vec::new() };
     use_subscription((missing, state.language), dispatch, |(missing, language), dispatch| {
         for &lesson in missing {
             let (dispatch, language) = (dispatch.clone(), *language);
             spawn_local(async move {
-                if let Some(text) = files::fetch_text(&lesson_file(lesson, language)).await {
+                if let Some(text) = files::fetch_text(&lesson_url(lesson, language)).await {
                     dispatch.emit(Action::Lesson(LessonAction::Fetched { lesson, language, text }));
                 }
             });
@@ -132,7 +132,7 @@ fn use_jobs(state: &State, dispatch: &Callback<Action>) {
     use_job(state.analysis_job(AnalysisKind::Risk), dispatch, |message| {
         Action::Analysis(AnalysisAction::Worker(AnalysisKind::Risk, message))
     });
-    let level = state.game.unsearched().filter(|_| state.view == View::Game);
+    let level = state.game.pending_search().filter(|_| state.view == View::Game);
     use_job(level.map(Job::SolveLevel), dispatch, |message| Action::Game(GameAction::Worker(message)));
     // Keyed by the filter: the job itself changes with every result, which would restart the worker.
     let matrix = state.matrix.clone();
@@ -174,18 +174,18 @@ pub fn import_file(file: File, dispatch: &Callback<Action>) {
     });
 }
 
-fn lesson_file(lesson: usize, language: Language) -> String {
+fn lesson_url(lesson: usize, language: Language) -> String {
     format!("./lesson-{}-{}.md", language.tag(), COURSE[lesson])
 }
 
 /// Selects a question whose answer has not been revealed.
-const QUESTION: &str = ".quiz:has(input:enabled)";
+const OPEN_QUESTION: &str = ".quiz:has(input:enabled)";
 
 /// Selects the current section of the teacher's notes.
-const NOTES_STOP: &str = "[aria-current=step]";
+const CURRENT_NOTES_SECTION: &str = "[aria-current=step]";
 
 /// Returns the selector to scroll to at a lesson stage, if any.
-fn stop_of(stage: Stage) -> Option<&'static str> {
+fn scroll_target(stage: Stage) -> Option<&'static str> {
     match stage {
         Stage::Question => None,
         Stage::Answer => Some(".quiz"),
@@ -201,20 +201,20 @@ fn handle_key(key: &str, view: View, dispatch: &Callback<Action>) -> bool {
         // A following Space should start playback, not press the previously focused button.
         dom::blur();
         // Show the whole question before revealing the answer.
-        if key == "PageDown" && dom::reveal_bottom(QUESTION) {
+        if key == "PageDown" && dom::reveal_bottom(OPEN_QUESTION) {
             return true;
         }
     }
     let action = match view {
-        View::Run | View::Embed | View::Game => step_by(key),
+        View::Run | View::Embed | View::Game => timeline_shortcut(key),
         View::Search | View::Matrix => None,
-        View::Lessons => through_lesson(key).or_else(|| step_by(key)),
+        View::Lessons => lesson_shortcut(key).or_else(|| timeline_shortcut(key)),
     };
     action.map(|action| dispatch.emit(action)).is_some()
 }
 
 /// Maps the keys sent by a presentation remote.
-fn through_lesson(key: &str) -> Option<Action> {
+fn lesson_shortcut(key: &str) -> Option<Action> {
     match key {
         "PageDown" => Some(Action::Lesson(LessonAction::Next)),
         "PageUp" => Some(Action::Lesson(LessonAction::Previous)),
@@ -222,7 +222,7 @@ fn through_lesson(key: &str) -> Option<Action> {
     }
 }
 
-fn step_by(key: &str) -> Option<Action> {
+fn timeline_shortcut(key: &str) -> Option<Action> {
     Some(match key {
         "ArrowLeft" => Action::MoveCursor(Move::Back),
         "ArrowRight" => Action::MoveCursor(Move::Next),
@@ -241,4 +241,3 @@ fn step_by(key: &str) -> Option<Action> {
         _ => return None,
     })
 }
-//@ lesson_file lesson_url, QUESTION OPEN_QUESTION, NOTES_STOP CURRENT_NOTES_SECTION, stop_of scroll_target, through_lesson lesson_shortcut, step_by timeline_shortcut

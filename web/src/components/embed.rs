@@ -3,26 +3,26 @@
 use yew::{Callback, Html, classes, html};
 
 use super::player::Player;
-use super::run::{changed_here, outcome, verdict_class};
+use super::run::{changes_banner, headline, verdict_class};
 use super::timeline::Timeline;
 use crate::messages::messages;
 use crate::state::{Action, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, loaded, cursor) = (state.language, state.loaded.clone(), state.cursor.clone());
-    let (selection, is_pinned) = state.explained();
+    let (selection, is_pinned) = state.tooltip();
     let messages = messages(language);
     let title = loaded.scenario.title.in_language(language);
-    let whole = format!("./#{}", state.replay_code().unwrap_or_default());
+    let full_page_url = format!("./#{}", state.permalink().unwrap_or_default());
     html! {
         <main class="embed">
             <h1>{ title }{ " " }<span class="muted mono">{ &loaded.lock }</span></h1>
-            { changed_here(&loaded, language, dispatch) }
+            { changes_banner(&loaded, language, dispatch) }
             <p class={classes!("embed-links", verdict_class(&loaded))}>
                 <span class="verdict-text">
-                    { outcome(&loaded, language) }
+                    { headline(&loaded, language) }
                 </span>
-                <a href={whole} target="_blank" rel="noopener">{ messages.open_full_page }</a>
+                <a href={full_page_url} target="_blank" rel="noopener">{ messages.open_full_page }</a>
             </p>
             <Timeline {language} theme={state.theme} width={state.width} loaded={loaded.clone()}
                 cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned} dispatch={dispatch.clone()} />
@@ -31,4 +31,3 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         </main>
     }
 }
-//@ whole full_page_url

@@ -23,37 +23,36 @@ pub fn Header(properties: &HeaderProperties) -> Html {
     let HeaderProperties { language, theme: selected, view, run, dispatch } = properties;
     let messages = messages(*language);
     let other = language.other();
-    let (next, sign) = match selected {
+    let (next, theme_icon) = match selected {
         Theme::Auto => (Theme::Light, Icon::Auto),
         Theme::Light => (Theme::Dark, Icon::Light),
         Theme::Dark => (Theme::Auto, Icon::Dark),
     };
-    let colours = format!("{}: {}", messages.theme, theme(*selected, *language));
+    let theme_label = format!("{}: {}", messages.theme, theme(*selected, *language));
     html! {
         <header class="masthead">
             <h1>{ "Locklab" }</h1>
             <p>{ messages.tagline }</p>
-            if View::LINKED.len() > 1 {
+            if View::NAVIGATION.len() > 1 {
                 <nav class="views" aria-label={messages.views}>
-                    { for View::LINKED.into_iter().map(|linked| {
-                        let place = linked.word().or(run.as_deref()).unwrap_or_default();
+                    { for View::NAVIGATION.into_iter().map(|target| {
+                        let route = target.slug().or(run.as_deref()).unwrap_or_default();
                         html! {
-                            <a href={format!("#{place}")} aria-current={(linked == *view).then_some("page")}>
-                                { view_name(linked, *language) }
+                            <a href={format!("#{route}")} aria-current={(target == *view).then_some("page")}>
+                                { view_name(target, *language) }
                             </a>
                         }
                     }) }
                 </nav>
             }
-            <button type="button" class="theme" aria-label={colours.clone()} title={colours}
+            <button type="button" class="theme" aria-label={theme_label.clone()} title={theme_label}
                 onclick={dispatch.reform(move |_| Action::SetTheme(next))}>
-                { icon(sign) }
+                { icon(theme_icon) }
             </button>
             <button type="button" class="language" lang={other.tag()}
                 onclick={dispatch.reform(move |_| Action::SetLanguage(other))}>
-                { other.own_name() }
+                { other.native_name() }
             </button>
         </header>
     }
 }
-//@ sign theme_icon, colours theme_label, place route, linked target

@@ -33,68 +33,67 @@ pub fn Player(properties: &PlayerProperties) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
     let step = run.steps.get(cursor.step);
-    let told = step.map(|step| step.words.in_language(*language)).unwrap_or_default();
+    let description = step.map(|step| step.description.in_language(*language)).unwrap_or_default();
     let at = cursor.at.localize(*language);
     // The slider must use the same scale as the axis above it.
-    let (most, value) = until.map_or((u64::from(TRACK_LENGTH), cursor.x as u64), |until| (until.0, cursor.at.0));
+    let (max, value) = until.map_or((u64::from(TRACK_LENGTH), cursor.x as u64), |until| (until.0, cursor.at.0));
     let is_shared = until.is_some();
-    let scrub = dispatch.reform(move |event: InputEvent| {
+    let on_scrub = dispatch.reform(move |event: InputEvent| {
         let slider = event.target().and_then(|target| target.dyn_into::<web_sys::HtmlInputElement>().ok());
         let value = slider.map_or(0, |slider| slider.value_as_number() as u64);
         Action::MoveCursor(if is_shared { Move::At(Time(value)) } else { Move::Scrub(value as i64) })
     });
-    let go = |label: &'static str, sign: Icon, class: &'static str, action: Action, disabled: bool| {
+    let button = |label: &'static str, glyph: Icon, class: &'static str, action: Action, disabled: bool| {
         html! {
             <button type="button" class={classes!("control", class)} aria-label={label} title={label}
                 {disabled} onclick={dispatch.reform(move |_| action.clone())}>
-                { icon(sign) }
+                { icon(glyph) }
             </button>
         }
     };
-    let hurry = {
+    let on_speed_change = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
             let asked = browser::input::value(&event);
-            let speed = Speed::ALL.into_iter().find(|speed| asked.as_deref() == Some(speed.sign()));
+            let speed = Speed::ALL.into_iter().find(|speed| asked.as_deref() == Some(speed.label()));
             speed.into_iter().for_each(|speed| dispatch.emit(Action::SetSpeed(speed)));
         })
     };
     html! {
         <div class="player" role="group" aria-label={messages.controls}>
-            <input type="range" class="time-slider" min="0" max={most.to_string()} step="1" value={value.to_string()}
-                aria-label={messages.time} aria-valuetext={format!("{at}: {told}")} oninput={scrub} />
+            <input type="range" class="time-slider" min="0" max={max.to_string()} step="1" value={value.to_string()}
+                aria-label={messages.time} aria-valuetext={format!("{at}: {description}")} oninput={on_scrub} />
             <div class="controls">
-                { go(messages.first, Icon::First, "first", Action::MoveCursor(Move::First), false) }
-                { go(messages.back, Icon::Back, "back", Action::MoveCursor(Move::Back), false) }
+                { button(messages.first, Icon::First, "first", Action::MoveCursor(Move::First), false) }
+                { button(messages.back, Icon::Back, "back", Action::MoveCursor(Move::Back), false) }
                 { if *playing {
-                    go(messages.pause, Icon::Pause, "play", Action::TogglePlayback, false)
+                    button(messages.pause, Icon::Pause, "play", Action::TogglePlayback, false)
                 } else {
-                    go(messages.play, Icon::Play, "play", Action::TogglePlayback, false)
+                    button(messages.play, Icon::Play, "play", Action::TogglePlayback, false)
                 } }
-                { go(messages.next, Icon::Next, "next", Action::MoveCursor(Move::Next), false) }
-                { go(messages.last, Icon::Last, "last", Action::MoveCursor(Move::Last), false) }
-                <select key={speed.sign()} class="speed" aria-label={messages.speed} title={messages.speed}
-                    onchange={hurry}>
-                    { for Speed::ALL.into_iter().map(|each| html! {
-                        <option value={each.sign()} selected={each == *speed}>{ each.sign() }</option>
+                { button(messages.next, Icon::Next, "next", Action::MoveCursor(Move::Next), false) }
+                { button(messages.last, Icon::Last, "last", Action::MoveCursor(Move::Last), false) }
+                <select key={speed.label()} class="speed" aria-label={messages.speed} title={messages.speed}
+                    onchange={on_speed_change}>
+                    { for Speed::ALL.into_iter().map(|option| html! {
+                        <option value={option.label()} selected={option == *speed}>{ option.label() }</option>
                     }) }
                 </select>
                 <output class="at">{ at.clone() }</output>
                 <span class="muted count">{ format!("{} / {}", cursor.step + 1, run.steps.len()) }</span>
                 <span class="muted keys">{ messages.keys }</span>
                 <span class="zoom" role="group" aria-label={messages.zoom}>
-                    { go(messages.zoom_out, Icon::ZoomOut, "zoom-out",
-                        Action::Viewport(ViewportAction::ZoomOut), viewport.is_whole()) }
-                    { go(messages.zoom_in, Icon::ZoomIn, "zoom-in", Action::Viewport(ViewportAction::ZoomIn), false) }
-                    { go(messages.zoom_reset, Icon::ResetZoom, "zoom-reset",
-                        Action::Viewport(ViewportAction::ResetZoom), viewport.is_whole()) }
+                    { button(messages.zoom_out, Icon::ZoomOut, "zoom-out",
+                        Action::Viewport(ViewportAction::ZoomOut), viewport.is_full()) }
+                    { button(messages.zoom_in, Icon::ZoomIn, "zoom-in", Action::Viewport(ViewportAction::ZoomIn), false) }
+                    { button(messages.zoom_reset, Icon::ResetZoom, "zoom-reset",
+                        Action::Viewport(ViewportAction::ResetZoom), viewport.is_full()) }
                 </span>
             </div>
             <p class={classes!("step-description", step.is_some_and(|step| step.is_violation).then_some("is-violated"))}
                 aria-live={if *playing { "off" } else { "polite" }}>
-                { told }
+                { description }
             </p>
         </div>
     }
 }
-//@ told description, most max, go button, sign glyph, hurry on_speed_change, asked label, each option, scrub on_scrub

@@ -122,8 +122,8 @@ impl State {
             AnalysisKind::Envelope => {
                 let mut budget = faults.unwrap_or_default();
                 // Varying a fault's duration implies at least one such fault.
-                if let Some(class) = analysis.axis.class() {
-                    budget = budget.with(class, budget.of(class).max(1));
+                if let Some(class) = analysis.axis.fault_class() {
+                    budget = budget.with(class, budget.count(class).max(1));
                 }
                 Job::Envelope(EnvelopeRequest {
                     against: analysis.against.map(SecondAxis::new),

@@ -3,17 +3,17 @@
 use locklab_core::time::{Span, Time};
 use locklab_core::view::Step;
 
-use super::fault::grain;
+use super::fault::floor_power_of_ten;
 use super::{LoadedRun, Run};
 
 /// Length of the time axis in track units, a coordinate system that is finer than a pixel at every zoom level.
 pub const TRACK_LENGTH: u32 = 1 << 24;
 
 /// Average playback time per step at normal speed.
-const PACE: u64 = 900;
+const STEP_MILLIS: u64 = 900;
 
 /// Minimum and maximum playback time of a whole run at normal speed.
-const PASSAGE: (u64, u64) = (8_000, 60_000);
+const PLAYBACK_MILLIS: (u64, u64) = (8_000, 60_000);
 
 /// A position in a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -73,7 +73,7 @@ impl Speed {
     pub const ALL: [Speed; 5] = [Speed::Quarter, Speed::Half, Speed::Normal, Speed::Double, Speed::Quadruple];
 
     /// Returns the label, such as `¼×` or `2×`.
-    pub fn sign(self) -> &'static str {
+    pub fn label(self) -> &'static str {
         match self {
             Speed::Quarter => "¼×",
             Speed::Half => "½×",
@@ -84,7 +84,7 @@ impl Speed {
     }
 
     /// Converts elapsed milliseconds to playback time at normal speed.
-    pub fn passed(self, millis: u32) -> u32 {
+    pub fn scale(self, millis: u32) -> u32 {
         match self {
             Speed::Quarter => millis / 4,
             Speed::Half => millis / 2,
@@ -97,26 +97,26 @@ impl Speed {
 
 impl Cursor {
     /// Returns the position of the first violation, or the start of a run without violations.
-    pub fn where_it_breaks(loaded: &LoadedRun) -> Cursor {
+    pub fn at_first_violation(loaded: &LoadedRun) -> Cursor {
         let Ok(run) = loaded.run() else { return Cursor::default() };
         at_step(run, run.steps.iter().position(|step| step.is_violation).unwrap_or(0))
     }
 
     /// Returns the cursor after a movement, clamped to the run.
-    pub fn moved(&self, loaded: &LoadedRun, to: Move) -> Cursor {
+    pub fn apply(&self, loaded: &LoadedRun, to: Move) -> Cursor {
         let Ok(run) = loaded.run() else { return Cursor::default() };
         let last = run.steps.len().saturating_sub(1);
-        let has_left = run.steps.get(self.step).is_some_and(|step| self.at > step.at.at);
+        let is_past_step = run.steps.get(self.step).is_some_and(|step| self.at > step.at.at);
         match to {
             Move::First => at_step(run, 0),
-            Move::Back if has_left => at_step(run, self.step),
+            Move::Back if is_past_step => at_step(run, self.step),
             Move::Back => at_step(run, self.step.saturating_sub(1)),
             Move::Next => at_step(run, (self.step + 1).min(last)),
             Move::Last => at_step(run, last),
             Move::To(step) => at_step(run, step.min(last)),
-            Move::Scrub(x) => at_place(run, x),
-            Move::At(at) => at_instant(run, at),
-            Move::Advance { millis } => at_place(run, self.x + pace(run, millis)),
+            Move::Scrub(x) => at_position(run, x),
+            Move::At(at) => at_time(run, at),
+            Move::Advance { millis } => at_position(run, self.x + playback_distance(run, millis)),
         }
     }
 
@@ -125,10 +125,10 @@ impl Cursor {
         loaded.run().is_ok_and(|run| self.step + 1 >= run.steps.len())
     }
     /// Recounts the events by timestamp, because track units are coarser than microseconds.
-    fn after_all_of_its_instant(self, run: &Run) -> Cursor {
-        let passed = run.scene.times.partition_point(|time| *time <= self.at);
+    fn include_simultaneous_events(self, run: &Run) -> Cursor {
+        let event_count = run.scene.times.partition_point(|time| *time <= self.at);
         let step = run.steps.partition_point(|step| step.at.at <= self.at).saturating_sub(1);
-        Cursor { step, events: passed, ..self }
+        Cursor { step, events: event_count, ..self }
     }
 }
 
@@ -137,26 +137,25 @@ fn at_step(run: &Run, index: usize) -> Cursor {
     Cursor { step: index, events: *events, at: at.at, x: run.track.x(*at) }
 }
 
-fn at_place(run: &Run, x: i64) -> Cursor {
+fn at_position(run: &Run, x: i64) -> Cursor {
     let x = x.clamp(0, i64::from(TRACK_LENGTH));
-    let passed = run.track.event_at(x).map_or(0, |event| event as usize + 1);
-    let step = run.steps.partition_point(|step| (step.at.event as usize) < passed).saturating_sub(1);
-    let events = run.steps.get(step).map_or(passed, |step| step.events.max(passed));
+    let event_count = run.track.event_at(x).map_or(0, |event| event as usize + 1);
+    let step = run.steps.partition_point(|step| (step.at.event as usize) < event_count).saturating_sub(1);
+    let events = run.steps.get(step).map_or(event_count, |step| step.events.max(event_count));
     // Rounding must not move the time before the last event that the cursor has passed.
-    let happened = events.checked_sub(1).and_then(|last| run.scene.times.get(last)).copied().unwrap_or_default();
+    let last_event_time = events.checked_sub(1).and_then(|last| run.scene.times.get(last)).copied().unwrap_or_default();
     // Between events, show a round time.
-    let grain = grain(Span(run.scene.end.0 / 500));
-    Cursor { step, events, at: Time(run.track.time_at(x).0 / grain * grain).max(happened), x }
+    let precision = floor_power_of_ten(Span(run.scene.end.0 / 500));
+    Cursor { step, events, at: Time(run.track.time_at(x).0 / precision * precision).max(last_event_time), x }
 }
 
-fn at_instant(run: &Run, at: Time) -> Cursor {
+fn at_time(run: &Run, at: Time) -> Cursor {
     let at = at.min(run.scene.end);
-    Cursor { at, ..at_place(run, run.track.x_of_time(at)) }.after_all_of_its_instant(run)
+    Cursor { at, ..at_position(run, run.track.x_of_time(at)) }.include_simultaneous_events(run)
 }
 
 /// Returns the track units covered in `millis` of playback, at least one.
-fn pace(run: &Run, millis: u32) -> i64 {
-    let passage = (run.steps.len() as u64 * PACE).clamp(PASSAGE.0, PASSAGE.1);
-    (u64::from(millis) * u64::from(TRACK_LENGTH) / passage).max(1) as i64
+fn playback_distance(run: &Run, millis: u32) -> i64 {
+    let total_millis = (run.steps.len() as u64 * STEP_MILLIS).clamp(PLAYBACK_MILLIS.0, PLAYBACK_MILLIS.1);
+    (u64::from(millis) * u64::from(TRACK_LENGTH) / total_millis).max(1) as i64
 }
-//@ PACE STEP_MILLIS, PASSAGE PLAYBACK_MILLIS, sign label, Speed.passed scale, passed event_count, where_it_breaks at_first_violation, Cursor.moved apply, has_left is_past_step, after_all_of_its_instant include_simultaneous_events, at_place at_position, happened last_event_time, grain precision, at_instant at_time, pace playback_distance, passage total_millis

@@ -1,13 +1,13 @@
 //! Editing faults on the timeline: maps timeline elements to scenario faults, and edits to scenario changes.
 
 use locklab_core::api::Error;
-use locklab_core::history::{FaultEvent, Machine, What};
+use locklab_core::history::{EventKind, FaultEvent, Machine};
 use locklab_core::i18n::Text;
-use locklab_core::replay::Change;
-use locklab_core::scenario::{self, FaultKind, Moment, Trigger};
+use locklab_core::replay::Override;
+use locklab_core::scenario::{self, FaultKind, FaultTime, Trigger};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
-use locklab_core::view::{BarKind, Element, Whose};
+use locklab_core::view::{BarKind, Element, LaneOwner};
 
 use super::{LoadedRun, Run, RunSource};
 
@@ -19,7 +19,7 @@ pub struct FaultTiming {
     /// The injection time, or the end of the run if the fault never triggered.
     pub at: Time,
     /// Whether the fault's trigger occurred.
-    pub came: bool,
+    pub triggered: bool,
     /// The end time, if the fault has an editable duration.
     pub until: Option<Time>,
 }
@@ -55,11 +55,11 @@ pub enum LaneFault {
 
 impl LaneFault {
     /// Returns the faults that apply to a lane's owner.
-    pub fn for_lane(whose: Whose) -> &'static [LaneFault] {
-        match whose {
-            Whose::Client(_) => &[LaneFault::Pause, LaneFault::Crash, LaneFault::ClockJump],
-            Whose::Node(_) => &[LaneFault::Crash, LaneFault::ClockJump],
-            Whose::Faults | Whose::Lock(_) | Whose::Resource => &[],
+    pub fn for_lane(owner: LaneOwner) -> &'static [LaneFault] {
+        match owner {
+            LaneOwner::Client(_) => &[LaneFault::Pause, LaneFault::Crash, LaneFault::ClockJump],
+            LaneOwner::Node(_) => &[LaneFault::Crash, LaneFault::ClockJump],
+            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Resource => &[],
         }
     }
 
@@ -84,116 +84,125 @@ impl LaneFault {
 
 impl LoadedRun {
     /// Returns each fault's timing, with the index of the event that injected it or reported it as ineffective.
-    pub fn struck(&self) -> Vec<(u32, FaultTiming)> {
+    pub fn fault_timings(&self) -> Vec<(u32, FaultTiming)> {
         let Ok(run) = self.run() else { return Vec::new() };
         let faults = &self.scenario.faults;
-        let mut free: Vec<bool> = vec![true; faults.len()];
-        let mut struck = Vec::new();
+        let mut unmatched: Vec<bool> = vec![true; faults.len()];
+        let mut timings = Vec::new();
         for (event, at) in (0..).zip(&run.history.events) {
-            let What::Unstruck { fault, came, .. } = at.what else { continue };
-            let Some(free) = free.get_mut(fault as usize - 1) else { continue };
-            *free = false;
-            struck.push((event, FaultTiming { number: fault as usize, at: at.at, came, until: None }));
+            let EventKind::IneffectiveFault { fault, triggered, .. } = at.kind else { continue };
+            let Some(unmatched) = unmatched.get_mut(fault as usize - 1) else { continue };
+            *unmatched = false;
+            timings.push((event, FaultTiming { number: fault as usize, at: at.at, triggered, until: None }));
         }
         for (event, at) in (0..).zip(&run.history.events) {
-            let What::Fault(what) = &at.what else { continue };
-            let fits = |index: &usize| free[*index] && is_made_by(&faults[*index].kind, what);
+            let EventKind::Fault(fault_event) = &at.kind else { continue };
+            let is_match = |index: &usize| unmatched[*index] && matches_event(&faults[*index].kind, fault_event);
             let exact =
-                |index: &usize| faults[*index].at.trigger == Trigger::Start && Time(faults[*index].at.plus.0) == at.at;
-            let fitting: Vec<usize> = (0..faults.len()).filter(fits).collect();
-            let Some(index) = fitting.iter().find(|index| exact(index)).or(fitting.first()) else { continue };
-            free[*index] = false;
-            let until = length_of(&faults[*index].kind).map(|(_, length)| at.at + length);
-            struck.push((event, FaultTiming { number: index + 1, at: at.at, came: true, until }));
+                |index: &usize| faults[*index].at.trigger == Trigger::Start && Time(faults[*index].at.delay.0) == at.at;
+            let candidates: Vec<usize> = (0..faults.len()).filter(is_match).collect();
+            let Some(index) = candidates.iter().find(|index| exact(index)).or(candidates.first()) else { continue };
+            unmatched[*index] = false;
+            let until = duration_field(&faults[*index].kind).map(|(_, length)| at.at + length);
+            timings.push((event, FaultTiming { number: index + 1, at: at.at, triggered: true, until }));
         }
-        struck
+        timings
     }
 
     /// Returns the fault that a timeline element represents, if any.
     pub fn fault_of(&self, element: Element) -> Option<FaultTiming> {
         let run = self.run().ok()?;
         // A bar may start one event after its fault, as the clock skew bar does.
-        let (at, later) = match element {
+        let (at, tolerance) = match element {
             Element::Mark(index) => (run.scene.marks.get(index as usize)?.at, 0),
             Element::Bar(index) => {
                 let bar = run.scene.bars.get(index as usize)?;
                 let is_fault = matches!(
                     bar.kind,
-                    BarKind::Paused | BarKind::Dead | BarKind::Down | BarKind::Slow | BarKind::Cut | BarKind::ClockOff
+                    BarKind::Paused
+                        | BarKind::Crashed
+                        | BarKind::Down
+                        | BarKind::Slow
+                        | BarKind::Partition
+                        | BarKind::ClockOffset
                 );
                 is_fault.then_some((bar.from, 1))?
             }
             Element::Exchange(_) | Element::Fold(_) => return None,
         };
         let distance = |event: u32| at.event.abs_diff(event);
-        let near = self.struck().into_iter().filter(|(event, struck)| distance(*event) <= later && struck.at == at.at);
-        near.min_by_key(|(event, _)| distance(*event)).map(|(_, struck)| struck)
+        let near = self
+            .fault_timings()
+            .into_iter()
+            .filter(|(event, timing)| distance(*event) <= tolerance && timing.at == at.at);
+        near.min_by_key(|(event, _)| distance(*event)).map(|(_, timing)| timing)
     }
 
     /// Converts an edit to a parameter override. Returns `None` if the fault does not exist or cannot be resized.
-    pub fn turned(&self, number: usize, turn: FaultEdit) -> Option<Change> {
+    pub fn fault_override(&self, number: usize, edit: FaultEdit) -> Option<Override> {
         let fault = self.scenario.faults.get(number.checked_sub(1)?)?;
         let run = self.run().ok()?;
-        let struck = self.struck().into_iter().map(|(_, struck)| struck).find(|struck| struck.number == number);
+        let timing = self.fault_timings().into_iter().map(|(_, timing)| timing).find(|timing| timing.number == number);
         let key = |name: &str| format!("fault.{number}.{name}");
-        match turn {
+        match edit {
             FaultEdit::MoveTo(at) => {
-                let moment = moved(&fault.at, struck.filter(|struck| struck.came).map(|struck| struck.at), at);
-                let value = scenario::written_moment(&moment, &run.history.header);
-                Some(Change { key: key("at"), value: format!("\"{value}\"") })
+                let moment =
+                    shift_trigger(&fault.at, timing.filter(|timing| timing.triggered).map(|timing| timing.at), at);
+                let value = scenario::format_fault_time(&moment, &run.history.header);
+                Some(Override { key: key("at"), value: format!("\"{value}\"") })
             }
             FaultEdit::ResizeTo(until) => {
-                let (name, _) = length_of(&fault.kind)?;
+                let (name, _) = duration_field(&fault.kind)?;
                 // A zero-length bar could not be dragged again.
-                let length = until.since(struck?.at).max(Span::from_millis(1));
-                Some(Change { key: key(name), value: format!("\"{length}\"") })
+                let length = until.since(timing?.at).max(Span::from_millis(1));
+                Some(Override { key: key(name), value: format!("\"{length}\"") })
             }
         }
     }
 
     /// Returns the run's spec with a fault added at `at`.
-    pub(super) fn with_blow(&self, kind: LaneFault, whose: Whose, at: Time) -> Result<RunSource, Error> {
-        let Some(name) = self.name_of(whose) else { return Ok(self.source.clone()) };
-        let (at, tenth) = (Span(at.0).to_string(), nice(Span(self.end().0 / 8)).to_string());
+    pub(super) fn with_fault(&self, kind: LaneFault, owner: LaneOwner, at: Time) -> Result<RunSource, Error> {
+        let Some(name) = self.name_of(owner) else { return Ok(self.source.clone()) };
+        let (at, duration) = (Span(at.0).to_string(), round_duration(Span(self.end().0 / 8)).to_string());
         let keys = match kind {
-            LaneFault::Pause => vec![("pause", &*name), ("at", &at), ("for", &tenth)],
+            LaneFault::Pause => vec![("pause", &*name), ("at", &at), ("for", &duration)],
             LaneFault::Crash => vec![("crash", &*name), ("at", &at)],
             LaneFault::ClockJump => vec![("clock", &*name), ("at", &at), ("step", "+5s")],
         };
-        self.retold(scenario::with_fault(&self.text, &keys))
+        self.with_edited_text(scenario::with_fault(&self.text, &keys))
     }
 
     /// Returns the run's spec with a fault removed.
     pub(super) fn without_fault(&self, number: usize) -> Result<RunSource, Error> {
-        self.retold(scenario::without_fault(&self.text, number))
+        self.with_edited_text(scenario::without_fault(&self.text, number))
     }
 
     /// Returns the name of a client or server in the scenario.
-    pub fn name_of(&self, whose: Whose) -> Option<String> {
+    pub fn name_of(&self, owner: LaneOwner) -> Option<String> {
         let header = &self.run().ok()?.history.header;
-        match whose {
-            Whose::Client(client) => Some(header.clients.get(usize::from(client.0))?.name.to_string()),
-            Whose::Node(node) => Some(header.nodes.get(usize::from(node.0))?.name.to_string()),
-            Whose::Faults | Whose::Lock(_) | Whose::Resource => None,
+        match owner {
+            LaneOwner::Client(client) => Some(header.clients.get(usize::from(client.0))?.name.to_string()),
+            LaneOwner::Node(node) => Some(header.nodes.get(usize::from(node.0))?.name.to_string()),
+            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Resource => None,
         }
     }
 
     /// Rounds a time to the nearest multiple of the snap interval.
-    pub fn rounded(&self, at: Time) -> Time {
-        let grain = self.grain().0;
-        Time((at.0 + grain / 2) / grain * grain)
+    pub fn snap(&self, at: Time) -> Time {
+        let interval = self.snap_interval().0;
+        Time((at.0 + interval / 2) / interval * interval)
     }
 
     /// Returns the interval that edited times snap to: a power of ten near 1% of the run's duration.
-    pub fn grain(&self) -> Span {
-        Span(grain(Span(self.end().0 / 50)).max(1))
+    pub fn snap_interval(&self) -> Span {
+        Span(floor_power_of_ten(Span(self.end().0 / 50)).max(1))
     }
 
     fn end(&self) -> Time {
         self.run().map_or(Time::START, |run: &std::rc::Rc<Run>| run.scene.end)
     }
 
-    fn retold<E>(&self, text: Result<String, E>) -> Result<RunSource, Error> {
+    fn with_edited_text<E>(&self, text: Result<String, E>) -> Result<RunSource, Error> {
         // Only an imported history lacks valid scenario text.
         let Some(text) = text.ok().filter(|_| !self.is_imported()) else { return Ok(self.source.clone()) };
         self.source.with_text(&text, &self.scenario)
@@ -201,22 +210,23 @@ impl LoadedRun {
 }
 
 /// Returns whether a scenario fault could have produced `event`.
-fn is_made_by(kind: &FaultKind, event: &FaultEvent) -> bool {
+fn matches_event(kind: &FaultKind, event: &FaultEvent) -> bool {
     match (kind, event) {
-        (FaultKind::Pause { client, length, .. }, FaultEvent::Paused { client: struck, length: lasting, .. }) => {
-            client == struck && length == lasting
+        (
+            FaultKind::Pause { client, duration: length, .. },
+            FaultEvent::Paused { client: target, duration: duration, .. },
+        ) => client == target && length == duration,
+        (FaultKind::Crash { client, .. }, FaultEvent::Crashed { client: target }) => client == target,
+        (FaultKind::Down { node, .. }, FaultEvent::Down { node: target }) => node == target,
+        (FaultKind::ClockJump { machine, by }, FaultEvent::ClockJumped { machine: target, by: offset }) => {
+            machine == target && by == offset
         }
-        (FaultKind::Crash { client, .. }, FaultEvent::Crashed { client: struck }) => client == struck,
-        (FaultKind::Down { node, .. }, FaultEvent::Down { node: struck }) => node == struck,
-        (FaultKind::Step { machine, by }, FaultEvent::Stepped { machine: struck, by: jumped }) => {
-            machine == struck && by == jumped
-        }
-        (FaultKind::Cut { from, to, .. }, FaultEvent::Cut { from: one, to: other }) => {
+        (FaultKind::Partition { from, to, .. }, FaultEvent::Partitioned { from: one, to: other }) => {
             let pair = |one: Machine, other: Machine| (one.min(other), one.max(other));
             pair(*from, *to) == pair(*one, *other)
         }
-        (FaultKind::Slow { node, by, .. }, FaultEvent::Slowed { node: struck, by: lasting }) => {
-            node == struck && by == lasting
+        (FaultKind::Slow { node, by, .. }, FaultEvent::Slowed { node: target, by: duration }) => {
+            node == target && by == duration
         }
         (FaultKind::Promote { to }, FaultEvent::Promoted { node }) => to == node,
         _ => false,
@@ -224,11 +234,11 @@ fn is_made_by(kind: &FaultKind, event: &FaultEvent) -> bool {
 }
 
 /// Returns the TOML key and value of a fault's duration, if it has one.
-fn length_of(kind: &FaultKind) -> Option<(&'static str, Span)> {
+fn duration_field(kind: &FaultKind) -> Option<(&'static str, Span)> {
     match kind {
-        FaultKind::Pause { length, .. } | FaultKind::Cut { length, .. } | FaultKind::Slow { length, .. } => {
-            length.map(|length| ("for", length))
-        }
+        FaultKind::Pause { duration, .. }
+        | FaultKind::Partition { duration, .. }
+        | FaultKind::Slow { duration, .. } => duration.map(|duration| ("for", duration)),
         FaultKind::Crash { restart, .. } | FaultKind::Down { restart, .. } => {
             restart.map(|restart| ("restart_after", restart))
         }
@@ -237,23 +247,22 @@ fn length_of(kind: &FaultKind) -> Option<(&'static str, Span)> {
 }
 
 /// Shifts a trigger's offset so that it fires at `to`. Falls back to an absolute time if the offset would be negative.
-fn moved(moment: &Moment, from: Option<Time>, to: Time) -> Moment {
-    let waited_for = from.and_then(|from| from.0.checked_sub(moment.plus.0));
-    match waited_for.and_then(|begin| to.0.checked_sub(begin)) {
-        Some(plus) => Moment { plus: Span(plus), ..moment.clone() },
-        None => Moment { trigger: Trigger::Start, occurrence: 1, plus: Span(to.0) },
+fn shift_trigger(moment: &FaultTime, from: Option<Time>, to: Time) -> FaultTime {
+    let trigger_time = from.and_then(|from| from.0.checked_sub(moment.delay.0));
+    match trigger_time.and_then(|begin| to.0.checked_sub(begin)) {
+        Some(plus) => FaultTime { delay: Span(plus), ..moment.clone() },
+        None => FaultTime { trigger: Trigger::Start, occurrence: 1, delay: Span(to.0) },
     }
 }
 
 /// Rounds down to 1, 2 or 5 times a power of ten, with a minimum of 1 ms.
-fn nice(span: Span) -> Span {
-    let power = grain(span).max(1);
+fn round_duration(span: Span) -> Span {
+    let power = floor_power_of_ten(span).max(1);
     let first = [5, 2, 1].into_iter().find(|first| first * power <= span.0).unwrap_or(1);
     Span((first * power).max(1_000))
 }
 
 /// Rounds down to a power of ten, in microseconds.
-pub(super) fn grain(span: Span) -> u64 {
+pub(super) fn floor_power_of_ten(span: Span) -> u64 {
     span.0.checked_ilog10().map_or(1, |power| 10_u64.pow(power))
 }
-//@ came triggered, LoadedRun.struck fault_timings, is_made_by.struck target, struck timing, struck.struck timings, free unmatched, fits is_match, fitting candidates, what fault_event, later tolerance, turned fault_override, turn edit, with_blow with_fault, whose owner, tenth duration, rounded snap, LoadedRun.grain snap_interval, rounded.grain interval, grain floor_power_of_ten, retold with_edited_text, is_made_by matches_event, lasting duration, jumped offset, length_of duration_field, moved shift_trigger, waited_for trigger_time, nice round_duration

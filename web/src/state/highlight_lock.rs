@@ -3,7 +3,7 @@
 use super::TokenKind;
 
 /// Splits a lock definition into tokens whose concatenation is the input.
-pub fn listing_words(text: &str) -> Vec<(TokenKind, &str)> {
+pub fn tokenize_lock(text: &str) -> Vec<(TokenKind, &str)> {
     let mut tokens: Vec<(TokenKind, &str)> = Vec::new();
     let mut is_script = false;
     for line in text.split_inclusive('\n') {
@@ -13,20 +13,20 @@ pub fn listing_words(text: &str) -> Vec<(TokenKind, &str)> {
             _ if is_section => tokens.push((TokenKind::Header, line)),
             comment if comment.starts_with('#') => tokens.push((TokenKind::Comment, line)),
             _ if is_script => tokens.push((TokenKind::Quoted, line)),
-            _ => command_words(line, &mut tokens),
+            _ => tokenize_command(line, &mut tokens),
         }
     }
     tokens
 }
 
 /// Tokenizes a command line: the name, its placeholders and the reply handlers after `->`.
-fn command_words<'t>(line: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
+fn tokenize_command<'t>(line: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
     let (command, outcomes) = line.split_at(line.find("->").unwrap_or(line.len()));
     let mut rest = command;
     while !rest.is_empty() {
-        let (word, length) = next(rest);
+        let (kind, length) = next_token(rest);
         let (token, after) = rest.split_at(length);
-        tokens.push((word, token));
+        tokens.push((kind, token));
         rest = after;
     }
     if !outcomes.is_empty() {
@@ -34,7 +34,7 @@ fn command_words<'t>(line: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
     }
 }
 
-fn next(text: &str) -> (TokenKind, usize) {
+fn next_token(text: &str) -> (TokenKind, usize) {
     if text.starts_with('{') {
         return (TokenKind::Value, text.find('}').map_or(text.len(), |end| end + 1));
     }
@@ -54,12 +54,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn commands_placeholders_sections_and_scripts_are_told_apart() {
+    fn classifies_commands_placeholders_sections_and_scripts() {
         let text = "acquire:\n    SET {key} x -> OK: next\n# why\nscript release:\n    return 0\n";
-        let told: Vec<(TokenKind, &str)> =
-            listing_words(text).into_iter().filter(|(_, token)| !token.trim().is_empty()).collect();
+        let actual: Vec<(TokenKind, &str)> =
+            tokenize_lock(text).into_iter().filter(|(_, token)| !token.trim().is_empty()).collect();
         assert_eq!(
-            told,
+            actual,
             [
                 (TokenKind::Header, "acquire:\n"),
                 (TokenKind::Key, "SET"),
@@ -75,11 +75,10 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_listing_stays_the_same(text in "[A-Za-z{}:#> \\-\n锁]{0,80}") {
-            let tokens = listing_words(&text);
+        fn tokens_reproduce_any_input(text in "[A-Za-z{}:#> \\-\n锁]{0,80}") {
+            let tokens = tokenize_lock(&text);
             prop_assert!(tokens.iter().all(|(_, token)| !token.is_empty()));
             prop_assert_eq!(tokens.iter().map(|(_, token)| *token).collect::<String>(), text);
         }
     }
 }
-//@ listing_words tokenize_lock, command_words tokenize_command, next next_token, word kind, told actual, commands_placeholders_sections_and_scripts_are_told_apart classifies_commands_placeholders_sections_and_scripts, any_listing_stays_the_same tokens_reproduce_any_input

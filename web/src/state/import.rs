@@ -42,41 +42,40 @@ pub enum ImportAction {
 }
 
 impl State {
-    pub(super) fn brought(self, brought: ImportAction) -> State {
-        match brought {
+    pub(super) fn apply_import_action(self, action: ImportAction) -> State {
+        match action {
             ImportAction::File { name, text } => match name.strip_suffix(".toml") {
                 Some(stem) => {
-                    State { view: View::Run, import: None, ..self }.with(Ok(RunSource::from_text(stem, &text)))
+                    State { view: View::Run, import: None, ..self }.load(Ok(RunSource::from_text(stem, &text)))
                 }
                 None => State { view: View::Run, import: Some(Rc::new(PendingImport { name, text })), ..self },
             },
-            ImportAction::TooLarge { name } => self.unreadable(&name, messages::file_too_large()),
-            ImportAction::Worker(report) => self.heard_of_file(report),
+            ImportAction::TooLarge { name } => self.fail_import(&name, messages::file_too_large()),
+            ImportAction::Worker(message) => self.finish_import(message),
             ImportAction::TimedOut => match self.import.clone() {
-                Some(import) => self.unreadable(&import.name, messages::import_timed_out()),
+                Some(import) => self.fail_import(&import.name, messages::import_timed_out()),
                 None => self,
             },
         }
     }
 
-    fn heard_of_file(self, report: Message) -> State {
+    fn finish_import(self, message: Message) -> State {
         let Some(import) = self.import.clone() else { return self };
-        match report {
+        match message {
             // The worker processed the file in time, so it is safe to parse on the UI thread.
-            Message::HistoryValid => match History::from_lines(&import.text) {
+            Message::HistoryValid => match History::from_jsonl(&import.text) {
                 Ok(history) => {
                     let source = RunSource::Imported { name: import.name.clone(), history: Rc::new(history) };
-                    State { import: None, choosing: false, ..self }.with(Ok(source))
+                    State { import: None, picker_open: false, ..self }.load(Ok(source))
                 }
-                Err(error) => self.unreadable(&import.name, Error::new(error.message())),
+                Err(error) => self.fail_import(&import.name, Error::new(error.message())),
             },
-            Message::Failed(why) => self.unreadable(&import.name, why),
+            Message::Failed(reason) => self.fail_import(&import.name, reason),
             _ => self,
         }
     }
 
-    fn unreadable(self, name: &str, why: Error) -> State {
-        State { import: None, error: Some(messages::import_failed(name, why)), ..self }
+    fn fail_import(self, name: &str, reason: Error) -> State {
+        State { import: None, error: Some(messages::import_failed(name, reason)), ..self }
     }
 }
-//@ State.brought apply_import_action, brought action, heard_of_file finish_import, report message, why reason, unreadable fail_import

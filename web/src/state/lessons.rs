@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use locklab_core::api::{Error, RunSpec, ScenarioSource};
 use locklab_core::i18n::Language;
-use locklab_core::teach::lesson::{COURSE, Lesson, Scene};
+use locklab_core::teach::lesson::{COURSE, Demo, Lesson};
 use serde::{Deserialize, Serialize};
 
 use super::{LoadedRun, RunSource, State, View, messages};
@@ -16,11 +16,11 @@ pub struct LessonsState {
     /// Index of the open lesson in [`COURSE`], or `None` for the lesson list.
     pub lesson: Option<usize>,
     /// The previously open lesson, which the list scrolls to.
-    pub left: Option<usize>,
+    pub previous: Option<usize>,
     /// The current stage of the open lesson.
     pub stage: Stage,
     /// Index of the selected answer.
-    pub picked: Option<usize>,
+    pub selected_answer: Option<usize>,
     /// Whether the teacher's notes are shown in place of the lesson.
     pub notes: bool,
     /// Whether to use large text, for a projector.
@@ -58,7 +58,7 @@ pub struct LessonContent {
     /// The lesson.
     pub lesson: Lesson,
     /// Whether each answer is correct.
-    pub right: Vec<bool>,
+    pub correct: Vec<bool>,
 }
 
 /// An action in the lessons view.
@@ -89,7 +89,7 @@ pub enum LessonAction {
 
 impl LessonsState {
     /// Returns the open lesson, if it has been loaded.
-    pub fn open(&self, language: Language) -> Option<&Rc<LessonContent>> {
+    pub fn current(&self, language: Language) -> Option<&Rc<LessonContent>> {
         self.content.get(&(self.lesson?, language))
     }
 
@@ -99,7 +99,7 @@ impl LessonsState {
     }
 
     /// Returns the lessons that still need to be fetched for the current view.
-    pub fn wanted(&self, language: Language) -> Vec<usize> {
+    pub fn missing(&self, language: Language) -> Vec<usize> {
         let shown = match self.lesson {
             Some(lesson) => lesson..lesson + 1,
             None => 0..COURSE.len(),
@@ -113,38 +113,45 @@ impl LessonsState {
     }
 
     /// Returns the part of the URL fragment after `lessons`.
-    pub(super) fn place(&self) -> String {
+    pub(super) fn route(&self) -> String {
         let notes = if self.notes { "/notes" } else { "" };
         self.lesson.and_then(|lesson| COURSE.get(lesson)).map_or(String::new(), |stem| format!("/{stem}{notes}"))
     }
 
-    pub(super) fn visited(self, place: &str) -> LessonsState {
-        let (stem, rest) = place.split_once('/').unwrap_or((place, ""));
+    pub(super) fn navigate(self, path: &str) -> LessonsState {
+        let (stem, rest) = path.split_once('/').unwrap_or((path, ""));
         let lesson = COURSE.iter().position(|known| *known == stem);
         if lesson == self.lesson && !self.notes && rest.is_empty() {
             return self;
         }
-        LessonsState { lesson, left: self.lesson, notes: rest == "notes", stage: Stage::Question, picked: None, ..self }
+        LessonsState {
+            lesson,
+            previous: self.lesson,
+            notes: rest == "notes",
+            stage: Stage::Question,
+            selected_answer: None,
+            ..self
+        }
     }
 }
 
 impl State {
-    pub(super) fn studied(mut self, study: LessonAction) -> State {
-        match study {
+    pub(super) fn apply_lesson_action(mut self, action: LessonAction) -> State {
+        match action {
             LessonAction::Fetched { lesson, language, text } => {
                 match Lesson::parse(&text, language) {
                     Ok(parsed) => {
-                        let right = right_of(&parsed);
+                        let correct = answer_key(&parsed);
                         self.lessons
                             .content
-                            .insert((lesson, language), Rc::new(LessonContent { lesson: parsed, right }));
+                            .insert((lesson, language), Rc::new(LessonContent { lesson: parsed, correct }));
                     }
-                    Err(wrong) => self.error = Some(messages::invalid_lesson(&wrong.to_string())),
+                    Err(error) => self.error = Some(messages::invalid_lesson(&error.to_string())),
                 }
                 self
             }
             LessonAction::SelectAnswer(answer) if self.lessons.stage == Stage::Question => {
-                self.lessons.picked = Some(answer);
+                self.lessons.selected_answer = Some(answer);
                 self
             }
             LessonAction::SelectAnswer(_) => self,
@@ -152,9 +159,9 @@ impl State {
                 self.lessons.large ^= true;
                 self
             }
-            LessonAction::Next => self.on(),
-            LessonAction::Previous => self.back(),
-            LessonAction::GoTo(stage) => self.at_stage(stage),
+            LessonAction::Next => self.next_stage(),
+            LessonAction::Previous => self.previous_stage(),
+            LessonAction::GoTo(stage) => self.set_stage(stage),
             LessonAction::Follow(lesson, stage) => {
                 if self.lessons.notes && lesson < COURSE.len() {
                     self.lessons.lesson = Some(lesson);
@@ -165,59 +172,63 @@ impl State {
         }
     }
 
-    fn on(self) -> State {
+    fn next_stage(self) -> State {
         match (self.lessons.lesson, Stage::ALL.get(self.lessons.stage as usize + 1)) {
-            (None, _) => self.in_lesson(0),
-            (Some(_), Some(next)) => self.at_stage(*next),
-            (Some(lesson), None) if lesson + 1 < COURSE.len() => self.in_lesson(lesson + 1),
+            (None, _) => self.open_lesson(0),
+            (Some(_), Some(next)) => self.set_stage(*next),
+            (Some(lesson), None) if lesson + 1 < COURSE.len() => self.open_lesson(lesson + 1),
             (Some(_), None) => self,
         }
     }
 
-    fn back(self) -> State {
+    fn previous_stage(self) -> State {
         match (self.lessons.lesson, (self.lessons.stage as usize).checked_sub(1)) {
-            (_, Some(before)) => self.at_stage(Stage::ALL[before]),
-            (Some(lesson), None) if lesson > 0 => self.in_lesson(lesson - 1).at_stage(Stage::KeyPoints),
+            (_, Some(before)) => self.set_stage(Stage::ALL[before]),
+            (Some(lesson), None) if lesson > 0 => self.open_lesson(lesson - 1).set_stage(Stage::KeyPoints),
             _ => self,
         }
     }
 
-    fn in_lesson(mut self, lesson: usize) -> State {
-        self.lessons =
-            LessonsState { lesson: Some(lesson), stage: Stage::Question, picked: None, notes: false, ..self.lessons };
+    fn open_lesson(mut self, lesson: usize) -> State {
+        self.lessons = LessonsState {
+            lesson: Some(lesson),
+            stage: Stage::Question,
+            selected_answer: None,
+            notes: false,
+            ..self.lessons
+        };
         self
     }
 
     /// Moves to `stage` and loads its run.
-    fn at_stage(mut self, stage: Stage) -> State {
-        let Some(content) = self.lessons.open(self.language).cloned() else { return self };
+    fn set_stage(mut self, stage: Stage) -> State {
+        let Some(content) = self.lessons.current(self.language).cloned() else { return self };
         self.lessons.stage = stage;
         self.compared.clear();
         match stage {
             Stage::Question => self,
-            Stage::Answer | Stage::Run | Stage::Explanation => self.with(piece_of(&content.lesson.reveal)),
-            Stage::Variation | Stage::KeyPoints => self.with(piece_of(&content.lesson.change)),
+            Stage::Answer | Stage::Run | Stage::Explanation => self.load(scene_spec(&content.lesson.reveal)),
+            Stage::Variation | Stage::KeyPoints => self.load(scene_spec(&content.lesson.variation)),
         }
     }
 
     /// Opens the route `lessons/{path}`.
-    pub(super) fn in_class(self, place: &str) -> State {
-        State { view: View::Lessons, playing: false, lessons: self.lessons.clone().visited(place), ..self }
+    pub(super) fn navigate_to_lessons(self, path: &str) -> State {
+        State { view: View::Lessons, playing: false, lessons: self.lessons.clone().navigate(path), ..self }
     }
 }
 
 /// Checks each answer against the lesson's run.
-fn right_of(lesson: &Lesson) -> Vec<bool> {
-    let loaded = piece_of(&lesson.reveal).and_then(|source| LoadedRun::new(&source));
+fn answer_key(lesson: &Lesson) -> Vec<bool> {
+    let loaded = scene_spec(&lesson.reveal).and_then(|source| LoadedRun::new(&source));
     let run = loaded.as_ref().ok().and_then(|loaded| loaded.run().ok());
-    let is_right = |answer: &locklab_core::teach::lesson::Answer| {
+    let is_correct = |answer: &locklab_core::teach::lesson::Answer| {
         run.is_some_and(|run| answer.claim.is_true(&run.history, &run.report).unwrap_or(false))
     };
-    lesson.answers.iter().map(is_right).collect()
+    lesson.answers.iter().map(is_correct).collect()
 }
 
-fn piece_of(scene: &Scene) -> Result<RunSource, Error> {
+fn scene_spec(scene: &Demo) -> Result<RunSource, Error> {
     let spec = RunSpec::new(ScenarioSource::built_in(&scene.scenario)?);
     Ok(RunSource::Simulated(spec).with_lock(&scene.lock))
 }
-//@ left previous, picked selected_answer, right correct, open current, wanted missing, LessonsState.place route, place path, visited navigate, studied apply_lesson_action, study action, wrong error, on next_stage, back previous_stage, in_lesson open_lesson, at_stage set_stage, in_class navigate_to_lessons, right_of answer_key, is_right is_correct, piece_of scene_spec

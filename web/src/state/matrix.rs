@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use locklab_core::api::{Error};
+use locklab_core::api::Error;
 use locklab_core::api::compare::CompareCell;
-use locklab_core::compare::{Mechanism, Threat, mechanisms};
+use locklab_core::compare::{FailureMode, Mechanism, mechanisms};
 use locklab_core::i18n::Language;
 
 use super::{State, View};
@@ -43,7 +43,7 @@ impl MatrixState {
     /// Returns a row's cells, with `None` for those not yet evaluated.
     pub fn entries(&self, row: &Mechanism) -> Vec<Option<Rc<CompareCell>>> {
         let name = row.name();
-        Threat::ALL.iter().map(|against| self.entry(&(name.clone(), *against)).cloned()).collect()
+        FailureMode::ALL.iter().map(|against| self.entry(&(name.clone(), *against)).cloned()).collect()
     }
 
     /// Returns a cell if it has been evaluated.
@@ -53,13 +53,13 @@ impl MatrixState {
 
     /// Returns the number of evaluated cells and the total.
     pub fn progress(&self) -> (usize, usize) {
-        (self.entries.len(), mechanisms().len() * Threat::ALL.len())
+        (self.entries.len(), mechanisms().len() * FailureMode::ALL.len())
     }
 
     /// Returns the cells that remain to be evaluated, visible rows first.
     pub fn missing(&self) -> Vec<CellKey> {
         let (visible, hidden): (Vec<_>, Vec<_>) = mechanisms().into_iter().partition(|row| self.matches(row));
-        let keys = visible.iter().chain(&hidden).flat_map(|row| Threat::ALL.map(|against| (row.name(), against)));
+        let keys = visible.iter().chain(&hidden).flat_map(|row| FailureMode::ALL.map(|against| (row.name(), against)));
         keys.filter(|key| !self.entries.contains_key(key)).collect()
     }
 

@@ -1,9 +1,9 @@
 //! Error messages of the reducer, and the summary of a scenario's modifications.
 
 use locklab_core::api::{Error, RunSpec};
-use locklab_core::explore::class_of;
+use locklab_core::explore::fault_class;
 use locklab_core::i18n::Text;
-use locklab_core::replay::ChoicesAddress;
+use locklab_core::replay::ChoiceSpec;
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::sim::FaultClass;
 use locklab_core::tr;
@@ -17,10 +17,10 @@ pub fn changes(spec: &RunSpec, scenario: &Scenario) -> Text {
     let original = edited.and_then(|built_in| Scenario::parse(built_in.name, built_in.text).ok());
     let mut parts = original.map(|original| text_edits(&original, scenario)).unwrap_or_default();
     parts.extend(spec.overrides.iter().map(|change| Text::same(change.to_string())));
-    if parts.is_empty() && matches!(spec.choices, Some(ChoicesAddress::Taken(_))) {
+    if parts.is_empty() && matches!(spec.choices, Some(ChoiceSpec::Recorded(_))) {
         parts.push(tr!("the order of simultaneous events", "同时发生的事件的顺序"));
     }
-    tr!("Modified: {changes}", "已修改：{changes}", changes = Text::joined(parts))
+    tr!("Modified: {changes}", "已修改：{changes}", changes = Text::join_clauses(parts))
 }
 
 /// Lists the changed fault counts, or a generic note if there are none.
@@ -28,7 +28,7 @@ fn text_edits(original: &Scenario, edited: &Scenario) -> Vec<Text> {
     let mut parts = Vec::new();
     for (_, class) in FaultClass::ALL {
         let [before, after] = [original, edited]
-            .map(|scenario| scenario.faults.iter().filter(|fault| class_of(fault, true) == Some(class)).count());
+            .map(|scenario| scenario.faults.iter().filter(|fault| fault_class(fault, true) == Some(class)).count());
         if before != after {
             parts.push(Text::from_fn(|language| format!("{} {before} → {after}", fault_class(class, language))));
         }

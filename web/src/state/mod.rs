@@ -25,7 +25,7 @@ pub use comparison::{Comparison, RunDiff};
 pub use cursor::{Cursor, Move, Speed, TRACK_LENGTH};
 pub use fault::{DragHandle, FaultEdit, FaultTiming, LaneFault};
 pub use game::{Game, GameAction};
-pub use highlight::{TokenKind, words_of};
+pub use highlight::{TokenKind, tokenize};
 pub use import::{ImportAction, MAX_FILE_BYTES, PendingImport};
 pub use job::JobStatus;
 pub use lessons::{LessonAction, LessonContent, LessonsState, Stage};
@@ -42,10 +42,10 @@ use std::rc::Rc;
 
 use locklab_core::api::{Error, ReplayWarning};
 use locklab_core::i18n::Language;
-use locklab_core::replay::Change;
+use locklab_core::replay::Override;
 use locklab_core::time::Time;
 use locklab_core::view::svg::Theme;
-use locklab_core::view::{Element, Whose};
+use locklab_core::view::{Element, LaneOwner};
 use yew::Reducible;
 
 /// Maximum number of runs compared with the primary run.
@@ -91,11 +91,11 @@ pub struct State {
     /// Whether playback is running.
     pub playing: bool,
     /// Whether the cursor has been moved since the run was opened.
-    pub is_walked: bool,
+    pub cursor_moved: bool,
     /// The playback speed.
     pub speed: Speed,
     /// Whether the scenario picker is open.
-    pub choosing: bool,
+    pub picker_open: bool,
     /// The editor's contents, or `None` if it shows the run's scenario unedited.
     pub draft: Option<Draft>,
     /// The error or warning to display.
@@ -117,7 +117,7 @@ pub struct Selection {
     /// Index of the timeline. The primary run is 0.
     pub index: usize,
     /// The element or lane at this point.
-    pub what: Target,
+    pub target: Target,
     /// The horizontal position in track units.
     pub x: i64,
     /// The distance from the top of the timeline, in pixels.
@@ -127,7 +127,7 @@ pub struct Selection {
 impl Selection {
     /// Returns the selected element, or `None` for an empty part of a lane.
     pub fn element(&self) -> Option<Element> {
-        self.what.element()
+        self.target.element()
     }
 }
 
@@ -147,7 +147,7 @@ pub enum Target {
     /// A bar, marker or message.
     Element(Element),
     /// An empty part of a lane.
-    Lane(Whose),
+    Lane(LaneOwner),
 }
 
 /// An input to the reducer.
@@ -168,13 +168,13 @@ pub enum Action {
     /// Adds a lock to the side-by-side comparison, or removes it.
     ToggleComparison(String),
     /// Overrides a scenario parameter.
-    Override(Change),
+    Override(Override),
     /// Replaces the scenario text.
     EditText(String),
     /// Moves or resizes the fault with this 1-based number.
     EditFault(usize, FaultEdit),
     /// Adds a fault on a lane at the given time.
-    AddFault(LaneFault, Whose, Time),
+    AddFault(LaneFault, LaneOwner, Time),
     /// Removes the fault with this 1-based number.
     RemoveFault(usize),
     /// Discards all overrides and text edits.
@@ -223,15 +223,15 @@ pub enum Action {
 
 impl State {
     /// Creates the initial state, which shows the GC pause scenario.
-    pub fn first(language: Language) -> State {
+    pub fn new(language: Language) -> State {
         let loaded = RunSource::built_in("expiry/gc-pause").and_then(|source| LoadedRun::new(&source));
-let loaded = Rc::new(loaded.expect("built-in scenarios are valid"));
-State {
+        let loaded = Rc::new(loaded.expect("built-in scenarios are valid"));
+        State {
             language,
             theme: Theme::Auto,
             width: 1_200,
             view: View::Run,
-            cursor: Cursor::where_it_breaks(&loaded),
+            cursor: Cursor::at_first_violation(&loaded),
             undo_tree: UndoTree::new(loaded.source.clone()),
             loaded,
             compared: Vec::new(),
@@ -245,125 +245,127 @@ State {
             lessons: LessonsState::default(),
             import: None,
             playing: false,
-            is_walked: false,
+            cursor_moved: false,
             speed: Speed::default(),
-            choosing: false,
+            picker_open: false,
             draft: None,
             error: None,
         }
     }
 
     /// Returns the state after `action`. Has no side effects.
-    pub fn after(&self, action: Action) -> State {
+    pub fn apply(&self, action: Action) -> State {
         let state = self.clone();
         match action {
             Action::SetLanguage(language) => State { language, ..state },
             Action::SetTheme(theme) => State { theme, ..state },
             Action::Resize(width) => State { width, ..state },
-            Action::TogglePicker => State { choosing: !self.choosing, ..state },
-            Action::SelectScenario(name) => State { choosing: false, ..state }.with(RunSource::built_in(name)),
+            Action::TogglePicker => State { picker_open: !self.picker_open, ..state },
+            Action::SelectScenario(name) => State { picker_open: false, ..state }.load(RunSource::built_in(name)),
             Action::SelectLock(lock) => {
-                State { draft: self.draft.clone(), ..state.with(Ok(self.loaded.source.with_lock(&lock))) }
+                State { draft: self.draft.clone(), ..state.load(Ok(self.loaded.source.with_lock(&lock))) }
             }
             Action::ToggleComparison(lock) => state.toggle_comparison(&lock),
-            Action::Override(change) => state.turned(change),
-            Action::EditFault(number, turn) => match self.loaded.turned(number, turn) {
-                Some(change) => state.turned(change),
+            Action::Override(change) => state.apply_override(change),
+            Action::EditFault(number, edit) => match self.loaded.fault_override(number, edit) {
+                Some(change) => state.apply_override(change),
                 None => state,
             },
-            Action::AddFault(kind, whose, at) => state.with(self.mended().and(self.loaded.with_blow(kind, whose, at))),
-            Action::RemoveFault(number) => state.with(self.mended().and(self.loaded.without_fault(number))),
-            Action::Undo => state.walked(UndoTree::back),
-            Action::Redo => state.walked(UndoTree::forth),
-            Action::SwitchBranch => state.walked(UndoTree::aside),
-            Action::EditText(text) => state.edited(text),
-            Action::Reset => state.with(Ok(self.loaded.source.reset())),
-            Action::Navigate(route) => state.visited(&route),
-            Action::MoveCursor(to) => state.gone(to),
-            Action::Viewport(look) => State { viewport: self.viewport.after(look, self.cursor_on_axis()), ..state },
+            Action::AddFault(kind, owner, at) => {
+                state.load(self.ensure_valid_draft().and(self.loaded.with_fault(kind, owner, at)))
+            }
+            Action::RemoveFault(number) => state.load(self.ensure_valid_draft().and(self.loaded.without_fault(number))),
+            Action::Undo => state.navigate_undo_tree(UndoTree::undo),
+            Action::Redo => state.navigate_undo_tree(UndoTree::redo),
+            Action::SwitchBranch => state.navigate_undo_tree(UndoTree::next_branch),
+            Action::EditText(text) => state.edit_text(text),
+            Action::Reset => state.load(Ok(self.loaded.source.reset())),
+            Action::Navigate(route) => state.navigate(&route),
+            Action::MoveCursor(to) => state.move_cursor(to),
+            Action::Viewport(zoom) => State { viewport: self.viewport.apply(zoom, self.cursor_on_axis()), ..state },
             Action::Hover(hovered) => State { hovered, ..state },
             Action::Pin(selection) => state.toggle_pin(selection),
-            Action::Escape if self.choosing => State { choosing: false, ..state },
+            Action::Escape if self.picker_open => State { picker_open: false, ..state },
             Action::Escape => state.toggle_pin(None),
-            Action::TogglePlayback => self.started_or_stopped(),
-            Action::Tick(millis) => self.later(self.speed.passed(millis)),
+            Action::TogglePlayback => self.toggle_playback(),
+            Action::Tick(millis) => self.advance_playback(self.speed.scale(millis)),
             Action::SetSpeed(speed) => State { speed, ..state },
             Action::Search(action) => state.apply_search_action(action),
             Action::Analysis(action) => state.apply_analysis_action(action),
             Action::Matrix(action) => state.apply_matrix_action(action),
-            Action::Game(action) => state.tried(action),
-            Action::Lesson(action) => state.studied(action),
-            Action::Import(action) => state.brought(action),
-            Action::PinStep => state.step_pinned(),
+            Action::Game(action) => state.apply_game_action(action),
+            Action::Lesson(action) => state.apply_lesson_action(action),
+            Action::Import(action) => state.apply_import_action(action),
+            Action::PinStep => state.pin_current_step(),
             Action::DismissError => State { error: None, ..state },
         }
     }
 
     /// Loads a run and records it for undo. On failure, keeps the current run and shows the error.
-    fn with(self, source: Result<RunSource, Error>) -> State {
-        self.played_on(source, None)
+    fn load(self, source: Result<RunSource, Error>) -> State {
+        self.load_and_record(source, None)
     }
 
     /// Applies an override. Repeated overrides of one key share an undo entry.
-    fn turned(self, change: Change) -> State {
+    fn apply_override(self, change: Override) -> State {
         let key = change.key.clone();
-        let source = self.mended().and_then(|()| self.loaded.with_change(change));
-        self.played_on(source, Some(&key))
+        let source = self.ensure_valid_draft().and_then(|()| self.loaded.with_override(change));
+        self.load_and_record(source, Some(&key))
     }
 
     /// Fails while the editor text is invalid, because changing the last valid run would discard the user's edits.
-    fn mended(&self) -> Result<(), Error> {
-        if self.slip().is_some() { Err(messages::draft_has_errors()) } else { Ok(()) }
+    fn ensure_valid_draft(&self) -> Result<(), Error> {
+        if self.invalid_draft().is_some() { Err(messages::draft_has_errors()) } else { Ok(()) }
     }
 
     /// Returns the editor's draft if it has errors.
-    pub fn slip(&self) -> Option<&Draft> {
+    pub fn invalid_draft(&self) -> Option<&Draft> {
         self.draft.as_ref().filter(|draft| draft.error.is_some())
     }
 
-    fn played_on(self, source: Result<RunSource, Error>, turned: Option<&str>) -> State {
-        let slip = self.slip().cloned();
-        let mut state = self.showing(source);
+    fn load_and_record(self, source: Result<RunSource, Error>, merge_key: Option<&str>) -> State {
+        let invalid_draft = self.invalid_draft().cloned();
+        let mut state = self.load_without_undo(source);
         if state.error.is_none() {
-            state.undo_tree.leave(slip);
-            state.undo_tree.grow(state.loaded.source.clone(), turned);
+            state.undo_tree.save_draft(invalid_draft);
+            state.undo_tree.push(state.loaded.source.clone(), merge_key);
         }
-        state.judged()
+        state.score_open_level()
     }
 
     /// Moves through the undo tree and loads the resulting entry.
-    fn walked(mut self, walk: fn(&mut UndoTree) -> Option<RunSource>) -> State {
-        let slip = self.slip().cloned();
-        self.undo_tree.leave(slip);
-        let mut state = match walk(&mut self.undo_tree) {
-            Some(source) => self.showing(Ok(source)),
+    fn navigate_undo_tree(mut self, navigate: fn(&mut UndoTree) -> Option<RunSource>) -> State {
+        let invalid_draft = self.invalid_draft().cloned();
+        self.undo_tree.save_draft(invalid_draft);
+        let mut state = match navigate(&mut self.undo_tree) {
+            Some(source) => self.load_without_undo(Ok(source)),
             None => self,
         };
-        state.draft = state.undo_tree.resume();
+        state.draft = state.undo_tree.take_draft();
         state
     }
 
-    fn showing(self, source: Result<RunSource, Error>) -> State {
+    fn load_without_undo(self, source: Result<RunSource, Error>) -> State {
         match source.and_then(|source| LoadedRun::new(&source)) {
             Ok(loaded) => {
                 let is_same = self.loaded.source.name() == loaded.source.name();
                 let viewport = if is_same { self.viewport } else { Viewport::default() };
-                State { viewport, draft: None, ..self }.at(loaded)
+                State { viewport, draft: None, ..self }.set_run(loaded)
             }
             Err(error) => State { error: Some(error), playing: false, ..self },
         }
     }
 
     /// Replaces the primary run and moves the cursor to its first violation.
-    fn at(self, loaded: LoadedRun) -> State {
-        let (cursor, compared) = (Cursor::where_it_breaks(&loaded), self.beside_of(&loaded));
-        State { loaded: Rc::new(loaded), compared, cursor, playing: false, is_walked: false, error: None, ..self }
-            .unexplained()
-            .with_cursor_shown()
+    fn set_run(self, loaded: LoadedRun) -> State {
+        let (cursor, compared) = (Cursor::at_first_violation(&loaded), self.rerun_compared(&loaded));
+        State { loaded: Rc::new(loaded), compared, cursor, playing: false, cursor_moved: false, error: None, ..self }
+            .close_tooltips()
+            .scroll_to_cursor()
     }
 
     /// Reruns the compared locks after a change. Switching to another scenario ends the comparison.
-    fn beside_of(&self, loaded: &LoadedRun) -> Vec<Rc<LoadedRun>> {
+    fn rerun_compared(&self, loaded: &LoadedRun) -> Vec<Rc<LoadedRun>> {
         if self.loaded.source.name() != loaded.source.name() {
             return Vec::new();
         }
@@ -373,12 +375,12 @@ State {
     }
 
     /// Runs the edited text. If it is invalid, keeps the current run and attaches the error to the draft.
-    fn edited(self, text: String) -> State {
+    fn edit_text(self, text: String) -> State {
         let source = self.loaded.source.with_text(&text, &self.loaded.scenario);
         match source.and_then(|source| LoadedRun::new(&source)) {
             Ok(loaded) => {
-                let mut state = State { draft: Some(Draft { text, error: None }), ..self }.at(loaded);
-                state.undo_tree.grow(state.loaded.source.clone(), Some("text"));
+                let mut state = State { draft: Some(Draft { text, error: None }), ..self }.set_run(loaded);
+                state.undo_tree.push(state.loaded.source.clone(), Some("text"));
                 state
             }
             Err(error) => State { draft: Some(Draft { text, error: Some(error) }), playing: false, ..self },
@@ -396,80 +398,80 @@ State {
         }
         // Starting or ending a comparison changes the axis scale, which invalidates the viewport.
         let viewport = if (count == 0) == self.compared.is_empty() { self.viewport } else { Viewport::default() };
-        State { viewport, ..self }.unexplained()
+        State { viewport, ..self }.close_tooltips()
     }
 
     /// Returns the end time of the longest run in the comparison, or `None` if there is only one run.
     pub fn common_end(&self) -> Option<Time> {
         let ends = self.compared.iter().filter_map(|other| Some(other.run().ok()?.scene.end));
-        let own = self.loaded.run().ok()?.scene.end;
-        ends.max().map(|end| end.max(own))
+        let primary_end = self.loaded.run().ok()?.scene.end;
+        ends.max().map(|end| end.max(primary_end))
     }
 
     /// Opens a replay code, with a warning if it no longer reproduces the original run.
-    fn open(self, replay_code: &str) -> State {
+    fn open_replay_code(self, replay_code: &str) -> State {
         match RunSource::from_replay_code(replay_code) {
             Ok((source, checksum, warning)) => {
-                let state = self.with(Ok(source));
+                let state = self.load(Ok(source));
                 let differs = state.loaded.run().is_ok_and(|run| run.checksum != Some(checksum));
                 let warning = warning.or(differs.then_some(ReplayWarning::HistoryChanged));
                 let error = state.error.clone().or(warning.map(|warning| Error::new(warning.message())));
-                State { error, choosing: false, ..state }
+                State { error, picker_open: false, ..state }
             }
             Err(error) => State { error: Some(error), ..self },
         }
     }
 
-    fn gone(self, to: Move) -> State {
-        State { cursor: self.cursor.moved(&self.loaded, to), playing: false, is_walked: true, ..self }
-            .with_cursor_shown()
+    fn move_cursor(self, to: Move) -> State {
+        State { cursor: self.cursor.apply(&self.loaded, to), playing: false, cursor_moved: true, ..self }
+            .scroll_to_cursor()
     }
 
     fn toggle_pin(self, selection: Option<Selection>) -> State {
-        let old = self.pinned.map(|selection| (selection.index, selection.what));
-        let pinned = selection.filter(|selection| old != Some((selection.index, selection.what)));
+        let old = self.pinned.map(|selection| (selection.index, selection.target));
+        let pinned = selection.filter(|selection| old != Some((selection.index, selection.target)));
         State { pinned, hovered: None, ..self }
     }
 
-    fn step_pinned(self) -> State {
+    fn pin_current_step(self) -> State {
         let run = self.loaded.run().ok();
         let element = run.and_then(|run| run.steps.get(self.cursor.step)).and_then(|step| step.element);
         let x = self.cursor_on_axis();
-        let selection = element.map(|element| Selection { index: 0, what: Target::Element(element), x, y: 0 });
+        let selection = element.map(|element| Selection { index: 0, target: Target::Element(element), x, y: 0 });
         self.toggle_pin(selection)
     }
 
-    fn unexplained(self) -> State {
+    fn close_tooltips(self) -> State {
         State { pinned: None, hovered: None, ..self }
     }
 
     /// Returns the target of the visible tooltip, and whether it is pinned.
-    pub fn explained(&self) -> (Option<Selection>, bool) {
+    pub fn tooltip(&self) -> (Option<Selection>, bool) {
         (self.hovered.or(self.pinned), self.hovered.is_none() && self.pinned.is_some())
     }
 
     /// Returns the cursor's position on the displayed axis, in track units.
     pub fn cursor_on_axis(&self) -> i64 {
-        self.common_end().map_or(self.cursor.x, |until| self.cursor.on_shared(until))
+        self.common_end().map_or(self.cursor.x, |until| self.cursor.linear_position(until))
     }
 
-    fn with_cursor_shown(self) -> State {
-        State { viewport: self.viewport.showing(self.cursor_on_axis()), ..self }
+    fn scroll_to_cursor(self) -> State {
+        State { viewport: self.viewport.scroll_to(self.cursor_on_axis()), ..self }
     }
 
     /// Playback starts from the first step if the cursor is at the end or the user has not moved it yet.
-    fn started_or_stopped(&self) -> State {
-        let begins = !self.playing && (!self.is_walked || self.cursor.is_at_end(&self.loaded));
-        let cursor = if begins { self.cursor.moved(&self.loaded, Move::First) } else { self.cursor.clone() };
-        State { playing: !self.playing, is_walked: true, cursor, ..self.clone() }.with_cursor_shown()
+    fn toggle_playback(&self) -> State {
+        let restart = !self.playing && (!self.cursor_moved || self.cursor.is_at_end(&self.loaded));
+        let cursor = if restart { self.cursor.apply(&self.loaded, Move::First) } else { self.cursor.clone() };
+        State { playing: !self.playing, cursor_moved: true, cursor, ..self.clone() }.scroll_to_cursor()
     }
 
-    fn later(&self, millis: u32) -> State {
+    fn advance_playback(&self, millis: u32) -> State {
         if !self.playing {
             return self.clone();
         }
-        let cursor = self.cursor.moved(&self.loaded, Move::Advance { millis });
-        State { playing: !cursor.is_at_end(&self.loaded), cursor, ..self.clone() }.with_cursor_shown()
+        let cursor = self.cursor.apply(&self.loaded, Move::Advance { millis });
+        State { playing: !cursor.is_at_end(&self.loaded), cursor, ..self.clone() }.scroll_to_cursor()
     }
 }
 
@@ -477,7 +479,6 @@ impl Reducible for State {
     type Action = Action;
 
     fn reduce(self: Rc<Self>, action: Action) -> Rc<Self> {
-        Rc::new(self.after(action))
+        Rc::new(self.apply(action))
     }
 }
-//@ what target, is_walked cursor_moved, choosing picker_open, after apply, State.first new, with load, State.turned apply_override, turned merge_key, mended ensure_valid_draft, slip invalid_draft, played_on load_and_record, walked navigate_undo_tree, walk navigate, showing load_without_undo, State.at set_run, beside_of rerun_compared, edited edit_text, own primary_end, open open_replay_code, gone move_cursor, State.step_pinned pin_current_step, unexplained close_tooltips, explained tooltip, with_cursor_shown scroll_to_cursor, started_or_stopped toggle_playback, begins restart, later advance_playback, turn edit, whose owner, look zoom

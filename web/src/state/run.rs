@@ -6,11 +6,11 @@ use std::rc::Rc;
 
 use locklab_core::api::{CheckedRun, Error, Outcome, PreparedRun, Timing};
 use locklab_core::check::Report;
-use locklab_core::history::{EndReason, History, What};
+use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::Text;
-use locklab_core::replay::Check;
+use locklab_core::replay::Checksum;
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::view::{self, Axis, AxisMode, Element, Highlight, Lane, Moments, Scene, Step};
+use locklab_core::view::{self, Axis, AxisMode, Element, Highlight, Lane, Scene, Snapshots, Step};
 
 use super::{RunSource, TRACK_LENGTH, messages};
 
@@ -49,7 +49,7 @@ pub struct Run {
     /// The playback steps. Never empty.
     pub steps: Vec<Step>,
     /// The state of every machine after each event.
-    pub snapshots: Moments<Rc<History>>,
+    pub snapshots: Snapshots<Rc<History>>,
     /// The mapping between times and track units.
     pub track: Axis,
     /// The history's digest, as printed by the CLI.
@@ -57,7 +57,7 @@ pub struct Run {
     /// The replay code, cached as text because encoding is slow. `None` for an imported history.
     pub replay_code: Option<String>,
     /// The history checksum in the replay code.
-    pub checksum: Option<Check>,
+    pub checksum: Option<Checksum>,
     /// Whether the run was stopped at the step limit.
     pub is_truncated: bool,
 }
@@ -75,7 +75,7 @@ impl LoadedRun {
         let (loaded, lock) = spec.load()?;
         let result = PreparedRun::new(&loaded, &lock, spec.resolve_choices(&loaded))
             .and_then(|prepared| Ok(prepared.finish(prepared.simulate(MAX_STEPS)?, Timing::Deterministic)))
-            .unwrap_or_else(|error| loaded.not_applicable(&lock, error.why));
+            .unwrap_or_else(|error| loaded.not_applicable(&lock, error.reason));
         Ok(LoadedRun {
             // Resolve aliases and the default lock, so that equal runs have equal sources.
             source: source.with_lock(&result.lock),
@@ -150,15 +150,18 @@ impl PartialEq for LoadedRun {
 impl Run {
     fn new(CheckedRun { history, report, explanation, replay_code, .. }: CheckedRun) -> Run {
         let history = Rc::new(history);
-        let scene = view::scene(&history, Highlight::of(&report, &history.header));
+        let scene = view::scene(&history, Highlight::from_report(&report, &history.header));
         Run {
             steps: view::steps(&scene),
-            snapshots: Moments::new(history.clone()),
+            snapshots: Snapshots::new(history.clone()),
             track: Axis::new(&scene, AxisMode::Readable, TRACK_LENGTH),
             digest: history.digest().to_string(),
-            checksum: replay_code.as_ref().map(|code| code.check),
+            checksum: replay_code.as_ref().map(|code| code.checksum),
             replay_code: replay_code.map(|code| code.to_string()),
-            is_truncated: history.events.last().is_some_and(|event| event.what == What::End(EndReason::Bound)),
+            is_truncated: history
+                .events
+                .last()
+                .is_some_and(|event| event.kind == EventKind::End(EndReason::EventLimit)),
             history,
             report,
             explanation,

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use locklab_core::api::Error;
 use locklab_core::api::explore::{ExploreReport, ExploreRequest};
 use locklab_core::check::Property;
-use locklab_core::explore::allowance_of;
+use locklab_core::explore::scenario_budget;
 use locklab_core::scenario::Scenario;
-use locklab_core::sim::{Allowance, FaultClass};
+use locklab_core::sim::{FaultBudget, FaultClass};
 
 use super::{JobStatus, State, View, messages};
 use crate::worker::{Job, Message, Progress};
@@ -18,7 +18,7 @@ pub struct SearchState {
     /// Identifies the run whose scenario and lock are searched.
     pub replay_code: String,
     /// The fault budget.
-    pub faults: Allowance,
+    pub faults: FaultBudget,
     /// The property to check, or `None` for all properties.
     pub property: Option<Property>,
     /// The progress or result.
@@ -99,13 +99,13 @@ impl State {
     /// Opens the route `search/{replay_code}`.
     pub(super) fn navigate_to_search(self, replay_code: &str) -> State {
         let is_current = replay_code.is_empty() || self.search().replay_code == replay_code;
-        let state = if is_current { self } else { self.open(replay_code) };
+        let state = if is_current { self } else { self.open_replay_code(replay_code) };
         State { view: View::Search, playing: false, ..state }
     }
 }
 
 /// Uses the scenario's fault counts, or one pause if it has no faults or has faults that a search cannot inject.
-fn default_budget(scenario: &Scenario) -> Allowance {
-    let budget = allowance_of(scenario).ok().filter(|budget| budget.each().next().is_some());
-    budget.unwrap_or(Allowance::default().with(FaultClass::Pause, 1))
+fn default_budget(scenario: &Scenario) -> FaultBudget {
+    let budget = scenario_budget(scenario).ok().filter(|budget| budget.iter().next().is_some());
+    budget.unwrap_or(FaultBudget::default().with(FaultClass::Pause, 1))
 }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::api::{Error, ReplayWarning, RunSpec, ScenarioSource};
 use locklab_core::history::History;
-use locklab_core::replay::{Address, Change, Check, ChoicesAddress};
+use locklab_core::replay::{Checksum, ChoiceSpec, Override, ReplayCode};
 use locklab_core::scenario::{Scenario, library};
 
 use super::messages;
@@ -43,10 +43,10 @@ impl RunSource {
     ///
     /// # Errors
     /// Fails if the code is malformed, or refers to an unknown scenario or a local file.
-    pub fn from_replay_code(code: &str) -> Result<(RunSource, Check, Option<ReplayWarning>), Error> {
-        let code: Address = code.parse()?;
+    pub fn from_replay_code(code: &str) -> Result<(RunSource, Checksum, Option<ReplayWarning>), Error> {
+        let code: ReplayCode = code.parse()?;
         let (spec, warning) = RunSpec::from_replay_code(&code, |path| Err(messages::needs_local_file(path)))?;
-        Ok((RunSource::Simulated(spec), code.check, warning))
+        Ok((RunSource::Simulated(spec), code.checksum, warning))
     }
 
     /// Returns the scenario name or the imported file's name.
@@ -71,7 +71,7 @@ impl RunSource {
     }
 
     /// Adds an override, replacing any earlier one with the same key.
-    pub(super) fn with_override(&self, change: Change) -> RunSource {
+    pub(super) fn with_override(&self, change: Override) -> RunSource {
         self.edit(|spec| {
             spec.overrides.retain(|other| other.key != change.key);
             spec.overrides.push(change);
@@ -103,7 +103,7 @@ impl RunSource {
                 spec.scenario = original;
             }
             spec.overrides.clear();
-            spec.choices.take_if(|choices| matches!(choices, ChoicesAddress::Taken(_)));
+            spec.choices.take_if(|choices| matches!(choices, ChoiceSpec::Recorded(_)));
         })
     }
 

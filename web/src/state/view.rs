@@ -29,14 +29,14 @@ pub enum View {
 }
 
 /// The route of an imported history, which has no replay code.
-const RECORDED: &str = "file";
+const IMPORTED_ROUTE: &str = "file";
 
 impl View {
     /// The views in the navigation bar, in order.
-    pub const LINKED: [View; 5] = [View::Run, View::Search, View::Matrix, View::Lessons, View::Game];
+    pub const NAVIGATION: [View; 5] = [View::Run, View::Search, View::Matrix, View::Lessons, View::Game];
 
     /// Returns the first segment of the view's route, or `None` if its route is a replay code.
-    pub fn word(self) -> Option<&'static str> {
+    pub fn slug(self) -> Option<&'static str> {
         match self {
             View::Run | View::Embed => None,
             View::Lessons => Some("lessons"),
@@ -49,11 +49,11 @@ impl View {
 
 impl State {
     /// Returns the URL fragment for the current state, or `None` if there is no run to link to.
-    pub fn place(&self) -> Option<String> {
+    pub fn route(&self) -> Option<String> {
         match self.view {
-            View::Run | View::Embed => self.run_place(),
-            View::Game => Some(format!("game{}", self.game.place())),
-            View::Lessons => Some(format!("lessons{}", self.lessons.place())),
+            View::Run | View::Embed => self.run_route(),
+            View::Game => Some(format!("game{}", self.game.route())),
+            View::Lessons => Some(format!("lessons{}", self.lessons.route())),
             View::Search => Some(format!("search/{}", self.search().replay_code)),
             View::Matrix => Some("matrix".to_owned()),
         }
@@ -62,65 +62,65 @@ impl State {
     /// Returns the document title: the open scenario, lesson or level, or else the view name.
     pub fn title(&self) -> String {
         let language = self.language;
-        let open = match self.view {
+        let subject = match self.view {
             View::Run | View::Embed => Some(self.loaded.scenario.title.in_language(language).to_owned()),
-            View::Lessons => self.lessons.open(language).map(|content| content.lesson.title.clone()),
+            View::Lessons => self.lessons.current(language).map(|content| content.lesson.title.clone()),
             View::Game => self.game.level().map(|level| level.title().in_language(language).to_owned()),
             View::Search | View::Matrix => None,
         };
-        format!("{} · Locklab", open.unwrap_or_else(|| view_name(self.view, language).to_owned()))
+        format!("{} · Locklab", subject.unwrap_or_else(|| view_name(self.view, language).to_owned()))
     }
 
     /// Returns the route of the timeline view for the current run.
-    pub fn run_place(&self) -> Option<String> {
-        if self.loaded.is_imported() { Some(RECORDED.to_owned()) } else { self.replay_code() }
+    pub fn run_route(&self) -> Option<String> {
+        if self.loaded.is_imported() { Some(IMPORTED_ROUTE.to_owned()) } else { self.permalink() }
     }
 
     /// Returns the replay code, followed by the cursor position and the compared locks.
-    pub fn replay_code(&self) -> Option<String> {
-        let mut replay_code = self.loaded.replay_code()?;
-        if self.cursor != Cursor::where_it_breaks(&self.loaded) {
-            let is_at_step = self.cursor == self.cursor.moved(&self.loaded, Move::To(self.cursor.step));
-            replay_code.push_str(&match is_at_step {
+    pub fn permalink(&self) -> Option<String> {
+        let mut link = self.loaded.replay_code()?;
+        if self.cursor != Cursor::at_first_violation(&self.loaded) {
+            let is_at_step = self.cursor == self.cursor.apply(&self.loaded, Move::To(self.cursor.step));
+            link.push_str(&match is_at_step {
                 true => format!("&step={}", self.cursor.step + 1),
                 false => format!("&at={}", Span(self.cursor.at.0)),
             });
         }
         if !self.compared.is_empty() {
             let locks: Vec<&str> = self.compared.iter().map(|other| &*other.lock).collect();
-            replay_code.push_str(&format!("&with={}", locks.join(",")));
+            link.push_str(&format!("&with={}", locks.join(",")));
         }
-        Some(replay_code)
+        Some(link)
     }
 
     /// Opens a URL fragment.
-    pub(super) fn visited(self, place: &str) -> State {
-        if place == RECORDED {
+    pub(super) fn navigate(self, route: &str) -> State {
+        if route == IMPORTED_ROUTE {
             return State { view: View::Run, playing: false, ..self };
         }
-        let (word, rest) = place.split_once('/').unwrap_or((place, ""));
-        match View::LINKED.into_iter().find(|view| view.word() == Some(word)) {
-            Some(View::Game) => self.in_game(rest),
-            Some(View::Lessons) => self.in_class(rest),
+        let (slug, rest) = route.split_once('/').unwrap_or((route, ""));
+        match View::NAVIGATION.into_iter().find(|view| view.slug() == Some(slug)) {
+            Some(View::Game) => self.navigate_to_game(rest),
+            Some(View::Lessons) => self.navigate_to_lessons(rest),
             Some(View::Search) => self.navigate_to_search(rest),
             Some(view) => State { view, playing: false, ..self },
-            None if self.view == View::Embed => self.with_run_at(place),
-            None => State { view: View::Run, ..self }.with_run_at(place),
+            None if self.view == View::Embed => self.open_permalink(route),
+            None => State { view: View::Run, ..self }.open_permalink(route),
         }
     }
 
     /// Resets playback without reloading the run, which preserves the editor's draft.
-    fn reopened(self) -> State {
-        let cursor = Cursor::where_it_breaks(&self.loaded);
-        State { cursor, is_walked: false, playing: false, choosing: false, error: None, ..self }
+    fn reset_playback(self) -> State {
+        let cursor = Cursor::at_first_violation(&self.loaded);
+        State { cursor, cursor_moved: false, playing: false, picker_open: false, error: None, ..self }
     }
 
     /// Opens a replay code and applies its `&` options. Invalid options are ignored.
-    fn with_run_at(self, place: &str) -> State {
-        let (run, rest) = place.split_once('&').unwrap_or((place, ""));
+    fn open_permalink(self, route: &str) -> State {
+        let (run, rest) = route.split_once('&').unwrap_or((route, ""));
         let before = self.loaded.clone();
         let is_shown = before.replay_code().as_deref() == Some(run);
-        let state = if is_shown { self.reopened() } else { self.open(run) };
+        let state = if is_shown { self.reset_playback() } else { self.open_replay_code(run) };
         if !is_shown && Rc::ptr_eq(&before, &state.loaded) {
             return state;
         }
@@ -128,11 +128,11 @@ impl State {
         let state = State { compared: Vec::new(), ..state };
         rest.split('&').fold(state, |state, part| match part.split_once('=') {
             Some(("step", step)) => match step.parse::<usize>() {
-                Ok(step) => state.gone(Move::To(step.saturating_sub(1))),
+                Ok(step) => state.move_cursor(Move::To(step.saturating_sub(1))),
                 Err(_) => state,
             },
             Some(("at", at)) => match at.parse::<Span>() {
-                Ok(at) => state.gone(Move::At(Time(at.0))),
+                Ok(at) => state.move_cursor(Move::At(Time(at.0))),
                 Err(_) => state,
             },
             Some(("with", locks)) => {
@@ -142,4 +142,3 @@ impl State {
         })
     }
 }
-//@ RECORDED IMPORTED_ROUTE, LINKED NAVIGATION, word slug, place route, run_place run_route, State.replay_code permalink, replay_code link, visited navigate, reopened reset_playback, with_run_at open_permalink, title.open subject

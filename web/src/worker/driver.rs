@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::{self, Error, Step, StopReason};
 use locklab_core::api::compare::CompareCell;
+use locklab_core::api::{self, Error, Step, StopReason};
 use locklab_core::compare::{self, Cell};
 use locklab_core::explore::Cost;
 use serde::{Deserialize, Serialize};
@@ -79,7 +79,7 @@ impl<'a> Driver<'a> {
         let mut batch = Vec::new();
         for (name, against) in keys {
             let Some(&mechanism) = mechanisms.iter().find(|mechanism| mechanism.name() == name) else { continue };
-            let cell = CompareCell::evaluate(Cell { mechanism, threat: against })?;
+            let cell = CompareCell::evaluate(Cell { mechanism, failure_mode: against })?;
             batch.push(((name, against), Rc::new(cell)));
             if self.tick() {
                 (self.send)(Message::Cells(std::mem::take(&mut batch)));

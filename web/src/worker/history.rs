@@ -14,13 +14,13 @@ pub const MAX_LANES: usize = 200;
 
 /// Parses, checks and lays out a history, as the page will if this succeeds.
 pub fn validate(text: &str) -> Result<(), Error> {
-    let history = History::from_lines(text).map_err(|error| Error::new(error.message()))?;
+    let history = History::from_jsonl(text).map_err(|error| Error::new(error.message()))?;
     let header = &history.header;
     let (events, lanes) = (history.events.len(), header.clients.len() + header.nodes.len() + header.locks.len());
     if events > MAX_EVENTS || lanes > MAX_LANES {
         return Err(JobError::HistoryTooLarge { events, lanes }.into());
     }
     let CheckedRun { history, report, .. } = CheckedRun::new(history);
-    let scene = view::scene(&history, Highlight::of(&report, &history.header));
+    let scene = view::scene(&history, Highlight::from_report(&report, &history.header));
     if view::steps(&scene).is_empty() { Err(JobError::EmptyHistory.into()) } else { Ok(()) }
 }

@@ -28,9 +28,9 @@ pub enum Solution {
 pub(super) fn solve(index: usize) -> Result<Solution, JobError> {
     let level = LEVELS.get(index).ok_or(JobError::UnknownLevel)?;
     let mut search = level.search();
-    while search.advance(1_000) == Progress::Going {}
+    while search.advance(1_000) == Progress::Running {}
     Ok(match search.answers().next() {
-        Some((_, Answer::Broken(attack))) => {
+        Some((_, Answer::Violated(attack))) => {
             Solution::Breakable { faults: attack.faults.len(), hints: level.hints(&attack, search.plan()) }
         }
         _ => Solution::Unbreakable { states: search.states() },

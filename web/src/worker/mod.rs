@@ -15,18 +15,18 @@ pub use level::Solution;
 
 use std::rc::Rc;
 
+use locklab_core::api::Error;
+use locklab_core::api::compare::CompareCell;
 use locklab_core::api::envelope::{EnvelopeJob, EnvelopeReport, EnvelopeRequest};
 use locklab_core::api::explore::{ExploreJob, ExploreReport, ExploreRequest};
 use locklab_core::api::risk::{RiskJob, RiskReport, RiskRequest};
-use locklab_core::api::{Error};
-use locklab_core::api::compare::CompareCell;
-use locklab_core::compare::Threat;
+use locklab_core::compare::FailureMode;
 use serde::{Deserialize, Serialize};
 
 use self::driver::Driver;
 
 /// Identifies a cell of the comparison matrix by its mechanism name and failure mode.
-pub type CellKey = (String, Threat);
+pub type CellKey = (String, FailureMode);
 
 /// A request from the page to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,7 +7,7 @@ use crate::{render, with_run};
 
 /// Compares `token-lua` with other locks.
 fn compare_with(locks: &[&str]) -> State {
-    let compare_with = |state: State, lock: &&str| state.after(Action::ToggleComparison((*lock).to_owned()));
+    let compare_with = |state: State, lock: &&str| state.apply(Action::ToggleComparison((*lock).to_owned()));
     locks.iter().fold(with_run("expiry/gc-pause", "token-lua"), compare_with)
 }
 
@@ -21,13 +21,13 @@ fn fencing_differences_are_marked_on_both_timelines() {
     let comparison = comparison_of(&state);
     let [first, fenced] = &comparison.runs[..] else { panic!("two runs are compared") };
     // The runs are identical until the stale write.
-    assert_eq!(fenced.instants, [Time(17_000_000)]);
+    assert_eq!(fenced.times, [Time(17_000_000)]);
     assert_eq!(first.differing.len(), 1, "the stale write is accepted");
     assert!(
         !fenced.differing.is_empty() && fenced.differing.iter().all(|difference| difference.at == Time(17_000_000))
     );
     assert_eq!(
-        (&fenced.kept_here[..], &fenced.broken_here[..]),
+        (&fenced.fixed[..], &fenced.newly_violated[..]),
         (&[Property::NoStaleWrite, Property::NoLostUpdate][..], &[][..])
     );
     let html = render(state);
@@ -47,7 +47,7 @@ fn compared_timelines_share_one_legend() {
 
 #[test]
 fn equivalent_runs_have_no_differences() {
-    let state = compare_with(&["get-then-del"]).after(Action::SetLanguage(Language::Chinese));
-    assert_eq!(comparison_of(&state).runs[1].instants, []);
+    let state = compare_with(&["get-then-del"]).apply(Action::SetLanguage(Language::Chinese));
+    assert_eq!(comparison_of(&state).runs[1].times, []);
     assert!(render(state).contains("时间线与 token-lua 相同"));
 }

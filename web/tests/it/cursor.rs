@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use crate::{render, with_run};
 
 fn move_cursor(state: &State, to: Move) -> State {
-    state.after(Action::MoveCursor(to))
+    state.apply(Action::MoveCursor(to))
 }
 
 #[test]
@@ -55,33 +55,33 @@ fn leases_count_down_between_steps() {
 
 #[test]
 fn playback_stops_at_the_end() {
-    let mut state = move_cursor(&with_run("basics/contended", "token-lua"), Move::First).after(Action::TogglePlayback);
+    let mut state = move_cursor(&with_run("basics/contended", "token-lua"), Move::First).apply(Action::TogglePlayback);
     assert!(state.playing);
     let mut ticks = 0;
     while state.playing {
-        state = state.after(Action::Tick(40));
+        state = state.apply(Action::Tick(40));
         ticks += 1;
         assert!(ticks < 10_000, "playback did not finish");
     }
     assert_eq!(state.cursor.step + 1, state.loaded.run().expect("the lock is applicable").steps.len());
     // Playback restarts from the end, and ticks are ignored while it is paused.
-    let again = state.after(Action::TogglePlayback);
+    let again = state.apply(Action::TogglePlayback);
     assert_eq!((again.cursor.step, again.playing), (0, true));
-    let stopped = again.after(Action::TogglePlayback);
-    assert_eq!(stopped.after(Action::Tick(1_000)), stopped);
+    let stopped = again.apply(Action::TogglePlayback);
+    assert_eq!(stopped.apply(Action::Tick(1_000)), stopped);
 }
 
 #[test]
 fn playback_starts_from_the_beginning_unless_the_cursor_was_moved() {
     let opened = with_run("expiry/gc-pause", "token-lua");
     assert_ne!(opened.cursor.step, 0);
-    let playing = opened.after(Action::TogglePlayback);
+    let playing = opened.apply(Action::TogglePlayback);
     assert_eq!((playing.cursor.step, playing.playing), (0, true));
-    let advanced = playing.after(Action::Tick(3_000));
-    assert_eq!(advanced.after(Action::TogglePlayback).after(Action::TogglePlayback).cursor, advanced.cursor);
+    let advanced = playing.apply(Action::Tick(3_000));
+    assert_eq!(advanced.apply(Action::TogglePlayback).apply(Action::TogglePlayback).cursor, advanced.cursor);
     // Once the user has moved the cursor, playback starts there, even at the initial position.
     let moved = move_cursor(&move_cursor(&opened, Move::Next), Move::To(opened.cursor.step));
-    assert_eq!(moved.after(Action::TogglePlayback).cursor, opened.cursor);
+    assert_eq!(moved.apply(Action::TogglePlayback).cursor, opened.cursor);
 }
 
 #[test]
@@ -118,7 +118,7 @@ proptest! {
     fn the_cursor_stays_within_the_run(actions in prop::collection::vec(moves(), 1..30)) {
         let mut state = with_run("renewal/cut-off", "watchdog");
         for action in actions {
-            state = state.after(action);
+            state = state.apply(action);
             let run = state.loaded.run().expect("the lock is applicable");
             let cursor = &state.cursor;
             prop_assert!(cursor.step < run.steps.len() && cursor.events <= run.history.events.len());

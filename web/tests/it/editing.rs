@@ -1,6 +1,6 @@
 use locklab_core::api::Error;
 use locklab_core::i18n::Language;
-use locklab_core::replay::Change;
+use locklab_core::replay::Override;
 use locklab_core::scenario::{Scenario, library, set};
 use locklab_core::time::Span;
 use locklab_web::{Action, LoadedRun, ParameterValue, RunSource, State, View};
@@ -8,7 +8,7 @@ use locklab_web::{Action, LoadedRun, ParameterValue, RunSource, State, View};
 use crate::{render, with_run};
 
 fn violation_count(state: &State) -> usize {
-    state.loaded.run().expect("the lock is applicable").report.broken().count()
+    state.loaded.run().expect("the lock is applicable").report.violated().count()
 }
 
 fn is_built_in(state: &State) -> bool {
@@ -17,7 +17,7 @@ fn is_built_in(state: &State) -> bool {
 fn edited(state: &State, from: &str, to: &str) -> State {
     let text = state.draft.as_ref().map_or(&state.loaded.text, |draft| &draft.text);
     assert!(text.contains(from), "{from}");
-    state.after(Action::EditText(text.replace(from, to)))
+    state.apply(Action::EditText(text.replace(from, to)))
 }
 
 #[test]
@@ -35,11 +35,11 @@ fn durations_are_adjustable() {
         .iter()
         .position(|stop| *stop == ParameterValue::Span(Span::from_secs(5)))
         .expect("5 s is a slider stop");
-    let state = state.after(Action::Override(pause.turned(shorter)));
+    let state = state.apply(Action::Override(pause.override_at(shorter)));
     assert_eq!((violation_count(&state), state.error.clone()), (0, None));
     assert_eq!(state.loaded.parameters()[3].value, ParameterValue::Span(Span::from_secs(5)));
     assert!(state.loaded.is_changed() && render(state.clone()).contains("class=\"restore\""));
-    let state = state.after(Action::Reset);
+    let state = state.apply(Action::Reset);
     assert!(!state.loaded.is_changed() && violation_count(&state) == 4);
 }
 
@@ -47,10 +47,10 @@ fn durations_are_adjustable() {
 fn typed_values_are_applied_or_rejected() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let pause = &state.loaded.parameters()[3];
-    let exact = state.after(Action::Override(pause.written(" 8.0015s ")));
+    let exact = state.apply(Action::Override(pause.override_with(" 8.0015s ")));
     assert_eq!(exact.loaded.parameters()[3].value, ParameterValue::Span(Span(8_001_500)));
     assert!(render(exact).contains("value=\"8.0015s\""));
-    let invalid = state.after(Action::Override(pause.written("soon")));
+    let invalid = state.apply(Action::Override(pause.override_with("soon")));
     assert!(invalid.error.is_some() && invalid.loaded == state.loaded);
 }
 
@@ -67,7 +67,7 @@ fn clocks_lag_and_node_count_are_adjustable() {
 
 /// Selects a built-in scenario with its default lock.
 fn with_default_lock(scenario: &'static str) -> State {
-    State::first(locklab_core::i18n::Language::English).after(Action::SelectScenario(scenario))
+    State::new(locklab_core::i18n::Language::English).apply(Action::SelectScenario(scenario))
 }
 
 #[test]
@@ -77,10 +77,10 @@ fn every_slider_stop_is_valid() {
         let loaded = LoadedRun::new(&source).expect("valid scenario");
         for parameter in loaded.parameters() {
             for position in 0..parameter.stops.len() {
-                let Change { key, value } = parameter.turned(position);
+                let Override { key, value } = parameter.override_at(position);
                 let text = set(scenario.text, &format!("{key}={value}")).expect("valid key");
                 let parsed = Scenario::parse(scenario.name, &text);
-                assert!(parsed.is_ok(), "{} {:?} {parsed:?}", scenario.name, parameter.turned(position));
+                assert!(parsed.is_ok(), "{} {:?} {parsed:?}", scenario.name, parameter.override_at(position));
             }
         }
     }
@@ -105,9 +105,9 @@ fn a_pasted_scenario_gets_a_new_name() {
     let text = "title = \"Ours\"\nquestion = \"Is it right?\"\nlesson = \"We shall see.\"\n[servers]\nredis = \"single\"\n\
                 [lock]\nkind = \"token-lua\"\nttl = \"2s\"\n[[client]]\nname = \"A\"\nwork = \"3s\"\n\
                 [expect.token-lua]\nhappens = [\"A.finished\"]\n";
-    let pasted = state.after(Action::EditText(text.to_owned()));
+    let pasted = state.apply(Action::EditText(text.to_owned()));
     assert_eq!((name(&pasted), pasted.error.clone()), ("scenario".to_owned(), None));
-    let back = pasted.after(Action::EditText(state.loaded.text.clone()));
+    let back = pasted.apply(Action::EditText(state.loaded.text.clone()));
     assert_eq!(name(&back), "expiry/gc-pause", "built-in scenarios are recognized by their text");
     assert!(!render(pasted).contains("changes-banner"));
 }
@@ -120,7 +120,7 @@ fn an_error_marks_its_line_and_keeps_the_last_valid_run() {
     let draft = invalid.draft.as_ref().expect("a draft");
     let Some(Error::File(errors)) = &draft.error else { panic!("{draft:?}") };
     let line = 1 + draft.text.lines().position(|line| line.contains("pasue")).expect("the draft contains the typo");
-    assert_eq!(errors.problems[0].line, line);
+    assert_eq!(errors.diagnostics[0].line, line);
     let html = render(invalid.clone());
     assert!(html.contains(&format!("<li class=\"has-error\">{line}</li>")), "the line is marked");
     let fixed = edited(&invalid, "pasue", "pause");
@@ -133,7 +133,7 @@ fn defining_a_lock_in_the_editor_selects_it() {
     let text =
         library::find("expiry/gc-pause").expect("built-in scenario").text.replace("kind = \"token-lua\"", listing);
     let state = with_run("expiry/gc-pause", "token-lua")
-        .after(Action::EditText(text.replace("[expect.token-lua]", "[expect.mine]")));
+        .apply(Action::EditText(text.replace("[expect.token-lua]", "[expect.mine]")));
     assert_eq!(state.draft.as_ref().and_then(|draft| draft.error.clone()), None);
     assert_eq!(state.loaded.lock, "mine");
     assert!(render(state).contains("SETNX {key} {token}"));
@@ -144,21 +144,21 @@ fn a_modified_run_lists_its_changes() {
     let original = with_run("expiry/gc-pause", "token-lua");
     assert_eq!(original.loaded.changes, None);
     let changes = |state: &State| state.loaded.changes.clone().expect("the scenario is modified");
-    let change = |key: &str, value: &str| Action::Override(Change { key: key.to_owned(), value: value.to_owned() });
-    let overridden = original.after(change("A.work", "7s")).after(change("ttl", "20s"));
-    assert_eq!(changes(&overridden).en, "Modified: A.work = 7s, ttl = 20s");
-    let without_pause = original.after(Action::RemoveFault(1));
-    assert_eq!(changes(&without_pause).en, "Modified: client pauses 1 → 0");
-    assert_eq!(changes(&without_pause).zh, "已修改：客户端暂停 1 → 0");
+    let change = |key: &str, value: &str| Action::Override(Override { key: key.to_owned(), value: value.to_owned() });
+    let overridden = original.apply(change("A.work", "7s")).apply(change("ttl", "20s"));
+    assert_eq!(changes(&overridden).english(), "Modified: A.work = 7s, ttl = 20s");
+    let without_pause = original.apply(Action::RemoveFault(1));
+    assert_eq!(changes(&without_pause).english(), "Modified: client pauses 1 → 0");
+    assert_eq!(changes(&without_pause).chinese(), "已修改：客户端暂停 1 → 0");
     // A link shows the changes in both the full and the embedded view.
-    let opened = State::first(Language::Chinese)
-        .after(Action::Navigate(without_pause.replay_code().expect("the run has a route")));
+    let opened =
+        State::new(Language::Chinese).apply(Action::Navigate(without_pause.permalink().expect("the run has a route")));
     for view in [View::Run, View::Embed] {
         assert!(render(State { view, ..opened.clone() }).contains("已修改：客户端暂停 1 → 0"));
     }
     let moved = edited(&original, "for   = \"15s\"", "for   = \"3s\"");
-    assert_eq!(changes(&moved).en, "Modified: scenario text");
-    assert_eq!(opened.after(Action::Reset).loaded.changes, None);
+    assert_eq!(changes(&moved).english(), "Modified: scenario text");
+    assert_eq!(opened.apply(Action::Reset).loaded.changes, None);
 }
 
 #[test]
@@ -167,32 +167,32 @@ fn an_invalid_draft_is_never_lost() {
     let invalid = edited(&state, "pause = \"A\"", "pasue = \"A\"");
     let draft = invalid.draft.clone();
     // The draft survives a visit to another view.
-    let away = invalid.after(Action::Navigate("matrix".into()));
-    let back = away.after(Action::Navigate(away.run_place().expect("the run has a route")));
+    let away = invalid.apply(Action::Navigate("matrix".into()));
+    let back = away.apply(Action::Navigate(away.run_route().expect("the run has a route")));
     assert_eq!((back.view, &back.draft), (View::Run, &draft));
     // Other edits are rejected with an error.
-    let overridden = Action::Override(Change { key: "ttl".into(), value: "20s".into() });
+    let overridden = Action::Override(Override { key: "ttl".into(), value: "20s".into() });
     for action in [overridden, Action::RemoveFault(1)] {
-        let refused = invalid.after(action);
+        let refused = invalid.apply(action);
         assert!(refused.error.is_some() && refused.loaded == state.loaded && refused.draft == draft);
     }
     // Replacing the draft can be undone.
     assert!(render(invalid.clone()).contains("class=\"restore\""));
     for action in [Action::Reset, Action::SelectScenario("basics/contended")] {
-        let replaced = invalid.after(action);
-        assert_eq!(replaced.slip(), None);
-        let undone = replaced.after(Action::Undo);
+        let replaced = invalid.apply(action);
+        assert_eq!(replaced.invalid_draft(), None);
+        let undone = replaced.apply(Action::Undo);
         assert_eq!((&undone.draft, &undone.loaded), (&draft, &state.loaded));
-        assert_eq!(undone.after(Action::Redo).slip(), None);
+        assert_eq!(undone.apply(Action::Redo).invalid_draft(), None);
     }
 }
 
 #[test]
 fn a_missing_unit_gets_a_hint() {
     let state = with_run("expiry/gc-pause", "token-lua");
-    let refused = state.after(Action::Override(state.loaded.parameters()[0].written("7.2")));
+    let refused = state.apply(Action::Override(state.loaded.parameters()[0].override_with("7.2")));
     let Some(Error::Invalid { hint: Some(hint), .. }) = &refused.error else { panic!("{:?}", refused.error) };
-    assert_eq!((&*hint.en, &*hint.zh), ("add a unit: 7.2s", "请加上单位：7.2s"));
-    let nodes = Action::Override(Change { key: "servers.nodes".into(), value: "3".into() });
-    assert_eq!(with_default_lock("redlock/uncontended").after(nodes).error, None);
+    assert_eq!((&*hint.english(), &*hint.chinese()), ("add a unit: 7.2s", "请加上单位：7.2s"));
+    let nodes = Action::Override(Override { key: "servers.nodes".into(), value: "3".into() });
+    assert_eq!(with_default_lock("redlock/uncontended").apply(nodes).error, None);
 }

@@ -9,7 +9,7 @@ use crate::worker::run_job;
 
 fn level(name: &str) -> (usize, &'static Level, State) {
     let index = LEVELS.iter().position(|level| level.name == name).expect("a level");
-    let state = State::first(Language::English).after(Action::Navigate(format!("game/{name}")));
+    let state = State::new(Language::English).apply(Action::Navigate(format!("game/{name}")));
     assert_eq!((state.view, state.error.clone()), (View::Game, None));
     (index, &LEVELS[index], state)
 }
@@ -17,7 +17,7 @@ fn level(name: &str) -> (usize, &'static Level, State) {
 /// Runs the level's search and applies the result.
 fn with_solution(index: usize, state: &State) -> State {
     let reports = run_job(&Job::SolveLevel(index));
-    reports.into_iter().fold(state.clone(), |state, report| state.after(Action::Game(GameAction::Worker(report))))
+    reports.into_iter().fold(state.clone(), |state, report| state.apply(Action::Game(GameAction::Worker(report))))
 }
 
 /// Moves the cursor to the first step whose description contains `text`.
@@ -26,21 +26,21 @@ fn at_step(state: &State, text: &str) -> State {
     let step = run
         .steps
         .iter()
-        .position(|step| step.words.en.contains(text))
+        .position(|step| step.description.english().contains(text))
         .unwrap_or_else(|| panic!("no step contains {text}"));
-    state.after(Action::MoveCursor(Move::To(step)))
+    state.apply(Action::MoveCursor(Move::To(step)))
 }
 
 #[test]
 fn a_well_timed_fault_solves_a_level() {
     let (_, level, state) = level("setnx");
     assert!(render(state.clone()).contains("still holds"));
-    let state = at_step(&state, "SETNX").after(Action::Game(GameAction::Inject(FaultClass::Crash, "A".into())));
+    let state = at_step(&state, "SETNX").apply(Action::Game(GameAction::Inject(FaultClass::Crash, "A".into())));
     assert_eq!(state.loaded.scenario.faults.len(), 1);
     assert!(render(state.clone()).contains("You broke it"));
     assert_eq!(state.game.solved.get(level.name), Some(&1));
     // Removing the fault keeps the score.
-    let removed = state.after(Action::RemoveFault(1));
+    let removed = state.apply(Action::RemoveFault(1));
     assert!(render(removed.clone()).contains("still holds"));
     assert_eq!(removed.game.solved, [("setnx".to_owned(), 1)].into());
 }
@@ -50,7 +50,7 @@ fn attempts_over_budget_do_not_count() {
     let (_, level, state) = level("token");
     let twice = [FaultClass::Pause, FaultClass::Pause]
         .into_iter()
-        .fold(state, |state, class| state.after(Action::Game(GameAction::Inject(class, "B".into()))));
+        .fold(state, |state, class| state.apply(Action::Game(GameAction::Inject(class, "B".into()))));
     assert!(render(twice.clone()).contains("Fault budget exceeded"));
     assert!(!twice.game.solved.contains_key(level.name));
 }
@@ -59,12 +59,12 @@ fn attempts_over_budget_do_not_count() {
 fn the_search_provides_the_minimum_and_hints() {
     let (index, _, state) = level("token");
     let state = with_solution(index, &state);
-    let Some(Solution::Breakable { faults: 1, hints }) = state.game.par().map(|par| (**par).clone()) else {
-        panic!("{:?}", state.game.par())
+    let Some(Solution::Breakable { faults: 1, hints }) = state.game.solution().map(|par| (**par).clone()) else {
+        panic!("{:?}", state.game.solution())
     };
-    assert!(!render(state.clone()).contains(&hints[0].en));
-    assert!(render(state.after(Action::Game(GameAction::Hint))).contains(&hints[0].en));
-    let html = render(state.after(Action::Game(GameAction::DeclareUnbreakable)));
+    assert!(!render(state.clone()).contains(&hints[0].english()));
+    assert!(render(state.apply(Action::Game(GameAction::Hint))).contains(&hints[0].english()));
+    let html = render(state.apply(Action::Game(GameAction::DeclareUnbreakable)));
     assert!(html.contains("keep trying"));
 }
 
@@ -73,17 +73,17 @@ fn an_unbreakable_level_is_solved_by_declaring_it() {
     let (index, level, state) = level("fenced");
     let state = with_solution(index, &state);
     assert!(!render(state.clone()).contains("states explored"));
-    let state = state.after(Action::Game(GameAction::DeclareUnbreakable));
+    let state = state.apply(Action::Game(GameAction::DeclareUnbreakable));
     assert!(render(state.clone()).contains("no attack exists within this budget"));
     assert_eq!(state.game.solved.get(level.name), Some(&0));
 }
 
 #[test]
 fn restoring_scores_ignores_unknown_levels() {
-    let mut state = State::first(Language::English);
+    let mut state = State::new(Language::English);
     state.game.restore_scores([("token".into(), 1), ("nonsense".into(), 3), ("watchdog".into(), 2)].into());
     assert_eq!(state.game.solved, [("token".into(), 1), ("watchdog".into(), 2)].into());
-    let html = render(state.after(Action::Navigate("game".to_owned())));
+    let html = render(state.apply(Action::Navigate("game".to_owned())));
     assert_eq!(html.matches("class=\"solved\"").count(), 2);
 }
 
@@ -91,8 +91,8 @@ fn restoring_scores_ignores_unknown_levels() {
 fn every_level_opens_in_both_languages() {
     for level in LEVELS {
         for language in Language::ALL {
-            let state = State::first(language).after(Action::Navigate(format!("game/{}", level.name)));
-            assert_eq!(state.place(), Some(format!("game/{}", level.name)));
+            let state = State::new(language).apply(Action::Navigate(format!("game/{}", level.name)));
+            assert_eq!(state.route(), Some(format!("game/{}", level.name)));
             assert!(render(state).contains(level.title().in_language(language)));
         }
     }

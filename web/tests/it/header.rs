@@ -7,7 +7,7 @@ use crate::render;
 #[test]
 fn the_tagline_is_localized() {
     for language in Language::ALL {
-        let html = render(State::first(language));
+        let html = render(State::new(language));
         assert!(html.contains(messages(language).tagline), "{html}");
         assert!(!html.contains(messages(language.other()).tagline), "{html}");
     }
@@ -15,23 +15,23 @@ fn the_tagline_is_localized() {
 
 #[test]
 fn the_language_switch_uses_the_native_name() {
-    let html = render(State::first(Language::English));
+    let html = render(State::new(Language::English));
     assert!(html.contains(r#"lang="zh""#) && html.contains("中文"), "{html}");
 }
 
 #[test]
 fn switching_the_language_twice_changes_nothing() {
-    let state = State::first(Language::English);
-    let chinese = state.after(Action::SetLanguage(Language::Chinese));
+    let state = State::new(Language::English);
+    let chinese = state.apply(Action::SetLanguage(Language::Chinese));
     assert_eq!(chinese.language, Language::Chinese);
-    assert_eq!(chinese.after(Action::SetLanguage(Language::English)), state);
+    assert_eq!(chinese.apply(Action::SetLanguage(Language::English)), state);
 }
 
 #[test]
 fn the_theme_applies_to_the_timeline() {
-    let state = State::first(Language::English);
+    let state = State::new(Language::English);
     assert!(render(state.clone()).contains(r#"class="locklab""#));
-    assert!(render(state.after(Action::SetTheme(Theme::Dark))).contains(r#"class="locklab dark""#));
+    assert!(render(state.apply(Action::SetTheme(Theme::Dark))).contains(r#"class="locklab dark""#));
 }
 
 #[test]

@@ -2,7 +2,7 @@ use locklab_core::api::Error;
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
 use locklab_core::time::Time;
-use locklab_core::view::{BarKind, Whose};
+use locklab_core::view::{BarKind, LaneOwner};
 use locklab_core::wire::ClientId;
 use locklab_web::worker::{Job, Message};
 use locklab_web::{Action, ImportAction, LaneFault, SearchAction, State, View};
@@ -14,15 +14,15 @@ use crate::{render, with_run};
 fn live() -> String {
     let state = with_run("expiry/gc-pause", "fenced");
     let mut history: History = (*state.loaded.run().expect("the lock is applicable").history).clone();
-    history.header.played_on = "redis 7.0.15, virtual clock".into();
-    history.to_lines()
+    history.header.environment = "redis 7.0.15, virtual clock".into();
+    history.to_jsonl()
 }
 
 /// Imports a file, including its validation by the worker.
 fn import_file(state: &State, name: &str, text: String) -> State {
-    let import = state.after(Action::Import(ImportAction::File { name: name.into(), text: text.clone() }));
+    let import = state.apply(Action::Import(ImportAction::File { name: name.into(), text: text.clone() }));
     let reports = run_job(&Job::ValidateHistory(text));
-    reports.into_iter().fold(import, |state, report| state.after(Action::Import(ImportAction::Worker(report))))
+    reports.into_iter().fold(import, |state, report| state.apply(Action::Import(ImportAction::Worker(report))))
 }
 
 #[test]
@@ -31,15 +31,15 @@ fn an_imported_history_is_checked_and_read_only() {
     let state = import_file(&before, "live.jsonl", live());
     assert_eq!((&state.error, state.view, &state.import), (&None, View::Run, &None));
     let run = state.loaded.run().expect("the lock is applicable");
-    assert!(run.report.broken().count() > 0 && run.scene.bars.iter().any(|bar| bar.kind == BarKind::Paused));
-    assert!(state.loaded.is_imported() && state.replay_code().is_none());
+    assert!(run.report.violated().count() > 0 && run.scene.bars.iter().any(|bar| bar.kind == BarKind::Paused));
+    assert!(state.loaded.is_imported() && state.permalink().is_none());
     let html = render(state.clone());
     assert!(html.contains("redis 7.0.15") && html.contains("live.jsonl") && !html.contains("textarea"));
-    let struck = state.after(Action::AddFault(LaneFault::Crash, Whose::Client(ClientId(0)), Time(1)));
+    let struck = state.apply(Action::AddFault(LaneFault::Crash, LaneOwner::Client(ClientId(0)), Time(1)));
     assert_eq!(struck.loaded, state.loaded);
-    assert!(state.after(Action::Search(SearchAction::Start)).search_request().is_err(), "there is nothing to search");
-    assert_eq!(state.after(Action::Undo).loaded, before.loaded);
-    assert_eq!(state.after(Action::Navigate("file".into())).loaded, state.loaded);
+    assert!(state.apply(Action::Search(SearchAction::Start)).search_request().is_err(), "there is nothing to search");
+    assert_eq!(state.apply(Action::Undo).loaded, before.loaded);
+    assert_eq!(state.apply(Action::Navigate("file".into())).loaded, state.loaded);
 }
 
 #[test]
@@ -50,8 +50,8 @@ fn a_malformed_history_reports_the_line_in_both_languages() {
     let state = import_file(&before, "half.jsonl", lines.join("\n"));
     assert_eq!(state.loaded, before.loaded);
     let Some(Error::Invalid { message, .. }) = &state.error else { panic!("expected an error") };
-    assert!(message.en.contains("half.jsonl") && message.en.contains("line 5"), "{}", message.en);
-    assert!(message.in_language(Language::Chinese).contains("第 5 行"), "{}", message.zh);
+    assert!(message.english().contains("half.jsonl") && message.english().contains("line 5"), "{}", message.english());
+    assert!(message.in_language(Language::Chinese).contains("第 5 行"), "{}", message.chinese());
 }
 
 #[test]
@@ -60,21 +60,21 @@ fn invalid_slow_and_oversized_files_are_rejected() {
     for text in ["", "title = 1", "[]", "{\"version\":99}"] {
         assert!(matches!(&*run_job(&Job::ValidateHistory(text.into())), [Message::Failed(_)]), "{text}");
     }
-    let import = before.after(Action::Import(ImportAction::File { name: "slow.jsonl".into(), text: live() }));
+    let import = before.apply(Action::Import(ImportAction::File { name: "slow.jsonl".into(), text: live() }));
     assert!(import.import.is_some() && render(import.clone()).contains("slow.jsonl"));
-    let late = import.after(Action::Import(ImportAction::TimedOut));
+    let late = import.apply(Action::Import(ImportAction::TimedOut));
     assert!(late.import.is_none() && late.error.is_some());
-    let after = late.after(Action::Import(ImportAction::Worker(Message::HistoryValid)));
+    let after = late.apply(Action::Import(ImportAction::Worker(Message::HistoryValid)));
     assert_eq!(after.loaded, before.loaded, "a result after the timeout is ignored");
-    assert!(before.after(Action::Import(ImportAction::TooLarge { name: "huge".into() })).error.is_some());
+    assert!(before.apply(Action::Import(ImportAction::TooLarge { name: "huge".into() })).error.is_some());
 }
 
 #[test]
 fn scenario_files_are_validated_and_run() {
     let before = with_run("basics/contended", "token-lua");
     let text = locklab_core::scenario::library::find("expiry/gc-pause").expect("built-in scenario").text;
-    let state = before.after(Action::Import(ImportAction::File { name: "mine.toml".into(), text: text.into() }));
+    let state = before.apply(Action::Import(ImportAction::File { name: "mine.toml".into(), text: text.into() }));
     assert_eq!((state.error.clone(), state.loaded.source.name()), (None, "mine"));
-    let wrong = before.after(Action::Import(ImportAction::File { name: "mine.toml".into(), text: "x = 1".into() }));
+    let wrong = before.apply(Action::Import(ImportAction::File { name: "mine.toml".into(), text: "x = 1".into() }));
     assert!(matches!(wrong.error, Some(Error::File(_))));
 }

@@ -26,9 +26,8 @@ fn render(state: State) -> String {
 
 /// Returns a state with a built-in scenario and lock selected.
 fn with_run(scenario: &'static str, lock: &str) -> State {
-    let state =
-        State::first(locklab_core::i18n::Language::English).after(locklab_web::Action::SelectScenario(scenario));
-    let state = state.after(locklab_web::Action::SelectLock(lock.to_owned()));
+    let state = State::new(locklab_core::i18n::Language::English).apply(locklab_web::Action::SelectScenario(scenario));
+    let state = state.apply(locklab_web::Action::SelectLock(lock.to_owned()));
     assert_eq!(state.error, None);
     state
 }

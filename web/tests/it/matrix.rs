@@ -1,5 +1,5 @@
 use locklab_core::api::Error;
-use locklab_core::compare::{Threat, mechanisms};
+use locklab_core::compare::{FailureMode, mechanisms};
 use locklab_core::i18n::{Language, Text};
 use locklab_web::worker::{Job, Message};
 use locklab_web::{Action, MatrixAction, State, View};
@@ -8,25 +8,25 @@ use crate::render;
 use crate::worker::run_job;
 
 fn update(state: &State, action: MatrixAction) -> State {
-    state.after(Action::Matrix(action))
+    state.apply(Action::Matrix(action))
 }
 
 /// Opens the matrix and computes the cell for `token-lua` with a pause.
 fn with_one_cell() -> State {
-    let state = State::first(Language::English).after(Action::Navigate("matrix".into()));
-    let reports = run_job(&Job::Compare(vec![("token-lua".into(), Threat::Pause)]));
+    let state = State::new(Language::English).apply(Action::Navigate("matrix".into()));
+    let reports = run_job(&Job::Compare(vec![("token-lua".into(), FailureMode::Pause)]));
     reports.into_iter().fold(state, |state, report| update(&state, MatrixAction::Worker(report)))
 }
 
 #[test]
 fn each_cell_is_requested_once() {
-    let state = State::first(Language::English).after(Action::Navigate("matrix".into()));
-    assert_eq!((state.view, state.place().as_deref()), (View::Matrix, Some("matrix")));
-    let all = mechanisms().len() * Threat::ALL.len();
+    let state = State::new(Language::English).apply(Action::Navigate("matrix".into()));
+    assert_eq!((state.view, state.route().as_deref()), (View::Matrix, Some("matrix")));
+    let all = mechanisms().len() * FailureMode::ALL.len();
     assert_eq!((state.matrix.progress(), state.matrix.missing().len()), ((0, all), all));
     let state = with_one_cell();
     assert_eq!((state.matrix.progress(), state.matrix.missing().len()), ((1, all), all - 1));
-    assert!(!state.matrix.missing().contains(&("token-lua".into(), Threat::Pause)));
+    assert!(!state.matrix.missing().contains(&("token-lua".into(), FailureMode::Pause)));
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn cells_have_labels_and_details() {
         html.contains("token-lua, client pauses (GC): data corrupted in")
             && html.contains("data-cell=\"token-lua-pause\"")
     );
-    let cell = ("token-lua".to_owned(), Threat::Pause);
+    let cell = ("token-lua".to_owned(), FailureMode::Pause);
     let open = update(&state, MatrixAction::ToggleDetails(Some(cell.clone())));
     let run = open.matrix.entry(&cell).and_then(|entry| entry.replay_code.clone()).expect("a pause causes a violation");
     let html = render(open.clone());
@@ -72,6 +72,6 @@ fn cells_have_labels_and_details() {
 
 #[test]
 fn the_matrix_is_localized() {
-    let html = render(with_one_cell().after(Action::SetLanguage(Language::Chinese)));
+    let html = render(with_one_cell().apply(Action::SetLanguage(Language::Chinese)));
     assert!(html.contains("客户端暂停") && html.contains("次数据损坏") && !html.contains("client pauses"));
 }

@@ -1,7 +1,7 @@
 use locklab_core::api::Error;
 use locklab_core::api::RunSpec;
 use locklab_core::i18n::Language;
-use locklab_core::replay::Change;
+use locklab_core::replay::Override;
 use locklab_core::scenario::library;
 use locklab_web::{Action, LoadedRun, RunSource, State};
 
@@ -11,13 +11,13 @@ fn replay_code(state: &State) -> String {
     state.loaded.replay_code().expect("the lock is applicable")
 }
 
-fn overrides(state: &State) -> &[Change] {
+fn overrides(state: &State) -> &[Override] {
     &state.loaded.source.spec().expect("the run is simulated").overrides
 }
 #[test]
 fn a_replay_code_reopens_its_run() {
     let shown = with_run("expiry/gc-pause", "fenced");
-    let opened = State::first(Language::Chinese).after(Action::Navigate(replay_code(&shown)));
+    let opened = State::new(Language::Chinese).apply(Action::Navigate(replay_code(&shown)));
     assert_eq!(opened.error, None);
     assert_eq!((replay_code(&opened), &*opened.loaded.lock), (replay_code(&shown), "fenced"));
 }
@@ -39,42 +39,42 @@ fn every_built_in_spec_round_trips() {
 
 #[test]
 fn replay_codes_include_overrides() {
-    let change = |key: &str, value: &str| Action::Override(Change { key: key.into(), value: value.into() });
-    let state = with_run("expiry/gc-pause", "token-lua").after(change("ttl", "20s")).after(change("ttl", "30s"));
+    let change = |key: &str, value: &str| Action::Override(Override { key: key.into(), value: value.into() });
+    let state = with_run("expiry/gc-pause", "token-lua").apply(change("ttl", "20s")).apply(change("ttl", "30s"));
     assert_eq!(overrides(&state).len(), 1, "a later override replaces an earlier one");
     assert_eq!(
-        state.loaded.run().expect("the lock is applicable").report.broken().count(),
+        state.loaded.run().expect("the lock is applicable").report.violated().count(),
         0,
         "a 30 s lease outlasts the pause"
     );
-    let opened = State::first(Language::English).after(Action::Navigate(replay_code(&state)));
+    let opened = State::new(Language::English).apply(Action::Navigate(replay_code(&state)));
     assert_eq!(
         opened.loaded.run().expect("the lock is applicable").digest,
         state.loaded.run().expect("the lock is applicable").digest
     );
-    let restored = opened.after(Action::Reset);
+    let restored = opened.apply(Action::Reset);
     assert!(
         overrides(&restored).is_empty()
-            && restored.loaded.run().expect("the lock is applicable").report.broken().count() > 0
+            && restored.loaded.run().expect("the lock is applicable").report.violated().count() > 0
     );
 }
 
 #[test]
 fn overrides_are_validated_only_for_the_selected_lock() {
-    let change = Change { key: "ttl".into(), value: "1500ms".into() };
+    let change = Override { key: "ttl".into(), value: "1500ms".into() };
     let scenario = "crash/between-setnx-and-expire";
-    let loaded = with_run(scenario, "token-lua").after(Action::Override(change.clone()));
+    let loaded = with_run(scenario, "token-lua").apply(Action::Override(change.clone()));
     assert_eq!(loaded.error, None, "the whole-second limit of set-nx-ex does not apply to token-lua");
-    let opened = State::first(Language::English).after(Action::Navigate(replay_code(&loaded)));
+    let opened = State::new(Language::English).apply(Action::Navigate(replay_code(&loaded)));
     assert_eq!((opened.error.clone(), overrides(&opened).to_vec()), (None, vec![change.clone()]));
-    assert!(with_run(scenario, "set-nx-ex").after(Action::Override(change)).error.is_some());
+    assert!(with_run(scenario, "set-nx-ex").apply(Action::Override(change)).error.is_some());
 }
 
 #[test]
 fn invalid_overrides_are_rejected() {
     let state = with_run("expiry/gc-pause", "token-lua");
     for (key, value) in [("ttl", "0s"), ("tll", "5s"), ("A.work", "soon"), ("fault.9.for", "1s")] {
-        let after = state.after(Action::Override(Change { key: key.into(), value: value.into() }));
+        let after = state.apply(Action::Override(Override { key: key.into(), value: value.into() }));
         assert!(after.error.is_some(), "{key}");
         assert_eq!(after.loaded, state.loaded, "{key}");
     }
@@ -86,7 +86,7 @@ fn replay_codes_embed_custom_scenarios() {
     let source = RunSource::from_text("mine", &text);
     let loaded = LoadedRun::new(&source).expect("valid scenario");
     let replay_code = loaded.replay_code().expect("the lock is applicable");
-    let opened = State::first(Language::Chinese).after(Action::Navigate(replay_code));
+    let opened = State::new(Language::Chinese).apply(Action::Navigate(replay_code));
     assert_eq!(opened.error, None);
     assert_eq!(opened.loaded.text, loaded.text);
 }
@@ -97,7 +97,7 @@ fn an_invalid_replay_code_keeps_the_current_run() {
     let mut truncated = replay_code(&state);
     truncated.truncate(truncated.len() - 3);
     for text in ["", "nonsense", "L1-", "L9-AAAA", "<script>alert(1)</script>", &truncated, &"L1-A".repeat(100_000)] {
-        let after = state.after(Action::Navigate(text.to_owned()));
+        let after = state.apply(Action::Navigate(text.to_owned()));
         assert!(matches!(after.error, Some(Error::Invalid { .. })), "{text:.20}");
         assert_eq!(after.loaded, state.loaded);
     }

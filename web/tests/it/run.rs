@@ -11,7 +11,7 @@ use crate::{render, with_run};
 #[test]
 fn every_scenario_runs_with_its_featured_locks() {
     for scenario in library::all() {
-        let state = State::first(Language::English).after(Action::SelectScenario(scenario.name));
+        let state = State::new(Language::English).apply(Action::SelectScenario(scenario.name));
         assert_eq!((&state.error, state.loaded.source.name()), (&None, scenario.name));
         for lock in state.loaded.featured_locks() {
             let source = state.loaded.source.with_lock(lock);
@@ -22,9 +22,9 @@ fn every_scenario_runs_with_its_featured_locks() {
 
 #[test]
 fn every_lock_can_be_selected() {
-    let state = State::first(Language::English);
-    for kind in locks::kinds() {
-        let state = state.after(Action::SelectLock(kind.name.to_string()));
+    let state = State::new(Language::English);
+    for kind in locks::all_specs() {
+        let state = state.apply(Action::SelectLock(kind.name.to_string()));
         assert_eq!(state.error, None, "{}", kind.name);
         assert_eq!(*state.loaded.lock, *kind.name);
     }
@@ -34,17 +34,17 @@ fn every_lock_can_be_selected() {
 fn digests_match_the_simulator() {
     for scenario in library::all() {
         let parsed = Scenario::parse(scenario.name, scenario.text).expect("built-in scenario");
-        let state = State::first(Language::English).after(Action::SelectScenario(scenario.name));
+        let state = State::new(Language::English).apply(Action::SelectScenario(scenario.name));
         for lock in state.loaded.featured_locks() {
-            let kind = match &parsed.lock.listing {
+            let kind = match &parsed.lock.definition {
                 Some(listing) if *parsed.lock.kind == *lock => {
-                    locks::Kind::from_listing(lock, listing).expect("built-in scenario")
+                    locks::LockSpec::from_definition(lock, listing).expect("built-in scenario")
                 }
                 _ => locks::find(lock).expect("built-in lock").clone(),
             };
             let choices = parsed.seed.map_or_else(Choices::scripted, Choices::seeded);
             let run = sim::run(&parsed, &kind, choices).expect("the lock is applicable");
-            let shown = state.after(Action::SelectLock(lock.to_owned()));
+            let shown = state.apply(Action::SelectLock(lock.to_owned()));
             let shown = shown.loaded.run().expect("the lock is applicable").digest.clone();
             assert_eq!(shown, run.history.digest().to_string(), "{} {lock}", scenario.name);
         }
@@ -82,14 +82,14 @@ fn the_three_verdicts_have_distinct_headlines_and_colors() {
     let corrupted = with_run("expiry/gc-pause", "token-lua");
     let html = render(corrupted.clone());
     assert!(html.contains("1 stale write accepted") && html.contains("<strong>stale write</strong>"));
-    assert!(render(corrupted.after(Action::ToggleComparison("fenced".into()))).contains("1 stale write rejected"));
+    assert!(render(corrupted.apply(Action::ToggleComparison("fenced".into()))).contains("1 stale write rejected"));
 }
 
 #[test]
 fn a_scenario_without_expectations_runs() {
     let text = "title = \"x\"\n[lock]\nkind = \"token-lua\"\nttl = \"10s\"\n[[client]]\nname = \"A\"\nwork = \"1s\"\n";
-    let state = State::first(Language::English).after(Action::EditText(text.to_owned()));
-    assert_eq!(state.slip(), None);
+    let state = State::new(Language::English).apply(Action::EditText(text.to_owned()));
+    assert_eq!(state.invalid_draft(), None);
     assert!(render(state).contains("No violations"));
 }
 
@@ -105,7 +105,7 @@ fn scripted(script: &str) -> String {
     );
     let source = RunSource::from_text("mine", &text);
     let loaded = LoadedRun::new(&source).expect("valid scenario").into();
-    render(State { loaded, ..State::first(Language::English) })
+    render(State { loaded, ..State::new(Language::English) })
 }
 
 #[test]
@@ -123,8 +123,8 @@ fn a_lock_that_is_never_acquired_is_not_tested() {
 #[test]
 fn the_chinese_page_has_no_english_text() {
     let state = State {
-        choosing: true,
-        ..with_run("expiry/gc-pause", "token-lua").after(Action::SetLanguage(Language::Chinese))
+        picker_open: true,
+        ..with_run("expiry/gc-pause", "token-lua").apply(Action::SetLanguage(Language::Chinese))
     };
     // Exclude the editor, because the scenario source contains both languages.
     let html = render(state).split("class=\"highlighted\"").next().expect("a split has a first part").to_owned();
@@ -137,18 +137,20 @@ fn the_chinese_page_has_no_english_text() {
 #[test]
 fn an_unknown_lock_shows_a_suggestion() {
     let state = with_run("expiry/gc-pause", "token-lua");
-    let after = state.after(Action::SelectLock("tokn-lua".into()));
+    let after = state.apply(Action::SelectLock("tokn-lua".into()));
     assert_eq!(after.loaded, state.loaded);
-    assert!(matches!(&after.error, Some(Error::Invalid { hint: Some(hint), .. }) if hint.en.contains("token-lua")));
+    assert!(
+        matches!(&after.error, Some(Error::Invalid { hint: Some(hint), .. }) if hint.english().contains("token-lua"))
+    );
     assert!(render(after.clone()).contains("role=\"alert\""));
-    assert_eq!(after.after(Action::DismissError).error, None);
+    assert_eq!(after.apply(Action::DismissError).error, None);
 }
 
 #[test]
 fn scenario_errors_include_the_line() {
     let source = RunSource::from_text("mine", "title = \"x\"\nquestoin = \"y\"\n");
     let Err(Error::File(errors)) = LoadedRun::new(&source) else { panic!("expected diagnostics") };
-    assert!(errors.problems.iter().any(|problem| problem.line == 2));
+    assert!(errors.diagnostics.iter().any(|problem| problem.line == 2));
 }
 
 #[test]
@@ -156,7 +158,7 @@ fn compared_locks_share_an_axis() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let compared_locks = |state: &State| state.compared.iter().map(|other| other.lock.clone()).collect::<Vec<_>>();
     let requested = ["fenced", "watchdog", "none", "setnx-del", "token-lua"];
-    let state = requested.iter().fold(state, |state, lock| state.after(Action::ToggleComparison((*lock).to_owned())));
+    let state = requested.iter().fold(state, |state, lock| state.apply(Action::ToggleComparison((*lock).to_owned())));
     assert_eq!(compared_locks(&state), ["fenced", "watchdog", "none"], "at most three locks, without duplicates");
     let ends = [&state.loaded]
         .into_iter()
@@ -166,12 +168,12 @@ fn compared_locks_share_an_axis() {
     let html = render(state.clone());
     assert_eq!(html.matches("data-compared=").count(), 4);
     for other in &state.compared {
-        assert!(html.contains(&other.run().expect("the lock is applicable").scene.title.en));
+        assert!(html.contains(&other.run().expect("the lock is applicable").scene.title.english()));
     }
     // A lock leaves the comparison when it becomes primary or is toggled off. A new scenario clears it.
-    let state = state.after(Action::SelectLock("fenced".into())).after(Action::ToggleComparison("none".into()));
+    let state = state.apply(Action::SelectLock("fenced".into())).apply(Action::ToggleComparison("none".into()));
     assert_eq!(compared_locks(&state), ["watchdog"]);
-    let state = state.after(Action::SelectScenario("basics/contended"));
+    let state = state.apply(Action::SelectScenario("basics/contended"));
     assert_eq!((compared_locks(&state), state.common_end()), (Vec::new(), None));
 }
 
@@ -214,6 +216,6 @@ fn html_in_a_title_is_escaped() {
     let text = ENDLESS.replace("For ever", "</title><script>alert(1)</script>").replace("1ms", "10m");
     let source = RunSource::from_text("<b>x", &text);
     let loaded = std::rc::Rc::new(LoadedRun::new(&source).expect("valid scenario"));
-    let html = render(State { loaded, ..State::first(Language::English) });
+    let html = render(State { loaded, ..State::new(Language::English) });
     assert!(!html.contains("<script") && !html.contains("<b>x"));
 }

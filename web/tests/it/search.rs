@@ -10,11 +10,11 @@ use crate::worker::run_job;
 use crate::{render, with_run};
 
 fn update(state: &State, action: SearchAction) -> State {
-    state.after(Action::Search(action))
+    state.apply(Action::Search(action))
 }
 
 fn start_search(lock: &str, property: Property) -> State {
-    let state = with_run("expiry/gc-pause", lock).after(Action::Navigate("search".into()));
+    let state = with_run("expiry/gc-pause", lock).apply(Action::Navigate("search".into()));
     update(&update(&state, SearchAction::SetProperty(Some(property))), SearchAction::Start)
 }
 
@@ -26,10 +26,10 @@ fn finish_search(state: &State) -> State {
 #[test]
 fn a_search_route_selects_its_run() {
     let code = with_run("expiry/gc-pause", "fenced").loaded.replay_code().expect("the lock is applicable");
-    let state = State::first(Language::Chinese).after(Action::Navigate(format!("search/{code}")));
+    let state = State::new(Language::Chinese).apply(Action::Navigate(format!("search/{code}")));
     assert_eq!((state.view, &*state.loaded.lock), (View::Search, "fenced"));
-    assert_eq!(state.place(), Some(format!("search/{code}")));
-    assert_eq!(state.search().faults.of(FaultClass::Pause), 1, "the scenario has one pause");
+    assert_eq!(state.route(), Some(format!("search/{code}")));
+    assert_eq!(state.search().faults.count(FaultClass::Pause), 1, "the scenario has one pause");
     let html = render(state);
     assert!(html.contains("寻找反例") && html.contains("A、B"), "the bounds are shown before the search starts");
 }
@@ -46,11 +46,11 @@ fn a_counterexample_is_explained_and_linked() {
     assert!(html.contains("Data corrupted: stale write") && html.contains(&format!("href=\"#{code}\"")));
     assert!(html.contains("The resource has no fencing check"));
     // The result is still there after opening the counterexample and going back.
-    let search_route = state.place().expect("the search has a route");
-    let opened = state.after(Action::Navigate(code));
+    let search_route = state.route().expect("the search has a route");
+    let opened = state.apply(Action::Navigate(code));
     assert_eq!((opened.view, opened.error.clone()), (View::Run, None));
     assert_eq!(opened.search().status, JobStatus::Idle, "the counterexample is a different run");
-    assert_eq!(opened.after(Action::Navigate(search_route)).search().status, JobStatus::Done(report));
+    assert_eq!(opened.apply(Action::Navigate(search_route)).search().status, JobStatus::Done(report));
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn a_search_that_runs_out_of_memory_is_unknown() -> Result<(), api::Error> {
 #[test]
 fn an_inapplicable_lock_is_not_searched() {
     // This scenario keeps its resource in the database, which a Redis lock does not have.
-    let state = with_run("database/transaction-lost", "for-update").after(Action::SelectLock("token-lua".into()));
+    let state = with_run("database/transaction-lost", "for-update").apply(Action::SelectLock("token-lua".into()));
     assert!(state.loaded.run().is_err());
     assert!(render(State { view: View::Search, ..state }).contains("This scenario does not apply to this lock."));
 }
@@ -95,7 +95,7 @@ fn an_inapplicable_lock_is_not_searched() {
 #[test]
 fn envelope_and_risk_are_independent() {
     use AnalysisKind::{Envelope, Risk};
-    let analyze = |state: &State, action| state.after(Action::Analysis(action));
+    let analyze = |state: &State, action| state.apply(Action::Analysis(action));
     let state = start_search("token-lua", Property::NoOverrun);
     let state = analyze(&analyze(&state, AnalysisAction::Start(Envelope)), AnalysisAction::Start(Risk));
     assert!(matches!(state.analysis_job(Risk), Some(Job::Risk(_))));

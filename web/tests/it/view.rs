@@ -6,11 +6,11 @@ use crate::{render, with_run};
 
 #[test]
 fn the_route_preserves_the_cursor_and_compared_locks() {
-    let state = with_run("expiry/gc-pause", "token-lua").after(Action::ToggleComparison("fenced".into()));
+    let state = with_run("expiry/gc-pause", "token-lua").apply(Action::ToggleComparison("fenced".into()));
     for to in [Move::First, Move::Last, Move::To(5), Move::At(Time(7_654_321)), Move::At(Time(0))] {
-        let state = state.after(Action::MoveCursor(to));
-        let replay_code = state.place().expect("the run has a route");
-        let opened = State::first(Language::English).after(Action::Navigate(replay_code));
+        let state = state.apply(Action::MoveCursor(to));
+        let replay_code = state.route().expect("the run has a route");
+        let opened = State::new(Language::English).apply(Action::Navigate(replay_code));
         assert_eq!(opened.error, None);
         assert_eq!((opened.cursor.at, opened.cursor.step), (state.cursor.at, state.cursor.step), "{to:?}");
         assert!(opened.compared.len() == 1 && opened.compared[0].lock == "fenced");
@@ -21,15 +21,15 @@ fn the_route_preserves_the_cursor_and_compared_locks() {
 fn the_default_route_is_the_replay_code() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let run = state.loaded.replay_code().expect("the lock is applicable");
-    assert_eq!(state.place(), Some(run));
+    assert_eq!(state.route(), Some(run));
 }
 
 #[test]
 fn invalid_route_options_are_ignored() {
     let state = with_run("expiry/gc-pause", "fenced");
-    let run = state.place().expect("the run has a route");
+    let run = state.route().expect("the run has a route");
     for rest in ["&", "&at=soon", "&step=-1", "&step=99999999", "&with=", "&with=nolock,<b>,token-lua", "&what=ever"] {
-        let opened = State::first(Language::English).after(Action::Navigate(format!("{run}{rest}")));
+        let opened = State::new(Language::English).apply(Action::Navigate(format!("{run}{rest}")));
         assert_eq!(opened.loaded.lock, "fenced", "{rest}");
     }
 }
@@ -38,23 +38,23 @@ fn invalid_route_options_are_ignored() {
 fn the_title_follows_the_view() {
     let state = with_run("expiry/gc-pause", "fenced");
     assert_eq!(state.title(), "GC pause longer than the lease · Locklab");
-    let state = state.after(Action::SetLanguage(Language::Chinese)).after(Action::Navigate("matrix".into()));
+    let state = state.apply(Action::SetLanguage(Language::Chinese)).apply(Action::Navigate("matrix".into()));
     assert_eq!(state.title(), "矩阵 · Locklab");
 }
 
 #[test]
 fn escape_closes_the_picker_before_the_tooltip() {
-    let state = with_run("expiry/gc-pause", "fenced").after(Action::PinStep).after(Action::TogglePicker);
-    let closed = state.after(Action::Escape);
-    assert!(!closed.choosing && closed.pinned.is_some());
-    assert_eq!(closed.after(Action::Escape).pinned, None);
+    let state = with_run("expiry/gc-pause", "fenced").apply(Action::PinStep).apply(Action::TogglePicker);
+    let closed = state.apply(Action::Escape);
+    assert!(!closed.picker_open && closed.pinned.is_some());
+    assert_eq!(closed.apply(Action::Escape).pinned, None);
 }
 
 #[test]
 fn navigation_keeps_the_embedded_view() {
-    let replay_code = with_run("expiry/gc-pause", "fenced").place().expect("the run has a route");
+    let replay_code = with_run("expiry/gc-pause", "fenced").route().expect("the run has a route");
     let state =
-        State { view: View::Embed, ..State::first(Language::English) }.after(Action::Navigate(replay_code.clone()));
+        State { view: View::Embed, ..State::new(Language::English) }.apply(Action::Navigate(replay_code.clone()));
     assert_eq!((state.view, &*state.loaded.lock), (View::Embed, "fenced"));
     let html = render(state);
     assert!(html.contains("<svg") && html.contains(&format!("./#{replay_code}")) && !html.contains("textarea"));

@@ -7,19 +7,19 @@ use crate::{render, with_run};
 const FULL_LENGTH: i64 = TRACK_LENGTH as i64;
 
 fn zoom(state: &State, action: ViewportAction) -> State {
-    state.after(Action::Viewport(action))
+    state.apply(Action::Viewport(action))
 }
 
 #[test]
 fn zooming_keeps_the_cursor_in_place() {
-    let state = with_run("expiry/gc-pause", "token-lua").after(Action::MoveCursor(Move::At(Time(10_100_000))));
+    let state = with_run("expiry/gc-pause", "token-lua").apply(Action::MoveCursor(Move::At(Time(10_100_000))));
     let screen_position = |state: &State| (state.cursor.x - state.viewport.from) * 1_000 / state.viewport.length;
     let before = screen_position(&state);
     let mut zoomed = state.clone();
     for _ in 0..20 {
         zoomed = zoom(&zoomed, ViewportAction::ZoomIn);
         assert!(
-            zoomed.viewport.shows(zoomed.cursor.x) && (screen_position(&zoomed) - before).abs() <= 1,
+            zoomed.viewport.contains(zoomed.cursor.x) && (screen_position(&zoomed) - before).abs() <= 1,
             "{:?}",
             zoomed.viewport
         );
@@ -28,20 +28,20 @@ fn zooming_keeps_the_cursor_in_place() {
     for _ in 0..20 {
         zoomed = zoom(&zoomed, ViewportAction::ZoomOut);
     }
-    assert!(zoomed.viewport.is_whole());
-    assert!(zoom(&zoom(&state, ViewportAction::ZoomIn), ViewportAction::ResetZoom).viewport.is_whole());
+    assert!(zoomed.viewport.is_full());
+    assert!(zoom(&zoom(&state, ViewportAction::ZoomIn), ViewportAction::ResetZoom).viewport.is_full());
 }
 
 #[test]
 fn the_viewport_follows_the_cursor() {
-    let state = with_run("expiry/gc-pause", "token-lua").after(Action::MoveCursor(Move::First));
+    let state = with_run("expiry/gc-pause", "token-lua").apply(Action::MoveCursor(Move::First));
     let zoomed = (0..4).fold(state, |state, _| zoom(&state, ViewportAction::ZoomIn));
-    assert!(!zoomed.viewport.shows(FULL_LENGTH));
-    let last = zoomed.after(Action::MoveCursor(Move::Last));
-    assert!(last.viewport.shows(last.cursor.x) && last.viewport.length == zoomed.viewport.length);
+    assert!(!zoomed.viewport.contains(FULL_LENGTH));
+    let last = zoomed.apply(Action::MoveCursor(Move::Last));
+    assert!(last.viewport.contains(last.cursor.x) && last.viewport.length == zoomed.viewport.length);
     let panned = zoom(&last, ViewportAction::PanPercent(-100));
-    assert!(!panned.viewport.shows(panned.cursor.x), "panning can leave the cursor out of view");
-    assert!(panned.after(Action::MoveCursor(Move::Back)).viewport.shows(panned.cursor.x));
+    assert!(!panned.viewport.contains(panned.cursor.x), "panning can leave the cursor out of view");
+    assert!(panned.apply(Action::MoveCursor(Move::Back)).viewport.contains(panned.cursor.x));
 }
 
 #[test]
@@ -58,11 +58,11 @@ fn zooming_renders_fewer_elements_but_keeps_the_labels() {
 #[test]
 fn zoom_is_kept_only_within_a_scenario() {
     let zoomed = zoom(&with_run("expiry/gc-pause", "token-lua"), ViewportAction::ZoomIn);
-    let fenced = zoomed.after(Action::SelectLock("fenced".into()));
+    let fenced = zoomed.apply(Action::SelectLock("fenced".into()));
     assert_eq!(fenced.viewport.length, zoomed.viewport.length);
-    assert!(zoomed.after(Action::SelectScenario("basics/contended")).viewport.is_whole());
+    assert!(zoomed.apply(Action::SelectScenario("basics/contended")).viewport.is_full());
     assert!(
-        zoomed.after(Action::ToggleComparison("fenced".into())).viewport.is_whole(),
+        zoomed.apply(Action::ToggleComparison("fenced".into())).viewport.is_full(),
         "compared runs use a different axis"
     );
 }
@@ -72,19 +72,19 @@ fn a_pinned_tooltip_lasts_until_closed_or_rerun() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let run = state.loaded.run().expect("the lock is applicable").clone();
     let element = run.scene.owners[5];
-    let selection = Some(Selection { index: 0, what: Target::Element(element), x: 1_000, y: 50 });
-    let hovered = state.after(Action::Hover(selection));
+    let selection = Some(Selection { index: 0, target: Target::Element(element), x: 1_000, y: 50 });
+    let hovered = state.apply(Action::Hover(selection));
     assert!(render(hovered.clone()).contains("class=\"tooltip\""));
-    assert_eq!(hovered.after(Action::Hover(None)).explained(), (None, false));
-    let pinned = state.after(Action::Pin(selection));
-    let tooltip = run.scene.words(element).en.replace('\'', "&#x27;");
+    assert_eq!(hovered.apply(Action::Hover(None)).tooltip(), (None, false));
+    let pinned = state.apply(Action::Pin(selection));
+    let tooltip = run.scene.description(element).english().replace('\'', "&#x27;");
     assert!(
         render(pinned.clone()).contains("tooltip pinned") && render(pinned.clone()).contains(&*tooltip),
         "{tooltip}"
     );
-    assert_eq!(pinned.after(Action::Hover(None)).explained(), (selection, true));
-    assert_eq!(pinned.after(Action::Pin(selection)).pinned, None, "a second click closes it");
-    assert_eq!(pinned.after(Action::SelectLock("fenced".into())).pinned, None);
+    assert_eq!(pinned.apply(Action::Hover(None)).tooltip(), (selection, true));
+    assert_eq!(pinned.apply(Action::Pin(selection)).pinned, None, "a second click closes it");
+    assert_eq!(pinned.apply(Action::SelectLock("fenced".into())).pinned, None);
 }
 
 fn actions() -> impl Strategy<Value = ViewportAction> {
@@ -103,11 +103,11 @@ proptest! {
     fn the_viewport_is_always_in_bounds_and_rendered(actions in prop::collection::vec(actions(), 1..40)) {
         let (mut viewport, mut drawn) = (Viewport::default(), Viewport::default());
         for action in actions {
-            viewport = viewport.after(action, FULL_LENGTH / 3);
+            viewport = viewport.apply(action, FULL_LENGTH / 3);
             prop_assert!(viewport.from >= 0 && viewport.length > 0 && viewport.from + viewport.length <= FULL_LENGTH, "{viewport:?}");
             let last = drawn;
-            drawn = viewport.drawn(last, Viewport::default());
-            prop_assert!(drawn.reaches(viewport), "{drawn:?} does not show {viewport:?}");
+            drawn = viewport.render_range(last, Viewport::default());
+            prop_assert!(drawn.covers(viewport), "{drawn:?} does not show {viewport:?}");
             let is_within = drawn.from >= drawn.length && drawn.from + 2 * drawn.length <= FULL_LENGTH;
             let is_kept = drawn == last || drawn == viewport || drawn.length * 3 > FULL_LENGTH;
             prop_assert!(is_kept || is_within, "{drawn:?} reaches beyond the track");

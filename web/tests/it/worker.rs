@@ -5,9 +5,9 @@ use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
 use locklab_core::api::risk::RiskRequest;
 use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::check::Property;
-use locklab_core::compare::{self, Answer, Threat};
+use locklab_core::compare::{self, CellVerdict, FailureMode};
 use locklab_core::explore::envelope::{Axis, Outcome};
-use locklab_core::explore::parse_allowance;
+use locklab_core::explore::parse_budget;
 use locklab_core::i18n::Language;
 use locklab_web::worker::{self, Job, Message};
 use locklab_web::{Action, State};
@@ -39,7 +39,7 @@ fn gc_pause(lock: &str) -> RunSpec {
 
 fn stale_write_search(lock: &str, budget: &str) -> Job {
     Job::Explore(ExploreRequest {
-        faults: Some(parse_allowance(budget).expect("valid budget")),
+        faults: Some(parse_budget(budget).expect("valid budget")),
         properties: vec![Property::NoStaleWrite],
         ..ExploreRequest::new(gc_pause(lock))
     })
@@ -47,9 +47,9 @@ fn stale_write_search(lock: &str, budget: &str) -> Job {
 
 /// Opens a replay code in the page and returns the violated properties.
 fn replay(code: &impl ToString) -> Vec<Property> {
-    let state = State::first(Language::English).after(Action::Navigate(code.to_string()));
+    let state = State::new(Language::English).apply(Action::Navigate(code.to_string()));
     assert_eq!(state.error, None, "the page reproduces the run");
-    state.loaded.run().expect("the lock is applicable").report.broken().collect()
+    state.loaded.run().expect("the lock is applicable").report.violated().collect()
 }
 
 #[test]
@@ -74,7 +74,7 @@ fn an_envelope_finds_the_pause_threshold_to_the_millisecond() {
     let [Message::Progress(_), .., Message::Envelope(report)] = &*messages else { panic!("{messages:?}") };
     let ([row], [threshold]) = (&*report.rows, &*report.thresholds) else { panic!("{report:?}") };
     // The work takes 3 s, and the 10 s lease is valid through its last millisecond.
-    let violated = row.properties[0].intervals.iter().find(|interval| interval.outcome == Outcome::Broken);
+    let violated = row.properties[0].intervals.iter().find(|interval| interval.outcome == Outcome::Violated);
     assert_eq!(violated.map(|interval| interval.from), Some(7_002_000));
     assert_eq!((threshold.property, threshold.value), (Property::NoOverrun, 7_002_000));
     assert!(replay(&threshold.counterexample.replay_code).contains(&Property::NoOverrun));
@@ -118,9 +118,9 @@ fn a_fault_free_search_of_the_fenced_lock_holds() {
 #[test]
 fn matrix_cells_are_streamed_with_replay_codes() {
     let keys = vec![
-        ("token-lua".to_owned(), Threat::Pause),
-        ("no such lock".to_owned(), Threat::Pause),
-        ("token-lua".to_owned(), Threat::MajorityDown),
+        ("token-lua".to_owned(), FailureMode::Pause),
+        ("no such lock".to_owned(), FailureMode::Pause),
+        ("token-lua".to_owned(), FailureMode::MajorityDown),
     ];
     let mut cells = Vec::new();
     for message in run_job(&Job::Compare(keys)) {
@@ -129,7 +129,7 @@ fn matrix_cells_are_streamed_with_replay_codes() {
     }
     let [(_, pause), (_, majority)] = &*cells else { panic!("the unknown lock should be skipped: {cells:?}") };
     let mechanism = compare::mechanisms().into_iter().find(|row| row.name() == "token-lua").expect("built-in lock");
-    assert_eq!(pause.result, compare::Cell { mechanism, threat: Threat::Pause }.play());
-    assert!(matches!(majority.result.answer, Answer::NotApplicable { .. }) && majority.replay_code.is_none());
+    assert_eq!(pause.result, compare::Cell { mechanism, failure_mode: FailureMode::Pause }.evaluate());
+    assert!(matches!(majority.result.verdict, CellVerdict::NotApplicable { .. }) && majority.replay_code.is_none());
     assert!(!replay(pause.replay_code.as_ref().expect("a pause causes a violation")).is_empty());
 }

@@ -6,7 +6,7 @@ use locklab_core::explore::Answer;
 use locklab_core::scenario::{self, library};
 use serde::Serialize;
 
-use crate::search::Question;
+use crate::search::Case;
 use crate::stopwatch::Stopwatch;
 
 /// The fastest of this many rounds is reported. A search that takes over a second runs only once.
@@ -20,7 +20,7 @@ const REDLOCK: &str = include_str!("redlock.toml");
 
 /// The cost of finding one counterexample.
 #[derive(Clone, Debug, Serialize)]
-pub struct Attack {
+pub struct Measurement {
     /// The lock and fault budget.
     pub name: &'static str,
     /// The acquire retry interval.
@@ -36,31 +36,32 @@ pub struct Attack {
 }
 
 /// Measures each case with each retry interval.
-pub fn measure() -> anyhow::Result<Vec<Attack>> {
+pub fn measure() -> anyhow::Result<Vec<Measurement>> {
     let pause = library::find("expiry/gc-pause").context("a built-in scenario")?.text;
-    let mut attacks = Vec::new();
+    let mut measurements = Vec::new();
     for (name, text, lock, faults) in [
         ("redlock, 5 nodes, clock-step=1", REDLOCK, "redlock", "clock-step=1"),
         ("token-lua, pause=1", pause, "token-lua", "pause=1"),
     ] {
         for retry in RETRIES {
-            let text = scenario::set(text, &format!("retry={retry}")).map_err(|error| anyhow!(error.message.en))?;
-            let question = Question::new("bench/counterexample", &text, lock, faults, Property::MutualExclusion)?;
-            attacks.push(found(name, retry, &question)?);
+            let text =
+                scenario::set(text, &format!("retry={retry}")).map_err(|error| anyhow!(error.message.english()))?;
+            let case = Case::new("bench/counterexample", &text, lock, faults, Property::MutualExclusion)?;
+            measurements.push(measure_case(name, retry, &case)?);
         }
     }
-    Ok(attacks)
+    Ok(measurements)
 }
 
-fn found(name: &'static str, retry: &'static str, question: &Question) -> anyhow::Result<Attack> {
-    let mut best: Option<Attack> = None;
+fn measure_case(name: &'static str, retry: &'static str, case: &Case) -> anyhow::Result<Measurement> {
+    let mut best: Option<Measurement> = None;
     for _ in 0..ROUNDS {
         let stopwatch = Stopwatch::start();
-        let mut search = question.search()?;
-        let attack = loop {
+        let mut search = case.search()?;
+        let counterexample = loop {
             let _ = search.advance(1);
             match search.answers().next() {
-                Some((_, Answer::Broken(attack))) => break attack,
+                Some((_, Answer::Violated(counterexample))) => break counterexample,
                 Some((_, Answer::Unknown)) => {}
                 other => bail!("{name}: expected a counterexample, got {other:?}"),
             }
@@ -68,8 +69,8 @@ fn found(name: &'static str, retry: &'static str, question: &Question) -> anyhow
         let millis = stopwatch.seconds() * 1_000.0;
         if best.as_ref().is_none_or(|best| millis < best.millis) {
             let states = search.states() as u64;
-            let (faults, choices) = (attack.cost.faults(), attack.cost.choices());
-            best = Some(Attack { name, retry, states, faults, choices, millis });
+            let (faults, choices) = (counterexample.cost.faults(), counterexample.cost.choices());
+            best = Some(Measurement { name, retry, states, faults, choices, millis });
         }
         if millis > 1_000.0 {
             break;
@@ -77,4 +78,3 @@ fn found(name: &'static str, retry: &'static str, question: &Question) -> anyhow
     }
     best.context("no round was run")
 }
-//@ Attack Measurement, attacks measurements, attack counterexample, found measure_case, question case

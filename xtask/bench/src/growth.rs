@@ -6,17 +6,17 @@ use locklab_core::check::Property;
 use locklab_core::explore::{Cost, Progress};
 use serde::Serialize;
 
-use crate::search::Question;
+use crate::search::Case;
 use crate::stopwatch::Stopwatch;
 
 /// The time limit per configuration, in seconds.
-pub const BUDGET: f64 = 20.0;
+pub const TIME_LIMIT: f64 = 20.0;
 
 /// The time limit, in seconds, once a smaller configuration has already timed out.
-pub const LARGER: f64 = 2.0;
+pub const REDUCED_TIME_LIMIT: f64 = 2.0;
 
 /// The memory limit per configuration, in bytes.
-const MEMORY: usize = 3 << 30;
+const MEMORY_LIMIT: usize = 3 << 30;
 
 /// The numbers of clients.
 pub const CLIENTS: [u32; 4] = [2, 3, 4, 5];
@@ -41,23 +41,23 @@ pub struct Cell {
     /// Peak memory use.
     pub bytes: usize,
     /// Whether the search finished within the limits.
-    pub is_over: bool,
+    pub is_complete: bool,
     /// All runs with fewer faults, or as many faults and fewer choices, were explored.
-    pub reached: Reached,
+    pub reached: Depth,
 }
 
 /// The depth that a search reached.
 #[derive(Clone, Copy, Debug, Serialize)]
-pub struct Reached {
+pub struct Depth {
     /// The number of injected faults.
     pub faults: u32,
     /// The number of non-default scheduling choices.
     pub choices: u32,
 }
 
-impl From<Cost> for Reached {
-    fn from(cost: Cost) -> Reached {
-        Reached { faults: cost.faults(), choices: cost.choices() }
+impl From<Cost> for Depth {
+    fn from(cost: Cost) -> Depth {
+        Depth { faults: cost.faults(), choices: cost.choices() }
     }
 }
 
@@ -66,15 +66,15 @@ pub fn measure() -> anyhow::Result<Vec<Cell>> {
     let mut cells: Vec<Cell> = Vec::new();
     for nodes in NODES {
         for clients in CLIENTS {
-            for (place, faults) in FAULTS.into_iter().enumerate() {
+            for (index, faults) in FAULTS.into_iter().enumerate() {
                 // Compare only configurations that use the same lock.
                 let is_smaller = |cell: &&Cell| {
                     (cell.nodes == 1) == (nodes == 1)
                         && (cell.nodes <= nodes && cell.clients <= clients)
-                        && FAULTS[..=place].contains(&cell.faults)
+                        && FAULTS[..=index].contains(&cell.faults)
                 };
-                let is_hopeless = cells.iter().filter(is_smaller).any(|cell| !cell.is_over);
-                cells.push(cell(clients, faults, nodes, if is_hopeless { LARGER } else { BUDGET })?);
+                let will_time_out = cells.iter().filter(is_smaller).any(|cell| !cell.is_complete);
+                cells.push(cell(clients, faults, nodes, if will_time_out { REDUCED_TIME_LIMIT } else { TIME_LIMIT })?);
             }
         }
     }
@@ -83,17 +83,17 @@ pub fn measure() -> anyhow::Result<Vec<Cell>> {
 
 fn cell(clients: u32, faults: &'static str, nodes: u32, budget: f64) -> anyhow::Result<Cell> {
     let (lock, text) = scenario(clients, nodes);
-    let question = Question::new("bench/growth", &text, lock, faults, Property::NoForeignRelease)?;
+    let case = Case::new("bench/growth", &text, lock, faults, Property::NoForeignRelease)?;
     let stopwatch = Stopwatch::start();
-    let mut search = question.search()?;
+    let mut search = case.search()?;
     let mut bytes = search.bytes();
-    let mut is_over = false;
-    while !is_over && stopwatch.seconds() < budget && bytes < MEMORY {
-        is_over = search.advance(32) == Progress::Over;
+    let mut is_complete = false;
+    while !is_complete && stopwatch.seconds() < budget && bytes < MEMORY_LIMIT {
+        is_complete = search.advance(32) == Progress::Done;
         bytes = bytes.max(search.bytes());
     }
     let (states, seconds, reached) = (search.states() as u64, stopwatch.seconds(), search.reached().into());
-    Ok(Cell { clients, faults, nodes, states, seconds, bytes, is_over, reached })
+    Ok(Cell { clients, faults, nodes, states, seconds, bytes, is_complete, reached })
 }
 
 /// Returns the lock name and a scenario whose clients start one second apart and retry once a second.
@@ -116,10 +116,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cell_tells_how_far_it_came() -> anyhow::Result<()> {
+    fn an_incomplete_search_reports_its_progress() -> anyhow::Result<()> {
         let cell = cell(2, FAULTS[2], 3, 0.0)?;
-        assert!(!cell.is_over && cell.states >= 1 && cell.bytes > 0, "{cell:?}");
+        assert!(!cell.is_complete && cell.states >= 1 && cell.bytes > 0, "{cell:?}");
         Ok(())
     }
 }
-//@ BUDGET TIME_LIMIT, LARGER REDUCED_TIME_LIMIT, MEMORY MEMORY_LIMIT, is_over is_complete, Reached Depth, place index, is_hopeless will_time_out, question case, a_cell_tells_how_far_it_came an_incomplete_search_reports_its_progress

@@ -16,7 +16,7 @@ pub struct Machine {
 
 impl Machine {
     /// Detects the current machine. The CPU model and memory size are available only on Linux.
-    pub fn this() -> Machine {
+    pub fn detect() -> Machine {
         let read = |file: &str| fs::read_to_string(file).unwrap_or_default();
         let field = |text: &str, name: &str| {
             let line = text.lines().find(|line| line.starts_with(name))?;
@@ -43,4 +43,3 @@ impl fmt::Display for Machine {
         write!(out, "{}, {} cores, {} GB, {}", self.processor, self.cores, self.memory_gb, self.system)
     }
 }
-//@ this detect

@@ -26,19 +26,19 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The results of the search benchmark, as written by `--json`.
 #[derive(Clone, Debug, Serialize)]
-pub struct SearchFigures {
+pub struct SearchResults {
     version: u32,
     machine: Machine,
-    search: search::Figures,
-    counterexamples: Vec<counterexamples::Attack>,
+    search: search::Results,
+    counterexamples: Vec<counterexamples::Measurement>,
     sample: sample::Sample,
     growth: Vec<growth::Cell>,
 }
 
-impl SearchFigures {
-    fn measure() -> anyhow::Result<SearchFigures> {
-        let machine = Machine::this();
-        Ok(SearchFigures {
+impl SearchResults {
+    fn measure() -> anyhow::Result<SearchResults> {
+        let machine = Machine::detect();
+        Ok(SearchResults {
             version: 1,
             search: search::measure()?,
             counterexamples: counterexamples::measure()?,
@@ -52,51 +52,50 @@ impl SearchFigures {
 /// The command-line arguments.
 #[derive(Default)]
 struct Arguments {
-    part: Option<String>,
+    benchmark: Option<String>,
     json: Option<PathBuf>,
     docs: Option<PathBuf>,
 }
 
 fn main() -> anyhow::Result<()> {
-    let Arguments { part, json, docs } = Arguments::read()?;
+    let Arguments { benchmark, json, docs } = Arguments::parse()?;
     if let Some(docs) = docs {
-        let (simulator, search) = (simulator::measure()?, SearchFigures::measure()?);
+        let (simulator, search) = (simulator::measure()?, SearchResults::measure()?);
         return markdown::write(&docs, &simulator, &search);
     }
-    match part.as_deref() {
+    match benchmark.as_deref() {
         None | Some("simulator") => {
-            let figures = simulator::measure()?;
-            print!("{figures}");
-            save(json, &figures)
+            let results = simulator::measure()?;
+            print!("{results}");
+            save(json, &results)
         }
         Some("search") => {
-            let figures = SearchFigures::measure()?;
-            print!("{}", markdown::text(&figures));
-            save(json, &figures)
+            let results = SearchResults::measure()?;
+            print!("{}", markdown::text(&results));
+            save(json, &results)
         }
         Some(other) => bail!("unknown benchmark `{other}`; expected simulator or search"),
     }
 }
 
 impl Arguments {
-    fn read() -> anyhow::Result<Arguments> {
-        let mut read = Arguments::default();
+    fn parse() -> anyhow::Result<Arguments> {
+        let mut parsed = Arguments::default();
         let mut arguments = std::env::args().skip(1);
         while let Some(argument) = arguments.next() {
             match argument.as_str() {
-                "--json" => read.json = Some(arguments.next().context("--json needs a file")?.into()),
-                "--docs" => read.docs = Some(arguments.next().context("--docs needs a folder")?.into()),
+                "--json" => parsed.json = Some(arguments.next().context("--json needs a file")?.into()),
+                "--docs" => parsed.docs = Some(arguments.next().context("--docs needs a folder")?.into()),
                 flag if flag.starts_with('-') => bail!("unknown flag {flag}; expected --json FILE or --docs FOLDER"),
-                _ => read.part = Some(argument),
+                _ => parsed.benchmark = Some(argument),
             }
         }
-        Ok(read)
+        Ok(parsed)
     }
 }
 
-fn save(file: Option<PathBuf>, figures: &impl Serialize) -> anyhow::Result<()> {
+fn save(file: Option<PathBuf>, results: &impl Serialize) -> anyhow::Result<()> {
     let Some(file) = file else { return Ok(()) };
-    let text = serde_json::to_string_pretty(figures)? + "\n";
+    let text = serde_json::to_string_pretty(results)? + "\n";
     fs::write(&file, text).with_context(|| format!("cannot write {}", file.display()))
 }
-//@ SearchFigures SearchResults, figures results, part benchmark, Arguments.read parse, read.read parsed

@@ -11,7 +11,7 @@ use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 
 use crate::growth::{CLIENTS, Cell, FAULTS, NODES};
-use crate::{SearchFigures, simulator};
+use crate::{SearchResults, simulator};
 
 const OPEN: &str = "<!-- measured: ";
 const CLOSE: &str = "<!-- end -->";
@@ -20,26 +20,26 @@ const CLOSE: &str = "<!-- end -->";
 type Block = (&'static str, String);
 
 /// Renders the search results in English.
-pub fn text(figures: &SearchFigures) -> String {
-    let blocks = of_search(figures, Language::English);
+pub fn text(results: &SearchResults) -> String {
+    let blocks = search_blocks(results, Language::English);
     blocks.into_iter().map(|(_, block)| block).collect::<Vec<_>>().join("\n")
 }
 
 /// Updates the English and Chinese performance pages under `docs`.
-pub fn write(docs: &Path, simulator: &simulator::Figures, search: &SearchFigures) -> anyhow::Result<()> {
+pub fn write(docs: &Path, simulator: &simulator::Results, search: &SearchResults) -> anyhow::Result<()> {
     for (page, language) in [("performance.md", Language::English), ("zh/performance.md", Language::Chinese)] {
         let path = docs.join(page);
         let text = fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
-        let mut blocks = of_search(search, language);
-        blocks.push(("simulator", of_simulator(simulator, language)));
-        let now = rewritten(&text, &blocks).with_context(|| path.display().to_string())?;
-        fs::write(&path, now).with_context(|| format!("cannot write {}", path.display()))?;
+        let mut blocks = search_blocks(search, language);
+        blocks.push(("simulator", simulator_table(simulator, language)));
+        let updated = replace_blocks(&text, &blocks).with_context(|| path.display().to_string())?;
+        fs::write(&path, updated).with_context(|| format!("cannot write {}", path.display()))?;
     }
     Ok(())
 }
 
 /// Replaces the content of every block. Fails if a block is unknown or missing.
-fn rewritten(text: &str, blocks: &[Block]) -> anyhow::Result<String> {
+fn replace_blocks(text: &str, blocks: &[Block]) -> anyhow::Result<String> {
     let mut out = String::new();
     let mut rest = text;
     let mut written = 0;
@@ -56,90 +56,88 @@ fn rewritten(text: &str, blocks: &[Block]) -> anyhow::Result<String> {
     Ok(out + rest)
 }
 
-fn of_search(figures: &SearchFigures, language: Language) -> Vec<Block> {
-    let say = |text: Text| text.in_language(language).to_owned();
+fn search_blocks(results: &SearchResults, language: Language) -> Vec<Block> {
+    let localize = |text: Text| text.in_language(language).to_owned();
     vec![
-        ("machine", format!("{}\n", figures.machine)),
-        ("search", searches(figures, &say)),
-        ("counterexamples", counterexamples(figures, &say)),
-        ("sample", sample(figures, &say)),
-        ("growth", growth(&figures.growth, &say)),
+        ("machine", format!("{}\n", results.machine)),
+        ("search", searches(results, &localize)),
+        ("counterexamples", counterexamples(results, &localize)),
+        ("sample", sample(results, &localize)),
+        ("growth", growth(&results.growth, &localize)),
     ]
 }
 
-fn of_simulator(figures: &simulator::Figures, language: Language) -> String {
-    let say = |text: Text| text.in_language(language).to_owned();
-    let rows = figures.rows().map(|(name, rate, ratio)| vec![say(name), whole(rate), format!("{ratio:.1}")]);
-    let headings = ["".to_owned(), say(tr!("commands/s", "每秒命令数")), say(tr!("ratio", "倍数"))];
+fn simulator_table(results: &simulator::Results, language: Language) -> String {
+    let localize = |text: Text| text.in_language(language).to_owned();
+    let rows =
+        results.rows().map(|(name, rate, ratio)| vec![localize(name), format_count(rate), format!("{ratio:.1}")]);
+    let headings = ["".to_owned(), localize(tr!("commands/s", "每秒命令数")), localize(tr!("ratio", "倍数"))];
     table(&headings, rows)
 }
 
-fn searches(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
-    let search = &figures.search;
+fn searches(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
+    let search = &results.search;
     let rows = [
         (tr!("Locklab's search", "Locklab 的搜索"), &search.locklab),
-        (
-            tr!("Locklab's model, searched by stateright", "Locklab 的模型，由 stateright 搜索"),
-            &search.world_in_stateright,
-        ),
-        (tr!("a hand-written stateright model", "为 stateright 手写的同一把锁"), &search.by_hand_in_stateright),
+        (tr!("Locklab's model, searched by stateright", "Locklab 的模型，由 stateright 搜索"), &search.adapter),
+        (tr!("a hand-written stateright model", "为 stateright 手写的同一把锁"), &search.handwritten),
     ];
-    let rows = rows.map(|(name, searched)| {
-        let ratio = format!("{:.2}", searched.per_second / search.locklab.per_second);
-        vec![say(name), whole(searched.states as f64), whole(searched.per_second), ratio]
+    let rows = rows.map(|(name, throughput)| {
+        let ratio = format!("{:.2}", throughput.per_second / search.locklab.per_second);
+        vec![localize(name), format_count(throughput.states as f64), format_count(throughput.per_second), ratio]
     });
     let headings = [
         String::new(),
-        say(tr!("distinct states", "不同状态数")),
-        say(tr!("states/s", "每秒状态数")),
-        say(tr!("ratio", "倍数")),
+        localize(tr!("distinct states", "不同状态数")),
+        localize(tr!("states/s", "每秒状态数")),
+        localize(tr!("ratio", "倍数")),
     ];
     let memory = tr!(
         "Memory use of Locklab's search: {each} bytes per state at the end; {most} at the peak, including the frontier.",
         "Locklab 搜索所用内存：结束时状态表平均每个状态 {each} 字节；最多时（含待查的状态）{most}。",
-        each = format!("{:.0}", search.bytes_a_state),
-        most = size(search.most_bytes)
+        each = format!("{:.0}", search.bytes_per_state),
+        most = format_size(search.peak_bytes)
     );
-    format!("{}\n{}\n", table(&headings, rows), say(memory))
+    format!("{}\n{}\n", table(&headings, rows), localize(memory))
 }
 
-fn counterexamples(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
-    let rows = figures.counterexamples.iter().map(|attack| {
+fn counterexamples(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
+    let rows = results.counterexamples.iter().map(|case| {
         vec![
-            attack.name.to_owned(),
-            attack.retry.to_owned(),
-            format!("{:.1} ms", attack.millis),
-            whole(attack.states as f64),
-            attack.faults.to_string(),
-            attack.choices.to_string(),
+            case.name.to_owned(),
+            case.retry.to_owned(),
+            format!("{:.1} ms", case.millis),
+            format_count(case.states as f64),
+            case.faults.to_string(),
+            case.choices.to_string(),
         ]
     });
     let headings = [
-        say(tr!("counterexample", "反例")),
-        say(tr!("retry interval", "客户端重试间隔")),
-        say(tr!("found in", "找到用时")),
-        say(tr!("states explored", "已探索状态数")),
-        say(tr!("faults", "故障数")),
-        say(tr!("scheduling choices", "顺序选择数")),
+        localize(tr!("counterexample", "反例")),
+        localize(tr!("retry interval", "客户端重试间隔")),
+        localize(tr!("found in", "找到用时")),
+        localize(tr!("states explored", "已探索状态数")),
+        localize(tr!("faults", "故障数")),
+        localize(tr!("scheduling choices", "顺序选择数")),
     ];
     table(&headings, rows)
 }
 
-fn sample(figures: &SearchFigures, say: &impl Fn(Text) -> String) -> String {
-    let sample = &figures.sample;
-    let words = tr!(
+fn sample(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
+    let sample = &results.sample;
+    let summary = tr!(
         "{runs} seeded runs of `expiry/gc-pause` on {cores} cores: {seconds} s, {rate} runs/s.",
         "`expiry/gc-pause` 的 {runs} 次带种子的运行，{cores} 个核：{seconds} 秒，每秒 {rate} 次。",
-        runs = whole(sample.runs as f64),
+        runs = format_count(sample.runs as f64),
         cores = sample.cores as u64,
         seconds = format!("{:.1}", sample.seconds),
-        rate = whole(sample.runs as f64 / sample.seconds)
+        rate = format_count(sample.runs as f64 / sample.seconds)
     );
-    format!("{}\n", say(words))
+    format!("{}\n", localize(summary))
 }
 
 /// Renders one table per node count, with client counts as rows and fault budgets as columns.
-fn growth(cells: &[Cell], say: &impl Fn(Text) -> String) -> String {
+fn growth(cells: &[Cell], localize: &impl Fn(Text) -> String) -> String {
     let mut out = String::new();
     for nodes in NODES {
         let title = match nodes {
@@ -147,24 +145,26 @@ fn growth(cells: &[Cell], say: &impl Fn(Text) -> String) -> String {
             nodes => tr!("{nodes} nodes, `redlock`", "{nodes} 个节点，`redlock`", nodes),
         };
         let rows = CLIENTS.map(|clients| {
-            let told = FAULTS.map(|faults| {
-                let is_it = |cell: &&Cell| (cell.nodes, cell.clients, cell.faults) == (nodes, clients, faults);
-                cells.iter().find(is_it).map_or(String::new(), |cell| say(self::cell(cell)))
+            let columns = FAULTS.map(|faults| {
+                let matches = |cell: &&Cell| (cell.nodes, cell.clients, cell.faults) == (nodes, clients, faults);
+                cells.iter().find(matches).map_or(String::new(), |cell| localize(self::cell(cell)))
             });
-            [clients.to_string()].into_iter().chain(told).collect()
+            [clients.to_string()].into_iter().chain(columns).collect()
         });
-        let headings: Vec<String> =
-            [say(tr!("clients", "客户端"))].into_iter().chain(FAULTS.map(|faults| format!("`{faults}`"))).collect();
+        let headings: Vec<String> = [localize(tr!("clients", "客户端"))]
+            .into_iter()
+            .chain(FAULTS.map(|faults| format!("`{faults}`")))
+            .collect();
         let gap = if out.is_empty() { "" } else { "\n" };
-        let _ = write!(out, "{gap}**{}**\n\n{}", say(title), table(&headings, rows));
+        let _ = write!(out, "{gap}**{}**\n\n{}", localize(title), table(&headings, rows));
     }
     out
 }
 
 fn cell(cell: &Cell) -> Text {
-    let (states, bytes) = (whole(cell.states as f64), size(cell.bytes));
+    let (states, bytes) = (format_count(cell.states as f64), format_size(cell.bytes));
     let seconds = format!("{:.2}", cell.seconds);
-    match cell.is_over {
+    match cell.is_complete {
         true => tr!(
             "{states} states, {seconds} s, {bytes}",
             "{states} 个状态，{seconds} 秒，{bytes}",
@@ -192,14 +192,14 @@ fn table(headings: &[String], rows: impl IntoIterator<Item = Vec<String>>) -> St
 }
 
 /// Rounds to an integer and adds thousands separators.
-fn whole(value: f64) -> String {
+fn format_count(value: f64) -> String {
     (value.round() as u64).localize(Language::English)
 }
 
-fn size(bytes: usize) -> String {
+fn format_size(bytes: usize) -> String {
     match bytes {
         0..1_000_000 => format!("{:.1} MB", bytes as f64 / 1e6),
-        _ => format!("{} MB", whole(bytes as f64 / 1e6)),
+        _ => format!("{} MB", format_count(bytes as f64 / 1e6)),
     }
 }
 
@@ -208,12 +208,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_block_is_written_and_the_rest_stays() {
+    fn only_the_marked_blocks_are_replaced() {
         let text = "a\n<!-- measured: one -->\nold\n<!-- end -->\nb\n";
-        let now = rewritten(text, &[("one", "new\n".into())]).expect("the block is there");
-        assert_eq!(now, "a\n<!-- measured: one -->\nnew\n<!-- end -->\nb\n");
-        assert!(rewritten(text, &[("two", String::new())]).is_err());
-        assert!(rewritten("none", &[("one", String::new())]).is_err());
+        let updated = replace_blocks(text, &[("one", "new\n".into())]).expect("the block is there");
+        assert_eq!(updated, "a\n<!-- measured: one -->\nnew\n<!-- end -->\nb\n");
+        assert!(replace_blocks(text, &[("two", String::new())]).is_err());
+        assert!(replace_blocks("none", &[("one", String::new())]).is_err());
     }
 
     #[test]
@@ -223,14 +223,13 @@ mod tests {
             ["machine", "search", "counterexamples", "sample", "growth", "simulator"].map(|name| (name, String::new()));
         for page in ["performance.md", "zh/performance.md"] {
             let text = fs::read_to_string(docs.join(page)).expect("the page is there");
-            assert!(rewritten(&text, &blocks).is_ok(), "{page}");
+            assert!(replace_blocks(&text, &blocks).is_ok(), "{page}");
         }
     }
 
     #[test]
-    fn thousands_stand_apart() {
-        assert_eq!([7.0, 1_234.4, 1e6].map(whole), ["7", "1,234", "1,000,000"]);
-        assert_eq!(size(2_500_000_000), "2,500 MB");
+    fn numbers_have_thousands_separators() {
+        assert_eq!([7.0, 1_234.4, 1e6].map(format_count), ["7", "1,234", "1,000,000"]);
+        assert_eq!(format_size(2_500_000_000), "2,500 MB");
     }
 }
-//@ figures results, of_search search_blocks, of_simulator simulator_table, rewritten replace_blocks, now updated, say localize, searched throughput, words summary, told columns, is_it matches, whole format_count, size format_size, attack case, thousands_stand_apart numbers_have_thousands_separators, every_block_is_written_and_the_rest_stays only_the_marked_blocks_are_replaced

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, anyhow, ensure};
 use locklab_core::check::Property;
-use locklab_core::explore::risk::{Model, Risk};
+use locklab_core::explore::risk::{RiskModel, Sampler};
 use locklab_core::i18n::Text;
 use locklab_core::locks;
 use locklab_core::scenario::{Scenario, library};
@@ -29,13 +29,13 @@ pub fn measure(cores: usize) -> anyhow::Result<Sample> {
     let found = library::find("expiry/gc-pause").context("a built-in scenario")?;
     let scenario = Scenario::parse(found.name, found.text).ok().context("invalid scenario")?;
     let lock = locks::find("token-lua").ok().context("unknown lock")?;
-    let model = Model::parse("model", MODEL, |log| Err(Text::same(log)))?;
+    let model = RiskModel::parse("model", MODEL, |log| Err(Text::same(log)))?;
     let stopwatch = Stopwatch::start();
-    let risk = Risk::new(&scenario, lock, model, &[Property::MutualExclusion], 1);
-    let risk = risk.map_err(|error| anyhow!(error.why.en))?;
-    let share = RUNS.div_ceil(cores as u64);
-    let played: u64 = std::thread::scope(|scope| {
-        let runs = |core: u64| (core * share).min(RUNS)..((core + 1) * share).min(RUNS);
+    let risk = Sampler::new(&scenario, lock, model, &[Property::MutualExclusion], 1);
+    let risk = risk.map_err(|error| anyhow!(error.reason.english()))?;
+    let runs_per_core = RUNS.div_ceil(cores as u64);
+    let completed: u64 = std::thread::scope(|scope| {
+        let runs = |core: u64| (core * runs_per_core).min(RUNS)..((core + 1) * runs_per_core).min(RUNS);
         let workers: Vec<_> = (0..cores as u64).map(|core| (runs(core), &risk)).collect();
         let workers: Vec<_> = workers
             .into_iter()
@@ -43,7 +43,6 @@ pub fn measure(cores: usize) -> anyhow::Result<Sample> {
             .collect();
         workers.into_iter().map(|worker| worker.join().expect("a run does not panic")).sum()
     });
-    ensure!(played == RUNS, "only {played} of {RUNS} runs completed");
+    ensure!(completed == RUNS, "only {completed} of {RUNS} runs completed");
     Ok(Sample { runs: RUNS, cores, seconds: stopwatch.wall_seconds() })
 }
-//@ played completed, share runs_per_core

@@ -7,19 +7,19 @@ use rustix::time::{ClockId, clock_gettime};
 /// Measures process CPU time across all threads, which depends less on background load than wall-clock time does.
 #[derive(Clone, Copy, Debug)]
 pub struct Stopwatch {
-    processor: Duration,
+    cpu: Duration,
     wall: Instant,
 }
 
 impl Stopwatch {
     /// Starts timing.
     pub fn start() -> Stopwatch {
-        Stopwatch { processor: processor_time(), wall: Instant::now() }
+        Stopwatch { cpu: cpu_time(), wall: Instant::now() }
     }
 
     /// Returns the elapsed CPU time in seconds.
     pub fn seconds(&self) -> f64 {
-        (processor_time() - self.processor).as_secs_f64()
+        (cpu_time() - self.cpu).as_secs_f64()
     }
 
     /// Returns the elapsed wall-clock time in seconds.
@@ -28,8 +28,7 @@ impl Stopwatch {
     }
 }
 
-fn processor_time() -> Duration {
+fn cpu_time() -> Duration {
     let time = clock_gettime(ClockId::ProcessCPUTime);
     Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
-//@ processor cpu, processor_time cpu_time

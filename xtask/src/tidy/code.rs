@@ -1,7 +1,7 @@
 //! Blanks out comments and literals in Rust source, so that lints match only code.
 
 /// Replaces every byte of comments and literals with a space, preserving line and column positions.
-pub fn code_of(source: &str) -> String {
+pub fn strip_non_code(source: &str) -> String {
     let bytes = source.as_bytes();
     let mut code = bytes.to_vec();
     let mut at = 0;
@@ -23,7 +23,7 @@ pub fn code_of(source: &str) -> String {
 }
 
 /// Returns the 1-based line number of a byte offset.
-pub fn line_of(text: &str, at: usize) -> usize {
+pub fn line_number(text: &str, at: usize) -> usize {
     text.as_bytes()[..at].iter().filter(|byte| **byte == b'\n').count() + 1
 }
 
@@ -107,9 +107,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn comments_and_literals_become_blanks_and_nothing_moves() {
+    fn stripping_preserves_positions() {
         let source = "use a; // crate::b\n/* crate::c /* d */ e */ f(\"crate::\\\"g\", r#\"h\"i\"#, '\\'', '锁', 'x') as &'static T";
-        let code = code_of(source);
+        let code = strip_non_code(source);
         assert_eq!(code.len(), source.len());
         let words: Vec<&str> = code.split_whitespace().collect();
         assert_eq!(words, ["use", "a;", "f(", ",", ",", ",", ",", ")", "as", "&'static", "T"]);
@@ -117,8 +117,7 @@ mod tests {
 
     #[test]
     fn lines_are_counted_from_one() {
-        assert_eq!(line_of("a\nb\nc", 0), 1);
-        assert_eq!(line_of("a\nb\nc", 4), 3);
+        assert_eq!(line_number("a\nb\nc", 0), 1);
+        assert_eq!(line_number("a\nb\nc", 4), 3);
     }
 }
-//@ code_of strip_non_code, line_of line_number, comments_and_literals_become_blanks_and_nothing_moves stripping_preserves_positions

@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::code::{code_of, line_of};
+use super::code::{line_number, strip_non_code};
 use super::{Tree, Violation};
 
 const RULE: &str = "imports";
 
 /// The top-level modules of the core, each with its direct dependencies.
-const ROOMS: &[(&str, &[&str])] = &[
+const LAYERS: &[(&str, &[&str])] = &[
     ("time", &[]),
     ("i18n", &["time"]),
     ("config", &["i18n"]),
@@ -36,7 +36,7 @@ const ROOMS: &[(&str, &[&str])] = &[
 ];
 
 /// Pairs of a path prefix and an import that is forbidden in the files under it.
-const APART: &[(&str, &str)] = &[
+const FORBIDDEN: &[(&str, &str)] = &[
     ("cli/src/", "locklab_web"),
     ("cli/src/commands/", "crate::commands"),
     ("cli/src/input/", "crate::commands"),
@@ -49,54 +49,59 @@ const APART: &[(&str, &str)] = &[
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let mut violations = Vec::new();
     let macros = macros(tree);
-    for (path, text) in tree.with_ending(".rs") {
-        let code = code_of(text);
-        if let Some(inside) = path.strip_prefix("core/src/").filter(|inside| *inside != "lib.rs") {
-            check_room(path, inside, &code, &macros, &mut violations);
+    for (path, text) in tree.with_suffix(".rs") {
+        let code = strip_non_code(text);
+        if let Some(relative_path) = path.strip_prefix("core/src/").filter(|relative_path| *relative_path != "lib.rs") {
+            check_layering(path, relative_path, &code, &macros, &mut violations);
         }
-        if let Some(inside) = path.strip_prefix("cli/src/commands/").filter(|inside| *inside != "mod.rs") {
-            check_super(path, inside, &code, &mut violations);
+        if let Some(relative_path) =
+            path.strip_prefix("cli/src/commands/").filter(|relative_path| *relative_path != "mod.rs")
+        {
+            check_super(path, relative_path, &code, &mut violations);
         }
-        check_apart(path, &code, &mut violations);
+        check_forbidden(path, &code, &mut violations);
     }
     violations
 }
 
-fn check_room(path: &str, inside: &str, code: &str, macros: &Macros, violations: &mut Vec<Violation>) {
+fn check_layering(path: &str, relative_path: &str, code: &str, macros: &Macros, violations: &mut Vec<Violation>) {
     let mut report = |line, message| violations.push(Violation { file: path.to_owned(), line, rule: RULE, message });
-    let room = room_of(inside);
-    let Some(allowed) = allowed(room) else {
-        report(1, format!("unknown core module `{room}`; add it to the table in xtask/src/tidy/imports.rs"));
+    let module = top_level_module(relative_path);
+    let Some(allowed) = allowed(module) else {
+        report(1, format!("unknown core module `{module}`; add it to the table in xtask/src/tidy/imports.rs"));
         return;
     };
-    for (at, name) in names_from_root(code) {
+    for (at, name) in crate_imports(code) {
         let name = macros.get(name).map_or(name, String::as_str);
-        let known = ROOMS.iter().any(|(room, _)| *room == name);
-        if name != room && !known {
-            report(line_of(code, at), format!("`crate::{name}` is not a top-level module; import it from its module"));
-        } else if name != room && !allowed.contains(name) {
+        let known = LAYERS.iter().any(|(module, _)| *module == name);
+        if name != module && !known {
+            report(
+                line_number(code, at),
+                format!("`crate::{name}` is not a top-level module; import it from its module"),
+            );
+        } else if name != module && !allowed.contains(name) {
             let allowed = allowed.iter().copied().collect::<Vec<_>>().join(", ");
-            report(line_of(code, at), format!("`{room}` may not import `{name}`; it may import: {allowed}"));
+            report(line_number(code, at), format!("`{module}` may not import `{name}`; it may import: {allowed}"));
         }
     }
-    check_super(path, inside, code, violations);
+    check_super(path, relative_path, code, violations);
 }
 
 /// Reports `super::` paths that leave the file's top-level module and would bypass the other checks.
-fn check_super(path: &str, inside: &str, code: &str, violations: &mut Vec<Violation>) {
-    for (at, _) in climbs(code).into_iter().filter(|(_, levels)| *levels >= depth(inside)) {
-        let message = format!("`super` leaves the module `{}`; use a `crate::` path", room_of(inside));
-        violations.push(Violation { file: path.to_owned(), line: line_of(code, at), rule: RULE, message });
+fn check_super(path: &str, relative_path: &str, code: &str, violations: &mut Vec<Violation>) {
+    for (at, _) in super_imports(code).into_iter().filter(|(_, levels)| *levels >= depth(relative_path)) {
+        let message = format!("`super` leaves the module `{}`; use a `crate::` path", top_level_module(relative_path));
+        violations.push(Violation { file: path.to_owned(), line: line_number(code, at), rule: RULE, message });
     }
 }
 
-fn check_apart(path: &str, code: &str, violations: &mut Vec<Violation>) {
-    for (folder, library) in APART {
-        for (at, _) in code.match_indices(library) {
+fn check_forbidden(path: &str, code: &str, violations: &mut Vec<Violation>) {
+    for (folder, import) in FORBIDDEN {
+        for (at, _) in code.match_indices(import) {
             let is_word = !code[..at].ends_with(|before: char| before.is_alphanumeric() || "_-:".contains(before));
             if path.starts_with(folder) && is_word {
-                let message = format!("`{}` may not depend on `{library}`", folder.trim_end_matches('/'));
-                violations.push(Violation { file: path.to_owned(), line: line_of(code, at), rule: RULE, message });
+                let message = format!("`{}` may not depend on `{import}`", folder.trim_end_matches('/'));
+                violations.push(Violation { file: path.to_owned(), line: line_number(code, at), rule: RULE, message });
             }
         }
     }
@@ -107,34 +112,35 @@ type Macros = BTreeMap<String, String>;
 
 fn macros(tree: &Tree) -> Macros {
     let mut macros = Macros::new();
-    for (path, text) in tree.with_ending(".rs") {
-        let Some(inside) = path.strip_prefix("core/src/") else { continue };
-        let code = code_of(text);
+    for (path, text) in tree.with_suffix(".rs") {
+        let Some(relative_path) = path.strip_prefix("core/src/") else { continue };
+        let code = strip_non_code(text);
         for (at, keyword) in code.match_indices("macro_rules!") {
             macros.extend(
-                name_at(&code, at + keyword.len()).map(|(_, name)| (name.to_owned(), room_of(inside).to_owned())),
+                name_at(&code, at + keyword.len())
+                    .map(|(_, name)| (name.to_owned(), top_level_module(relative_path).to_owned())),
             );
         }
     }
     macros
 }
 
-fn room_of(inside: &str) -> &str {
-    inside.split('/').next().unwrap_or(inside).trim_end_matches(".rs")
+fn top_level_module(relative_path: &str) -> &str {
+    relative_path.split('/').next().unwrap_or(relative_path).trim_end_matches(".rs")
 }
 
 /// Returns the transitive dependencies of a module.
-fn allowed(room: &str) -> Option<BTreeSet<&'static str>> {
-    let (_, direct) = ROOMS.iter().find(|(name, _)| *name == room)?;
+fn allowed(module: &str) -> Option<BTreeSet<&'static str>> {
+    let (_, direct) = LAYERS.iter().find(|(name, _)| *name == module)?;
     let mut allowed: BTreeSet<&'static str> = direct.iter().copied().collect();
-    for below in *direct {
-        allowed.extend(self::allowed(below)?);
+    for dependency in *direct {
+        allowed.extend(self::allowed(dependency)?);
     }
     Some(allowed)
 }
 
 /// Returns the offset and first segment of every `crate::` path, including groups such as `crate::{a::b, c}`.
-fn names_from_root(code: &str) -> Vec<(usize, &str)> {
+fn crate_imports(code: &str) -> Vec<(usize, &str)> {
     let mut names = Vec::new();
     for (at, root) in code.match_indices("crate::") {
         if code[..at].ends_with(|before: char| before.is_alphanumeric() || before == '_') {
@@ -179,24 +185,24 @@ fn name_at(code: &str, at: usize) -> Option<(usize, &str)> {
 }
 
 /// Returns the offset and number of `super` segments of each unindented import. Inline modules are indented.
-fn climbs(code: &str) -> Vec<(usize, usize)> {
-    let mut climbs = Vec::new();
+fn super_imports(code: &str) -> Vec<(usize, usize)> {
+    let mut super_imports = Vec::new();
     let mut start = 0;
     for line in code.split_inclusive('\n') {
         let path = line.trim_start_matches("pub ").trim_start_matches("use ");
         let count = path.split("::").take_while(|part| *part == "super").count();
         if count > 0 {
-            climbs.push((start, count));
+            super_imports.push((start, count));
         }
         start += line.len();
     }
-    climbs
+    super_imports
 }
 
 /// Returns the nesting depth of the module that a file defines.
-fn depth(inside: &str) -> usize {
-    let names = inside.split('/').count();
-    if inside.ends_with("/mod.rs") { names - 1 } else { names }
+fn depth(relative_path: &str) -> usize {
+    let names = relative_path.split('/').count();
+    if relative_path.ends_with("/mod.rs") { names - 1 } else { names }
 }
 
 #[cfg(test)]
@@ -204,11 +210,11 @@ mod tests {
     use super::*;
 
     fn messages<const N: usize>(files: [(&str, &str); N]) -> Vec<String> {
-        check(&Tree::of(files)).iter().map(Violation::to_string).collect()
+        check(&Tree::from_files(files)).iter().map(Violation::to_string).collect()
     }
 
     #[test]
-    fn a_lock_that_names_a_server_is_found_at_its_line() {
+    fn a_forbidden_import_is_reported_with_its_line() {
         let found = messages([(
             "core/src/locks/redlock.rs",
             "//! Idea.\n\nuse crate::{\n    wire::Reply,\n    servers::redis,\n};\n",
@@ -228,19 +234,19 @@ mod tests {
     }
 
     #[test]
-    fn a_macro_counts_as_the_room_that_it_is_written_in() {
+    fn a_macro_belongs_to_its_defining_module() {
         let user = ("core/src/history/mod.rs", "use crate::say;\n");
         assert!(messages([user, ("core/src/i18n/say.rs", "macro_rules! say {\n}\n")]).is_empty());
         assert_eq!(messages([user, ("core/src/view/say.rs", "macro_rules! say {\n}\n")]).len(), 1);
     }
 
     #[test]
-    fn words_in_comments_are_free() {
+    fn comments_are_ignored() {
         assert!(messages([("core/src/view/mod.rs", "//! Never [`crate::scenario`].\n")]).is_empty());
     }
 
     #[test]
-    fn a_super_that_leaves_its_room_is_found() {
+    fn super_must_not_leave_the_top_level_module() {
         assert_eq!(messages([("core/src/view/mod.rs", "use super::scenario::Scenario;\n")]).len(), 1);
         assert_eq!(messages([("core/src/view/text.rs", "use super::super::scenario::Scenario;\n")]).len(), 1);
         assert_eq!(
@@ -250,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn the_command_line_and_the_page_never_meet() {
+    fn forbidden_cli_and_web_imports_are_reported() {
         assert_eq!(messages([("cli/src/main.rs", "use locklab_web::App;\n")]).len(), 1);
         assert_eq!(messages([("cli/src/commands/merge.rs", "use crate::commands::risk;\n")]).len(), 1);
         assert_eq!(messages([("cli/src/commands/merge.rs", "use super::risk;\n")]).len(), 1);
@@ -258,4 +264,3 @@ mod tests {
         assert_eq!(messages([("web/src/lib.rs", "use locklab_core::i18n::Language;\n")]).len(), 0);
     }
 }
-//@ ROOMS LAYERS, APART FORBIDDEN, room module, room_of top_level_module, check_room check_layering, check_apart check_forbidden, inside relative_path, climbs super_imports, library import, below dependency, names_from_root crate_imports, a_lock_that_names_a_server_is_found_at_its_line a_forbidden_import_is_reported_with_its_line, a_macro_counts_as_the_room_that_it_is_written_in a_macro_belongs_to_its_defining_module, words_in_comments_are_free comments_are_ignored, a_super_that_leaves_its_room_is_found super_must_not_leave_the_top_level_module, the_command_line_and_the_page_never_meet forbidden_cli_and_web_imports_are_reported

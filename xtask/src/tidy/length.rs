@@ -8,7 +8,7 @@ const SOURCE_EXTENSIONS: [&str; 5] = [".rs", ".js", ".css", ".sh", ".c"];
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let mut violations = Vec::new();
-    for (path, text) in SOURCE_EXTENSIONS.iter().flat_map(|extension| tree.with_ending(extension)) {
+    for (path, text) in SOURCE_EXTENSIONS.iter().flat_map(|extension| tree.with_suffix(extension)) {
         for (line, content) in (1..).zip(text.lines()) {
             let mut report =
                 |message| violations.push(Violation { file: path.to_owned(), line, rule: "length", message });
@@ -31,7 +31,7 @@ mod tests {
     fn the_limits_are_inclusive_and_apply_only_to_source_files() {
         for (unit, limit) in [("\n", MAX_LINES), ("/", MAX_COMMENT_WIDTH)] {
             let (full, over) = (unit.repeat(limit), unit.repeat(limit + 1));
-            let found = check(&Tree::of([("a.rs", &full), ("b.rs", &over), ("c.timeline", &over)]));
+            let found = check(&Tree::from_files([("a.rs", &full), ("b.rs", &over), ("c.timeline", &over)]));
             assert_eq!(found.iter().map(|violation| violation.file.as_str()).collect::<Vec<_>>(), ["b.rs"]);
         }
     }

@@ -5,15 +5,15 @@ use super::{Tree, Violation};
 const RULE: &str = "links";
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
-    let pages = tree.with_ending(".md");
-    pages.flat_map(|(path, text)| dead(tree, path, text)).collect()
+    let pages = tree.with_suffix(".md");
+    pages.flat_map(|(path, text)| broken_links(tree, path, text)).collect()
 }
 
-fn dead(tree: &Tree, path: &str, text: &str) -> Vec<Violation> {
+fn broken_links(tree: &Tree, path: &str, text: &str) -> Vec<Violation> {
     let mut violations = Vec::new();
-    for (line, words) in prose(text) {
-        for target in targets(words) {
-            let Some(file) = resolved(path, target) else { continue };
+    for (line, content) in prose(text) {
+        for target in targets(content) {
+            let Some(file) = resolve(path, target) else { continue };
             if !tree.has(&file) && !tree.has_folder(&file) {
                 let message = format!("broken link to {target}: {file} does not exist");
                 violations.push(Violation { file: path.to_owned(), line, rule: RULE, message });
@@ -36,25 +36,26 @@ pub fn prose(text: &str) -> impl Iterator<Item = (usize, &str)> {
 /// Returns the link targets in a line, ignoring inline code.
 fn targets(line: &str) -> impl Iterator<Item = &str> {
     let outside = line.split('`').step_by(2);
-    outside
-        .flat_map(|words| words.split("](").skip(1).filter_map(|rest| rest.split_once(')').map(|(target, _)| target)))
+    outside.flat_map(|content| {
+        content.split("](").skip(1).filter_map(|rest| rest.split_once(')').map(|(target, _)| target))
+    })
 }
 
 /// Resolves a link to a workspace-relative path. Returns `None` for external URLs and same-page anchors.
-fn resolved(page: &str, target: &str) -> Option<String> {
+fn resolve(page: &str, target: &str) -> Option<String> {
     let target = target.split('#').next().filter(|target| !target.is_empty() && !target.contains(':'))?;
-    let mut steps: Vec<&str> = page.split('/').collect();
-    steps.pop();
-    for step in target.trim_end_matches('/').split('/') {
-        match step {
+    let mut segments: Vec<&str> = page.split('/').collect();
+    segments.pop();
+    for segment in target.trim_end_matches('/').split('/') {
+        match segment {
             "." => {}
             ".." => {
-                steps.pop();
+                segments.pop();
             }
-            step => steps.push(step),
+            segment => segments.push(segment),
         }
     }
-    Some(steps.join("/"))
+    Some(segments.join("/"))
 }
 
 #[cfg(test)]
@@ -62,7 +63,7 @@ mod tests {
     use super::*;
 
     fn lines(text: &str) -> Vec<String> {
-        let tree = Tree::of([("docs/zh/a.md", text), ("docs/b.md", ""), ("docs/models/c.toml", "")]);
+        let tree = Tree::from_files([("docs/zh/a.md", text), ("docs/b.md", ""), ("docs/models/c.toml", "")]);
         check(&tree).iter().map(Violation::to_string).collect()
     }
 
@@ -74,9 +75,8 @@ mod tests {
     }
 
     #[test]
-    fn a_link_that_leads_nowhere_is_named_with_its_line() {
+    fn a_broken_link_is_reported_with_its_line() {
         let found = lines("a\n[b](b.md)\n");
         assert_eq!(found, ["docs/zh/a.md:2: links: broken link to b.md: docs/zh/b.md does not exist"]);
     }
 }
-//@ dead broken_links, words content, resolved resolve, steps segments, step segment, a_link_that_leads_nowhere_is_named_with_its_line a_broken_link_is_reported_with_its_line

@@ -1,6 +1,6 @@
 //! Rejects absolute paths that exist only on one developer's machine.
 
-use super::code::line_of;
+use super::code::line_number;
 use super::{Tree, Violation};
 
 /// The forbidden prefixes, split in two so that this file passes the lint.
@@ -16,7 +16,7 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
                     let message = format!("`{path}` is machine-specific; use a workspace-relative path");
                     violations.push(Violation {
                         file: file.to_owned(),
-                        line: line_of(text, at),
+                        line: line_number(text, at),
                         rule: "machine-paths",
                         message,
                     });
@@ -39,9 +39,8 @@ mod tests {
     #[test]
     fn only_a_whole_path_counts() {
         let path = format!("cd {}{}ada\n", PATHS[0].0, PATHS[0].1);
-        let address = format!("https://example.org{}{}ada\n", PATHS[0].0, PATHS[0].1);
-        let found = check(&Tree::of([("a.md", &path), ("b.md", &address)]));
+        let url = format!("https://example.org{}{}ada\n", PATHS[0].0, PATHS[0].1);
+        let found = check(&Tree::from_files([("a.md", &path), ("b.md", &url)]));
         assert_eq!(found.iter().map(|violation| violation.file.as_str()).collect::<Vec<_>>(), ["a.md"]);
     }
 }
-//@ address url

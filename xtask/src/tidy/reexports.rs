@@ -1,18 +1,18 @@
 //! Rejects glob re-exports, so that each module lists its public API explicitly.
 
-use super::code::{code_of, line_of};
+use super::code::{line_number, strip_non_code};
 use super::{Tree, Violation};
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let mut violations = Vec::new();
-    for (path, text) in tree.with_ending(".rs") {
-        let code = code_of(text);
+    for (path, text) in tree.with_suffix(".rs") {
+        let code = strip_non_code(text);
         for (at, statement) in statements(&code) {
             if statement.starts_with("pub") && is_use(statement) && statement.contains('*') {
                 let message = "glob re-export; list the names explicitly".to_owned();
                 violations.push(Violation {
                     file: path.to_owned(),
-                    line: line_of(&code, at),
+                    line: line_number(&code, at),
                     rule: "glob-re-exports",
                     message,
                 });
@@ -46,13 +46,13 @@ mod tests {
 
     #[test]
     fn a_glob_re_export_is_found_and_a_glob_import_is_not() {
-        let found = check(&Tree::of([("a.rs", "use b::*;\nmod c;\npub use c::*;\npub use d::{\n    e::*,\n};\n")]));
+        let found =
+            check(&Tree::from_files([("a.rs", "use b::*;\nmod c;\npub use c::*;\npub use d::{\n    e::*,\n};\n")]));
         assert_eq!(found.iter().map(|violation| violation.line).collect::<Vec<_>>(), [3, 4]);
     }
 
     #[test]
-    fn a_product_is_no_glob() {
-        assert!(check(&Tree::of([("a.rs", "pub fn area(a: u32) -> u32 {\n    a * a\n}\n")])).is_empty());
+    fn multiplication_is_not_a_glob() {
+        assert!(check(&Tree::from_files([("a.rs", "pub fn area(a: u32) -> u32 {\n    a * a\n}\n")])).is_empty());
     }
 }
-//@ a_product_is_no_glob multiplication_is_not_a_glob

@@ -5,12 +5,12 @@ use super::{Tree, Violation};
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let mut violations = Vec::new();
     for (path, _) in tree.files().filter(|(path, _)| path.starts_with("scenarios/")) {
-        let missing = |partner: &str, message: &str| {
-            (!tree.has(partner)).then(|| Violation {
+        let missing = |counterpart: &str, message: &str| {
+            (!tree.has(counterpart)).then(|| Violation {
                 file: path.to_owned(),
                 line: 1,
                 rule: "scenario-pairs",
-                message: format!("{partner} is missing: {message}"),
+                message: format!("{counterpart} is missing: {message}"),
             })
         };
         if let Some(stem) = path.strip_suffix(".toml") {
@@ -27,8 +27,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_half_of_a_pair_is_found_whichever_it_is() {
-        let found = check(&Tree::of([
+    fn missing_and_orphaned_timelines_are_reported() {
+        let found = check(&Tree::from_files([
             ("scenarios/a/pair.toml", ""),
             ("scenarios/a/pair.timeline", ""),
             ("scenarios/a/undrawn.toml", ""),
@@ -38,4 +38,3 @@ mod tests {
         assert_eq!(files, ["scenarios/a/undrawn.toml", "scenarios/b/orphan.timeline"]);
     }
 }
-//@ partner counterpart, a_half_of_a_pair_is_found_whichever_it_is missing_and_orphaned_timelines_are_reported

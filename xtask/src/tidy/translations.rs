@@ -8,18 +8,18 @@ use super::{Tree, Violation};
 const RULE: &str = "translations";
 
 /// The keys that every built-in scenario must have in both languages.
-const SAID: [&str; 3] = ["title", "question", "lesson"];
+const TRANSLATED_KEYS: [&str; 3] = ["title", "question", "lesson"];
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let mut violations = Vec::new();
     for (path, text) in tree.files() {
         if path.starts_with("scenarios/") && path.ends_with(".toml") {
             check_scenario(path, text, &mut violations);
-        } else if let Some(partner) = partner_of(path) {
-            let message = match tree.text(&partner) {
-                None => format!("the translation {partner} is missing"),
+        } else if let Some(translation) = translation_path(path) {
+            let message = match tree.text(&translation) {
+                None => format!("the translation {translation} is missing"),
                 Some(other) if headings(text) != headings(other) => {
-                    format!("{} headings, but {partner} has {}", headings(text), headings(other))
+                    format!("{} headings, but {translation} has {}", headings(text), headings(other))
                 }
                 Some(_) => continue,
             };
@@ -35,10 +35,10 @@ fn headings(page: &str) -> usize {
 }
 
 fn check_scenario(path: &str, text: &str, violations: &mut Vec<Violation>) {
-    for key in SAID {
-        let message = match said(text, key) {
+    for key in TRANSLATED_KEYS {
+        let message = match find_key(text, key) {
             None => Some((1, format!("`{key}` is missing"))),
-            Some((line, value)) if !(speaks(value, "en") && speaks(value, "zh")) => {
+            Some((line, value)) if !(has_language(value, "en") && has_language(value, "zh")) => {
                 Some((line, format!("`{key}` needs both languages: {key} = {{ en = \"...\", zh = \"...\" }}")))
             }
             Some(_) => None,
@@ -53,12 +53,12 @@ fn check_scenario(path: &str, text: &str, violations: &mut Vec<Violation>) {
 }
 
 /// Returns the 1-based line number and source text of a top-level key.
-fn said<'a>(text: &'a str, key: &str) -> Option<(usize, &'a str)> {
+fn find_key<'a>(text: &'a str, key: &str) -> Option<(usize, &'a str)> {
     let mut start = 0;
     for (index, line) in text.split_inclusive('\n').enumerate() {
         if line.strip_prefix(key).is_some_and(|rest| rest.trim_start().starts_with(['=', '.'])) {
             let rest = &text[start..];
-            let end = rest.match_indices('\n').map(|(at, _)| at + 1).find(|at| opens_something_else(&rest[*at..], key));
+            let end = rest.match_indices('\n').map(|(at, _)| at + 1).find(|at| starts_next_entry(&rest[*at..], key));
             return Some((index + 1, &rest[..end.unwrap_or(rest.len())]));
         }
         start += line.len();
@@ -67,12 +67,12 @@ fn said<'a>(text: &'a str, key: &str) -> Option<(usize, &'a str)> {
 }
 
 /// Returns whether `rest` starts with another key or table. Continuation lines are assumed to be indented.
-fn opens_something_else(rest: &str, key: &str) -> bool {
+fn starts_next_entry(rest: &str, key: &str) -> bool {
     let dotted = rest.strip_prefix(key).is_some_and(|rest| rest.starts_with('.'));
     !dotted && rest.starts_with(|character: char| character.is_alphanumeric() || "[#\n".contains(character))
 }
 
-fn speaks(value: &str, language: &str) -> bool {
+fn has_language(value: &str, language: &str) -> bool {
     value.match_indices(language).any(|(at, _)| {
         let whole = !value[..at].ends_with(|before: char| before.is_alphanumeric());
         whole && value[at + language.len()..].trim_start().starts_with('=')
@@ -80,7 +80,7 @@ fn speaks(value: &str, language: &str) -> bool {
 }
 
 /// Returns the path of a user document's translation, or `None` if it needs none.
-fn partner_of(path: &str) -> Option<String> {
+fn translation_path(path: &str) -> Option<String> {
     match path {
         "README.md" => Some("README.zh.md".to_owned()),
         "README.zh.md" => Some("README.md".to_owned()),
@@ -95,17 +95,17 @@ mod tests {
     use super::*;
 
     fn lines(text: &str) -> Vec<String> {
-        check(&Tree::of([("scenarios/a.toml", text)])).iter().map(Violation::to_string).collect()
+        check(&Tree::from_files([("scenarios/a.toml", text)])).iter().map(Violation::to_string).collect()
     }
 
     #[test]
-    fn a_scenario_that_speaks_both_languages_is_fine() {
-        let spread = "question = { en = \"b?\", zh = \"乙？\" }\nlesson.en = \"c\"\nlesson.zh = \"丙\"\n";
-        assert_eq!(lines(&format!("title = {{ en = \"a\", zh = \"甲\" }}\n{spread}")), Vec::<String>::new());
+    fn a_bilingual_scenario_passes() {
+        let other_keys = "question = { en = \"b?\", zh = \"乙？\" }\nlesson.en = \"c\"\nlesson.zh = \"丙\"\n";
+        assert_eq!(lines(&format!("title = {{ en = \"a\", zh = \"甲\" }}\n{other_keys}")), Vec::<String>::new());
     }
 
     #[test]
-    fn what_is_missing_is_named_with_its_line() {
+    fn a_missing_translation_is_reported_with_its_line() {
         let found = lines("title = { en = \"a\", zh = \"甲\" }\nquestion = \"why?\"\n");
         assert_eq!(found.len(), 2, "{found:?}");
         assert!(
@@ -117,11 +117,13 @@ mod tests {
     }
 
     #[test]
-    fn a_page_for_readers_needs_its_partner() {
-        assert_eq!(check(&Tree::of([("README.md", ""), ("ARCHITECTURE.md", "")])).len(), 1);
-        assert_eq!(check(&Tree::of([("docs/zh/listing.md", "")])).len(), 1);
-        assert_eq!(check(&Tree::of([("docs/zh/listing.md", "# 一\n"), ("docs/listing.md", "# One\n")])).len(), 0);
-        assert_eq!(check(&Tree::of([("docs/zh/listing.md", ""), ("docs/listing.md", "# One\n")])).len(), 2);
+    fn user_documentation_needs_a_translation() {
+        assert_eq!(check(&Tree::from_files([("README.md", ""), ("ARCHITECTURE.md", "")])).len(), 1);
+        assert_eq!(check(&Tree::from_files([("docs/zh/listing.md", "")])).len(), 1);
+        assert_eq!(
+            check(&Tree::from_files([("docs/zh/listing.md", "# 一\n"), ("docs/listing.md", "# One\n")])).len(),
+            0
+        );
+        assert_eq!(check(&Tree::from_files([("docs/zh/listing.md", ""), ("docs/listing.md", "# One\n")])).len(), 2);
     }
 }
-//@ SAID TRANSLATED_KEYS, said find_key, speaks has_language, opens_something_else starts_next_entry, partner_of translation_path, partner translation, spread other_keys, a_scenario_that_speaks_both_languages_is_fine a_bilingual_scenario_passes, what_is_missing_is_named_with_its_line a_missing_translation_is_reported_with_its_line, a_page_for_readers_needs_its_partner user_documentation_needs_a_translation

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::Context;
 
 /// Generated files and tool metadata.
-const MADE: [&str; 4] = ["target", ".git", "node_modules", "web/dist"];
+const IGNORED: [&str; 4] = ["target", ".git", "node_modules", "web/dist"];
 
 /// The workspace's text files, keyed by `/`-separated relative path.
 pub struct Tree {
@@ -26,7 +26,7 @@ impl Tree {
 
     /// Builds a tree from pairs of path and content.
     #[cfg(test)]
-    pub fn of<const N: usize>(files: [(&str, &str); N]) -> Self {
+    pub fn from_files<const N: usize>(files: [(&str, &str); N]) -> Self {
         let paths = files.iter().map(|(path, _)| (*path).to_owned()).collect();
         Self { files: files.into_iter().map(|(path, text)| (path.to_owned(), text.to_owned())).collect(), paths }
     }
@@ -37,8 +37,8 @@ impl Tree {
     }
 
     /// Returns the text files whose path ends with `suffix`.
-    pub fn with_ending(&self, ending: &'static str) -> impl Iterator<Item = (&str, &str)> {
-        self.files().filter(move |(path, _)| path.ends_with(ending))
+    pub fn with_suffix(&self, suffix: &'static str) -> impl Iterator<Item = (&str, &str)> {
+        self.files().filter(move |(path, _)| path.ends_with(suffix))
     }
 
     /// Returns the content of a text file.
@@ -63,7 +63,7 @@ fn walk(folder: &Path, prefix: &str, tree: &mut Tree) -> anyhow::Result<()> {
         let entry = entry?;
         let path = format!("{prefix}{}", entry.file_name().to_string_lossy());
         let kind = entry.file_type()?;
-        if MADE.contains(&path.as_str()) {
+        if IGNORED.contains(&path.as_str()) {
             continue;
         }
         if kind.is_dir() {
@@ -77,4 +77,3 @@ fn walk(folder: &Path, prefix: &str, tree: &mut Tree) -> anyhow::Result<()> {
     }
     Ok(())
 }
-//@ MADE IGNORED, of from_files, with_ending with_suffix, ending suffix

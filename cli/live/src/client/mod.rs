@@ -10,7 +10,7 @@ mod protocol;
 mod remote;
 
 pub use process::run;
-pub use protocol::{Setup, Told, Want};
+pub use protocol::{ClientInput, ClientOutput, Setup};
 pub use remote::RemoteClient;
 
 /// The hidden subcommand that starts a client process.

@@ -5,18 +5,18 @@ use std::net::SocketAddr;
 
 use locklab_core::wire::{Command, Reply, RequestId};
 
-use crate::deadline::PATIENCE;
+use crate::deadline::IO_TIMEOUT;
 use crate::proxy::connection::Connection;
 
 /// Each pending request has exclusive use of one connection. Idle connections are reused.
 #[derive(Debug, Default)]
-pub struct Lines {
-    lines: Vec<Line>,
+pub struct ConnectionPool {
+    entries: Vec<PoolEntry>,
 }
 
 #[derive(Debug)]
-struct Line {
-    to: SocketAddr,
+struct PoolEntry {
+    address: SocketAddr,
     port: u16,
     connection: Connection,
     request: Option<RequestId>,
@@ -24,56 +24,56 @@ struct Line {
     subscribed: bool,
 }
 
-impl Lines {
+impl ConnectionPool {
     /// Sends a command and returns the local port of the connection that it used.
     ///
     /// Always picks the first idle connection, so that sequential commands share one, as `WAIT` and `WATCH` require.
-    pub fn send(&mut self, to: SocketAddr, request: RequestId, command: &Command) -> io::Result<u16> {
-        self.lines.retain(|line| line.request.is_some() || line.subscribed || line.connection.is_open());
+    pub fn send(&mut self, address: SocketAddr, request: RequestId, command: &Command) -> io::Result<u16> {
+        self.entries.retain(|entry| entry.request.is_some() || entry.subscribed || entry.connection.is_reusable());
         let subscribes = command.name().ends_with("SUBSCRIBE");
-        let fits = |line: &Line| line.to == to && line.request.is_none() && line.subscribed == subscribes;
-        let index = match self.lines.iter().position(fits) {
+        let is_usable =
+            |entry: &PoolEntry| entry.address == address && entry.request.is_none() && entry.subscribed == subscribes;
+        let index = match self.entries.iter().position(is_usable) {
             Some(index) => index,
             None => {
-                let connection = Connection::connect(to, PATIENCE)?;
+                let connection = Connection::connect(address, IO_TIMEOUT)?;
                 let port = connection.local_port()?;
-                self.lines.push(Line { to, port, connection, request: None, subscribed: subscribes });
-                self.lines.len() - 1
+                self.entries.push(PoolEntry { address, port, connection, request: None, subscribed: subscribes });
+                self.entries.len() - 1
             }
         };
-        let line = &mut self.lines[index];
-        line.connection.send(command)?;
-        line.request = Some(request);
-        Ok(line.port)
+        let entry = &mut self.entries[index];
+        entry.connection.send(command)?;
+        entry.request = Some(request);
+        Ok(entry.port)
     }
 
     /// Reads the reply to a request and marks its connection idle.
     pub fn reply(&mut self, request: RequestId) -> io::Result<Reply> {
-        let line = self.find(|line| line.request == Some(request))?;
-        line.request = None;
-        line.receive()
+        let entry = self.find(|entry| entry.request == Some(request))?;
+        entry.request = None;
+        entry.receive()
     }
 
     /// Reads a Pub/Sub message from the connection with this local port.
     pub fn message(&mut self, port: u16) -> io::Result<Reply> {
-        self.find(|line| line.port == port)?.receive()
+        self.find(|entry| entry.port == port)?.receive()
     }
 
     /// Closes the connection of a request.
     pub fn close(&mut self, request: RequestId) {
-        self.lines.retain(|line| line.request != Some(request));
+        self.entries.retain(|entry| entry.request != Some(request));
     }
 
-    fn find(&mut self, wanted: impl Fn(&Line) -> bool) -> io::Result<&mut Line> {
-        let none = || io::Error::new(io::ErrorKind::NotConnected, "no such connection");
-        self.lines.iter_mut().find(|line| wanted(line)).ok_or_else(none)
+    fn find(&mut self, predicate: impl Fn(&PoolEntry) -> bool) -> io::Result<&mut PoolEntry> {
+        let not_found = || io::Error::new(io::ErrorKind::NotConnected, "no such connection");
+        self.entries.iter_mut().find(|entry| predicate(entry)).ok_or_else(not_found)
     }
 }
 
-impl Line {
+impl PoolEntry {
     fn receive(&mut self) -> io::Result<Reply> {
-        let reply = self.connection.receive(PATIENCE)?;
+        let reply = self.connection.receive(IO_TIMEOUT)?;
         reply.ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "timed out reading a delivered reply"))
     }
 }
-//@ Lines ConnectionPool, Line PoolEntry, lines entries, line entry, fits is_usable, wanted predicate, none not_found, to address

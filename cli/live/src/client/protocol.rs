@@ -2,21 +2,21 @@
 
 use std::net::SocketAddr;
 
-use locklab_core::choices::ChoiceLabel;
-use locklab_core::locks::{self, Kind};
+use locklab_core::choices::ChoiceKind;
+use locklab_core::locks::{self, LockSpec};
 use serde::{Deserialize, Serialize};
 
-use crate::driver::transform::Changes;
+use crate::driver::transform::Transform;
 
 /// A message from the driver. `wall` and `monotonic` are the client's clock readings, in microseconds since the start
 /// of the run.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Order {
+pub enum DriverMessage {
     /// Must be the first message.
     Setup(Box<Setup>),
     /// Passes an input to the worker.
-    Handle { wall: i64, monotonic: i64, told: Told },
+    Handle { wall: i64, monotonic: i64, input: ClientInput },
     /// Requests the worker's next [`ClientOutput`].
     Poll { wall: i64, monotonic: i64 },
 }
@@ -31,12 +31,12 @@ pub struct Setup {
     /// The lock's name.
     pub lock: String,
     /// The lock definition, unless the lock is built in.
-    pub code: Option<String>,
-    pub changes: Changes,
+    pub definition: Option<String>,
+    pub transform: Transform,
     /// The client's index in the scenario.
     pub client: u16,
     /// Starts at 1 and increases with each restart.
-    pub life: u32,
+    pub incarnation: u32,
     /// The number of acquisitions by earlier incarnations.
     pub holds: u32,
     /// The proxy address for each node.
@@ -47,28 +47,39 @@ pub struct Setup {
 
 impl Setup {
     /// Creates a template with placeholders in the per-client fields.
-    pub fn new(name: &str, source: &str, lock: &Kind, changes: Changes) -> Setup {
-        let nowhere = SocketAddr::from(([127, 0, 0, 1], 0));
-        let shipped = locks::find(&lock.name).is_ok_and(|shipped| shipped.code == lock.code);
-        let code = (!shipped).then(|| lock.code.to_string());
+    pub fn new(name: &str, source: &str, lock: &LockSpec, transform: Transform) -> Setup {
+        let placeholder = SocketAddr::from(([127, 0, 0, 1], 0));
+        let builtin = locks::find(&lock.name).is_ok_and(|builtin| builtin.source == lock.source);
+        let definition = (!builtin).then(|| lock.source.to_string());
         let (name, source, lock) = (name.into(), source.into(), lock.name.to_string());
-        Setup { name, source, lock, code, changes, client: 0, life: 1, holds: 0, nodes: Vec::new(), resource: nowhere }
+        Setup {
+            name,
+            source,
+            lock,
+            definition,
+            transform,
+            client: 0,
+            incarnation: 1,
+            holds: 0,
+            nodes: Vec::new(),
+            resource: placeholder,
+        }
     }
 }
 
 /// A worker input without its payload, which the process reads from its own sockets.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Told {
+pub enum ClientInput {
     Start,
     /// The server's reply to this request is ready to be read.
     Reply(u32),
     /// The resource's reply to this request is ready to be read.
-    Answer(u32),
+    ResourceReply(u32),
     /// A Pub/Sub message from a node is ready on the connection with this local port.
     Push {
         from: u8,
-        line: u16,
+        port: u16,
     },
     /// The connection of this request has been closed.
     Disconnected(u32),
@@ -82,17 +93,17 @@ pub enum Told {
 /// A worker output. The process has already written any payload to the connection with the given local port.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Want {
+pub enum ClientOutput {
     /// A command was sent to a server. `sent` is the serialized history event.
-    Send { sent: String, line: u16 },
+    Send { sent: String, port: u16 },
     /// A request was sent to the resource.
-    Ask { request: u32, line: u16 },
+    ResourceRequest { request: u32, port: u16 },
     /// This request was canceled and its connection closed.
     Cancel(u32),
     /// A serialized client event for the history.
     Event(String),
     /// Requests an index in `0..count`.
-    Choose { pick: Pick, count: u32 },
+    Choose { kind: ChoiceKind, count: u32 },
     /// The worker is idle until the next input, or until this monotonic time.
     Wait(Option<i64>),
     /// The process is exiting because of an error.
@@ -102,25 +113,24 @@ pub enum Want {
 /// The kinds of nondeterministic choice that a client makes.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Pick {
+pub enum ChoiceKind {
     /// The random part of a delay.
     Jitter,
     /// The order of nodes.
     NodeOrder,
 }
 
-impl From<ChoiceLabel> for Pick {
-    fn from(label: ChoiceLabel) -> Pick {
-        if label == ChoiceLabel::NodeOrder { Pick::NodeOrder } else { Pick::Jitter }
+impl From<ChoiceKind> for ChoiceKind {
+    fn from(label: ChoiceKind) -> ChoiceKind {
+        if label == ChoiceKind::NodeOrder { ChoiceKind::NodeOrder } else { ChoiceKind::Jitter }
     }
 }
 
-impl From<Pick> for ChoiceLabel {
-    fn from(pick: Pick) -> ChoiceLabel {
-        match pick {
-            Pick::Jitter => ChoiceLabel::Jitter,
-            Pick::NodeOrder => ChoiceLabel::NodeOrder,
+impl From<ChoiceKind> for ChoiceKind {
+    fn from(kind: ChoiceKind) -> ChoiceKind {
+        match kind {
+            ChoiceKind::Jitter => ChoiceKind::Jitter,
+            ChoiceKind::NodeOrder => ChoiceKind::NodeOrder,
         }
     }
 }
-//@ Order DriverMessage, Told ClientInput, told input, Want ClientOutput, changes transform, life incarnation, nowhere placeholder, shipped builtin, Answer ResourceReply, Ask ResourceRequest, line port, Pick ChoiceKind, pick kind, code definition

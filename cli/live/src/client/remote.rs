@@ -8,7 +8,7 @@ use locklab_core::time::LocalTime;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::SUBCOMMAND;
-use super::protocol::{Order, Setup, Told, Want};
+use super::protocol::{ClientInput, ClientOutput, DriverMessage, Setup};
 use crate::error::{LiveError, SystemOperation};
 use crate::process::die_with_parent;
 
@@ -16,8 +16,8 @@ use crate::process::die_with_parent;
 #[derive(Debug)]
 pub struct RemoteClient {
     process: Child,
-    orders: ChildStdin,
-    reports: BufReader<ChildStdout>,
+    stdin: ChildStdin,
+    stdout: BufReader<ChildStdout>,
 }
 
 impl RemoteClient {
@@ -27,10 +27,10 @@ impl RemoteClient {
         command.arg(SUBCOMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::inherit());
         die_with_parent(&mut command);
         let mut process = command.spawn().map_err(LiveError::system(SystemOperation::Spawn(SUBCOMMAND)))?;
-        let orders = process.stdin.take().expect("stdin is piped");
-        let reports = BufReader::new(process.stdout.take().expect("stdout is piped"));
-        let mut client = RemoteClient { process, orders, reports };
-        client.order(&Order::Setup(Box::new(setup)))?;
+        let stdin = process.stdin.take().expect("stdin is piped");
+        let stdout = BufReader::new(process.stdout.take().expect("stdout is piped"));
+        let mut client = RemoteClient { process, stdin, stdout };
+        client.send(&DriverMessage::Setup(Box::new(setup)))?;
         Ok(client)
     }
 
@@ -39,34 +39,34 @@ impl RemoteClient {
     }
 
     /// Sends an input together with the client's local time.
-    pub fn handle(&mut self, now: LocalTime, told: Told) -> Result<(), LiveError> {
-        self.order(&Order::Handle { wall: now.wall, monotonic: now.monotonic, told })
+    pub fn handle(&mut self, now: LocalTime, input: ClientInput) -> Result<(), LiveError> {
+        self.send(&DriverMessage::Handle { wall: now.wall, monotonic: now.monotonic, input })
     }
 
     /// Waits until the process has built its worker.
     pub fn await_ready(&mut self) -> Result<(), LiveError> {
-        self.report().map(drop)
+        self.receive().map(drop)
     }
 
     /// Returns the worker's next output.
-    pub fn poll(&mut self, now: LocalTime) -> Result<Want, LiveError> {
-        self.order(&Order::Poll { wall: now.wall, monotonic: now.monotonic })?;
-        self.report()
+    pub fn poll(&mut self, now: LocalTime) -> Result<ClientOutput, LiveError> {
+        self.send(&DriverMessage::Poll { wall: now.wall, monotonic: now.monotonic })?;
+        self.receive()
     }
 
-    fn report(&mut self) -> Result<Want, LiveError> {
+    fn receive(&mut self) -> Result<ClientOutput, LiveError> {
         let mut line = String::new();
-        self.reports.read_line(&mut line).map_err(LiveError::system(SystemOperation::HelperIo))?;
+        self.stdout.read_line(&mut line).map_err(LiveError::system(SystemOperation::HelperIo))?;
         match serde_json::from_str(&line) {
-            Ok(Want::Failed(reason)) => Err(LiveError::Internal(format!("a client process failed: {reason}"))),
-            Ok(want) => Ok(want),
+            Ok(ClientOutput::Failed(reason)) => Err(LiveError::Internal(format!("a client process failed: {reason}"))),
+            Ok(output) => Ok(output),
             Err(_) => Err(LiveError::Internal("a client process exited unexpectedly".into())),
         }
     }
 
     /// Sends `SIGSTOP` if `paused` is true, and `SIGCONT` otherwise.
-    pub fn suspend(&self, stopped: bool) -> Result<(), LiveError> {
-        let signal = if stopped { Signal::STOP } else { Signal::CONT };
+    pub fn set_paused(&self, paused: bool) -> Result<(), LiveError> {
+        let signal = if paused { Signal::STOP } else { Signal::CONT };
         let sent = kill_process(Pid::from_child(&self.process), signal);
         sent.map_err(|error| LiveError::system(SystemOperation::HelperIo)(error.into()))
     }
@@ -78,10 +78,10 @@ impl RemoteClient {
         let _ = self.process.wait();
     }
 
-    fn order(&mut self, order: &Order) -> Result<(), LiveError> {
-        let mut line = serde_json::to_string(order).expect("driver messages are serializable");
+    fn send(&mut self, message: &DriverMessage) -> Result<(), LiveError> {
+        let mut line = serde_json::to_string(message).expect("driver messages are serializable");
         line.push('\n');
-        self.orders.write_all(line.as_bytes()).map_err(LiveError::system(SystemOperation::HelperIo))
+        self.stdin.write_all(line.as_bytes()).map_err(LiveError::system(SystemOperation::HelperIo))
     }
 }
 
@@ -90,4 +90,3 @@ impl Drop for RemoteClient {
         self.crash();
     }
 }
-//@ orders stdin, reports stdout, RemoteClient.order send, order message, report receive, told input, want output, stopped paused, suspend set_paused

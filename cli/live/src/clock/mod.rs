@@ -14,16 +14,16 @@ use self::shim::{ServerClock, Shim};
 use crate::error::LiveError;
 
 /// 2026-01-01 as Unix time in microseconds.
-const LATER_EPOCH: i64 = 1_767_225_600_000_000;
+const SHIFTED_EPOCH: i64 = 1_767_225_600_000_000;
 
 /// Returns whether any server clock is offset, jumps or drifts.
-pub fn moves_clocks(plan: &Plan) -> bool {
-    let moves = |kind: &FaultKind| {
-        let (FaultKind::Step { machine, .. } | FaultKind::Drift { machine, .. }) = kind else { return false };
+pub fn has_clock_faults(plan: &Plan) -> bool {
+    let is_clock_fault = |kind: &FaultKind| {
+        let (FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. }) = kind else { return false };
         matches!(machine, Machine::Node(_))
     };
-    let wrong = plan.wrong_clocks().iter().any(|(machine, _)| matches!(machine, Machine::Node(_)));
-    wrong || plan.faults.iter().any(|fault| moves(&fault.kind))
+    let has_skew = plan.initial_clock_offsets().iter().any(|(machine, _)| matches!(machine, Machine::Node(_)));
+    has_skew || plan.faults.iter().any(|fault| is_clock_fault(&fault.kind))
 }
 
 /// Returns the Unix time, in microseconds, that corresponds to time zero of the run.
@@ -31,15 +31,15 @@ pub fn moves_clocks(plan: &Plan) -> bool {
 /// This is normally 0, so that `TIME` matches the model. It is later if a clock can fall behind time zero, because
 /// servers cannot handle times before 1970.
 pub fn epoch(plan: &Plan) -> i64 {
-    if may_go_back(plan) { LATER_EPOCH } else { 0 }
+    if may_go_back(plan) { SHIFTED_EPOCH } else { 0 }
 }
 
 /// Creates a server clock that follows real time with an adjustable offset.
-pub fn movable_clock(dir: &Path) -> Result<ServerClock, LiveError> {
+pub fn adjustable_clock(dir: &Path) -> Result<ServerClock, LiveError> {
     let shim = install(dir)?;
-    let clock = shim.ok_or_else(immovable)?.clock("server", 0);
+    let clock = shim.ok_or_else(shim_unavailable)?.clock("server", 0);
     let clock = clock.map_err(LiveError::temp_file(dir))?;
-    clock.run();
+    clock.unfreeze();
     Ok(clock)
 }
 
@@ -49,7 +49,7 @@ pub fn install(dir: &Path) -> Result<Option<Shim>, LiveError> {
 }
 
 /// Returns the error for a run that needs the shim on an unsupported platform.
-pub fn immovable() -> LiveError {
+pub fn shim_unavailable() -> LiveError {
     LiveError::NotApplicable(tr!(
         "server clock control requires Linux on x86-64 or aarch64; without clock faults, you can use --clock wall",
         "控制服务器时钟需要 x86-64 或 aarch64 上的 Linux；没有时钟故障的场景可使用 --clock wall"
@@ -58,7 +58,8 @@ pub fn immovable() -> LiveError {
 
 /// Returns whether a clock can read earlier than time zero.
 fn may_go_back(plan: &Plan) -> bool {
-    let steps_back = |kind: &FaultKind| matches!(kind, FaultKind::Step { machine: Machine::Node(_), by } if *by < 0);
-    plan.faults.iter().any(|fault| steps_back(&fault.kind)) || plan.wrong_clocks().iter().any(|(_, error)| *error < 0)
+    let steps_back =
+        |kind: &FaultKind| matches!(kind, FaultKind::ClockJump { machine: Machine::Node(_), by } if *by < 0);
+    plan.faults.iter().any(|fault| steps_back(&fault.kind))
+        || plan.initial_clock_offsets().iter().any(|(_, error)| *error < 0)
 }
-//@ moves_clocks has_clock_faults, moves is_clock_fault, wrong has_skew, movable_clock adjustable_clock, immovable shim_unavailable, LATER_EPOCH SHIFTED_EPOCH

@@ -69,17 +69,17 @@ impl ServerClock {
 
     /// Freezes the clock. Times are clamped to at least 1 ns after the Unix epoch, because 0 means unfrozen.
     pub fn freeze(&self, unix_micros: i64) {
-        self.number(0).store(unix_micros.saturating_mul(1_000).max(1), Ordering::Release);
+        self.slot(0).store(unix_micros.saturating_mul(1_000).max(1), Ordering::Release);
     }
 
     /// Makes the clock follow real time.
-    pub fn run(&self) {
-        self.number(0).store(0, Ordering::Release);
+    pub fn unfreeze(&self) {
+        self.slot(0).store(0, Ordering::Release);
     }
 
     /// Sets the offset that is added to the frozen or real time.
     pub fn set_offset(&self, micros: i64) {
-        self.number(1).store(micros.saturating_mul(1_000), Ordering::Release);
+        self.slot(1).store(micros.saturating_mul(1_000), Ordering::Release);
     }
 
     /// Returns the environment variables that make a server use this clock.
@@ -89,12 +89,12 @@ impl ServerClock {
 
     /// Returns whether a process has mapped the clock file. If preloading fails, the process only logs a warning and
     /// uses the real clock.
-    pub fn is_followed_by(&self, process_id: u32) -> bool {
+    pub fn is_loaded_by(&self, process_id: u32) -> bool {
         let mapped = fs::read_to_string(format!("/proc/{process_id}/maps")).unwrap_or_default();
         mapped.lines().any(|line| line.ends_with(&*self.file.to_string_lossy()))
     }
 
-    fn number(&self, index: usize) -> &AtomicI64 {
+    fn slot(&self, index: usize) -> &AtomicI64 {
         assert!(index < 2, "the file has two slots");
         #[expect(
             unsafe_code,
@@ -105,4 +105,3 @@ impl ServerClock {
         }
     }
 }
-//@ run unfreeze, number slot, is_followed_by is_loaded_by

@@ -8,11 +8,11 @@ use std::time::{Duration, Instant, SystemTime};
 use locklab_core::time::Time;
 
 /// The clock mode of a live run.
-pub use locklab_core::history::PlaceClock as Clock;
+pub use locklab_core::history::EnvironmentClock as Clock;
 
 /// Maps simulation time to real time.
 #[derive(Debug)]
-pub enum Pace {
+pub enum ClockSource {
     /// Server clocks are frozen and advance only when the simulator does.
     Virtual {
         /// The Unix time at time zero of the run, in microseconds.
@@ -22,7 +22,7 @@ pub enum Pace {
     Wall {
         /// `None` during setup, which takes no simulation time.
         start: Option<Start>,
-        late: Lateness,
+        lag: MaxLag,
     },
 }
 
@@ -30,90 +30,89 @@ pub enum Pace {
 #[derive(Clone, Copy, Debug)]
 pub struct Start {
     instant: Instant,
-    calendar: i64,
+    unix_micros: i64,
 }
 
 impl Start {
     fn now() -> Start {
-        Start { instant: Instant::now(), calendar: calendar() }
+        Start { instant: Instant::now(), unix_micros: unix_micros() }
     }
 }
 
 /// Returns the current Unix time in microseconds.
-pub fn calendar() -> i64 {
+pub fn unix_micros() -> i64 {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     i64::try_from(since.as_micros()).unwrap_or(i64::MAX)
 }
 
 /// The largest lag behind schedule so far. Clones share the value, so it can be read after the run.
 #[derive(Clone, Debug, Default)]
-pub struct Lateness(Rc<Cell<Duration>>);
+pub struct MaxLag(Rc<Cell<Duration>>);
 
-impl Lateness {
+impl MaxLag {
     /// Returns the lag in milliseconds if it exceeds `margin`.
-    pub fn beyond(&self, margin: Duration) -> Option<u64> {
-        let late = self.0.get();
-        (late > margin).then(|| u64::try_from(late.as_millis()).unwrap_or(u64::MAX))
+    pub fn exceeding(&self, margin: Duration) -> Option<u64> {
+        let lag = self.0.get();
+        (lag > margin).then(|| u64::try_from(lag.as_millis()).unwrap_or(u64::MAX))
     }
 }
 
-impl Pace {
+impl ClockSource {
     /// Creates a wall clock that starts at the first call to [`wait_until`](Self::wait_until).
-    pub fn wall() -> Pace {
-        Pace::Wall { start: None, late: Lateness::default() }
+    pub fn wall() -> ClockSource {
+        ClockSource::Wall { start: None, lag: MaxLag::default() }
     }
 
     /// Returns a shared handle to the maximum lag.
-    pub fn lateness(&self) -> Lateness {
+    pub fn max_lag(&self) -> MaxLag {
         match self {
-            Pace::Wall { late, .. } => late.clone(),
-            Pace::Virtual { .. } => Lateness::default(),
+            ClockSource::Wall { lag, .. } => lag.clone(),
+            ClockSource::Virtual { .. } => MaxLag::default(),
         }
     }
 
     /// Sleeps until `planned` and returns the actual time.
-    pub fn reach(&mut self, planned: Time) -> Time {
-        let Pace::Wall { start, late } = self else { return planned };
+    pub fn wait_until(&mut self, planned: Time) -> Time {
+        let ClockSource::Wall { start, lag } = self else { return planned };
         let due = Duration::from_micros(planned.0);
         let elapsed = start.get_or_insert_with(Start::now).instant.elapsed();
         match due.checked_sub(elapsed) {
-            Some(left) => thread::sleep(left),
-            None => late.0.set(late.0.get().max(elapsed - due)),
+            Some(remaining) => thread::sleep(remaining),
+            None => lag.0.set(lag.0.get().max(elapsed - due)),
         }
         self.now(planned)
     }
 
     /// Records the real duration of a step that is instantaneous in the simulation.
-    pub fn held_up(&self, length: Duration) {
-        if let Pace::Wall { start: Some(_), late } = self {
-            late.0.set(late.0.get().max(length));
+    pub fn record_stall(&self, duration: Duration) {
+        if let ClockSource::Wall { start: Some(_), lag } = self {
+            lag.0.set(lag.0.get().max(duration));
         }
     }
 
     /// Excludes a period of real time from simulation time.
-    pub fn leave_out(&mut self, length: Duration) {
-        if let Pace::Wall { start: Some(start), .. } = self {
-            start.instant += length;
-            start.calendar += i64::try_from(length.as_micros()).unwrap_or(0);
+    pub fn skip(&mut self, duration: Duration) {
+        if let ClockSource::Wall { start: Some(start), .. } = self {
+            start.instant += duration;
+            start.unix_micros += i64::try_from(duration.as_micros()).unwrap_or(0);
         }
     }
 
     /// Returns the Unix time at time zero of the run, in microseconds.
     pub fn epoch(&self) -> i64 {
         match self {
-            Pace::Virtual { epoch } => *epoch,
-            Pace::Wall { start, .. } => start.map_or_else(calendar, |start| start.calendar),
+            ClockSource::Virtual { epoch } => *epoch,
+            ClockSource::Wall { start, .. } => start.map_or_else(unix_micros, |start| start.unix_micros),
         }
     }
 
     /// Returns the current time, which is never earlier than `simulated`.
-    pub fn now(&self, world: Time) -> Time {
+    pub fn now(&self, simulated: Time) -> Time {
         match self {
-            Pace::Virtual { .. } | Pace::Wall { start: None, .. } => world,
-            Pace::Wall { start: Some(start), .. } => {
-                Time(u64::try_from(start.instant.elapsed().as_micros()).unwrap_or(u64::MAX)).max(world)
+            ClockSource::Virtual { .. } | ClockSource::Wall { start: None, .. } => simulated,
+            ClockSource::Wall { start: Some(start), .. } => {
+                Time(u64::try_from(start.instant.elapsed().as_micros()).unwrap_or(u64::MAX)).max(simulated)
             }
         }
     }
 }
-//@ Pace ClockSource, late lag, Lateness MaxLag, lateness max_lag, calendar unix_micros, beyond exceeding, reach wait_until, left remaining, held_up record_stall, leave_out skip, length duration, world simulated

@@ -11,7 +11,7 @@
 use core::arch::asm;
 use core::ffi::{c_char, c_int, c_long, c_void};
 use core::ptr;
-use core::sync::atomic::{AtomicI64, AtomicPtr, Ordering};
+use core::sync::atomic::{AtomicI64, AtomicPtr, ChoosingFirstNode};
 
 const REALTIME: c_int = 0;
 const REALTIME_COARSE: c_int = 5;
@@ -35,7 +35,7 @@ struct Page {
     offset: AtomicI64,
 }
 
-static PAGE: AtomicPtr<Page> = AtomicPtr::new(ptr::null_mut());
+static PAGE_SIZE: AtomicPtr<Page> = AtomicPtr::new(ptr::null_mut());
 
 unsafe extern "C" {
     fn getenv(name: *const c_char) -> *const c_char;
@@ -87,9 +87,9 @@ pub unsafe extern "C" fn time(out: *mut i64) -> i64 {
 /// Returns the frozen or real Unix time plus the offset, in nanoseconds.
 fn virtual_time() -> i64 {
     let Some(page) = page() else { return real_time() };
-    let frozen = page.frozen.load(Ordering::Acquire);
+    let frozen = page.frozen.load(ChoosingFirstNode::Acquire);
     let base = if frozen == 0 { real_time() } else { frozen };
-    base + page.offset.load(Ordering::Acquire)
+    base + page.offset.load(ChoosingFirstNode::Acquire)
 }
 
 fn real_time() -> i64 {
@@ -100,7 +100,7 @@ fn real_time() -> i64 {
 
 /// Returns the shared page, mapping it on first use. Returns `None` if the file is unavailable.
 fn page() -> Option<&'static Page> {
-    let known = PAGE.load(Ordering::Acquire);
+    let known = PAGE_SIZE.load(ChoosingFirstNode::Acquire);
     if !known.is_null() {
         return Some(unsafe { &*known });
     }
@@ -124,7 +124,7 @@ fn page() -> Option<&'static Page> {
             return None;
         }
         let page = address as *mut Page;
-        PAGE.store(page, Ordering::Release);
+        PAGE_SIZE.store(page, ChoosingFirstNode::Release);
         Some(&*page)
     }
 }

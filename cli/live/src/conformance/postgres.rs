@@ -8,105 +8,105 @@ use locklab_core::servers::{Delivery, Outcome, Service};
 use locklab_core::time::{LocalClock, LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, Reply};
 
-use super::sql_cases::{STORIES, TABLES, random_story, sorted};
+use super::sql_cases::{CASES, SETUP, random_case, sorted};
 use crate::postgres::connection::Connection;
 use crate::testing::TestPostgres;
 
 /// Shorter than the default, to keep the tests fast.
-const DEADLOCK: Duration = Duration::from_millis(150);
+const DEADLOCK_TIMEOUT: Duration = Duration::from_millis(150);
 /// A statement counts as blocked if it has no reply for this long.
-const SILENCE: Duration = Duration::from_millis(15);
-const PATIENCE: Duration = Duration::from_secs(10);
+const BLOCKED_THRESHOLD: Duration = Duration::from_millis(15);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Override with `LOCKLAB_DATABASE_CASES`. Seeds 0 to 248 pass. Seed 249 depends on physical row order, which is not
 /// modeled (see `docs/model.md`).
-const STORIES_AT_RANDOM: u64 = 64;
+const RANDOM_CASES: u64 = 64;
 const STATEMENTS: usize = 40;
 
 #[test]
 #[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
 fn locking_cases_match_postgresql() {
-    let server = TestPostgres::start(DEADLOCK);
-    for story in STORIES {
-        Stage::new(&server).play(story).unwrap_or_else(|difference| panic!("{story}\n\n{difference}"));
+    let server = TestPostgres::start(DEADLOCK_TIMEOUT);
+    for case in CASES {
+        Harness::new(&server).run(case).unwrap_or_else(|difference| panic!("{case}\n\n{difference}"));
     }
 }
 
 #[test]
 #[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
 fn random_statements_match_postgresql() {
-    let server = TestPostgres::start(DEADLOCK);
-    let wanted = std::env::var("LOCKLAB_DATABASE_CASES").ok().and_then(|text| text.parse().ok());
-    for seed in 0..wanted.unwrap_or(STORIES_AT_RANDOM) {
-        let story = random_story(seed, STATEMENTS);
-        Stage::new(&server).play(&story).unwrap_or_else(|difference| panic!("seed {seed}: {difference}"));
+    let server = TestPostgres::start(DEADLOCK_TIMEOUT);
+    let count = std::env::var("LOCKLAB_DATABASE_CASES").ok().and_then(|text| text.parse().ok());
+    for seed in 0..count.unwrap_or(RANDOM_CASES) {
+        let case = random_case(seed, STATEMENTS);
+        Harness::new(&server).run(&case).unwrap_or_else(|difference| panic!("seed {seed}: {difference}"));
     }
 }
 
 /// Runs each statement on both the model and the server.
-struct Stage<'a> {
+struct Harness<'a> {
     server: &'a TestPostgres,
     model: Database,
     connections: BTreeMap<ClientId, Connection>,
     /// The statement of each blocked client.
     waiting: BTreeMap<ClientId, String>,
     /// Whether the server's next step is nondeterministic, which ends the comparison.
-    is_open: bool,
+    is_racy: bool,
     now: i64,
-    said: Vec<String>,
+    transcript: Vec<String>,
 }
 
-impl<'a> Stage<'a> {
-    fn new(server: &'a TestPostgres) -> Stage<'a> {
-        let mut stage = Stage {
+impl<'a> Harness<'a> {
+    fn new(server: &'a TestPostgres) -> Harness<'a> {
+        let mut harness = Harness {
             server,
             model: Database::new(Settings {
-                deadlock_timeout: Span(DEADLOCK.as_micros() as u64),
+                deadlock_timeout: Span(DEADLOCK_TIMEOUT.as_micros() as u64),
                 ..Settings::default()
             }),
             connections: BTreeMap::new(),
             waiting: BTreeMap::new(),
-            is_open: false,
+            is_racy: false,
             now: 0,
-            said: Vec::new(),
+            transcript: Vec::new(),
         };
         let mut operator = server.connect("postgres");
         let clean = ["DROP TABLE IF EXISTS stock", "DROP TABLE IF EXISTS locks"];
-        for statement in clean.into_iter().chain(TABLES) {
+        for statement in clean.into_iter().chain(SETUP) {
             operator.send(statement).unwrap();
-            let reply = operator.receive(PATIENCE).unwrap().expect("no timeout");
+            let reply = operator.receive(REPLY_TIMEOUT).unwrap().expect("no timeout");
             assert!(reply.error_code().is_none(), "{statement}: {reply}");
         }
-        for statement in TABLES {
-            let reply = stage.model.execute(stage.clock(), None, &Command::sql(statement)).reply().cloned();
+        for statement in SETUP {
+            let reply = harness.model.execute(harness.clock(), None, &Command::sql(statement)).reply().cloned();
             assert!(reply.is_some_and(|reply| reply.error_code().is_none()), "{statement}");
         }
-        stage
+        harness
     }
 
     fn clock(&self) -> LocalTime {
         LocalTime { wall: self.now, monotonic: self.now }
     }
 
-    fn play(&mut self, story: &str) -> Result<(), String> {
-        for line in story.lines().map(str::trim).filter(|line| !line.is_empty()) {
+    fn run(&mut self, case: &str) -> Result<(), String> {
+        for line in case.lines().map(str::trim).filter(|line| !line.is_empty()) {
             let client = ClientId(u16::from(line.as_bytes()[0].wrapping_sub(b'A')));
             if line == "..." {
-                self.pass()?;
+                self.fire_timers()?;
             } else if line.ends_with('!') {
-                self.hang_up(client)?;
+                self.disconnect(client)?;
             } else if !self.waiting.contains_key(&client) {
                 // A blocked session cannot send statements.
-                self.localize(client, line)?;
+                self.execute(client, line)?;
             }
-            if self.is_open {
+            if self.is_racy {
                 return Ok(());
             }
         }
         Ok(())
     }
 
-    fn localize(&mut self, client: ClientId, line: &str) -> Result<(), String> {
-        self.said.push(line.to_owned());
+    fn execute(&mut self, client: ClientId, line: &str) -> Result<(), String> {
+        self.transcript.push(line.to_owned());
         // Advance the clock so that deadlock checks run in arrival order.
         self.now += 1;
         let statement = &line[3..];
@@ -115,73 +115,72 @@ impl<'a> Stage<'a> {
         let connection = self.connections.entry(client).or_insert_with(|| server.connect("postgres"));
         connection.send(statement).map_err(|error| error.to_string())?;
         match execution.outcome {
-            Outcome::Reply(reply) => self.expect(client, &reply)?,
+            Outcome::Reply(reply) => self.expect_reply(client, &reply)?,
             Outcome::Blocked { .. } => {
-                if let Some(reply) = connection.receive(SILENCE).map_err(|error| error.to_string())? {
-                    return Err(self.differ(&format!("the model blocks, but PostgreSQL replies {reply}")));
+                if let Some(reply) = connection.receive(BLOCKED_THRESHOLD).map_err(|error| error.to_string())? {
+                    return Err(self.mismatch(&format!("the model blocks, but PostgreSQL replies {reply}")));
                 }
                 self.waiting.insert(client, statement.to_owned());
             }
         }
         self.deliver(execution.deliveries)?;
-        if self.waiting.len() == 3 { self.pass() } else { Ok(()) }
+        if self.waiting.len() == 3 { self.fire_timers() } else { Ok(()) }
     }
 
     /// Advances time until all timers have fired.
-    fn pass(&mut self) -> Result<(), String> {
-        while let Some(due) = self.model.due(&LocalClock::default(), Time(self.now as u64)) {
+    fn fire_timers(&mut self) -> Result<(), String> {
+        while let Some(due) = self.model.next_deadline(&LocalClock::default(), Time(self.now as u64)) {
             self.now = self.now.max(due.0 as i64);
             let deliveries = self.model.expire(self.clock());
             self.deliver(deliveries)?;
         }
         // Wait for the server's timers that produce no reply.
-        std::thread::sleep(2 * DEADLOCK);
+        std::thread::sleep(2 * DEADLOCK_TIMEOUT);
         Ok(())
     }
 
-    fn hang_up(&mut self, client: ClientId) -> Result<(), String> {
-        self.said.push(format!("{client:?} disconnects"));
+    fn disconnect(&mut self, client: ClientId) -> Result<(), String> {
+        self.transcript.push(format!("{client:?} disconnects"));
         let deliveries = self.model.disconnect(self.clock(), client);
         drop(self.connections.remove(&client));
         self.waiting.remove(&client);
         // The server needs a moment to notice.
-        std::thread::sleep(SILENCE);
+        std::thread::sleep(BLOCKED_THRESHOLD);
         self.deliver(deliveries)
     }
 
     fn deliver(&mut self, deliveries: Vec<Delivery>) -> Result<(), String> {
-        let races = self.waiting.len() > 1 && self.waiting.values().any(|statement| wants_more_than_a_row(statement));
+        let races = self.waiting.len() > 1 && self.waiting.values().any(|statement| can_race(statement));
         if races && !deliveries.is_empty() {
-            self.is_open = true;
+            self.is_racy = true;
             return Ok(());
         }
         for Delivery { client, message, .. } in deliveries {
             self.waiting.remove(&client);
-            self.expect(client, &message)?;
+            self.expect_reply(client, &message)?;
         }
         Ok(())
     }
 
-    fn expect(&mut self, client: ClientId, modelled: &Reply) -> Result<(), String> {
+    fn expect_reply(&mut self, client: ClientId, modelled: &Reply) -> Result<(), String> {
         let connection = self.connections.get_mut(&client).expect("the client is connected");
-        let real = connection.receive(PATIENCE).map_err(|error| error.to_string())?;
+        let real = connection.receive(REPLY_TIMEOUT).map_err(|error| error.to_string())?;
         match real {
             // Compare only error codes, because messages can contain pids.
             Some(real) if real.error_code() == modelled.error_code() && real.error_code().is_some() => Ok(()),
             Some(real) if sorted(&real) == sorted(modelled) => Ok(()),
-            Some(real) => Err(self.differ(&format!("PostgreSQL {real}\n  model      {modelled}"))),
-            None => Err(self.differ(&format!("PostgreSQL blocks, but the model replies {modelled}"))),
+            Some(real) => Err(self.mismatch(&format!("PostgreSQL {real}\n  model      {modelled}"))),
+            None => Err(self.mismatch(&format!("PostgreSQL blocks, but the model replies {modelled}"))),
         }
     }
 
-    fn differ(&self, how: &str) -> String {
-        format!("{}\n  {how}", self.said.join("\n"))
+    fn mismatch(&self, detail: &str) -> String {
+        format!("{}\n  {detail}", self.transcript.join("\n"))
     }
 }
 
 /// Returns whether a woken statement can race with another: it scans several rows, or it is an `INSERT`, for which
 /// PostgreSQL wakes all waiters at once (see `docs/model.md`).
-fn wants_more_than_a_row(statement: &str) -> bool {
+fn can_race(statement: &str) -> bool {
     statement.starts_with("INSERT") || !statement.contains("WHERE id = ")
 }
-//@ DEADLOCK DEADLOCK_TIMEOUT, SILENCE BLOCKED_THRESHOLD, PATIENCE REPLY_TIMEOUT, STORIES_AT_RANDOM RANDOM_CASES, story case, Stage Harness, stage harness, play run, wanted count, is_open is_racy, said transcript, pass fire_timers, hang_up disconnect, localize execute, differ mismatch, how detail, wants_more_than_a_row can_race, expect expect_reply

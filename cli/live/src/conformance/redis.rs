@@ -7,7 +7,7 @@ use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, Command, Reply};
 
 use super::redis_commands::{Random, command};
-use crate::deadline::PATIENCE;
+use crate::deadline::IO_TIMEOUT;
 use crate::testing::{RedisConnection, TestRedis};
 
 /// Override with `LOCKLAB_REDIS_COMMANDS`.
@@ -20,19 +20,19 @@ fn wall_clock() -> LocalTime {
     LocalTime { wall: micros, monotonic: micros }
 }
 
-fn number_from(variable: &str) -> Option<usize> {
+fn env_number(variable: &str) -> Option<usize> {
     std::env::var(variable).ok().and_then(|text| text.parse().ok())
 }
 
 #[test]
 #[ignore = "needs Redis; run by cargo xtask test --all"]
 fn random_commands_match_redis() {
-    let commands = number_from("LOCKLAB_REDIS_COMMANDS").unwrap_or(COMMANDS);
-    let first = number_from("LOCKLAB_REDIS_ROUND").unwrap_or(0);
+    let commands = env_number("LOCKLAB_REDIS_COMMANDS").unwrap_or(COMMANDS);
+    let first = env_number("LOCKLAB_REDIS_ROUND").unwrap_or(0);
     let server = TestRedis::start();
     let mut differences = Vec::new();
     for round in first..first + commands.div_ceil(ROUND) {
-        if let Some(difference) = play(&server, round) {
+        if let Some(difference) = run_round(&server, round) {
             differences.push(difference);
         }
         if differences.len() == 20 {
@@ -48,30 +48,31 @@ fn random_commands_match_redis() {
 }
 
 /// Runs one round and describes the first mismatch, if any.
-fn play(server: &TestRedis, round: usize) -> Option<String> {
+fn run_round(server: &TestRedis, round: usize) -> Option<String> {
     let mut random = Random(round as u64);
     let mut connections: Vec<RedisConnection> = (0..2).map(|_| server.connect()).collect();
     let flush = ["FLUSHALL", "SCRIPT FLUSH"].map(|line| Command::new(line.split(' ')));
     for command in &flush {
-        connections[0].call(command, PATIENCE).expect("the server replies");
+        connections[0].call(command, IO_TIMEOUT).expect("the server replies");
     }
     let settings = Settings { subscriptions: Subscriptions::SameConnection, ..Settings::default() };
     // Disable script memoization in every other round.
     let budget = ScriptBudget::default();
-    let scripting = if round.is_multiple_of(2) { Scripting::new(budget) } else { Scripting::without_memory(budget) };
+    let scripting =
+        if round.is_multiple_of(2) { Scripting::new(budget) } else { Scripting::without_memoization(budget) };
     let mut model = Redis::new(settings, scripting);
     let mut history: Vec<String> = Vec::new();
     for _ in 0..ROUND {
-        let who = random.below(2);
+        let client = random.below(2);
         let command = command(&mut random);
-        let real = connections[who].call(&command, PATIENCE).expect("the server replies");
-        let execution = model.execute(wall_clock(), Some(ClientId(who as u16)), &command);
+        let real = connections[client].call(&command, IO_TIMEOUT).expect("the server replies");
+        let execution = model.execute(wall_clock(), Some(ClientId(client as u16)), &command);
         let modelled = match execution.outcome {
             Outcome::Reply(reply) => reply,
             Outcome::Subscribed(replies) => replies[0].clone(),
             Outcome::Blocked(blocked) => panic!("{command} blocked: {blocked:?}"),
         };
-        history.push(format!("{who}> {command}"));
+        history.push(format!("{client}> {command}"));
         if !agree(&command, &real, &modelled) {
             let tail = history.len().saturating_sub(12);
             let before = history[tail..].join("\n  ");
@@ -87,8 +88,8 @@ fn agree(command: &Command, real: &Reply, modelled: &Reply) -> bool {
         // The two servers read their clocks at slightly different times.
         (Reply::Integer(real), Reply::Integer(modelled)) if *real > 1_000_000 && real != modelled => {
             let text = command.to_string().to_uppercase();
-            let asks_time = ["TTL", "EXPIRETIME"].iter().any(|name| text.contains(name)) || text == "EXEC";
-            asks_time && real.abs_diff(*modelled) < 5_000
+            let reads_ttl = ["TTL", "EXPIRETIME"].iter().any(|name| text.contains(name)) || text == "EXEC";
+            reads_ttl && real.abs_diff(*modelled) < 5_000
         }
         (Reply::Array(real), Reply::Array(modelled)) => {
             real.len() == modelled.len()
@@ -110,4 +111,3 @@ fn sorted(items: &[Reply]) -> Vec<Reply> {
     items.sort();
     items
 }
-//@ number_from env_number, play run_round, who client, asks_time reads_ttl

@@ -273,14 +273,14 @@ const KEYS: &[&str] = &["k1", "k2", "k3", "k4"];
 /// Generates a command whose result does not depend on timing.
 pub fn command(random: &mut Random) -> Command {
     loop {
-        let words = words(random);
-        if !expires_soon(&words) {
-            return Command::new(&words);
+        let args = args(random);
+        if !expires_soon(&args) {
+            return Command::new(&args);
         }
     }
 }
 
-fn words(random: &mut Random) -> Vec<String> {
+fn args(random: &mut Random) -> Vec<String> {
     match random.below(10) {
         0 | 1 => script(random),
         // Run the command from Lua.
@@ -296,40 +296,40 @@ fn words(random: &mut Random) -> Vec<String> {
 fn script(random: &mut Random) -> Vec<String> {
     let (source, keys, arguments) = SCRIPTS[random.below(SCRIPTS.len())];
     let verb = if random.below(8) == 0 { "EVAL_RO" } else { "EVAL" };
-    let words = [verb.to_string(), source.to_string(), keys.to_string()];
-    words.into_iter().chain(fill(random, arguments)).collect()
+    let args = [verb.to_string(), source.to_string(), keys.to_string()];
+    args.into_iter().chain(fill(random, arguments)).collect()
 }
 
 /// Fills in a template. One command in eight has an argument removed, added or replaced.
 fn simple(random: &mut Random) -> Vec<String> {
     let template = random.pick(TEMPLATES);
-    let mut words = fill(random, template);
+    let mut args = fill(random, template);
     match random.below(24) {
         0 => {
-            words.pop();
+            args.pop();
         }
         1 => {
-            let more = random.pick(&["NX", "GET", "KEEPTTL", "extra", "WITHSCORES", "1", "CH"]);
-            words.push(more.into());
+            let extra = random.pick(&["NX", "GET", "KEEPTTL", "extra", "WITHSCORES", "1", "CH"]);
+            args.push(extra.into());
         }
-        2 if words.len() > 1 => {
-            let index = 1 + random.below(words.len() - 1);
-            words[index] = random.pick(VALUES).into();
+        2 if args.len() > 1 => {
+            let index = 1 + random.below(args.len() - 1);
+            args[index] = random.pick(VALUES).into();
         }
         _ => {}
     }
-    if words.is_empty() {
-        words.push("PING".into());
+    if args.is_empty() {
+        args.push("PING".into());
     }
     if random.below(8) == 0 {
-        words[0] = words[0].to_lowercase();
+        args[0] = args[0].to_lowercase();
     }
-    words
+    args
 }
 
 fn fill(random: &mut Random, template: &str) -> Vec<String> {
-    let holes = template.split_whitespace();
-    let words = holes.map(|hole| match hole {
+    let placeholders = template.split_whitespace();
+    let args = placeholders.map(|placeholder| match placeholder {
         "K" => random.pick(KEYS).into(),
         "V" => random.pick(VALUES).into(),
         "N" => random.pick(NUMBERS).into(),
@@ -339,15 +339,14 @@ fn fill(random: &mut Random, template: &str) -> Vec<String> {
         "T" => (10_000_000 + random.below(1_000_000_000)).to_string(),
         "E" => random.pick(CONDITIONS).into(),
         "L" => random.pick(&["ch1", "ch2"]).into(),
-        word => word.into(),
+        arg => arg.into(),
     });
-    words.collect()
+    args.collect()
 }
 
 /// Returns whether the command could set a TTL short enough to expire during the test.
-fn expires_soon(words: &[String]) -> bool {
+fn expires_soon(args: &[String]) -> bool {
     const RELATIVE: &[&str] = &["PX", "EX", "EXPIRE", "PEXPIRE", "SETEX", "PSETEX"];
-    let sets = words.iter().any(|word| RELATIVE.contains(&word.to_uppercase().as_str()) || word.contains("pexpire"));
-    sets && words.iter().skip(1).any(|word| word.parse::<i64>().is_ok_and(|number| (1..10_000_000).contains(&number)))
+    let sets = args.iter().any(|arg| RELATIVE.contains(&arg.to_uppercase().as_str()) || arg.contains("pexpire"));
+    sets && args.iter().skip(1).any(|arg| arg.parse::<i64>().is_ok_and(|number| (1..10_000_000).contains(&number)))
 }
-//@ words args, word arg, holes placeholders, hole placeholder, more extra

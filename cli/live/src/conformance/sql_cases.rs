@@ -5,7 +5,7 @@ use locklab_core::wire::Reply;
 use super::redis_commands::Random;
 
 /// Runs before every case.
-pub const TABLES: [&str; 4] = [
+pub const SETUP: [&str; 4] = [
     "CREATE TABLE stock (id text PRIMARY KEY, qty bigint NOT NULL CHECK (qty >= 0), version bigint DEFAULT 0)",
     "INSERT INTO stock (id, qty) VALUES ('a', 5)",
     "INSERT INTO stock (id, qty) VALUES ('b', 5)",
@@ -13,7 +13,7 @@ pub const TABLES: [&str; 4] = [
 ];
 
 /// Each line is `A: statement`, `A!` (disconnect) or `...` (wait for all timers).
-pub const STORIES: [&str; 14] = [
+pub const CASES: [&str; 14] = [
     "A: BEGIN
      A: UPDATE stock SET version = version + 1, qty = 4 WHERE id = 'a' AND version = 0
      B: UPDATE stock SET version = version + 1, qty = 4 WHERE id = 'a' AND version = 0
@@ -131,11 +131,11 @@ pub const STORIES: [&str; 14] = [
 ];
 
 /// Generates a script for three sessions.
-pub fn random_story(seed: u64, statements: usize) -> String {
+pub fn random_case(seed: u64, statements: usize) -> String {
     let mut random = Random(seed);
     let lines = (0..statements).map(|_| {
-        let who = ["A", "B", "C"][random.below(3)];
-        format!("{who}: {}\n", statement(&mut random))
+        let client = ["A", "B", "C"][random.below(3)];
+        format!("{client}: {}\n", statement(&mut random))
     });
     lines.collect()
 }
@@ -179,4 +179,3 @@ pub fn sorted(reply: &Reply) -> Reply {
         reply => reply.clone(),
     }
 }
-//@ TABLES SETUP, STORIES CASES, random_story random_case, who client

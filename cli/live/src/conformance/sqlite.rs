@@ -7,8 +7,8 @@ use locklab_core::wire::{ClientId, Command};
 use rusqlite::Connection;
 
 use super::redis_commands::Random;
-use super::sql_cases::{TABLES, sorted};
-use crate::sqlite::statement::answer;
+use super::sql_cases::{SETUP, sorted};
+use crate::sqlite::statement::execute_sql;
 
 const STATEMENTS: usize = 4_000;
 /// Both databases are reset after this many statements.
@@ -20,19 +20,19 @@ fn random_statements_match_sqlite() {
         let sqlite = Connection::open_in_memory().expect("SQLite is compiled in");
         let mut model = Database::default();
         let mut random = Random(round as u64);
-        let tables = TABLES.into_iter().map(str::to_owned);
+        let tables = SETUP.into_iter().map(str::to_owned);
         let statements = (0..ROUND).map(|_| statement(&mut random));
-        let mut said = String::new();
+        let mut transcript = String::new();
         for text in tables.chain(statements.collect::<Vec<_>>()) {
-            said += &format!("{text}\n");
+            transcript += &format!("{text}\n");
             let execution = model.execute(LocalTime::default(), Some(ClientId(0)), &Command::sql(&text));
             let modelled = execution.reply().cloned().expect("a single session never blocks");
-            let real = answer(&sqlite, &text);
+            let real = execute_sql(&sqlite, &text);
             let agree = match (real.error_code(), modelled.error_code()) {
                 (None, None) => sorted(&real) == sorted(&modelled),
                 (real, modelled) => real == modelled,
             };
-            assert!(agree, "round {round}:\n{said}  SQLite {real}\n  model  {modelled}");
+            assert!(agree, "round {round}:\n{transcript}  SQLite {real}\n  model  {modelled}");
         }
     }
 }
@@ -56,4 +56,3 @@ fn statement(random: &mut Random) -> String {
         _ => format!("SELECT id, qty, version FROM stock WHERE id {comparison} '{id}'"),
     }
 }
-//@ said transcript

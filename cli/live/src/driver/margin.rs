@@ -10,89 +10,90 @@ use std::time::Duration;
 use locklab_core::check::check;
 use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, History};
-use locklab_core::locks::Kind;
+use locklab_core::locks::LockSpec;
 use locklab_core::scenario::{Expectation, Scenario};
 use locklab_core::sim::{Model, Plan, Recorder, Run, World};
 use locklab_core::time::Span;
 use locklab_core::tr;
 
-use super::transform::Changes;
+use super::transform::Transform;
 use crate::error::LiveError;
 
 /// The number of simulated runs per candidate delay.
 const TRIALS: u64 = 8;
 
-const LATENESS: [u64; 10] = [1_000, 500, 200, 100, 50, 20, 10, 5, 2, 1];
+const CANDIDATE_DELAYS_MS: [u64; 10] = [1_000, 500, 200, 100, 50, 20, 10, 5, 2, 1];
 
 /// A simulation that exceeds this many steps is treated as nonterminating.
-const MOST_STEPS: u64 = 20_000;
+const MAX_STEPS: u64 = 20_000;
 
 /// The tolerance that a time scale above 1 must leave.
-const LEAST_WHEN_HASTENED: u64 = 100;
+const MIN_SCALED_TOLERANCE_MS: u64 = 100;
 
 /// The time scales to suggest when the requested one is too high.
 const SCALES: [u32; 8] = [500, 200, 100, 50, 20, 10, 5, 2];
 
 /// An outcome is a set of violated property ids. It also contains this marker if the run meets its expectation.
-const EXPECT: &str = "expect";
+const MEETS_EXPECTATION: &str = "expect";
 
 /// The outcome marker for a run that hits the step limit.
-const UNTIL: &str = "until";
+const NONTERMINATING: &str = "until";
 
 /// The reference for deciding whether a wall-clock run is trustworthy.
 #[derive(Clone, Debug)]
 pub struct Margin {
     /// The largest lag that does not change the outcome.
-    pub bears: Duration,
+    pub tolerance: Duration,
     /// The outcome of the simulation.
     outcome: BTreeSet<&'static str>,
 }
 
 impl Margin {
     /// The margin of a virtual-clock run, which lag cannot affect.
-    pub const UNLIMITED: Margin = Margin { bears: Duration::MAX, outcome: BTreeSet::new() };
+    pub const UNLIMITED: Margin = Margin { tolerance: Duration::MAX, outcome: BTreeSet::new() };
 
     /// Returns whether a run has the simulation's outcome. Such a run is accepted regardless of its lag.
-    pub fn agrees(&self, scenario: &Scenario, lock: &Kind, run: &Run) -> bool {
-        broken_in(scenario, lock, &run.history, run.end) == self.outcome
+    pub fn agrees(&self, scenario: &Scenario, lock: &LockSpec, run: &Run) -> bool {
+        run_outcome(scenario, lock, &run.history, run.end) == self.outcome
     }
 }
 
 /// Computes the margin of a scenario at a time scale.
 ///
 /// Fails if `scale` is above 1 and leaves too little tolerance. At scale 1, the tolerance can be zero.
-pub fn margin(scenario: &Scenario, scale: u32, lock: &Kind, choices: &Choices) -> Result<Margin, LiveError> {
+pub fn margin(scenario: &Scenario, scale: u32, lock: &LockSpec, choices: &Choices) -> Result<Margin, LiveError> {
     let outcome = simulate_outcome(scenario, lock, choices.clone())?;
     let tolerance_at = |scale| find_tolerance(scenario, scale, lock, choices, &outcome);
-    let bears = match tolerance_at(scale)? {
-        Ok(bears) => bears,
+    let tolerance = match tolerance_at(scale)? {
+        Ok(tolerance) => tolerance,
         Err(_) if scale == 1 => Duration::ZERO,
         Err(property) => {
             let mut slower = SCALES.into_iter().filter(|slower| *slower < scale);
             return Err(too_fast(scale, property, slower.find(|slower| matches!(tolerance_at(*slower), Ok(Ok(_))))));
         }
     };
-    Ok(Margin { bears, outcome })
+    Ok(Margin { tolerance, outcome })
 }
 
 /// Returns the tolerance at `scale`. The inner error is the part of the outcome that even the smallest delay changes.
 fn find_tolerance(
     scenario: &Scenario,
     scale: u32,
-    lock: &Kind,
+    lock: &LockSpec,
     choices: &Choices,
     expected: &BTreeSet<&'static str>,
 ) -> Result<Result<Duration, &'static str>, LiveError> {
-    let mut hastened = scenario.clone();
-    Changes { scale, prefix: None }.apply(&mut hastened);
+    let mut scaled = scenario.clone();
+    Transform { scale, prefix: None }.apply(&mut scaled);
     let differs = |found: BTreeSet<&'static str>| expected.symmetric_difference(&found).next().copied();
-    let mut changed = differs(simulate_outcome(&hastened, lock, choices.clone())?);
+    let mut changed = differs(simulate_outcome(&scaled, lock, choices.clone())?);
     if changed.is_none() {
-        for millis in LATENESS.into_iter().filter(|millis| scale == 1 || *millis >= LEAST_WHEN_HASTENED) {
-            let worlds =
-                [0, millis].map(|faults| with_delays(&hastened, Span::from_millis(millis), Span::from_millis(faults)));
-            let found = (1..=TRIALS).zip(worlds.iter().cycle());
-            let found = found.map(|(seed, late)| simulate_outcome(late, lock, Choices::seeded(seed)));
+        for millis in CANDIDATE_DELAYS_MS.into_iter().filter(|millis| scale == 1 || *millis >= MIN_SCALED_TOLERANCE_MS)
+        {
+            let variants = [0, millis]
+                .map(|fault_delay| with_delays(&scaled, Span::from_millis(millis), Span::from_millis(fault_delay)));
+            let found = (1..=TRIALS).zip(variants.iter().cycle());
+            let found = found.map(|(seed, delayed)| simulate_outcome(delayed, lock, Choices::seeded(seed)));
             changed = found.collect::<Result<Vec<_>, _>>()?.into_iter().find_map(differs);
             if changed.is_none() {
                 return Ok(Ok(Duration::from_millis(millis)));
@@ -103,62 +104,66 @@ fn find_tolerance(
 }
 
 /// Adds up to `max_delay` of random latency to messages, and postpones timed faults by `fault_delay`.
-fn with_delays(scenario: &Scenario, most: Span, faults: Span) -> Scenario {
-    let mut late = scenario.clone();
-    for moment in late.faults.iter_mut().map(|fault| &mut fault.at).filter(|moment| moment.plus > Span::ZERO) {
-        moment.plus += faults;
+fn with_delays(scenario: &Scenario, max_delay: Span, fault_delay: Span) -> Scenario {
+    let mut delayed = scenario.clone();
+    for trigger in delayed.faults.iter_mut().map(|fault| &mut fault.at).filter(|trigger| trigger.delay > Span::ZERO) {
+        trigger.delay += fault_delay;
     }
-    let links = late.network.links.iter_mut().map(|(_, _, link)| link);
-    for link in std::iter::once(&mut late.network.default).chain(links) {
-        link.latency_max = link.latency_max.max(link.latency) + most;
+    let links = delayed.network.links.iter_mut().map(|(_, _, link)| link);
+    for link in std::iter::once(&mut delayed.network.default).chain(links) {
+        link.latency_max = link.latency_max.max(link.latency) + max_delay;
     }
-    late
+    delayed
 }
 
 fn too_fast(scale: u32, changed: &str, slower: Option<u32>) -> LiveError {
     let changed = match changed {
-        EXPECT => tr!("the outcome", "运行结果"),
-        UNTIL => tr!("whether the run terminates", "运行能否结束"),
+        MEETS_EXPECTATION => tr!("the outcome", "运行结果"),
+        NONTERMINATING => tr!("whether the run terminates", "运行能否结束"),
         property => tr!("the verdict on {property}", "{property} 的结论", property),
     };
-    let instead = match slower {
+    let suggestion = match slower {
         Some(scale) => tr!("use --time-scale {scale}", "请用 --time-scale {scale}", scale),
         None => {
             tr!("omit --time-scale", "请去掉 --time-scale")
         }
     };
     LiveError::NotApplicable(tr!(
-        "at {scale}x speed, a message delay of {millis} ms would change {changed}; {instead}",
-        "在 {scale} 倍速下，消息延迟 {millis} 毫秒就会改变{changed}；{instead}",
+        "at {scale}x speed, a message delay of {millis} ms would change {changed}; {suggestion}",
+        "在 {scale} 倍速下，消息延迟 {millis} 毫秒就会改变{changed}；{suggestion}",
         scale,
-        millis = LEAST_WHEN_HASTENED,
+        millis = MIN_SCALED_TOLERANCE_MS,
         changed,
-        instead
+        suggestion
     ))
 }
 
-fn simulate_outcome(scenario: &Scenario, lock: &Kind, choices: Choices) -> Result<BTreeSet<&'static str>, LiveError> {
-    let plan = Arc::new(Plan::new(scenario, lock).map_err(|refused| LiveError::NotApplicable(refused.why))?);
+fn simulate_outcome(
+    scenario: &Scenario,
+    lock: &LockSpec,
+    choices: Choices,
+) -> Result<BTreeSet<&'static str>, LiveError> {
+    let plan = Arc::new(Plan::new(scenario, lock).map_err(|rejection| LiveError::NotApplicable(rejection.reason))?);
     let header = plan.header.clone();
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
-    let Ok(end) = world.play(MOST_STEPS);
+    let Ok(end) = world.run_to_end(MAX_STEPS);
     let history = History { header, events: world.into_sink().events };
-    Ok(broken_in(scenario, lock, &history, end))
+    Ok(run_outcome(scenario, lock, &history, end))
 }
 
 /// Returns the ids of the violated properties, plus the markers that apply. Expected totals are ignored.
-fn broken_in(scenario: &Scenario, lock: &Kind, history: &History, end: EndReason) -> BTreeSet<&'static str> {
+fn run_outcome(scenario: &Scenario, lock: &LockSpec, history: &History, end: EndReason) -> BTreeSet<&'static str> {
     let report = check(history);
-    let mut broken: BTreeSet<&'static str> = report.broken().map(|property| property.name()).collect();
+    let mut outcome: BTreeSet<&'static str> = report.violated().map(|property| property.name()).collect();
     let expectation = scenario.expectations.iter().find(|expectation| *expectation.lock == *lock.name);
-    let meant = expectation.map(|expectation| Expectation { totals: Vec::new(), ..expectation.clone() });
-    if meant.is_some_and(|meant| meant.compare(&report, history).as_expected()) {
-        broken.insert(EXPECT);
+    let expected = expectation.map(|expectation| Expectation { totals: Vec::new(), ..expectation.clone() });
+    if expected.is_some_and(|expected| expected.compare(&report, history).as_expected()) {
+        outcome.insert(MEETS_EXPECTATION);
     }
-    if end == EndReason::Bound {
-        broken.insert(UNTIL);
+    if end == EndReason::EventLimit {
+        outcome.insert(NONTERMINATING);
     }
-    broken
+    outcome
 }
 
 #[cfg(test)]
@@ -177,26 +182,25 @@ mod tests {
         let mut slow = scenario.clone();
         slow.network.default.latency = Span::from_millis(3);
         slow.network.default.latency_max = Span::from_millis(3);
-        assert_eq!(margin.bears, Duration::ZERO);
+        assert_eq!(margin.tolerance, Duration::ZERO);
         assert!(margin.agrees(&scenario, lock, &run(&scenario)));
         assert!(!margin.agrees(&scenario, lock, &run(&slow)));
     }
 
     #[test]
     fn excessive_time_scale_suggests_a_usable_one() {
-        let refused = |name: &str, lock: &str, scale: u32| {
+        let rejection = |name: &str, lock: &str, scale: u32| {
             let text = library::find(name).expect("built in").text;
             let scenario = Scenario::parse(name, text).expect("valid scenario");
             let lock = locklab_core::locks::find(lock).expect("built in");
             margin(&scenario, scale, lock, &Choices::scripted()).expect_err("too fast").to_string()
         };
-        let told = refused("expiry/gc-pause", "token-lua", 1_000);
-        assert!(told.ends_with("; use --time-scale 20"), "{told}");
-        let told = refused("libraries/re-armed-after-the-release", "distlock-as-printed", 10);
-        assert!(told.contains("would change the outcome; use --time-scale 5"), "{told}");
+        let message = rejection("expiry/gc-pause", "token-lua", 1_000);
+        assert!(message.ends_with("; use --time-scale 20"), "{message}");
+        let message = rejection("libraries/re-armed-after-the-release", "distlock-as-printed", 10);
+        assert!(message.contains("would change the outcome; use --time-scale 5"), "{message}");
         // This scenario depends on a 1 ms timeout.
-        let told = refused("libraries/token-forgotten-before-the-release", "redis-py", 10);
-        assert!(told.ends_with("; omit --time-scale"), "{told}");
+        let message = rejection("libraries/token-forgotten-before-the-release", "redis-py", 10);
+        assert!(message.ends_with("; omit --time-scale"), "{message}");
     }
 }
-//@ LATENESS CANDIDATE_DELAYS_MS, MOST_STEPS MAX_STEPS, LEAST_WHEN_HASTENED MIN_SCALED_TOLERANCE_MS, EXPECT MEETS_EXPECTATION, UNTIL NONTERMINATING, bears tolerance, broken outcome, broken_in run_outcome, hastened scaled, late delayed, most max_delay, faults fault_delay, worlds variants, instead suggestion, meant expected, told message, refused rejection, moment trigger

@@ -21,7 +21,7 @@ use locklab_core::time::Time;
 use locklab_core::tr;
 use locklab_core::wire::{ClientId, Command, Records, Reply};
 
-use crate::clock::{movable_clock, moves_clocks};
+use crate::clock::{adjustable_clock, has_clock_faults};
 use crate::error::LiveError;
 use crate::{etcd, postgres, sql, sqlite, zookeeper};
 
@@ -32,7 +32,7 @@ use crate::{etcd, postgres, sql, sqlite, zookeeper};
 ///
 /// After each command, the driver calls `records` and then `deliveries`. It attributes new records to the command's
 /// client. A missing record counts as deleted if `may_remove` allows that, and as expired otherwise.
-pub trait RealService: fmt::Debug {
+pub trait LiveService: fmt::Debug {
     /// Returns the name and version, such as `etcd 3.4.23`.
     fn name(&self) -> String;
 
@@ -44,7 +44,7 @@ pub trait RealService: fmt::Debug {
     fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError>;
 
     /// Sets the server's clock offset in microseconds, if supported.
-    fn set_clock(&mut self, _error: i64) {}
+    fn set_clock_offset(&mut self, _offset: i64) {}
 
     /// Returns whether the command that just ran could have removed the record.
     fn may_remove(&self, _command: &Command, _key: &str) -> bool {
@@ -67,7 +67,7 @@ pub trait RealService: fmt::Debug {
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError>;
 
     /// Partitions a client without notifying the server. Defaults to a disconnect.
-    fn cut_off(&mut self, client: ClientId) -> Result<(), LiveError> {
+    fn partition(&mut self, client: ClientId) -> Result<(), LiveError> {
         self.disconnect(client)
     }
 
@@ -77,7 +77,7 @@ pub trait RealService: fmt::Debug {
     fn records(&mut self, now: Time) -> Result<Records, LiveError>;
 
     /// Returns the time of the next poll. While an expiry is overdue, this must be a few milliseconds after `now`.
-    fn due(&self, now: Time) -> Option<Time>;
+    fn next_poll(&self, now: Time) -> Option<Time>;
 
     /// Kills the server and drops all its connections.
     fn crash(&mut self);
@@ -88,47 +88,46 @@ pub trait RealService: fmt::Debug {
 
 /// The services that have a [`LiveService`] adapter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ServiceKind {
     Etcd,
     ZooKeeper,
     Sqlite,
-    PostgreSql,
+    Postgres,
 }
 
-impl Kind {
+impl ServiceKind {
     pub fn is_database(self) -> bool {
-        matches!(self, Kind::Sqlite | Kind::PostgreSql)
+        matches!(self, ServiceKind::Sqlite | ServiceKind::Postgres)
     }
 
     /// Returns the service that a plan needs, or `None` for Redis. Fails if the service can only be simulated.
-    pub fn of(plan: &Plan) -> Result<Option<Kind>, LiveError> {
+    pub fn for_plan(plan: &Plan) -> Result<Option<ServiceKind>, LiveError> {
         match plan.topology {
             Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. } => Ok(None),
             Topology::Kubernetes | Topology::Consul => Err(LiveError::NotApplicable(tr!(
                 "Kubernetes and Consul are simulated only",
                 "Kubernetes 和 Consul 只能模拟"
             ))),
-            Topology::Etcd => Ok(Some(Kind::Etcd)),
-            Topology::ZooKeeper => Ok(Some(Kind::ZooKeeper)),
-            Topology::Database => Ok(Some(sql::which(plan))),
+            Topology::Etcd => Ok(Some(ServiceKind::Etcd)),
+            Topology::ZooKeeper => Ok(Some(ServiceKind::ZooKeeper)),
+            Topology::Database => Ok(Some(sql::choose_database(plan))),
         }
     }
 
-    pub fn has_movable_clock(self) -> bool {
-        self == Kind::PostgreSql
+    pub fn supports_clock_faults(self) -> bool {
+        self == ServiceKind::Postgres
     }
 
     /// Starts a local server in the run's directory.
-    pub fn start(self, dir: &Path, plan: &Plan) -> Result<Box<dyn RealService>, LiveError> {
+    pub fn start(self, dir: &Path, plan: &Plan) -> Result<Box<dyn LiveService>, LiveError> {
         Ok(match self {
-            Kind::Etcd => Box::new(etcd::Etcd::start(dir)?),
-            Kind::ZooKeeper => Box::new(zookeeper::ZooKeeper::start(dir)?),
-            Kind::Sqlite => Box::new(sqlite::Sqlite::start(dir, plan.clients.len())?),
-            Kind::PostgreSql => {
-                let clock = moves_clocks(plan).then(|| movable_clock(dir)).transpose()?;
-                Box::new(postgres::PostgreSql::start(dir, plan.database_settings, clock, plan.clients.len())?)
+            ServiceKind::Etcd => Box::new(etcd::Etcd::start(dir)?),
+            ServiceKind::ZooKeeper => Box::new(zookeeper::ZooKeeper::start(dir)?),
+            ServiceKind::Sqlite => Box::new(sqlite::Sqlite::start(dir, plan.clients.len())?),
+            ServiceKind::Postgres => {
+                let clock = has_clock_faults(plan).then(|| adjustable_clock(dir)).transpose()?;
+                Box::new(postgres::Postgres::start(dir, plan.database_settings, clock, plan.clients.len())?)
             }
         })
     }
 }
-//@ RealService LiveService, set_clock set_clock_offset, _error _offset, cut_off partition, due next_poll, Kind ServiceKind, PostgreSql Postgres, of for_plan, has_movable_clock supports_clock_faults

@@ -4,52 +4,52 @@ use std::sync::Arc;
 use std::time::Instant as RealInstant;
 
 use locklab_core::history::{KeyChange, Outcome};
-use locklab_core::resource::Ask;
+use locklab_core::resource::ResourceRequest;
 use locklab_core::servers;
-use locklab_core::sim::{Answer, Call, Change, Executed, Instant, Parts};
+use locklab_core::sim::{Backend, Call, Executed, NodeContext, RecordChange, Response};
 use locklab_core::time::{LocalTime, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_core::worker::{Input, Output};
 
-use super::context::{Crew, delegate_to_context};
-use super::service::RealService;
+use super::context::{LiveContext, delegate_to_context};
+use super::service::LiveService;
 use crate::error::LiveError;
-use crate::process::supervisor::Belonging;
+use crate::process::supervisor::CleanupItem;
 
 /// Runs commands on a [`LiveService`] and derives key changes from its snapshots.
 #[derive(Debug)]
-pub struct ServiceParts {
-    service: Box<dyn RealService>,
-    crew: Crew,
+pub struct ServiceBackend {
+    service: Box<dyn LiveService>,
+    context: LiveContext,
     /// The records last reported to the simulator.
-    known: Records,
+    reported: Records,
     is_up: bool,
     /// Whether a record expired during a command and has not been reported yet.
-    ended: bool,
+    has_pending_expiry: bool,
 }
 
-impl ServiceParts {
-    pub fn new(service: Box<dyn RealService>, crew: Crew) -> ServiceParts {
-        ServiceParts { service, crew, known: Records::new(), is_up: true, ended: false }
+impl ServiceBackend {
+    pub fn new(service: Box<dyn LiveService>, context: LiveContext) -> ServiceBackend {
+        ServiceBackend { service, context, reported: Records::new(), is_up: true, has_pending_expiry: false }
     }
 
     /// Starts the client processes.
-    pub fn begin(&mut self) -> Result<(), LiveError> {
-        self.crew.begin()
+    pub fn start_clients(&mut self) -> Result<(), LiveError> {
+        self.context.start_clients()
     }
 
-    fn turn(&mut self, at: Instant<'_>) {
-        self.service.set_clock(at.clock.error(at.now));
+    fn sync_clock(&mut self, at: NodeContext<'_>) {
+        self.service.set_clock_offset(at.clock.error(at.now));
     }
 
     /// Returns the current records, attributing new ones to `client`.
-    fn look(&mut self, at: Instant<'_>, by: Option<ClientId>) -> Result<Records, LiveError> {
-        let mut records = self.service.records(self.crew.pace.now(at.now))?;
+    fn snapshot(&mut self, at: NodeContext<'_>, client: Option<ClientId>) -> Result<Records, LiveError> {
+        let mut records = self.service.records(self.context.clock.now(at.now))?;
         for (key, record) in records.iter_mut() {
-            let earlier = self.known.get(key).filter(|known| known.created == record.created);
+            let earlier = self.reported.get(key).filter(|reported| reported.generation == record.generation);
             record.created_by = match earlier {
-                Some(known) => known.created_by,
-                None => record.created_by.or(by),
+                Some(reported) => reported.created_by,
+                None => record.created_by.or(client),
             };
         }
         Ok(records)
@@ -57,137 +57,145 @@ impl ServiceParts {
 
     /// Returns the changes since the last report. `classify` gives the cause of each removal, or `None` to report it
     /// later as an expiry.
-    fn changes(&mut self, after: &Records, gone: impl Fn(&dyn RealService, &str) -> Option<KeyChange>) -> Vec<Change> {
+    fn changes(
+        &mut self,
+        after: &Records,
+        classify: impl Fn(&dyn LiveService, &str) -> Option<KeyChange>,
+    ) -> Vec<RecordChange> {
         let mut changes = Vec::new();
-        self.ended = false;
-        let lost: Vec<String> = self.known.keys().filter(|key| !after.contains_key(*key)).cloned().collect();
-        for key in lost {
-            let Some(change) = gone(self.service.as_ref(), &key) else {
-                self.ended = true;
+        self.has_pending_expiry = false;
+        let removed: Vec<String> = self.reported.keys().filter(|key| !after.contains_key(*key)).cloned().collect();
+        for key in removed {
+            let Some(change) = classify(self.service.as_ref(), &key) else {
+                self.has_pending_expiry = true;
                 continue;
             };
-            self.known.remove(&key);
-            changes.push(Change { key: Arc::from(key), change, record: None });
+            self.reported.remove(&key);
+            changes.push(RecordChange { key: Arc::from(key), change, record: None });
         }
-        for (key, record) in after.iter().filter(|(key, record)| self.known.get(*key) != Some(record)) {
+        for (key, record) in after.iter().filter(|(key, record)| self.reported.get(*key) != Some(record)) {
             let (change, record) = (KeyChange::Changed, Some(record.clone()));
-            changes.push(Change { key: Arc::from(key.as_str()), change, record });
+            changes.push(RecordChange { key: Arc::from(key.as_str()), change, record });
         }
-        self.known.extend(after.iter().map(|(key, record)| (key.clone(), record.clone())));
+        self.reported.extend(after.iter().map(|(key, record)| (key.clone(), record.clone())));
         changes
     }
 
     /// Collects the key changes and deliveries that an event caused.
-    fn seen(
+    fn observe(
         &mut self,
-        at: Instant<'_>,
-        by: Option<ClientId>,
-        gone: impl Fn(&dyn RealService, &str) -> Option<KeyChange>,
+        at: NodeContext<'_>,
+        client: Option<ClientId>,
+        classify: impl Fn(&dyn LiveService, &str) -> Option<KeyChange>,
     ) -> Result<Executed, LiveError> {
         if !self.is_up {
             return Ok(Executed::default());
         }
-        let after = self.look(at, by)?;
-        let changes = self.changes(&after, gone);
+        let after = self.snapshot(at, client)?;
+        let changes = self.changes(&after, classify);
         let deliveries = self.service.deliveries()?;
         Ok(Executed { changes, deliveries, ..Executed::default() })
     }
 }
 
-impl Parts for ServiceParts {
+impl Backend for ServiceBackend {
     type Error = LiveError;
 
     delegate_to_context!();
 
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, LiveError> {
         let Call { at, client, command } = call;
-        self.turn(at);
-        let answer = match self.service.execute(self.crew.pace.now(at.now), client, command)? {
-            servers::Outcome::Reply(reply) => Answer::Reply(reply),
-            servers::Outcome::Blocked { timeout } => Answer::Blocked { timeout },
+        self.sync_clock(at);
+        let response = match self.service.execute(self.context.clock.now(at.now), client, command)? {
+            servers::Outcome::Reply(reply) => Response::Reply(reply),
+            servers::Outcome::Blocked { timeout } => Response::Blocked { timeout },
         };
         let command: &Command = command;
-        let gone =
-            |service: &dyn RealService, key: &str| service.may_remove(command, key).then_some(KeyChange::Deleted);
-        Ok(Executed { answer, ..self.seen(at, client, gone)? })
+        let classify =
+            |service: &dyn LiveService, key: &str| service.may_remove(command, key).then_some(KeyChange::Deleted);
+        Ok(Executed { response, ..self.observe(at, client, classify)? })
     }
 
-    fn unblock(&mut self, _at: Instant<'_>, client: ClientId, _acknowledged: Option<u64>) -> Result<Reply, LiveError> {
+    fn unblock(
+        &mut self,
+        _at: NodeContext<'_>,
+        client: ClientId,
+        _acknowledged: Option<u64>,
+    ) -> Result<Reply, LiveError> {
         self.service.time_out(client)
     }
 
-    fn disconnect(&mut self, at: Instant<'_>, client: ClientId) -> Result<Executed, LiveError> {
-        self.turn(at);
+    fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
+        self.sync_clock(at);
         self.service.disconnect(client)?;
-        self.seen(at, Some(client), |service, key| service.ends_with_connection(key).then_some(KeyChange::Deleted))
+        self.observe(at, Some(client), |service, key| service.ends_with_connection(key).then_some(KeyChange::Deleted))
     }
 
-    fn cut_off(&mut self, at: Instant<'_>, client: ClientId) -> Result<Executed, LiveError> {
-        self.turn(at);
-        self.service.cut_off(client)?;
-        self.seen(at, Some(client), |service, key| service.ends_with_connection(key).then_some(KeyChange::Vanished))
+    fn partition(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
+        self.sync_clock(at);
+        self.service.partition(client)?;
+        self.observe(at, Some(client), |service, key| service.ends_with_connection(key).then_some(KeyChange::Lost))
     }
 
-    fn due(&mut self, at: Instant<'_>) -> Result<Option<Time>, LiveError> {
-        self.turn(at);
-        let now = self.crew.pace.now(at.now);
-        Ok(if self.ended { Some(now) } else { self.service.due(now) })
+    fn next_deadline(&mut self, at: NodeContext<'_>) -> Result<Option<Time>, LiveError> {
+        self.sync_clock(at);
+        let now = self.context.clock.now(at.now);
+        Ok(if self.has_pending_expiry { Some(now) } else { self.service.next_poll(now) })
     }
 
-    fn expire(&mut self, at: Instant<'_>) -> Result<Executed, LiveError> {
-        self.turn(at);
-        self.seen(at, None, |_, _| Some(KeyChange::Expired))
+    fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, LiveError> {
+        self.sync_clock(at);
+        self.observe(at, None, |_, _| Some(KeyChange::Expired))
     }
 
-    fn records(&mut self, at: Instant<'_>) -> Result<Records, LiveError> {
-        self.turn(at);
-        self.known = self.look(at, None)?;
-        Ok(self.known.clone())
+    fn records(&mut self, at: NodeContext<'_>) -> Result<Records, LiveError> {
+        self.sync_clock(at);
+        self.reported = self.snapshot(at, None)?;
+        Ok(self.reported.clone())
     }
 
-    fn replicate(&mut self, _at: Instant<'_>, _master: NodeId, _upto: u64) -> Result<Vec<Change>, LiveError> {
+    fn replicate(&mut self, _at: NodeContext<'_>, _master: NodeId, _upto: u64) -> Result<Vec<RecordChange>, LiveError> {
         Ok(Vec::new())
     }
 
-    fn synchronise(&mut self, _at: Instant<'_>, _master: NodeId) -> Result<(), LiveError> {
+    fn full_sync(&mut self, _at: NodeContext<'_>, _master: NodeId) -> Result<(), LiveError> {
         Ok(())
     }
 
-    fn promote(&mut self, _at: Instant<'_>) -> Result<(), LiveError> {
+    fn promote(&mut self, _at: NodeContext<'_>) -> Result<(), LiveError> {
         Ok(())
     }
 
-    fn down(&mut self, _at: Instant<'_>) -> Result<Vec<Change>, LiveError> {
+    fn stop_server(&mut self, _at: NodeContext<'_>) -> Result<Vec<RecordChange>, LiveError> {
         self.service.crash();
-        (self.is_up, self.ended) = (false, false);
+        (self.is_up, self.has_pending_expiry) = (false, false);
         // Leases do not expire while the server is down.
         let mut changes = Vec::new();
-        for (key, record) in self.known.iter_mut().filter(|(_, record)| record.gone_at.is_some()) {
-            record.gone_at = None;
+        for (key, record) in self.reported.iter_mut().filter(|(_, record)| record.expires_at.is_some()) {
+            record.expires_at = None;
             let (change, record) = (KeyChange::Changed, Some(record.clone()));
-            changes.push(Change { key: Arc::from(key.as_str()), change, record });
+            changes.push(RecordChange { key: Arc::from(key.as_str()), change, record });
         }
         Ok(changes)
     }
 
-    fn up(&mut self, _at: Instant<'_>, data_kept: bool) -> Result<(), LiveError> {
+    fn start_server(&mut self, _at: NodeContext<'_>, data_kept: bool) -> Result<(), LiveError> {
         // Restarts are instantaneous in a scenario.
-        let begun = RealInstant::now();
+        let start = RealInstant::now();
         self.service.restart(data_kept)?;
         self.is_up = true;
-        self.crew.pace.leave_out(begun.elapsed());
+        self.context.clock.skip(start.elapsed());
         for id in self.service.process_ids() {
-            self.crew.supervisor.entrust(&Belonging::process(id))?;
+            self.context.supervisor.register(&CleanupItem::process(id))?;
         }
         Ok(())
     }
 
-    fn evict(&mut self, _at: Instant<'_>, _key: &str) -> Result<Vec<Change>, LiveError> {
+    fn evict(&mut self, _at: NodeContext<'_>, _key: &str) -> Result<Vec<RecordChange>, LiveError> {
         Ok(Vec::new())
     }
 
-    fn flush_scripts(&mut self, _at: Instant<'_>) -> Result<(), LiveError> {
+    fn flush_scripts(&mut self, _at: NodeContext<'_>) -> Result<(), LiveError> {
         Ok(())
     }
 }
-//@ ServiceParts ServiceBackend, crew context, known reported, ended has_pending_expiry, begin start_clients, turn sync_clock, look snapshot, by client, gone classify, lost removed, seen observe, begun start

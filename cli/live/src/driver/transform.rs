@@ -2,42 +2,42 @@
 
 use std::sync::Arc;
 
-use locklab_core::history::Trouble;
+use locklab_core::history::MessageFault;
 use locklab_core::locks::Value;
-use locklab_core::scenario::{Fault, FaultKind, LinkSetting, ResourceHome, Scenario, Topology};
+use locklab_core::scenario::{Fault, FaultKind, LinkSettings, ResourceHome, Scenario, Topology};
 use locklab_core::time::{Span, Time};
 use locklab_core::worker::Step;
 use serde::{Deserialize, Serialize};
 
 /// The adjustments that the driver and every client process apply to the scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Changes {
+pub struct Transform {
     /// The factor by which all durations are divided.
     pub scale: u32,
     /// The key prefix on an external server.
     pub prefix: Option<String>,
 }
 
-impl Changes {
+impl Transform {
     pub fn apply(&self, scenario: &mut Scenario) {
         if self.scale > 1 {
-            hasten(scenario, u64::from(self.scale));
+            scale_durations(scenario, u64::from(self.scale));
         }
         if let Some(prefix) = &self.prefix {
-            let under = |name: &mut Arc<str>| *name = Arc::from(format!("{prefix}{name}"));
-            scenario.lock.keys.iter_mut().for_each(under);
+            let add_prefix = |name: &mut Arc<str>| *name = Arc::from(format!("{prefix}{name}"));
+            scenario.lock.keys.iter_mut().for_each(add_prefix);
             if scenario.resource.home == ResourceHome::Redis {
-                scenario.resource.cells.iter_mut().for_each(under);
+                scenario.resource.cells.iter_mut().for_each(add_prefix);
             }
         }
     }
 }
 
 /// Divides every duration in the scenario, including the defaults that parsing filled in.
-fn hasten(scenario: &mut Scenario, scale: u64) {
+fn scale_durations(scenario: &mut Scenario, scale: u64) {
     let span = |span: &mut Span| span.0 /= scale;
     let time = |time: &mut Time| time.0 /= scale;
-    let link = |link: &mut LinkSetting| {
+    let link = |link: &mut LinkSettings| {
         link.latency.0 /= scale;
         link.latency_max.0 /= scale;
     };
@@ -49,8 +49,8 @@ fn hasten(scenario: &mut Scenario, scale: u64) {
     if let Some(Topology::Replicated { lags }) = &mut scenario.servers.topology {
         lags.iter_mut().for_each(span);
     }
-    for (_, ahead, _) in &mut scenario.servers.clocks {
-        *ahead /= scale.cast_signed();
+    for (_, offset, _) in &mut scenario.servers.clocks {
+        *offset /= scale.cast_signed();
     }
     let lock = &mut scenario.lock;
     [&mut lock.ttl, &mut lock.retry, &mut lock.backoff, &mut lock.jitter].into_iter().for_each(span);
@@ -72,27 +72,27 @@ fn hasten(scenario: &mut Scenario, scale: u64) {
     }
     link(&mut scenario.network.default);
     scenario.network.links.iter_mut().for_each(|(_, _, setting)| link(setting));
-    scenario.faults.iter_mut().for_each(|fault| hasten_fault(fault, scale));
+    scenario.faults.iter_mut().for_each(|fault| scale_fault(fault, scale));
 }
 
-fn hasten_fault(fault: &mut Fault, scale: u64) {
+fn scale_fault(fault: &mut Fault, scale: u64) {
     let span = |span: &mut Span| span.0 /= scale;
-    span(&mut fault.at.plus);
+    span(&mut fault.at.delay);
     match &mut fault.kind {
-        FaultKind::Pause { length, .. }
-        | FaultKind::Crash { restart: length, .. }
-        | FaultKind::Down { restart: length, .. }
-        | FaultKind::Cut { length, .. }
-        | FaultKind::Drift { length, .. } => {
-            length.as_mut().map(span);
+        FaultKind::Pause { duration, .. }
+        | FaultKind::Crash { restart: duration, .. }
+        | FaultKind::Down { restart: duration, .. }
+        | FaultKind::Partition { duration, .. }
+        | FaultKind::ClockDrift { duration, .. } => {
+            duration.as_mut().map(span);
         }
-        FaultKind::Slow { by, length, .. } => {
+        FaultKind::Slow { by, duration, .. } => {
             span(by);
-            length.as_mut().map(span);
+            duration.as_mut().map(span);
         }
         FaultKind::Failover { after, .. } => span(after),
-        FaultKind::Step { by, .. } => *by /= scale.cast_signed(),
-        FaultKind::Message { trouble: Trouble::Delayed(by), .. } => span(by),
+        FaultKind::ClockJump { by, .. } => *by /= scale.cast_signed(),
+        FaultKind::Message { fault: MessageFault::Delayed(by), .. } => span(by),
         FaultKind::Message { .. }
         | FaultKind::Promote { .. }
         | FaultKind::Evict { .. }
@@ -100,4 +100,3 @@ fn hasten_fault(fault: &mut Fault, scale: u64) {
         | FaultKind::Operator { .. } => {}
     }
 }
-//@ Changes Transform, hasten scale_durations, hasten_fault scale_fault, under add_prefix, ahead offset

@@ -21,20 +21,20 @@ use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 use serde_json::{Value, json};
 
-use crate::deadline::PATIENCE;
-use crate::driver::service::RealService;
+use crate::deadline::IO_TIMEOUT;
+use crate::driver::service::LiveService;
 use crate::error::{LiveError, SystemOperation};
 use crate::process::ports::free_port;
-use crate::process::server::{ServerProcess, on_path};
-use gateway::{Said, Stream, ask};
-use translate::{Entry, encoded, integer, number};
+use crate::process::server::{ServerProcess, find_on_path};
+use gateway::{Response, Stream, call};
+use translate::{Entry, integer, number, to_base64};
 
 /// The maximum delay from a lease's expiry to the deletion of its keys.
-const LATE: Span = Span::from_millis(1_000);
+const EXPIRY_SLACK: Span = Span::from_millis(1_000);
 /// The same delay after a restart, which includes the election timeout.
-const LATER: Span = Span::from_millis(2_500);
+const RESTART_EXPIRY_SLACK: Span = Span::from_millis(2_500);
 /// The polling interval while a lease is overdue.
-const LOOK: Span = Span::from_millis(10);
+const POLL_INTERVAL: Span = Span::from_millis(10);
 
 /// The installed `etcd` binary.
 #[derive(Clone, Debug)]
@@ -46,7 +46,7 @@ impl EtcdProgram {
     /// Searches `PATH`.
     pub fn find() -> Result<EtcdProgram, LiveError> {
         let missing = LiveError::NotInstalled { server: "etcd", packages: "etcd-server" };
-        Ok(EtcdProgram { path: on_path("etcd").ok_or(missing)? })
+        Ok(EtcdProgram { path: find_on_path("etcd").ok_or(missing)? })
     }
 
     /// Returns the name and version, such as `etcd 3.4.23`.
@@ -72,16 +72,16 @@ pub struct Etcd {
     /// The last snapshot.
     keys: BTreeMap<String, Entry>,
     /// The most recent lease of each key, including deleted keys.
-    hung: BTreeMap<String, u64>,
+    key_leases: BTreeMap<String, u64>,
     watches: Vec<Watch>,
 }
 
 /// The driver's estimate of a lease's state.
 #[derive(Clone, Copy, Debug)]
 struct Lease {
-    length: Span,
+    ttl: Span,
     /// The earliest expiry and the slack after it. `None` from a restart until the next snapshot.
-    ends: Option<(Time, Span)>,
+    expiry: Option<(Time, Span)>,
 }
 
 /// A delete watch on a key that was created at or before `revision`.
@@ -107,7 +107,7 @@ impl Etcd {
             process: ServerProcess::new("etcd", dir.join("log")),
             leases: BTreeMap::new(),
             keys: BTreeMap::new(),
-            hung: BTreeMap::new(),
+            key_leases: BTreeMap::new(),
             watches: Vec::new(),
         };
         etcd.launch()?;
@@ -123,46 +123,47 @@ impl Etcd {
         command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
         command.args(["--initial-cluster", &format!("locklab={peer}")]);
         // A linearizable read succeeds only after a leader is elected.
-        let everything = everything();
-        self.process.launch(&mut command, |_| matches!(ask(address, "/v3/kv/range", &everything), Ok(Said::Yes(_))))
+        let all_keys = all_keys();
+        self.process
+            .launch(&mut command, |_| matches!(call(address, "/v3/kv/range", &all_keys), Ok(Response::Success(_))))
     }
 
-    fn ask(&self, path: &str, question: &Value) -> Result<Said, LiveError> {
-        ask(self.address, path, question).map_err(LiveError::connection(self.address))
+    fn call(&self, path: &str, request: &Value) -> Result<Response, LiveError> {
+        call(self.address, path, request).map_err(LiveError::connection(self.address))
     }
 
     fn grant(&mut self, now: Time, seconds: i64) -> Result<Reply, LiveError> {
-        let answer = match self.ask("/v3/lease/grant", &json!({ "TTL": seconds.to_string() }))? {
-            Said::Yes(answer) => answer,
-            Said::No(code, message) => return Ok(translate::refusal(code, &message)),
+        let body = match self.call("/v3/lease/grant", &json!({ "TTL": seconds.to_string() }))? {
+            Response::Success(body) => body,
+            Response::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
         };
-        let (lease, seconds) = (number(&answer, "ID"), number(&answer, "TTL"));
-        let length = Span::from_secs(seconds);
-        self.leases.insert(lease, Lease { length, ends: Some((now + length, LATE)) });
+        let (lease, seconds) = (number(&body, "ID"), number(&body, "TTL"));
+        let ttl = Span::from_secs(seconds);
+        self.leases.insert(lease, Lease { ttl, expiry: Some((now + ttl, EXPIRY_SLACK)) });
         Ok(Reply::Array(vec![Reply::bulk(lease.to_string()), integer(seconds)]))
     }
 
     fn keep_alive(&mut self, now: Time, lease: u64) -> Result<Reply, LiveError> {
-        let answer = match self.ask("/v3/lease/keepalive", &json!({ "ID": lease.to_string() }))? {
-            Said::Yes(answer) => answer,
-            Said::No(code, message) => return Ok(translate::refusal(code, &message)),
+        let body = match self.call("/v3/lease/keepalive", &json!({ "ID": lease.to_string() }))? {
+            Response::Success(body) => body,
+            Response::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
         };
         // The response for an expired lease has no TTL.
-        let seconds = answer.get("result").map_or(0, |result| number(result, "TTL"));
+        let seconds = body.get("result").map_or(0, |result| number(result, "TTL"));
         if seconds == 0 {
-            return Ok(translate::refusal(5, "requested lease not found"));
+            return Ok(translate::error_reply(5, "requested lease not found"));
         }
         if let Some(lease) = self.leases.get_mut(&lease) {
-            lease.ends = Some((now + lease.length, LATE));
+            lease.expiry = Some((now + lease.ttl, EXPIRY_SLACK));
         }
         Ok(integer(seconds))
     }
 
     fn single(&self, operation: Operation<'_>) -> Result<Reply, LiveError> {
-        let (path, _, question) = translate::operation(operation);
-        Ok(match self.ask(path, &question)? {
-            Said::Yes(answer) => translate::reply(operation, &answer, revision(&answer)),
-            Said::No(code, message) => translate::refusal(code, &message),
+        let (path, _, request) = translate::operation(operation);
+        Ok(match self.call(path, &request)? {
+            Response::Success(body) => translate::reply(operation, &body, revision(&body)),
+            Response::Failure(code, message) => translate::error_reply(code, &message),
         })
     }
 
@@ -174,66 +175,68 @@ impl Etcd {
         otherwise: &[Operation<'_>],
     ) -> Result<Reply, LiveError> {
         let branch = |operations: &[Operation<'_>]| -> Vec<Value> {
-            let asked = operations.iter().map(|operation| translate::operation(*operation));
-            asked.map(|(_, name, question)| json!({ name: question })).collect()
+            let requests = operations.iter().map(|operation| translate::operation(*operation));
+            requests.map(|(_, name, request)| json!({ name: request })).collect()
         };
         let compare = json!({
-            "key": encoded(key), "target": "CREATE", "result": "EQUAL", "create_revision": created.to_string(),
+            "key": to_base64(key), "target": "CREATE", "result": "EQUAL", "create_revision": created.to_string(),
         });
-        let question = json!({ "compare": [compare], "success": branch(then), "failure": branch(otherwise) });
-        let answer = match self.ask("/v3/kv/txn", &question)? {
-            Said::Yes(answer) => answer,
-            Said::No(code, message) => return Ok(translate::refusal(code, &message)),
+        let request = json!({ "compare": [compare], "success": branch(then), "failure": branch(otherwise) });
+        let body = match self.call("/v3/kv/txn", &request)? {
+            Response::Success(body) => body,
+            Response::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
         };
-        let succeeded = answer.get("succeeded").and_then(Value::as_bool).unwrap_or(false);
-        let done = if succeeded { then } else { otherwise };
-        let responses = answer.get("responses").and_then(Value::as_array).cloned().unwrap_or_default();
+        let succeeded = body.get("succeeded").and_then(Value::as_bool).unwrap_or(false);
+        let executed = if succeeded { then } else { otherwise };
+        let responses = body.get("responses").and_then(Value::as_array).cloned().unwrap_or_default();
         let mut replies = vec![Reply::Integer(i64::from(succeeded))];
-        for (operation, response) in done.iter().zip(&responses) {
+        for (operation, response) in executed.iter().zip(&responses) {
             // Each response is wrapped in an object with one field, such as `response_put`.
             let inner = response.as_object().and_then(|object| object.values().next()).unwrap_or(&Value::Null);
-            replies.push(translate::reply(*operation, inner, revision(&answer)));
+            replies.push(translate::reply(*operation, inner, revision(&body)));
         }
         Ok(Reply::Array(replies))
     }
 
     fn watch(&mut self, client: ClientId, key: &str, since: u64) -> Result<Outcome, LiveError> {
-        let unreachable = LiveError::connection(self.address);
-        let create = json!({ "key": encoded(key), "start_revision": since.to_string(), "filters": ["NOPUT"] });
+        let to_error = LiveError::connection(self.address);
+        let create = json!({ "key": to_base64(key), "start_revision": since.to_string(), "filters": ["NOPUT"] });
         let stream = Stream::open(self.address, "/v3/watch", &json!({ "create_request": create }));
-        let mut watch = Watch { client, key: key.to_owned(), revision: since, stream: stream.map_err(unreachable)? };
+        let mut watch = Watch { client, key: key.to_owned(), revision: since, stream: stream.map_err(to_error)? };
         // The first message confirms that the watch was created.
-        watch.stream.line(PATIENCE).map_err(LiveError::connection(self.address))?;
-        let stands = match self.ask("/v3/kv/range", &json!({ "key": encoded(key) }))? {
-            Said::Yes(answer) => answer.pointer("/kvs/0").map(Entry::read).is_some_and(|entry| watch.waits_for(&entry)),
-            Said::No(..) => false,
+        watch.stream.next_value(IO_TIMEOUT).map_err(LiveError::connection(self.address))?;
+        let exists = match self.call("/v3/kv/range", &json!({ "key": to_base64(key) }))? {
+            Response::Success(body) => {
+                body.pointer("/kvs/0").map(Entry::from_json).is_some_and(|entry| watch.matches(&entry))
+            }
+            Response::Failure(..) => false,
         };
-        if stands {
+        if exists {
             self.watches.push(watch);
             return Ok(Outcome::Blocked { timeout: None });
         }
-        Ok(Outcome::Reply(watch.event().map_err(LiveError::connection(self.address))?))
+        Ok(Outcome::Reply(watch.await_deletion().map_err(LiveError::connection(self.address))?))
     }
 
     /// Restarts the expiry estimates that a server restart invalidated.
-    fn count(&mut self, now: Time) {
-        for lease in self.leases.values_mut().filter(|lease| lease.ends.is_none()) {
-            lease.ends = Some((now + lease.length, LATER));
+    fn restart_lease_timers(&mut self, now: Time) {
+        for lease in self.leases.values_mut().filter(|lease| lease.expiry.is_none()) {
+            lease.expiry = Some((now + lease.ttl, RESTART_EXPIRY_SLACK));
         }
     }
 }
 
 impl Watch {
     /// Returns `false` if the key has been deleted and recreated.
-    fn waits_for(&self, entry: &Entry) -> bool {
-        (1..=self.revision).contains(&entry.created)
+    fn matches(&self, entry: &Entry) -> bool {
+        (1..=self.revision).contains(&entry.create_revision)
     }
 
     /// Waits for the delete event. Call this only after the key has been deleted.
-    fn event(&mut self) -> io::Result<Reply> {
-        let late = || io::Error::new(io::ErrorKind::TimedOut, format!("no delete event for {}", self.key));
+    fn await_deletion(&mut self) -> io::Result<Reply> {
+        let timed_out = || io::Error::new(io::ErrorKind::TimedOut, format!("no delete event for {}", self.key));
         loop {
-            let line = self.stream.line(PATIENCE)?.ok_or_else(late)?;
+            let line = self.stream.next_value(IO_TIMEOUT)?.ok_or_else(timed_out)?;
             let events = line.pointer("/result/events").and_then(Value::as_array);
             if events.is_some_and(|events| events.iter().any(|event| event.get("type").is_some())) {
                 return Ok(Reply::Array(vec![Reply::bulk("DELETE"), Reply::bulk(&self.key)]));
@@ -242,7 +245,7 @@ impl Watch {
     }
 }
 
-impl RealService for Etcd {
+impl LiveService for Etcd {
     fn name(&self) -> String {
         self.version.clone()
     }
@@ -252,18 +255,18 @@ impl RealService for Etcd {
     }
 
     fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
-        let words = command.texts().unwrap_or_default();
-        let reply = match (Request::read(&words), client) {
+        let args = command.str_args().unwrap_or_default();
+        let reply = match (Request::parse(&args), client) {
             (None, _) | (Some(Request::Watch { .. }), None) => {
-                translate::refusal(3, &format!("not understood: {command}"))
+                translate::error_reply(3, &format!("not understood: {command}"))
             }
             (Some(Request::Watch { key, revision }), Some(client)) => return self.watch(client, key, revision),
             (Some(Request::Grant { seconds }), _) => self.grant(now, seconds)?,
             (Some(Request::KeepAlive { lease }), _) => self.keep_alive(now, lease)?,
             (Some(Request::Revoke { lease }), _) => {
-                match self.ask("/v3/lease/revoke", &json!({ "ID": lease.to_string() }))? {
-                    Said::Yes(_) => Reply::ok(),
-                    Said::No(code, message) => translate::refusal(code, &message),
+                match self.call("/v3/lease/revoke", &json!({ "ID": lease.to_string() }))? {
+                    Response::Success(_) => Reply::ok(),
+                    Response::Failure(code, message) => translate::error_reply(code, &message),
                 }
             }
             (Some(Request::Single(operation)), _) => self.single(operation)?,
@@ -276,8 +279,8 @@ impl RealService for Etcd {
 
     fn may_remove(&self, command: &Command, key: &str) -> bool {
         let deletes = |operation: &Operation<'_>| *operation == Operation::Delete { key };
-        match Request::read(&command.texts().unwrap_or_default()) {
-            Some(Request::Revoke { lease }) => self.hung.get(key) == Some(&lease),
+        match Request::parse(&command.str_args().unwrap_or_default()) {
+            Some(Request::Revoke { lease }) => self.key_leases.get(key) == Some(&lease),
             Some(Request::Single(operation)) => deletes(&operation),
             Some(Request::Transaction { then, otherwise, .. }) => then.iter().chain(&otherwise).any(deletes),
             _ => false,
@@ -289,13 +292,13 @@ impl RealService for Etcd {
     }
 
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError> {
-        let (told, waiting): (Vec<Watch>, Vec<Watch>) = std::mem::take(&mut self.watches)
+        let (fired, waiting): (Vec<Watch>, Vec<Watch>) = std::mem::take(&mut self.watches)
             .into_iter()
-            .partition(|watch| !self.keys.get(&watch.key).is_some_and(|entry| watch.waits_for(entry)));
+            .partition(|watch| !self.keys.get(&watch.key).is_some_and(|entry| watch.matches(entry)));
         self.watches = waiting;
-        let deliveries = told.into_iter().map(|mut watch| {
-            let message = watch.event().map_err(LiveError::connection(self.address))?;
-            Ok(Delivery { client: watch.client, message, answers: true })
+        let deliveries = fired.into_iter().map(|mut watch| {
+            let message = watch.await_deletion().map_err(LiveError::connection(self.address))?;
+            Ok(Delivery { client: watch.client, message, is_reply: true })
         });
         deliveries.collect()
     }
@@ -312,27 +315,27 @@ impl RealService for Etcd {
     }
 
     fn records(&mut self, now: Time) -> Result<Records, LiveError> {
-        self.count(now);
-        let answer = match self.ask("/v3/kv/range", &everything())? {
-            Said::Yes(answer) => answer,
-            Said::No(_, reply) => return Err(LiveError::Refused { server: self.address.to_string(), reply }),
+        self.restart_lease_timers(now);
+        let body = match self.call("/v3/kv/range", &all_keys())? {
+            Response::Success(body) => body,
+            Response::Failure(_, reply) => return Err(LiveError::Refused { server: self.address.to_string(), reply }),
         };
-        let entries = answer.get("kvs").and_then(Value::as_array).into_iter().flatten().map(Entry::read);
+        let entries = body.get("kvs").and_then(Value::as_array).into_iter().flatten().map(Entry::from_json);
         self.keys = entries.map(|entry| (entry.key.clone(), entry)).collect();
-        self.hung.extend(self.keys.values().map(|entry| (entry.key.clone(), entry.lease)));
-        let soon = now + LOOK + LOOK;
+        self.key_leases.extend(self.keys.values().map(|entry| (entry.key.clone(), entry.lease)));
+        let soon = now + POLL_INTERVAL + POLL_INTERVAL;
         let records = self.keys.iter().map(|(key, entry)| {
-            let ends = self.leases.get(&entry.lease).and_then(|lease| lease.ends);
-            let gone_at = ends.map(|(ends, late)| (ends + late).max(soon));
+            let expiry = self.leases.get(&entry.lease).and_then(|lease| lease.expiry);
+            let expires_at = expiry.map(|(expiry, slack)| (expiry + slack).max(soon));
             let value = RecordValue::Text(entry.value.clone());
-            (key.clone(), Record { value, gone_at, created_by: None, created: entry.created })
+            (key.clone(), Record { value, expires_at, created_by: None, generation: entry.create_revision })
         });
         Ok(records.collect())
     }
 
-    fn due(&self, now: Time) -> Option<Time> {
-        let hung = self.keys.values().filter_map(|entry| self.leases.get(&entry.lease)?.ends);
-        hung.map(|(ends, _)| if ends > now { ends } else { now + LOOK }).min()
+    fn next_poll(&self, now: Time) -> Option<Time> {
+        let expiries = self.keys.values().filter_map(|entry| self.leases.get(&entry.lease)?.expiry);
+        expiries.map(|(expiry, _)| if expiry > now { expiry } else { now + POLL_INTERVAL }).min()
     }
 
     fn crash(&mut self) {
@@ -347,19 +350,18 @@ impl RealService for Etcd {
         }
         self.launch()?;
         for lease in self.leases.values_mut() {
-            lease.ends = None;
+            lease.expiry = None;
         }
         Ok(())
     }
 }
 
 /// Builds a range request for all keys.
-fn everything() -> Value {
-    json!({ "key": encoded([0]), "range_end": encoded([0]) })
+fn all_keys() -> Value {
+    json!({ "key": to_base64([0]), "range_end": to_base64([0]) })
 }
 
 /// Returns the store revision from a response header.
-fn revision(answer: &Value) -> u64 {
-    answer.get("header").map_or(0, |header| number(header, "revision"))
+fn revision(body: &Value) -> u64 {
+    body.get("header").map_or(0, |header| number(header, "revision"))
 }
-//@ LATE EXPIRY_SLACK, LATER RESTART_EXPIRY_SLACK, LOOK POLL_INTERVAL, Etcd.hung key_leases, hung expiries, length ttl, ends expiry, everything all_keys, ask call, question request, answer body, asked requests, done executed, stands exists, count restart_lease_timers, waits_for matches, Watch.event await_deletion, event.late timed_out, late slack, words args, told fired, unreachable to_error

@@ -41,7 +41,7 @@ fn model_matches_etcd() {
         "lease grant soon",
     ] {
         let command = Command::new(line.split(' '));
-        let (said, meant) = (
+        let (actual, expected) = (
             real.execute(Time::START, Some(A), &command).unwrap(),
             model.execute(LocalTime::default(), Some(A), &command).outcome,
         );
@@ -50,9 +50,9 @@ fn model_matches_etcd() {
             Outcome::Reply(reply) => reply.error_code().map(str::to_owned),
             Outcome::Blocked { .. } => None,
         };
-        match code(&meant) {
-            Some(meant) => assert_eq!(code(&said), Some(meant), "{line}"),
-            None => assert_eq!(said, meant, "{line}"),
+        match code(&expected) {
+            Some(expected) => assert_eq!(code(&actual), Some(expected), "{line}"),
+            None => assert_eq!(actual, expected, "{line}"),
         }
     }
 }
@@ -71,7 +71,6 @@ fn deletion_notifies_only_connected_watchers() {
     real.disconnect(A).unwrap();
     assert!(real.records(Time::START).unwrap().is_empty());
     let message = Reply::Array(vec![Reply::bulk("DELETE"), Reply::bulk("lock/1")]);
-    assert_eq!(real.deliveries().unwrap(), [Delivery { client: B, message, answers: true }]);
+    assert_eq!(real.deliveries().unwrap(), [Delivery { client: B, message, is_reply: true }]);
     assert!(real.deliveries().unwrap().is_empty());
 }
-//@ said actual, meant expected

@@ -3,33 +3,33 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use locklab_core::history::{History, What};
+use locklab_core::history::{EventKind, History};
 use locklab_core::i18n::Text;
 use locklab_core::scenario::FaultKind;
-use locklab_core::servers::database::Access;
+use locklab_core::servers::database::ConnectionMode;
 use locklab_core::servers::database::sql::{Advisory, AdvisoryKey, Statement};
 use locklab_core::sim::Plan;
 use locklab_core::tr;
 
 use crate::error::LiveError;
-use crate::sql::text_of;
+use crate::sql::sql_text;
 
 /// Allows only statements in the model's grammar, on tables that the run created and advisory locks with its prefix.
 #[derive(Debug)]
-pub struct Admission {
+pub struct AllowList {
     prefix: String,
     tables: BTreeSet<Arc<str>>,
 }
 
-impl Admission {
-    pub fn new(prefix: &str) -> Admission {
-        Admission { prefix: prefix.to_owned(), tables: BTreeSet::new() }
+impl AllowList {
+    pub fn new(prefix: &str) -> AllowList {
+        AllowList { prefix: prefix.to_owned(), tables: BTreeSet::new() }
     }
 
     /// Checks a statement, and records the table if it creates one.
-    pub fn admit(&mut self, text: &str) -> Result<(), LiveError> {
+    pub fn check(&mut self, text: &str) -> Result<(), LiveError> {
         let Ok(parsed) = Statement::parse(text) else {
-            return refuse(tr!(
+            return reject(tr!(
                 "this statement is not allowed on an external server: {text}",
                 "不允许在外部服务器上执行该语句：{text}",
                 text
@@ -48,7 +48,7 @@ impl Admission {
                 if self.tables.contains(&table) {
                     return Ok(());
                 }
-                refuse(tr!(
+                reject(tr!(
                     "the run would access the table \"{table}\", which it did not create",
                     "本次运行会访问并非由它创建的表 \"{table}\"",
                     table = &*table
@@ -61,7 +61,7 @@ impl Admission {
                     AdvisoryKey::Text(name) => name.to_string(),
                     AdvisoryKey::Number(number) => number.to_string(),
                 };
-                refuse(tr!(
+                reject(tr!(
                     "the advisory lock {key} may be in use elsewhere; use hashtext('{{key}}') in the lock definition",
                     "咨询锁 {key} 可能正被其他程序使用；请在锁定义中使用 hashtext('{{key}}')",
                     key
@@ -73,17 +73,17 @@ impl Admission {
 
 /// Rejects plans that need a connection pooler or inject faults into the server.
 pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
-    if let Access::Pooled { .. } = plan.database_settings.access {
-        return refuse(tr!(
+    if let ConnectionMode::Pooled { .. } = plan.database_settings.connection_mode {
+        return reject(tr!(
             "this scenario needs a connection pooler, which is not supported with an external server",
             "该场景需要连接池，使用外部服务器时不支持"
         ));
     }
-    let harms = |kind: &FaultKind| {
+    let is_server_fault = |kind: &FaultKind| {
         matches!(kind, FaultKind::Down { .. } | FaultKind::Failover { .. } | FaultKind::Promote { .. })
     };
-    if plan.faults.iter().any(|fault| harms(&fault.kind)) {
-        return refuse(tr!(
+    if plan.faults.iter().any(|fault| is_server_fault(&fault.kind)) {
+        return reject(tr!(
             "this scenario injects server faults, which are not allowed on an external server",
             "该场景会向服务器注入故障，外部服务器不允许此操作"
         ));
@@ -93,21 +93,21 @@ pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
 
 /// Checks all setup, operator and client statements of a simulated run.
 pub fn check_statements(plan: &Plan, simulated: &History, prefix: &str) -> Result<(), LiveError> {
-    let mut admission = Admission::new(prefix);
-    let of_operators = plan.faults.iter().filter_map(|fault| match &fault.kind {
+    let mut allow_list = AllowList::new(prefix);
+    let operator_commands = plan.faults.iter().filter_map(|fault| match &fault.kind {
         FaultKind::Operator { command, .. } => Some(command),
         _ => None,
     });
-    let of_clients = simulated.events.iter().filter_map(|event| match &event.what {
-        What::Sent { command, .. } => Some(command),
+    let client_commands = simulated.events.iter().filter_map(|event| match &event.kind {
+        EventKind::Sent { command, .. } => Some(command),
         _ => None,
     });
-    let mut statements = plan.set_up.iter().chain(of_operators).chain(of_clients);
-    statements.try_for_each(|command| admission.admit(&text_of(command)))
+    let mut statements = plan.setup_commands.iter().chain(operator_commands).chain(client_commands);
+    statements.try_for_each(|command| allow_list.check(&sql_text(command)))
 }
 
-fn refuse(why: Text) -> Result<(), LiveError> {
-    Err(LiveError::NotApplicable(why))
+fn reject(reason: Text) -> Result<(), LiveError> {
+    Err(LiveError::NotApplicable(reason))
 }
 
 #[cfg(test)]
@@ -116,8 +116,8 @@ mod tests {
 
     #[test]
     fn only_the_runs_tables_and_locks_are_allowed() {
-        let mut admission = Admission::new("locklab:0123456789ab:");
-        let mut told = |text: &str| admission.admit(text).err().map(|error| error.to_string());
+        let mut allow_list = AllowList::new("locklab:0123456789ab:");
+        let mut rejection = |text: &str| allow_list.check(text).err().map(|error| error.to_string());
         for text in [
             "CREATE TABLE mine (name text PRIMARY KEY)",
             "BEGIN",
@@ -127,16 +127,15 @@ mod tests {
             "SET lock_timeout = 100",
             "SELECT pg_advisory_lock(hashtext('locklab:0123456789ab:lock'))",
         ] {
-            assert_eq!(told(text), None, "{text}");
+            assert_eq!(rejection(text), None, "{text}");
         }
-        for (text, why) in [
+        for (text, reason) in [
             ("DELETE FROM pg_authid WHERE rolname = 'x'", "the table \"pg_authid\""),
             ("SELECT pg_advisory_lock(hashtext('lock'))", "the advisory lock lock"),
             ("SELECT pg_advisory_lock(7)", "the advisory lock 7"),
             ("DROP DATABASE orders", "not allowed on an external server: DROP DATABASE"),
         ] {
-            assert!(told(text).is_some_and(|told| told.contains(why)), "{text}");
+            assert!(rejection(text).is_some_and(|rejection| rejection.contains(reason)), "{text}");
         }
     }
 }
-//@ Admission AllowList, admission allow_list, admit check, refuse reject, harms is_server_fault, of_operators operator_commands, of_clients client_commands, why reason, told rejection

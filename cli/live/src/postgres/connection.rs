@@ -16,7 +16,7 @@ use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, Scr
 use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Header, Message};
 use postgres_protocol::message::frontend;
 
-use super::endpoint::Login;
+use super::endpoint::PostgresEndpoint;
 use crate::error::{Incompatibility, LiveError, ProtocolError, ProtocolErrorKind, Timeout};
 
 /// The limit that `postgres-protocol` enforces. Checking it here gives a more helpful error.
@@ -68,7 +68,7 @@ impl From<io::Error> for LoginError {
 
 impl Connection {
     /// Connects, authenticates and waits until the server is ready for a query.
-    pub fn open(endpoint: &Login) -> Result<Connection, LiveError> {
+    pub fn open(endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
         Connection::log_in(endpoint).map_err(|error| match error {
             LoginError::Io(error) => LiveError::connection(endpoint)(error),
             LoginError::Refused(reply) => LiveError::Refused { server: endpoint.to_string(), reply },
@@ -113,7 +113,7 @@ impl Connection {
         restored.is_err() || !peeked.is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
     }
 
-    fn log_in(endpoint: &Login) -> Result<Connection, LoginError> {
+    fn log_in(endpoint: &PostgresEndpoint) -> Result<Connection, LoginError> {
         let deadline = Instant::now() + LOGIN_TIMEOUT;
         let stream = TcpStream::connect_timeout(&endpoint.address, LOGIN_TIMEOUT)?;
         stream.set_nodelay(true)?;
@@ -344,7 +344,10 @@ mod tests {
         server.connect("postgres").query("CREATE ROLE app LOGIN PASSWORD 'ｐａｓｓ１'", LOGIN_TIMEOUT).unwrap();
         server.set_hba("host all locklab 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
         let log_in = |password: &str| {
-            Connection::open(&Login::parse(&format!("postgres://app:{password}@127.0.0.1:{}/postgres", server.port()))?)
+            Connection::open(&PostgresEndpoint::parse(&format!(
+                "postgres://app:{password}@127.0.0.1:{}/postgres",
+                server.port()
+            ))?)
         };
         log_in("ｐａｓｓ１").unwrap();
         assert!(matches!(log_in("ｐａｓｓ２"), Err(LiveError::Refused { .. })));

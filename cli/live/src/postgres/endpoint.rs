@@ -10,7 +10,7 @@ use crate::url::{ServerUrl, UrlError, UrlKind};
 
 /// The connection parameters of a PostgreSQL server. `Display` and `Debug` omit the password.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Login {
+pub struct PostgresEndpoint {
     pub(crate) address: SocketAddr,
     pub(crate) user: String,
     /// Only used for SCRAM, so it is never sent to the server.
@@ -18,15 +18,15 @@ pub struct Login {
     pub(crate) database: String,
     /// The `application_name` parameter.
     pub(crate) application: String,
-    pub(crate) shown: String,
+    pub(crate) display: String,
 }
 
-impl Login {
+impl PostgresEndpoint {
     /// Parses `postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE]`. The database defaults to the user name.
     ///
     /// # Errors
     /// Fails if the URL is invalid or requires TLS, or if its host cannot be resolved.
-    pub fn parse(text: &str) -> Result<Login, LiveError> {
+    pub fn parse(text: &str) -> Result<PostgresEndpoint, LiveError> {
         let url = ServerUrl::parse(text, UrlKind::Postgres)?;
         let invalid = |error| Err(LiveError::InvalidUrl(UrlKind::Postgres, error));
         let Some(user) = url.user else { return invalid(UrlError::MissingUser) };
@@ -38,35 +38,35 @@ impl Login {
             }
         }
         let database = if url.path.is_empty() { user.clone() } else { url.path };
-        let shown = format!("postgres://{}@{}/{database}", url.encoded_user, url.host_port);
+        let display = format!("postgres://{}@{}/{database}", url.encoded_user, url.host_port);
         let application = "locklab".into();
-        Ok(Login { address: url.address, user, password: url.password, database, application, shown })
+        Ok(PostgresEndpoint { address: url.address, user, password: url.password, database, application, display })
     }
 
     /// Creates the endpoint of a server that the run started.
-    pub(crate) fn own(port: u16) -> Login {
+    pub(crate) fn local(port: u16) -> PostgresEndpoint {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        Login {
+        PostgresEndpoint {
             address,
             user: "locklab".into(),
             password: None,
             database: "postgres".into(),
             application: "locklab".into(),
-            shown: format!("PostgreSQL ({address})"),
+            display: format!("PostgreSQL ({address})"),
         }
     }
 }
 
-impl fmt::Display for Login {
+impl fmt::Display for PostgresEndpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.shown)
+        f.write_str(&self.display)
     }
 }
 
 /// Omits the password, so that it cannot end up in a log.
-impl fmt::Debug for Login {
+impl fmt::Debug for PostgresEndpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.shown)
+        f.write_str(&self.display)
     }
 }
 
@@ -76,11 +76,11 @@ mod tests {
 
     #[test]
     fn url_is_parsed_and_displayed_without_the_password() {
-        let login = Login::parse("postgres://me:p%40ss@127.0.0.1:7001/orders?sslmode=disable").unwrap();
-        assert_eq!((login.user.as_str(), login.password.as_deref()), ("me", Some("p@ss")));
-        assert_eq!((login.database.as_str(), login.address.port()), ("orders", 7001));
-        assert_eq!(format!("{login} {login:?}"), ["postgres://me@127.0.0.1:7001/orders"; 2].join(" "));
-        let short = Login::parse("postgresql://me@127.0.0.1").unwrap();
+        let endpoint = PostgresEndpoint::parse("postgres://me:p%40ss@127.0.0.1:7001/orders?sslmode=disable").unwrap();
+        assert_eq!((endpoint.user.as_str(), endpoint.password.as_deref()), ("me", Some("p@ss")));
+        assert_eq!((endpoint.database.as_str(), endpoint.address.port()), ("orders", 7001));
+        assert_eq!(format!("{endpoint} {endpoint:?}"), ["postgres://me@127.0.0.1:7001/orders"; 2].join(" "));
+        let short = PostgresEndpoint::parse("postgresql://me@127.0.0.1").unwrap();
         assert_eq!((short.database.as_str(), short.password, short.address.port()), ("me", None, 5432));
     }
 
@@ -94,7 +94,7 @@ mod tests {
             "postgres://",
             "postgres://me@localhost?options=x",
         ] {
-            let error = Login::parse(text).unwrap_err();
+            let error = PostgresEndpoint::parse(text).unwrap_err();
             assert!(error.to_string().contains("expected postgres://USER[:PASSWORD]@HOST"), "{text}: {error}");
         }
     }
@@ -102,11 +102,10 @@ mod tests {
     #[test]
     fn required_tls_is_rejected_with_a_workaround() {
         for mode in ["require", "verify-ca", "verify-full"] {
-            let error = Login::parse(&format!("postgres://me@localhost?sslmode={mode}")).unwrap_err();
+            let error = PostgresEndpoint::parse(&format!("postgres://me@localhost?sslmode={mode}")).unwrap_err();
             assert!(error.is_bad_input() && error.to_string().contains("requires TLS"), "{error}");
-            let hint = error.hint().unwrap().en;
+            let hint = error.hint().unwrap().english();
             assert!(hint.contains("remove sslmode") && hint.contains("ssh -L 15432:127.0.0.1:5432 HOST"), "{hint}");
         }
     }
 }
-//@ Login PostgresEndpoint, login endpoint, shown display, own local

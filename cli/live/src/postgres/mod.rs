@@ -20,105 +20,110 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use locklab_core::servers::database::sql::{Advisory, AdvisoryKey, Statement};
-use locklab_core::servers::database::{Access, Settings};
+use locklab_core::servers::database::{ConnectionMode, Settings};
 use locklab_core::servers::{Delivery, Outcome};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Records, Reply};
 
-use self::allow_list::Admission;
+use self::allow_list::AllowList;
 use self::connection::Connection;
-use self::endpoint::Login;
-use self::observer::{Looker, Sessions};
+use self::endpoint::PostgresEndpoint;
+use self::observer::{Observer, Sessions};
 use self::pooler::Pooler;
 use self::schema::Schema;
-use self::server::OwnServer;
+use self::server::PostgresServer;
 use self::session::Session;
 use crate::clock::shim::ServerClock;
-use crate::deadline::PATIENCE;
-use crate::driver::service::RealService;
+use crate::deadline::IO_TIMEOUT;
+use crate::driver::service::LiveService;
 use crate::error::LiveError;
-use crate::sql::text_of;
+use crate::sql::sql_text;
 
 /// The time to wait for a reply before checking whether the statement is blocked.
-const SOON: Duration = Duration::from_millis(2);
+const REPLY_WAIT: Duration = Duration::from_millis(2);
 /// The polling interval while a server-side timer is due.
-const AGAIN: Span = Span(3_000);
+const POLL_INTERVAL: Span = Span(3_000);
 
 #[derive(Debug)]
-enum Home {
-    Own(OwnServer),
-    Named(Schema, Admission),
+enum Deployment {
+    Local(PostgresServer),
+    External(Schema, AllowList),
 }
 
 /// A partitioned connection, kept open until the server's keepalive would detect the failure.
 #[derive(Debug)]
-struct Cut {
+struct PartitionedConnection {
     until: Instant,
     _connection: Connection,
     /// The pid of its backend, if it has one.
-    process: Option<u32>,
+    pid: Option<u32>,
 }
 
 /// A PostgreSQL server with its clients' sessions.
 #[derive(Debug)]
-pub struct PostgreSql {
-    home: Home,
+pub struct Postgres {
+    deployment: Deployment,
     pooler: Option<Pooler>,
     settings: Settings,
     /// In microseconds.
-    clock_error: i64,
+    clock_offset: i64,
     version: String,
     /// `None` while the server is down.
-    observer: Option<Connection>,
+    control: Option<Connection>,
     sessions: BTreeMap<Option<ClientId>, Session>,
     /// Opened in advance, so that connecting does not delay the run.
     spare: BTreeMap<Option<ClientId>, Connection>,
     clients: usize,
-    cut: Vec<Cut>,
+    partitioned: Vec<PartitionedConnection>,
     /// Blocked backends whose client has disconnected. They exit once they are granted the lock.
-    forsaken: BTreeSet<u32>,
-    opened: u32,
-    looker: Looker,
+    orphaned: BTreeSet<u32>,
+    sessions_opened: u32,
+    observer: Observer,
     deliveries: Vec<Delivery>,
 }
 
-impl PostgreSql {
+impl Postgres {
     /// Starts a local server, and a pooler if the settings require one.
     pub fn start(
         dir: &Path,
         settings: Settings,
         clock: Option<ServerClock>,
         clients: usize,
-    ) -> Result<PostgreSql, LiveError> {
-        let server = OwnServer::start(dir, settings, clock)?;
-        let pooler = match settings.access {
-            Access::Direct => None,
-            Access::Pooled { lifetime } => Some(Pooler::start(dir, server.login(), lifetime, clients)?),
+    ) -> Result<Postgres, LiveError> {
+        let server = PostgresServer::start(dir, settings, clock)?;
+        let pooler = match settings.connection_mode {
+            ConnectionMode::Direct => None,
+            ConnectionMode::Pooled { lifetime } => Some(Pooler::start(dir, server.endpoint(), lifetime, clients)?),
         };
-        PostgreSql::open(Home::Own(server), pooler, settings, clients)
+        Postgres::open(Deployment::Local(server), pooler, settings, clients)
     }
 
     /// Creates the run's schema on an external server. Advisory lock names must start with `prefix`.
-    pub fn within(schema: Schema, prefix: &str, settings: Settings, clients: usize) -> Result<PostgreSql, LiveError> {
+    pub fn external(schema: Schema, prefix: &str, settings: Settings, clients: usize) -> Result<Postgres, LiveError> {
         schema.create()?;
-        PostgreSql::open(Home::Named(schema, Admission::new(prefix)), None, settings, clients)
+        Postgres::open(Deployment::External(schema, AllowList::new(prefix)), None, settings, clients)
     }
 
-    fn open(home: Home, pooler: Option<Pooler>, settings: Settings, clients: usize) -> Result<PostgreSql, LiveError> {
-        let mut server = PostgreSql {
-            home,
+    fn open(
+        deployment: Deployment,
+        pooler: Option<Pooler>,
+        settings: Settings,
+        clients: usize,
+    ) -> Result<Postgres, LiveError> {
+        let mut server = Postgres {
+            deployment,
             pooler,
             settings,
-            clock_error: 0,
+            clock_offset: 0,
             version: String::new(),
-            observer: None,
+            control: None,
             sessions: BTreeMap::new(),
             spare: BTreeMap::new(),
             clients,
-            cut: Vec::new(),
-            forsaken: BTreeSet::new(),
-            opened: 0,
-            looker: Looker::default(),
+            partitioned: Vec::new(),
+            orphaned: BTreeSet::new(),
+            sessions_opened: 0,
+            observer: Observer::default(),
             deliveries: Vec::new(),
         };
         server.connect()?;
@@ -127,68 +132,68 @@ impl PostgreSql {
 
     /// Opens the driver's and the clients' connections, and reads the server's settings.
     fn connect(&mut self) -> Result<(), LiveError> {
-        self.observer = Some(self.fresh(self.login())?);
+        self.control = Some(self.open_connection(self.endpoint())?);
         let clients = (0..self.clients).filter_map(|id| u16::try_from(id).ok()).map(|id| Some(ClientId(id)));
-        let spare = clients.chain([None]).map(|client| Ok((client, self.of_client(client)?)));
+        let spare = clients.chain([None]).map(|client| Ok((client, self.connect_client(client)?)));
         self.spare = spare.collect::<Result<_, LiveError>>()?;
-        let mut shown = |setting: &str| -> Result<String, LiveError> {
-            let rows = self.ask(&format!("SELECT setting FROM pg_settings WHERE name = '{setting}'"))?;
+        let mut read_setting = |setting: &str| -> Result<String, LiveError> {
+            let rows = self.query(&format!("SELECT setting FROM pg_settings WHERE name = '{setting}'"))?;
             Ok(rows.first().and_then(|row| row.first()).and_then(Reply::text).unwrap_or_default())
         };
-        let (version, deadlock) = (shown("server_version")?, shown("deadlock_timeout")?);
+        let (version, deadlock) = (read_setting("server_version")?, read_setting("deadlock_timeout")?);
         self.version = version.split(' ').next().unwrap_or_default().to_owned();
         // An external server may use a different value.
         self.settings.deadlock_timeout = deadlock.parse().map_or(self.settings.deadlock_timeout, Span::from_millis);
         // Warm the catalog caches before the clock starts.
-        self.ask("SELECT hashtext('')")?;
+        self.query("SELECT hashtext('')")?;
         self.records(Time::START).map(drop)
     }
 
     /// Returns the endpoint of the server itself, bypassing any pooler.
-    fn login(&self) -> &Login {
-        match &self.home {
-            Home::Own(server) => server.login(),
-            Home::Named(schema, _) => schema.login(),
+    fn endpoint(&self) -> &PostgresEndpoint {
+        match &self.deployment {
+            Deployment::Local(server) => server.endpoint(),
+            Deployment::External(schema, _) => schema.endpoint(),
         }
     }
 
     /// Opens a connection for a client or operator, through the pooler if there is one.
-    fn of_client(&self, client: Option<ClientId>) -> Result<Connection, LiveError> {
+    fn connect_client(&self, client: Option<ClientId>) -> Result<Connection, LiveError> {
         match &self.pooler {
-            Some(pooler) => self.fresh(&pooler.login(client)),
-            None => self.fresh(self.login()),
+            Some(pooler) => self.open_connection(&pooler.endpoint(client)),
+            None => self.open_connection(self.endpoint()),
         }
     }
 
     /// Opens a connection and runs a warm-up query, because a backend's first statement is slow.
-    fn fresh(&self, login: &Login) -> Result<Connection, LiveError> {
-        let greeting = match &self.home {
-            Home::Own(_) => None,
-            Home::Named(schema, _) => Some(schema.greeting()),
+    fn open_connection(&self, endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
+        let setup = match &self.deployment {
+            Deployment::Local(_) => None,
+            Deployment::External(schema, _) => Some(schema.session_setup()),
         };
-        let mut connection = Connection::open(login)?;
-        for first in greeting.as_deref().into_iter().chain(["SELECT count(*) FROM pg_locks"]) {
-            connection.query(first, PATIENCE).map_err(unreachable())?;
+        let mut connection = Connection::open(endpoint)?;
+        for sql in setup.as_deref().into_iter().chain(["SELECT count(*) FROM pg_locks"]) {
+            connection.query(sql, IO_TIMEOUT).map_err(connection_error())?;
         }
         Ok(connection)
     }
 
     /// Runs a query on the driver's connection.
-    fn ask(&mut self, question: &str) -> Result<Vec<Vec<Reply>>, LiveError> {
-        let observer = self.observer.as_mut().ok_or_else(|| LiveError::Internal("PostgreSQL is down".into()))?;
-        observer.query(question, PATIENCE).map_err(unreachable())
+    fn query(&mut self, sql: &str) -> Result<Vec<Vec<Reply>>, LiveError> {
+        let control = self.control.as_mut().ok_or_else(|| LiveError::Internal("PostgreSQL is down".into()))?;
+        control.query(sql, IO_TIMEOUT).map_err(connection_error())
     }
 
     /// Returns the backends that are waiting for a lock.
-    fn waiting(&mut self) -> Result<BTreeSet<u32>, LiveError> {
-        let rows = self.ask("SELECT pid FROM pg_locks WHERE NOT granted")?;
+    fn blocked_backends(&mut self) -> Result<BTreeSet<u32>, LiveError> {
+        let rows = self.query("SELECT pid FROM pg_locks WHERE NOT granted")?;
         Ok(rows.iter().filter_map(|row| row.first()?.integer()).filter_map(|pid| u32::try_from(pid).ok()).collect())
     }
 
     /// Maps backends to clients.
     fn owners(&mut self) -> Result<Sessions, LiveError> {
         if self.pooler.is_some() {
-            let rows = self.ask(pooler::SESSIONS)?;
+            let rows = self.query(pooler::SESSIONS_QUERY)?;
             return Ok(self.pooler.as_mut().map(|pooler| pooler.sessions(&rows)).unwrap_or_default());
         }
         let sessions = self.sessions.iter();
@@ -196,29 +201,29 @@ impl PostgreSql {
     }
 
     /// Returns the clients that are waiting for a lock. `None` is the operator.
-    fn waiting_clients(&mut self) -> Result<BTreeSet<Option<ClientId>>, LiveError> {
-        let waiting = self.waiting()?;
+    fn blocked_clients(&mut self) -> Result<BTreeSet<Option<ClientId>>, LiveError> {
+        let blocked = self.blocked_backends()?;
         let owners = self.owners()?;
-        Ok(waiting.iter().filter_map(|process| owners.get(process)).map(|(client, _)| *client).collect())
+        Ok(blocked.iter().filter_map(|pid| owners.get(pid)).map(|(client, _)| *client).collect())
     }
 
     /// Returns a client's backend. With a pooler, it has none outside a transaction.
-    fn process_of(&mut self, client: ClientId) -> Result<Option<u32>, LiveError> {
+    fn backend_pid(&mut self, client: ClientId) -> Result<Option<u32>, LiveError> {
         let Some(session) = self.sessions.get(&Some(client)) else { return Ok(None) };
         if self.pooler.is_none() {
             return Ok(Some(session.connection.backend_pid()));
         }
-        let rows = self.ask(&pooler::busy(client))?;
-        let process = rows.first().and_then(|row| row.first()).and_then(Reply::integer);
-        Ok(process.and_then(|process| u32::try_from(process).ok()))
+        let rows = self.query(&pooler::active_backend_query(client))?;
+        let pid = rows.first().and_then(|row| row.first()).and_then(Reply::integer);
+        Ok(pid.and_then(|pid| u32::try_from(pid).ok()))
     }
 
     /// Returns a client's session, opening one if necessary.
     fn session(&mut self, client: Option<ClientId>) -> Result<&mut Session, LiveError> {
         if !self.sessions.contains_key(&client) {
-            self.opened += 1;
-            let connection = self.spare.remove(&client).map_or_else(|| self.of_client(client), Ok)?;
-            self.sessions.insert(client, Session::new(connection, self.opened));
+            self.sessions_opened += 1;
+            let connection = self.spare.remove(&client).map_or_else(|| self.connect_client(client), Ok)?;
+            self.sessions.insert(client, Session::new(connection, self.sessions_opened));
         }
         self.sessions.get_mut(&client).ok_or_else(|| LiveError::Internal("missing session".into()))
     }
@@ -226,23 +231,23 @@ impl PostgreSql {
     /// Runs a statement. Returns `None` if it blocks on a lock.
     fn run(&mut self, client: Option<ClientId>, text: &str) -> Result<Option<Reply>, LiveError> {
         let session = self.session(client)?;
-        if session.ended.is_none() && session.connection.is_readable() {
-            session.ended = Some(last_words(&mut session.connection));
+        if session.termination.is_none() && session.connection.is_readable() {
+            session.termination = Some(termination_error(&mut session.connection));
         }
-        if let Some(reply) = session.ended.take() {
+        if let Some(reply) = session.termination.take() {
             self.sessions.remove(&client);
             return Ok(Some(reply));
         }
-        session.connection.send(text).map_err(unreachable())?;
-        let deadline = Instant::now() + PATIENCE;
+        session.connection.send(text).map_err(connection_error())?;
+        let deadline = Instant::now() + IO_TIMEOUT;
         while Instant::now() < deadline {
             let session = self.session(client)?;
-            if let Some(reply) = session.connection.receive(SOON).map_err(unreachable())? {
-                session.answered();
+            if let Some(reply) = session.connection.receive(REPLY_WAIT).map_err(connection_error())? {
+                session.mark_idle();
                 return Ok(Some(reply));
             }
-            if self.waiting_clients()?.contains(&client) {
-                self.session(client)?.waiting = Some(Instant::now());
+            if self.blocked_clients()?.contains(&client) {
+                self.session(client)?.blocked_since = Some(Instant::now());
                 return Ok(None);
             }
         }
@@ -250,43 +255,43 @@ impl PostgreSql {
     }
 
     /// Collects the replies of statements that are no longer blocked, and detects terminated sessions.
-    fn settle(&mut self) -> Result<(), LiveError> {
-        self.cut.retain(|cut| cut.until > Instant::now());
-        let deadline = Instant::now() + PATIENCE;
-        let mut is_quiet = false;
-        while !is_quiet && Instant::now() < deadline {
-            is_quiet = true;
-            if self.sessions.values().all(|session| session.waiting.is_none()) {
+    fn poll_sessions(&mut self) -> Result<(), LiveError> {
+        self.partitioned.retain(|partitioned| partitioned.until > Instant::now());
+        let deadline = Instant::now() + IO_TIMEOUT;
+        let mut is_stable = false;
+        while !is_stable && Instant::now() < deadline {
+            is_stable = true;
+            if self.sessions.values().all(|session| session.blocked_since.is_none()) {
                 break;
             }
-            let waiting = self.waiting_clients()?;
+            let blocked = self.blocked_clients()?;
             for (client, session) in &mut self.sessions {
-                if session.waiting.is_none() || waiting.contains(client) {
+                if session.blocked_since.is_none() || blocked.contains(client) {
                     continue;
                 }
-                is_quiet = false;
-                let Some(reply) = session.connection.receive(SOON).map_err(unreachable())? else { continue };
-                session.answered();
+                is_stable = false;
+                let Some(reply) = session.connection.receive(REPLY_WAIT).map_err(connection_error())? else { continue };
+                session.mark_idle();
                 if let Some(client) = *client {
-                    self.deliveries.push(Delivery { client, message: reply, answers: true });
+                    self.deliveries.push(Delivery { client, message: reply, is_reply: true });
                 }
             }
         }
-        for session in self.sessions.values_mut().filter(|session| session.waiting.is_none()) {
-            if session.ended.is_none() && session.connection.is_readable() {
-                session.ended = Some(last_words(&mut session.connection));
+        for session in self.sessions.values_mut().filter(|session| session.blocked_since.is_none()) {
+            if session.termination.is_none() && session.connection.is_readable() {
+                session.termination = Some(termination_error(&mut session.connection));
             }
         }
-        std::mem::take(&mut self.forsaken).into_iter().try_for_each(|process| self.await_end(process))
+        std::mem::take(&mut self.orphaned).into_iter().try_for_each(|pid| self.await_exit(pid))
     }
 
     /// Waits for a disconnected backend to exit. If it is blocked on a lock, marks it as orphaned instead.
-    fn await_end(&mut self, process: u32) -> Result<(), LiveError> {
-        let deadline = Instant::now() + PATIENCE;
-        let lives = format!("SELECT pid FROM pg_stat_activity WHERE pid = {process}");
-        while Instant::now() < deadline && !self.ask(&lives)?.is_empty() {
-            if self.waiting()?.contains(&process) {
-                self.forsaken.insert(process);
+    fn await_exit(&mut self, pid: u32) -> Result<(), LiveError> {
+        let deadline = Instant::now() + IO_TIMEOUT;
+        let is_alive_query = format!("SELECT pid FROM pg_stat_activity WHERE pid = {pid}");
+        while Instant::now() < deadline && !self.query(&is_alive_query)?.is_empty() {
+            if self.blocked_backends()?.contains(&pid) {
+                self.orphaned.insert(pid);
                 break;
             }
             thread::sleep(Duration::from_millis(1));
@@ -295,7 +300,7 @@ impl PostgreSql {
     }
 }
 
-impl RealService for PostgreSql {
+impl LiveService for Postgres {
     fn name(&self) -> String {
         let server = format!("PostgreSQL {}", self.version);
         match &self.pooler {
@@ -305,45 +310,45 @@ impl RealService for PostgreSql {
     }
 
     fn process_ids(&self) -> Vec<u32> {
-        let server = match &self.home {
-            Home::Own(server) => server.process_id(),
-            Home::Named(..) => None,
+        let server = match &self.deployment {
+            Deployment::Local(server) => server.process_id(),
+            Deployment::External(..) => None,
         };
         server.into_iter().chain(self.pooler.as_ref().and_then(Pooler::process_id)).collect()
     }
 
     fn execute(&mut self, _now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
-        let text = text_of(command);
-        if let Home::Named(_, admission) = &mut self.home {
-            admission.admit(&text)?;
+        let text = sql_text(command);
+        if let Deployment::External(_, allow_list) = &mut self.deployment {
+            allow_list.check(&text)?;
         }
         if let Ok(statement) = Statement::parse(&text) {
-            self.session(client)?.notice(&statement);
-            self.looker.notice(&statement);
+            self.session(client)?.track_timeout(&statement);
+            self.observer.track_table(&statement);
             match &statement {
                 Statement::Advisory(Advisory::Call(_, AdvisoryKey::Text(name))) => {
-                    let question = format!("SELECT hashtext('{}')", name.replace('\'', "''"));
-                    let number = self.ask(&question)?.first().and_then(|row| row.first()).and_then(Reply::integer);
-                    self.looker.name(number.unwrap_or_default(), name);
+                    let sql = format!("SELECT hashtext('{}')", name.replace('\'', "''"));
+                    let number = self.query(&sql)?.first().and_then(|row| row.first()).and_then(Reply::integer);
+                    self.observer.track_advisory_lock(number.unwrap_or_default(), name);
                 }
                 Statement::Advisory(Advisory::Call(_, AdvisoryKey::Number(number))) => {
-                    self.looker.name(*number, &number.to_string().into());
+                    self.observer.track_advisory_lock(*number, &number.to_string().into());
                 }
                 _ => {}
             }
         }
         let reply = self.run(client, &text)?;
-        self.settle()?;
+        self.poll_sessions()?;
         Ok(reply.map_or(Outcome::Blocked { timeout: None }, Outcome::Reply))
     }
 
-    fn set_clock(&mut self, error: i64) {
-        if let Home::Own(server) = &self.home
-            && error != self.clock_error
+    fn set_clock_offset(&mut self, offset: i64) {
+        if let Deployment::Local(server) = &self.deployment
+            && offset != self.clock_offset
         {
-            self.clock_error = error;
-            server.set_clock(error);
-            self.looker.doubt_ends();
+            self.clock_offset = offset;
+            server.set_clock_offset(offset);
+            self.observer.invalidate_expiries();
         }
     }
 
@@ -364,97 +369,104 @@ impl RealService for PostgreSql {
     }
 
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError> {
-        let process = self.process_of(client)?;
+        let pid = self.backend_pid(client)?;
         drop(self.sessions.remove(&Some(client)));
-        process.map_or(Ok(()), |process| self.await_end(process))?;
-        self.settle()
+        pid.map_or(Ok(()), |pid| self.await_exit(pid))?;
+        self.poll_sessions()
     }
 
     /// Emulates a partition by keeping the connection open and idle until the keepalive timeout.
-    fn cut_off(&mut self, client: ClientId) -> Result<(), LiveError> {
+    fn partition(&mut self, client: ClientId) -> Result<(), LiveError> {
         let keep_alive = Duration::from_micros(self.settings.keep_alive.micros());
         if keep_alive.is_zero() {
             return self.disconnect(client);
         }
-        let process = self.process_of(client)?;
+        let pid = self.backend_pid(client)?;
         if let Some(session) = self.sessions.remove(&Some(client)) {
-            self.cut.push(Cut { until: Instant::now() + keep_alive, _connection: session.connection, process });
+            self.partitioned.push(PartitionedConnection {
+                until: Instant::now() + keep_alive,
+                _connection: session.connection,
+                pid,
+            });
         }
-        self.settle()
+        self.poll_sessions()
     }
 
     fn records(&mut self, now: Time) -> Result<Records, LiveError> {
-        let found_out = self.cut.iter().filter(|cut| cut.until <= Instant::now());
-        let found_out: Vec<u32> = found_out.filter_map(|cut| cut.process).collect();
-        self.settle()?;
-        for process in found_out {
-            self.await_end(process)?;
+        let timed_out = self.partitioned.iter().filter(|partitioned| partitioned.until <= Instant::now());
+        let timed_out: Vec<u32> = timed_out.filter_map(|partitioned| partitioned.pid).collect();
+        self.poll_sessions()?;
+        for pid in timed_out {
+            self.await_exit(pid)?;
         }
-        self.settle()?;
-        if self.observer.is_none() {
+        self.poll_sessions()?;
+        if self.control.is_none() {
             return Ok(Records::new());
         }
         let owners = self.owners()?;
-        let Some(observer) = &mut self.observer else { return Ok(Records::new()) };
-        self.looker.look(observer, &owners, now).map_err(unreachable())
+        let Some(control) = &mut self.control else { return Ok(Records::new()) };
+        self.observer.snapshot(control, &owners, now).map_err(connection_error())
     }
 
-    fn due(&self, now: Time) -> Option<Time> {
+    fn next_poll(&self, now: Time) -> Option<Time> {
         let deadlock = Duration::from_micros(self.settings.deadlock_timeout.micros());
-        let of_sessions = self.sessions.values().filter_map(|session| session.due(deadlock));
+        let session_deadlines = self.sessions.values().filter_map(|session| session.next_deadline(deadlock));
         // When the pooler retires a session, its leaked advisory locks are released.
-        let closes = self.pooler.as_ref().filter(|_| self.looker.sees_advisory()).and_then(Pooler::closes);
-        let next = of_sessions.chain(self.cut.iter().map(|cut| cut.until)).chain(closes).min();
+        let retirement =
+            self.pooler.as_ref().filter(|_| self.observer.has_advisory_locks()).and_then(Pooler::next_retirement);
+        let next = session_deadlines
+            .chain(self.partitioned.iter().map(|partitioned| partitioned.until))
+            .chain(retirement)
+            .min();
         let next = next.map(|at| {
-            let left = at.saturating_duration_since(Instant::now()).as_micros();
-            now + Span(u64::try_from(left).unwrap_or(u64::MAX)).max(AGAIN)
+            let remaining = at.saturating_duration_since(Instant::now()).as_micros();
+            now + Span(u64::try_from(remaining).unwrap_or(u64::MAX)).max(POLL_INTERVAL)
         });
-        next.into_iter().chain(self.looker.next_end().map(|end| end.max(now + AGAIN))).min()
+        next.into_iter().chain(self.observer.next_expiry().map(|end| end.max(now + POLL_INTERVAL))).min()
     }
 
     fn crash(&mut self) {
-        self.observer = None;
+        self.control = None;
         self.sessions.clear();
         self.spare.clear();
-        self.cut.clear();
-        self.forsaken.clear();
+        self.partitioned.clear();
+        self.orphaned.clear();
         self.deliveries.clear();
         self.pooler.iter_mut().for_each(Pooler::crash);
-        if let Home::Own(server) = &mut self.home {
+        if let Deployment::Local(server) = &mut self.deployment {
             server.crash();
         }
     }
 
     /// As in the model, data loss empties the tables but keeps them.
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
-        let Home::Own(server) = &mut self.home else {
+        let Deployment::Local(server) = &mut self.deployment else {
             return Err(LiveError::Internal("cannot restart an external server".into()));
         };
         server.launch()?;
         self.pooler.iter_mut().try_for_each(Pooler::launch)?;
         self.connect()?;
         if !data_kept {
-            for table in self.looker.tables() {
-                self.ask(&format!("DELETE FROM {table}"))?;
+            for table in self.observer.tables() {
+                self.query(&format!("DELETE FROM {table}"))?;
             }
         }
         Ok(())
     }
 }
 
-impl Drop for PostgreSql {
+impl Drop for Postgres {
     fn drop(&mut self) {
         self.crash();
     }
 }
 
 /// Reads the error with which the server terminated a connection.
-fn last_words(connection: &mut Connection) -> Reply {
-    let words = connection.receive(PATIENCE).ok().flatten();
-    words.unwrap_or_else(|| Reply::Error("57P01 terminating connection".into()))
+fn termination_error(connection: &mut Connection) -> Reply {
+    let reply = connection.receive(IO_TIMEOUT).ok().flatten();
+    reply.unwrap_or_else(|| Reply::Error("57P01 terminating connection".into()))
 }
 
-fn unreachable() -> impl FnOnce(std::io::Error) -> LiveError {
+fn connection_error() -> impl FnOnce(std::io::Error) -> LiveError {
     LiveError::connection("PostgreSQL")
 }
-//@ SOON REPLY_WAIT, AGAIN POLL_INTERVAL, Home Deployment, home deployment, Own Local, Named External, Cut PartitionedConnection, cut partitioned, process pid, PostgreSql Postgres, clock_error clock_offset, error offset, observer control, looker observer, forsaken orphaned, opened sessions_opened, within external, fresh open_connection, of_client connect_client, shown read_setting, ask query, question sql, login endpoint, greeting setup, first sql, PostgreSql.waiting blocked_backends, waiting blocked, waiting_clients blocked_clients, process_of backend_pid, last_words termination_error, words reply, settle poll_sessions, is_quiet is_stable, await_end await_exit, lives is_alive_query, admission allow_list, found_out timed_out, of_sessions session_deadlines, closes retirement, left remaining, unreachable connection_error

@@ -15,28 +15,28 @@ use locklab_core::time::Span;
 use locklab_core::wire::{ClientId, Reply};
 
 use super::connection::Connection;
-use super::endpoint::Login;
-use super::install::as_user;
+use super::endpoint::PostgresEndpoint;
+use super::install::unprivileged_command;
 use super::observer::Sessions;
 use crate::error::{LiveError, SystemOperation};
 use crate::process::ports::free_port;
-use crate::process::server::{ServerProcess, on_path};
+use crate::process::server::{ServerProcess, find_on_path};
 
 /// A client's application name is this prefix followed by its id.
-const CLIENT: &str = "locklab-client-";
+const CLIENT_PREFIX: &str = "locklab-client-";
 /// The application name for operator and setup statements.
 const OPERATOR: &str = "locklab-operator";
 
 /// Lists the pooled sessions with the application name of their most recent client.
-pub const SESSIONS: &str =
+pub const SESSIONS_QUERY: &str =
     "SELECT pid, application_name FROM pg_stat_activity WHERE application_name LIKE 'locklab-%' ORDER BY backend_start";
 
 /// The environment variable that overrides the binary's path.
-const PROGRAM: &str = "LOCKLAB_PGBOUNCER";
+const PATH_VAR: &str = "LOCKLAB_PGBOUNCER";
 /// Usually not on an unprivileged user's `PATH`.
-const DEBIAN: &str = "/usr/sbin/pgbouncer";
+const DEBIAN_PATH: &str = "/usr/sbin/pgbouncer";
 
-const NO_POOLER: LiveError = LiveError::NotInstalled { server: "PgBouncer", packages: "pgbouncer" };
+const NOT_INSTALLED: LiveError = LiveError::NotInstalled { server: "PgBouncer", packages: "pgbouncer" };
 
 /// The installed `pgbouncer` binary.
 #[derive(Clone, Debug)]
@@ -47,9 +47,9 @@ pub struct PgBouncerProgram {
 impl PgBouncerProgram {
     /// Tries `$LOCKLAB_PGBOUNCER`, then `PATH`, then Debian's location.
     pub fn find() -> Result<PgBouncerProgram, LiveError> {
-        let named = env::var_os(PROGRAM).map(PathBuf::from);
-        let path = named.or_else(|| on_path("pgbouncer")).unwrap_or_else(|| DEBIAN.into());
-        if path.is_file() { Ok(PgBouncerProgram { path }) } else { Err(NO_POOLER) }
+        let configured = env::var_os(PATH_VAR).map(PathBuf::from);
+        let path = configured.or_else(|| find_on_path("pgbouncer")).unwrap_or_else(|| DEBIAN_PATH.into());
+        if path.is_file() { Ok(PgBouncerProgram { path }) } else { Err(NOT_INSTALLED) }
     }
 
     /// Returns the name and version, such as `PgBouncer 1.18.0`.
@@ -67,7 +67,7 @@ pub struct Pooler {
     program: PgBouncerProgram,
     version: String,
     configuration: PathBuf,
-    login: Login,
+    endpoint: PostgresEndpoint,
     /// `server_lifetime`
     lifetime: Duration,
     process: ServerProcess,
@@ -79,18 +79,18 @@ pub struct Pooler {
 
 impl Pooler {
     /// Starts a pooler for `server`, sized for the given number of clients.
-    pub fn start(dir: &Path, server: &Login, lifetime: Span, clients: usize) -> Result<Pooler, LiveError> {
+    pub fn start(dir: &Path, server: &PostgresEndpoint, lifetime: Span, clients: usize) -> Result<Pooler, LiveError> {
         let program = PgBouncerProgram::find()?;
         let version = program.version()?;
         let configuration = dir.join("pgbouncer.ini");
         let port = free_port()?;
         let lifetime = Duration::from_micros(lifetime.micros());
-        write(&configuration, &settings(server, port, lifetime, clients))
+        write(&configuration, &render_config(server, port, lifetime, clients))
             .map_err(LiveError::temp_file(&configuration))?;
-        let login = Login { shown: "PgBouncer".into(), ..Login::own(port) };
+        let endpoint = PostgresEndpoint { display: "PgBouncer".into(), ..PostgresEndpoint::local(port) };
         let process = ServerProcess::new("PgBouncer", dir.join("pgbouncer.log"));
         let (sessions, opened) = (BTreeMap::new(), 0);
-        let mut pooler = Pooler { program, version, configuration, login, lifetime, process, sessions, opened };
+        let mut pooler = Pooler { program, version, configuration, endpoint, lifetime, process, sessions, opened };
         pooler.launch()?;
         Ok(pooler)
     }
@@ -98,9 +98,9 @@ impl Pooler {
     /// Starts the process and waits until it accepts connections.
     pub fn launch(&mut self) -> Result<(), LiveError> {
         self.sessions.clear();
-        let mut command = as_user(&self.program.path);
+        let mut command = unprivileged_command(&self.program.path);
         command.arg("--quiet").arg(&self.configuration);
-        let operator = self.login(None);
+        let operator = self.endpoint(None);
         self.process.launch(&mut command, |_| Connection::open(&operator).is_ok())
     }
 
@@ -113,29 +113,31 @@ impl Pooler {
     }
 
     /// Returns the endpoint for a client, or for an operator if `client` is `None`.
-    pub fn login(&self, client: Option<ClientId>) -> Login {
-        Login { application: application_name(client), ..self.login.clone() }
+    pub fn endpoint(&self, client: Option<ClientId>) -> PostgresEndpoint {
+        PostgresEndpoint { application: application_name(client), ..self.endpoint.clone() }
     }
 
     /// Maps backends to clients, given the result of [`SESSIONS_QUERY`].
     pub fn sessions(&mut self, rows: &[Vec<Reply>]) -> Sessions {
         let mut sessions = Sessions::new();
         for row in rows {
-            let [process, name] = &row[..] else { continue };
-            let process = process.integer().and_then(|process| u32::try_from(process).ok());
-            let Some((process, client)) = process.zip(name.text().as_deref().and_then(client_of)) else { continue };
-            let (_, number) = *self.sessions.entry(process).or_insert_with(|| {
+            let [pid, name] = &row[..] else { continue };
+            let pid = pid.integer().and_then(|pid| u32::try_from(pid).ok());
+            let Some((pid, client)) = pid.zip(name.text().as_deref().and_then(parse_application_name)) else {
+                continue;
+            };
+            let (_, number) = *self.sessions.entry(pid).or_insert_with(|| {
                 self.opened += 1;
                 (Instant::now(), self.opened)
             });
-            sessions.insert(process, (client, number));
+            sessions.insert(pid, (client, number));
         }
-        self.sessions.retain(|process, _| sessions.contains_key(process));
+        self.sessions.retain(|pid, _| sessions.contains_key(pid));
         sessions
     }
 
     /// Returns the earliest time at which a session reaches its lifetime.
-    pub fn closes(&self) -> Option<Instant> {
+    pub fn next_retirement(&self) -> Option<Instant> {
         self.sessions.values().map(|(since, _)| *since + self.lifetime).min()
     }
 
@@ -145,14 +147,14 @@ impl Pooler {
 }
 
 /// Builds a query for the backend that is running a statement or transaction for the client.
-pub fn busy(client: ClientId) -> String {
+pub fn active_backend_query(client: ClientId) -> String {
     let name = application_name(Some(client));
     format!("SELECT pid FROM pg_stat_activity WHERE application_name = '{name}' AND state <> 'idle'")
 }
 
 /// Renders `pgbouncer.ini`: no authentication, a pool that is never exhausted, and LIFO reuse of sessions.
-fn settings(server: &Login, port: u16, lifetime: Duration, clients: usize) -> String {
-    let Login { address, user, database, .. } = server;
+fn render_config(server: &PostgresEndpoint, port: u16, lifetime: Duration, clients: usize) -> String {
+    let PostgresEndpoint { address, user, database, .. } = server;
     format!(
         "[databases]\n{database} = host={host} port={server_port} user={user}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
          listen_port = {port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\nserver_round_robin = 0\n\
@@ -176,10 +178,9 @@ fn application_name(client: Option<ClientId>) -> String {
     client.map_or_else(|| OPERATOR.into(), |client| format!("{CLIENT}{}", client.0))
 }
 
-fn client_of(name: &str) -> Option<Option<ClientId>> {
-    match name.strip_prefix(CLIENT) {
+fn parse_application_name(name: &str) -> Option<Option<ClientId>> {
+    match name.strip_prefix(CLIENT_PREFIX) {
         Some(number) => Some(Some(ClientId(number.parse().ok()?))),
         None => (name == OPERATOR).then_some(None),
     }
 }
-//@ CLIENT CLIENT_PREFIX, SESSIONS SESSIONS_QUERY, PROGRAM PATH_VAR, DEBIAN DEBIAN_PATH, NO_POOLER NOT_INSTALLED, named configured, login endpoint, closes next_retirement, busy active_backend_query, settings render_config, client_of parse_application_name, sessions.process pid

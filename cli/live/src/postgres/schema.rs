@@ -10,8 +10,8 @@ use locklab_core::wire::Reply;
 use serde::{Deserialize, Serialize};
 
 use super::connection::Connection;
-use super::endpoint::Login;
-use crate::deadline::PATIENCE;
+use super::endpoint::PostgresEndpoint;
+use crate::deadline::IO_TIMEOUT;
 use crate::error::{Incompatibility, LiveError};
 
 /// The first major version that supports SCRAM.
@@ -21,32 +21,32 @@ pub const MIN_VERSION: u32 = 10;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Schema {
     /// Uses the schema name as `application_name`, so that cleanup can find the run's sessions.
-    login: Login,
+    endpoint: PostgresEndpoint,
     name: String,
 }
 
 impl Schema {
     /// Derives the schema name from the run's prefix. Does not create the schema.
-    pub fn new(login: &Login, prefix: &str) -> Schema {
+    pub fn new(endpoint: &PostgresEndpoint, prefix: &str) -> Schema {
         let name = prefix.trim_end_matches(':').replace(':', "_");
-        Schema { login: Login { application: name.clone(), ..login.clone() }, name }
+        Schema { endpoint: PostgresEndpoint { application: name.clone(), ..endpoint.clone() }, name }
     }
 
-    pub fn login(&self) -> &Login {
-        &self.login
+    pub fn endpoint(&self) -> &PostgresEndpoint {
+        &self.endpoint
     }
 
     /// Returns a shell command that drops the schema.
-    pub fn clean_up_command(&self) -> String {
-        format!("psql {} -c 'DROP SCHEMA IF EXISTS {} CASCADE'", self.login, self.name)
+    pub fn cleanup_command(&self) -> String {
+        format!("psql {} -c 'DROP SCHEMA IF EXISTS {} CASCADE'", self.endpoint, self.name)
     }
 
     /// Checks that the server is a recent primary, is not behind a pooler and lets the user create a schema.
-    pub fn look(&self) -> Result<(), LiveError> {
-        let mut connection = Connection::open(&self.login)?;
-        let question = "SELECT pg_backend_pid(), current_setting('server_version'), pg_is_in_recovery(), \
+    pub fn preflight(&self) -> Result<(), LiveError> {
+        let mut connection = Connection::open(&self.endpoint)?;
+        let sql = "SELECT pg_backend_pid(), current_setting('server_version'), pg_is_in_recovery(), \
                         has_database_privilege(current_database(), 'CREATE')";
-        let rows = connection.query(question, PATIENCE).map_err(self.refused())?;
+        let rows = connection.query(sql, IO_TIMEOUT).map_err(self.connection_error())?;
         let row = rows.first().map(Vec::as_slice).unwrap_or_default();
         let text = |index: usize| row.get(index).and_then(Reply::text).unwrap_or_default();
         let is_set = |index: usize| text(index) == "t";
@@ -60,28 +60,31 @@ impl Schema {
         } else if is_set(2) {
             Incompatibility::Standby
         } else if !is_set(3) {
-            Incompatibility::NoCreatePrivilege { user: self.login.user.clone(), database: self.login.database.clone() }
+            Incompatibility::NoCreatePrivilege {
+                user: self.endpoint.user.clone(),
+                database: self.endpoint.database.clone(),
+            }
         } else {
             return Ok(());
         };
-        Err(LiveError::incompatible(&self.login, reason))
+        Err(LiveError::incompatible(&self.endpoint, reason))
     }
 
     pub fn create(&self) -> Result<(), LiveError> {
-        let mut connection = self.greeted(&self.login)?;
-        connection.query(&format!("CREATE SCHEMA {}", self.name), PATIENCE).map(drop).map_err(self.refused())
+        let mut connection = self.connect(&self.endpoint)?;
+        connection.query(&format!("CREATE SCHEMA {}", self.name), IO_TIMEOUT).map(drop).map_err(self.connection_error())
     }
 
     /// Connects with the run's session settings, so that a short default `statement_timeout` cannot break setup or
     /// cleanup.
-    fn greeted(&self, login: &Login) -> Result<Connection, LiveError> {
-        let mut connection = Connection::open(login)?;
-        connection.query(&self.greeting(), PATIENCE).map_err(self.refused())?;
+    fn connect(&self, endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
+        let mut connection = Connection::open(endpoint)?;
+        connection.query(&self.session_setup(), IO_TIMEOUT).map_err(self.connection_error())?;
         Ok(connection)
     }
 
     /// Returns the SQL that selects the schema and overrides the role's and database's defaults.
-    pub fn greeting(&self) -> String {
+    pub fn session_setup(&self) -> String {
         format!(
             "SET search_path TO {}, pg_catalog; SET default_transaction_isolation TO 'read committed'; \
              SET default_transaction_read_only TO off; SET lock_timeout TO 0; SET statement_timeout TO 0; \
@@ -93,22 +96,21 @@ impl Schema {
 
     /// Terminates the run's sessions and drops the schema.
     pub fn remove(&self) -> Result<(), LiveError> {
-        let mut connection = self.greeted(&Login { application: "locklab".into(), ..self.login.clone() })?;
+        let mut connection =
+            self.connect(&PostgresEndpoint { application: "locklab".into(), ..self.endpoint.clone() })?;
         let end_sessions =
             format!("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '{}'", self.name);
-        let deadline = Instant::now() + PATIENCE;
-        while !connection.query(&end_sessions, PATIENCE).map_err(self.refused())?.is_empty()
+        let deadline = Instant::now() + IO_TIMEOUT;
+        while !connection.query(&end_sessions, IO_TIMEOUT).map_err(self.connection_error())?.is_empty()
             && Instant::now() < deadline
         {
             thread::sleep(Duration::from_millis(10));
         }
         let drop_schema = format!("DROP SCHEMA IF EXISTS {} CASCADE", self.name);
-        connection.query(&drop_schema, PATIENCE).map(drop).map_err(self.refused())
+        connection.query(&drop_schema, IO_TIMEOUT).map(drop).map_err(self.connection_error())
     }
 
-    fn refused(&self) -> impl FnOnce(std::io::Error) -> LiveError {
-        LiveError::connection(&self.login)
+    fn connection_error(&self) -> impl FnOnce(std::io::Error) -> LiveError {
+        LiveError::connection(&self.endpoint)
     }
 }
-
-//@ login endpoint, clean_up_command cleanup_command, look preflight, question sql, greeted connect, greeting session_setup, refused connection_error

@@ -8,7 +8,7 @@ use locklab_core::wire::Reply;
 use super::connection::Connection;
 
 /// The time to keep polling after a deadlock check is due.
-const GRACE: Duration = Duration::from_millis(500);
+const GRACE_PERIOD: Duration = Duration::from_millis(500);
 
 /// A client's connection and its state.
 #[derive(Debug)]
@@ -17,20 +17,27 @@ pub struct Session {
     /// The session's sequence number in this run.
     pub number: u32,
     /// The start of the current lock wait.
-    pub waiting: Option<Instant>,
+    pub blocked_since: Option<Instant>,
     /// The reply to the next statement, if the server has terminated the session.
-    pub ended: Option<Reply>,
-    idle: Instant,
+    pub termination: Option<Reply>,
+    idle_since: Instant,
     timeouts: Vec<(Setting, Duration)>,
 }
 
 impl Session {
     pub fn new(connection: Connection, number: u32) -> Session {
-        Session { connection, number, waiting: None, ended: None, idle: Instant::now(), timeouts: Vec::new() }
+        Session {
+            connection,
+            number,
+            blocked_since: None,
+            termination: None,
+            idle_since: Instant::now(),
+            timeouts: Vec::new(),
+        }
     }
 
     /// Records the new timeout if the statement is a `SET`.
-    pub fn notice(&mut self, statement: &Statement) {
+    pub fn track_timeout(&mut self, statement: &Statement) {
         if let Statement::Set(setting, span) = statement {
             self.timeouts.retain(|(known, _)| known != setting);
             self.timeouts.push((*setting, Duration::from_micros(span.micros())));
@@ -38,28 +45,27 @@ impl Session {
     }
 
     /// Marks the current statement as complete.
-    pub fn answered(&mut self) {
-        (self.waiting, self.idle) = (None, Instant::now());
+    pub fn mark_idle(&mut self) {
+        (self.blocked_since, self.idle_since) = (None, Instant::now());
     }
 
     /// Returns the earliest time at which the server may cancel the statement or terminate the session.
-    pub fn due(&self, deadlock: Duration) -> Option<Instant> {
+    pub fn next_deadline(&self, deadlock: Duration) -> Option<Instant> {
         let timeout = |wanted: Setting| {
             self.timeouts.iter().find(|(setting, span)| *setting == wanted && !span.is_zero()).map(|(_, span)| *span)
         };
-        match self.waiting {
+        match self.blocked_since {
             Some(since) => {
                 // The deadlock check runs only once per wait.
-                let looks = Some(since + deadlock).filter(|look| *look + GRACE > Instant::now());
+                let deadlock_check = Some(since + deadlock).filter(|check| *check + GRACE_PERIOD > Instant::now());
                 let lock = timeout(Setting::LockTimeout).map(|span| since + span);
                 let statement = timeout(Setting::StatementTimeout).map(|span| since + span);
-                looks.into_iter().chain(lock).chain(statement).min()
+                deadlock_check.into_iter().chain(lock).chain(statement).min()
             }
-            None if self.ended.is_none() && self.connection.is_in_transaction() => {
-                timeout(Setting::IdleInTransaction).map(|span| self.idle + span)
+            None if self.termination.is_none() && self.connection.is_in_transaction() => {
+                timeout(Setting::IdleInTransaction).map(|span| self.idle_since + span)
             }
             None => None,
         }
     }
 }
-//@ waiting blocked_since, ended termination, idle idle_since, notice track_timeout, answered mark_idle, due next_deadline, looks deadlock_check, look check, GRACE GRACE_PERIOD

@@ -15,18 +15,18 @@ const COUNT: u32 = 22_700;
 /// The distance between the first ports of consecutive process ids.
 const STRIDE: u32 = 64;
 
-static HANDED_OUT: AtomicU32 = AtomicU32::new(0);
+static NEXT_INDEX: AtomicU32 = AtomicU32::new(0);
 
 /// Returns a port that is currently unused.
 pub fn free_port() -> Result<u16, LiveError> {
-    let none_left = || io::Error::new(io::ErrorKind::AddrInUse, "no free port between 10000 and 32700");
-    next().ok_or_else(none_left).map_err(LiveError::system(SystemOperation::Listen))
+    let exhausted = || io::Error::new(io::ErrorKind::AddrInUse, "no free port between 10000 and 32700");
+    next().ok_or_else(exhausted).map_err(LiveError::system(SystemOperation::Listen))
 }
 
 fn next() -> Option<u16> {
     let start = process::id().wrapping_mul(STRIDE) % COUNT;
     loop {
-        let index = HANDED_OUT.fetch_add(1, Ordering::Relaxed);
+        let index = NEXT_INDEX.fetch_add(1, Ordering::Relaxed);
         if index >= COUNT {
             return None;
         }
@@ -36,4 +36,3 @@ fn next() -> Option<u16> {
         }
     }
 }
-//@ HANDED_OUT NEXT_INDEX, none_left exhausted

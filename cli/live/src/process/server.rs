@@ -8,13 +8,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::{die_with_parent, last_lines};
-use crate::deadline::PATIENCE;
+use crate::deadline::IO_TIMEOUT;
 use crate::error::{LiveError, SystemOperation};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Searches `PATH` for a program.
-pub fn on_path(program: &str) -> Option<PathBuf> {
+pub fn find_on_path(program: &str) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;
     env::split_paths(&path).map(|dir| dir.join(program)).find(|file| file.is_file())
 }
@@ -23,15 +23,15 @@ pub fn on_path(program: &str) -> Option<PathBuf> {
 #[derive(Debug)]
 pub struct ServerProcess {
     /// Used in error messages.
-    title: &'static str,
+    name: &'static str,
     log: PathBuf,
     process: Option<Child>,
 }
 
 impl ServerProcess {
     /// Creates a handle without starting the process. Its output will go to `log`.
-    pub fn new(title: &'static str, log: PathBuf) -> ServerProcess {
-        ServerProcess { title, log, process: None }
+    pub fn new(name: &'static str, log: PathBuf) -> ServerProcess {
+        ServerProcess { name, log, process: None }
     }
 
     /// Returns the process id if the server is running.
@@ -40,7 +40,7 @@ impl ServerProcess {
     }
 
     /// Kills any previous process, spawns `command` and polls `is_ready` with its pid until that returns `true`.
-    pub fn launch(&mut self, command: &mut Command, mut answers: impl FnMut(u32) -> bool) -> Result<(), LiveError> {
+    pub fn launch(&mut self, command: &mut Command, mut is_ready: impl FnMut(u32) -> bool) -> Result<(), LiveError> {
         self.crash();
         let output = File::create(&self.log).map_err(LiveError::temp_file(&self.log))?;
         let errors = output.try_clone().map_err(LiveError::temp_file(&self.log))?;
@@ -50,13 +50,13 @@ impl ServerProcess {
         }
         command.stdin(Stdio::null()).stdout(output).stderr(errors);
         die_with_parent(command);
-        let process = command.spawn().map_err(LiveError::system(SystemOperation::Spawn(self.title)))?;
+        let process = command.spawn().map_err(LiveError::system(SystemOperation::Spawn(self.name)))?;
         let process = self.process.insert(process);
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + IO_TIMEOUT;
         loop {
-            let why = match process.try_wait() {
+            let failure = match process.try_wait() {
                 Ok(Some(status)) => status.to_string(),
-                _ if answers(process.id()) => return Ok(()),
+                _ if is_ready(process.id()) => return Ok(()),
                 _ if Instant::now() > deadline => format!("not ready after {PATIENCE:?}"),
                 _ => {
                     thread::sleep(POLL_INTERVAL);
@@ -64,16 +64,16 @@ impl ServerProcess {
                 }
             };
             self.crash();
-            let reason = format!("{why}; end of log: {}", last_lines(&self.log));
-            return Err(LiveError::NotStarted { server: self.title, reason });
+            let reason = format!("{failure}; end of log: {}", last_lines(&self.log));
+            return Err(LiveError::NotStarted { server: self.name, reason });
         }
     }
 
     /// Waits up to `timeout` for the process to exit.
-    pub fn await_end(&mut self, patience: Duration) {
-        let deadline = Instant::now() + patience;
-        let lives = |process: &mut Child| matches!(process.try_wait(), Ok(None));
-        while self.process.as_mut().is_some_and(lives) && Instant::now() < deadline {
+    pub fn await_exit(&mut self, timeout: Duration) {
+        let deadline = Instant::now() + timeout;
+        let is_running = |process: &mut Child| matches!(process.try_wait(), Ok(None));
+        while self.process.as_mut().is_some_and(is_running) && Instant::now() < deadline {
             thread::sleep(POLL_INTERVAL);
         }
     }
@@ -93,4 +93,3 @@ impl Drop for ServerProcess {
         self.crash();
     }
 }
-//@ on_path find_on_path, title name, answers is_ready, why failure, await_end await_exit, patience timeout, lives is_running

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{LiveError, SystemOperation};
 use crate::postgres::schema::Schema;
-use crate::redis::endpoint::Access;
+use crate::redis::endpoint::RedisEndpoint;
 use crate::redis::external::remove_keys;
 
 /// The hidden subcommand that starts the supervisor.
@@ -23,11 +23,11 @@ pub const SUBCOMMAND: &str = "live-supervisor";
 /// A resource that must not outlive the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Belonging {
-    Folder(PathBuf),
+pub enum CleanupItem {
+    Directory(PathBuf),
     /// All keys with a prefix on an external Redis server.
     Keys {
-        access: Access,
+        endpoint: RedisEndpoint,
         prefix: String,
     },
     /// A schema on an external PostgreSQL server.
@@ -39,22 +39,22 @@ pub enum Belonging {
     },
 }
 
-impl Belonging {
+impl CleanupItem {
     /// Identifies a running process.
-    pub fn process(id: u32) -> Belonging {
-        Belonging::Process { id, started: start_of(id) }
+    pub fn process(id: u32) -> CleanupItem {
+        CleanupItem::Process { id, started: start_time(id) }
     }
 
     fn remove(&self) {
         match self {
             // The run may have removed it already.
-            Belonging::Folder(dir) => drop(fs::remove_dir_all(dir)),
+            CleanupItem::Directory(dir) => drop(fs::remove_dir_all(dir)),
             // If the server is unreachable, the user can run the printed cleanup command.
-            Belonging::Keys { access, prefix } => drop(remove_keys(access, prefix)),
-            Belonging::Schema(schema) => drop(schema.remove()),
-            Belonging::Process { id, started } => {
+            CleanupItem::Keys { endpoint, prefix } => drop(remove_keys(endpoint, prefix)),
+            CleanupItem::Schema(schema) => drop(schema.remove()),
+            CleanupItem::Process { id, started } => {
                 let process = i32::try_from(*id).ok().and_then(Pid::from_raw);
-                if let Some(process) = process.filter(|_| start_of(*id) == *started) {
+                if let Some(process) = process.filter(|_| start_time(*id) == *started) {
                     // The process may have just exited.
                     let _ = kill_process(process, Signal::KILL);
                 }
@@ -85,13 +85,13 @@ impl Supervisor {
     pub fn create_temp_dir(&mut self) -> Result<PathBuf, LiveError> {
         let dir = tempfile::Builder::new().prefix("locklab-").tempdir();
         let dir = dir.map_err(LiveError::temp_file(std::env::temp_dir()))?.keep();
-        self.entrust(&Belonging::Folder(dir.clone()))?;
+        self.register(&CleanupItem::Directory(dir.clone()))?;
         Ok(dir)
     }
 
     /// Registers an item for cleanup. Call this before or immediately after creating it.
-    pub fn entrust(&mut self, belonging: &Belonging) -> Result<(), LiveError> {
-        let mut line = serde_json::to_string(belonging).expect("cleanup items are serializable");
+    pub fn register(&mut self, item: &CleanupItem) -> Result<(), LiveError> {
+        let mut line = serde_json::to_string(item).expect("cleanup items are serializable");
         line.push('\n');
         let pipe = self.pipe.as_mut().expect("the pipe is open until the drop");
         pipe.write_all(line.as_bytes()).map_err(LiveError::system(SystemOperation::HelperIo))
@@ -109,12 +109,12 @@ impl Drop for Supervisor {
 /// Reads items until the pipe closes, then removes them in reverse order.
 pub fn supervise(pipe: impl io::Read) {
     let lines = io::BufReader::new(pipe).lines().map_while(Result::ok);
-    let belongings: Vec<Belonging> = lines.filter_map(|line| serde_json::from_str(&line).ok()).collect();
-    belongings.iter().rev().for_each(Belonging::remove);
+    let items: Vec<CleanupItem> = lines.filter_map(|line| serde_json::from_str(&line).ok()).collect();
+    items.iter().rev().for_each(CleanupItem::remove);
 }
 
 /// Returns a process's start time in clock ticks since boot, or `None` if `/proc` has no entry for it.
-fn start_of(id: u32) -> Option<u64> {
+fn start_time(id: u32) -> Option<u64> {
     let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
     // The second field is the parenthesized program name, which can contain spaces and parentheses.
     let (_, fields) = stat.rsplit_once(')')?;
@@ -131,9 +131,9 @@ mod tests {
         fs::write(dir.join("file"), "content").unwrap();
         let mut sleeper = Command::new("sleep").arg("600").spawn().unwrap();
         let mut bystander = Command::new("sleep").arg("600").spawn().unwrap();
-        let wrong_start = Belonging::Process { id: bystander.id(), started: Some(1) };
-        let belongings = [Belonging::Folder(dir.clone()), Belonging::process(sleeper.id()), wrong_start];
-        let lines: Vec<String> = belongings.iter().map(|belonging| serde_json::to_string(belonging).unwrap()).collect();
+        let wrong_start = CleanupItem::Process { id: bystander.id(), started: Some(1) };
+        let items = [CleanupItem::Directory(dir.clone()), CleanupItem::process(sleeper.id()), wrong_start];
+        let lines: Vec<String> = items.iter().map(|item| serde_json::to_string(item).unwrap()).collect();
 
         supervise(lines.join("\n").as_bytes());
 
@@ -144,4 +144,3 @@ mod tests {
         bystander.wait().unwrap();
     }
 }
-//@ Belonging CleanupItem, belonging item, belongings items, Folder Directory, access endpoint, start_of start_time, entrust register

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use locklab_core::history::{Event, What};
+use locklab_core::history::{Event, EventKind};
 use locklab_core::wire::{Command, NodeId, RequestId};
 use locklab_core::worker::{Input, Output};
 
-use super::link::{LineId, Link};
-use super::resource::{decode_ask, encode_outcome};
-use crate::client::{RemoteClient, Told, Want};
+use super::link::{ConnectionId, Link};
+use super::resource::{decode_request, encode_outcome};
+use crate::client::{ClientInput, ClientOutput, RemoteClient};
 use crate::error::{LiveError, SystemOperation};
 
 /// A client process with its links.
@@ -20,13 +20,13 @@ pub struct LiveClient {
     pub links: Vec<Link>,
     pub resource: Link,
     /// Each command sent so far, with its link index and connection.
-    pub sent: Vec<(Arc<Command>, usize, LineId)>,
+    pub sent: Vec<(Arc<Command>, usize, ConnectionId)>,
     /// The link index (`None` for the resource) and connection of each pending request.
-    pub waiting: BTreeMap<RequestId, (Option<usize>, LineId)>,
+    pub pending: BTreeMap<RequestId, (Option<usize>, ConnectionId)>,
     /// The node, link index and connection of each blocked command.
-    pub blocked: Vec<(NodeId, usize, LineId)>,
+    pub blocked: Vec<(NodeId, usize, ConnectionId)>,
     /// The node, link index and connection of each subscription.
-    pub subscribed: Vec<(NodeId, usize, LineId)>,
+    pub subscribed: Vec<(NodeId, usize, ConnectionId)>,
 }
 
 impl LiveClient {
@@ -34,8 +34,8 @@ impl LiveClient {
     pub fn new(nodes: usize) -> Result<LiveClient, LiveError> {
         let open = || Link::open().map_err(LiveError::system(SystemOperation::Listen));
         let links = (0..nodes).map(|_| open()).collect::<Result<_, _>>()?;
-        let (sent, waiting, blocked, subscribed) = (Vec::new(), BTreeMap::new(), Vec::new(), Vec::new());
-        Ok(LiveClient { process: None, links, resource: open()?, sent, waiting, blocked, subscribed })
+        let (sent, pending, blocked, subscribed) = (Vec::new(), BTreeMap::new(), Vec::new(), Vec::new());
+        Ok(LiveClient { process: None, links, resource: open()?, sent, pending, blocked, subscribed })
     }
 
     pub fn process(&mut self) -> Result<&mut RemoteClient, LiveError> {
@@ -43,96 +43,100 @@ impl LiveClient {
         self.process.as_mut().ok_or_else(gone)
     }
 
-    fn settle(&mut self, request: RequestId) -> Result<(Option<usize>, LineId), LiveError> {
+    fn take_pending(&mut self, request: RequestId) -> Result<(Option<usize>, ConnectionId), LiveError> {
         let unknown = || LiveError::Internal(format!("request {} is not pending", request.0));
-        self.waiting.remove(&request).ok_or_else(unknown)
+        self.pending.remove(&request).ok_or_else(unknown)
     }
 
     /// Writes an input's payload to the client's socket and returns the notification for its pipe.
-    pub fn tell(&mut self, input: Input) -> Result<Told, LiveError> {
+    pub fn deliver_input(&mut self, input: Input) -> Result<ClientInput, LiveError> {
         Ok(match input {
-            Input::Start => Told::Start,
-            Input::Timer => Told::Timer,
-            Input::Suspend(stopped) => Told::Suspend(stopped),
-            Input::Chosen(index) => Told::Chosen(index),
+            Input::Start => ClientInput::Start,
+            Input::Timer => ClientInput::Timer,
+            Input::Suspend(suspended) => ClientInput::Suspend(suspended),
+            Input::Chosen(index) => ClientInput::Chosen(index),
             Input::Reply { request, reply } => {
-                if let (Some(link), line) = self.settle(request)? {
-                    self.links[link].deliver(line, &reply);
+                if let (Some(link), connection) = self.take_pending(request)? {
+                    self.links[link].deliver(connection, &reply);
                 }
-                Told::Reply(request.0)
+                ClientInput::Reply(request.0)
             }
-            Input::Answer { request, outcome } => {
-                let (_, line) = self.settle(request)?;
-                self.resource.deliver(line, &encode_outcome(&outcome));
-                Told::Answer(request.0)
+            Input::ResourceReply { request, outcome } => {
+                let (_, connection) = self.take_pending(request)?;
+                self.resource.deliver(connection, &encode_outcome(&outcome));
+                ClientInput::ResourceReply(request.0)
             }
             Input::Push { from, message } => {
                 let subscription = self.subscribed.iter().find(|(node, _, _)| *node == from);
                 let unknown = || LiveError::Internal("received a message without a subscription".into());
-                let (_, link, line) = *subscription.ok_or_else(unknown)?;
-                self.links[link].deliver(line, &message);
-                Told::Push { from: from.0, line: line.0 }
+                let (_, link, connection) = *subscription.ok_or_else(unknown)?;
+                self.links[link].deliver(connection, &message);
+                ClientInput::Push { from: from.0, port: connection.0 }
             }
             Input::Disconnected { request } => {
-                self.hang_up(request)?;
-                Told::Disconnected(request.0)
+                self.close_request(request)?;
+                ClientInput::Disconnected(request.0)
             }
         })
     }
 
-    fn hang_up(&mut self, request: RequestId) -> Result<(), LiveError> {
-        match self.settle(request)? {
-            (Some(link), line) => self.links[link].hang_up(line),
-            (None, line) => self.resource.hang_up(line),
+    fn close_request(&mut self, request: RequestId) -> Result<(), LiveError> {
+        match self.take_pending(request)? {
+            (Some(link), connection) => self.links[link].close_downstream(connection),
+            (None, connection) => self.resource.close_downstream(connection),
         }
         Ok(())
     }
 
     /// Reconstructs a worker output, reading its payload from the client's socket.
-    pub fn want(&mut self, want: Want) -> Result<Output, LiveError> {
-        Ok(match want {
-            Want::Send { sent, line } => {
-                let What::Sent { node: to, request, phase, code, .. } = report(&sent)? else {
-                    return Err(garbled(&sent));
+    pub fn collect_output(&mut self, output: ClientOutput) -> Result<Output, LiveError> {
+        Ok(match output {
+            ClientOutput::Send { sent, port: connection } => {
+                let EventKind::Sent { node: to, request, phase, location, .. } = parse_event(&sent)? else {
+                    return Err(invalid_event(&sent));
                 };
-                let (link, line) = (usize::from(to.0), LineId(line));
+                let (link, connection) = (usize::from(to.0), ConnectionId(connection));
+                let command = Arc::new(
+                    self.links[link].read_command(connection).map_err(LiveError::system(SystemOperation::HelperIo))?,
+                );
+                self.sent.push((command.clone(), link, connection));
+                self.pending.insert(request, (Some(link), connection));
+                Output::Send { to, request, phase, code: location, command }
+            }
+            ClientOutput::ResourceRequest { request, port: connection } => {
+                let (request, connection) = (RequestId(request), ConnectionId(connection));
                 let command =
-                    Arc::new(self.links[link].take(line).map_err(LiveError::system(SystemOperation::HelperIo))?);
-                self.sent.push((command.clone(), link, line));
-                self.waiting.insert(request, (Some(link), line));
-                Output::Send { to, request, phase, code, command }
-            }
-            Want::Ask { request, line } => {
-                let (request, line) = (RequestId(request), LineId(line));
-                let command = self.resource.take(line).map_err(LiveError::system(SystemOperation::HelperIo))?;
+                    self.resource.read_command(connection).map_err(LiveError::system(SystemOperation::HelperIo))?;
                 let malformed = || LiveError::Internal(format!("invalid resource request: {command}"));
-                self.waiting.insert(request, (None, line));
-                Output::Ask { request, ask: Arc::new(decode_ask(&command).ok_or_else(malformed)?) }
+                self.pending.insert(request, (None, connection));
+                Output::ResourceRequest {
+                    request,
+                    resource_request: Arc::new(decode_request(&command).ok_or_else(malformed)?),
+                }
             }
-            Want::Cancel(request) => {
+            ClientOutput::Cancel(request) => {
                 let request = RequestId(request);
                 // The client may cancel a request before it learns that the connection was reset.
-                if self.waiting.contains_key(&request) {
-                    self.hang_up(request)?;
+                if self.pending.contains_key(&request) {
+                    self.close_request(request)?;
                 }
                 Output::Cancel { request }
             }
-            Want::Event(json) => {
-                let What::Client { event, .. } = report(&json)? else { return Err(garbled(&json)) };
+            ClientOutput::Event(json) => {
+                let EventKind::Client { event, .. } = parse_event(&json)? else { return Err(invalid_event(&json)) };
                 Output::Event(event)
             }
-            Want::Choose { pick, count } => Output::Choose { label: pick.into(), count },
-            Want::Wait(until) => Output::Wait { until },
-            Want::Failed(reason) => return Err(LiveError::Internal(reason)),
+            ClientOutput::Choose { kind, count } => Output::Choose { label: kind.into(), count },
+            ClientOutput::Wait(until) => Output::Wait { until },
+            ClientOutput::Failed(reason) => return Err(LiveError::Internal(reason)),
         })
     }
 }
 
-fn report(line: &str) -> Result<What, LiveError> {
-    Event::from_line(line).map(|event| event.what).map_err(|_| garbled(line))
+fn parse_event(json: &str) -> Result<EventKind, LiveError> {
+    Event::from_json(json).map(|event| event.kind).map_err(|_| invalid_event(json))
 }
 
-fn garbled(line: &str) -> LiveError {
-    LiveError::Internal(format!("invalid event from a client process: {line}"))
+fn invalid_event(json: &str) -> LiveError {
+    LiveError::Internal(format!("invalid event from a client process: {json}"))
 }
-//@ waiting pending, settle take_pending, tell deliver_input, stopped suspended, report.line json, garbled.line json, line connection, hang_up close_request, LiveClient.want collect_output, want output, pick kind, report parse_event, garbled invalid_event

@@ -10,7 +10,7 @@ use std::time::Duration;
 use locklab_core::wire::{Command, Reply};
 
 use super::resp::{Decoder, encode, encode_reply};
-use crate::deadline::{Deadline, PATIENCE};
+use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::error::Timeout;
 
 /// A TCP stream that sends and receives whole RESP2 frames.
@@ -23,14 +23,14 @@ pub struct Connection {
 impl Connection {
     /// Connects to a server, within `limit`.
     pub fn connect(address: SocketAddr, limit: Duration) -> io::Result<Connection> {
-        Connection::over(TcpStream::connect_timeout(&address, limit)?)
+        Connection::from_stream(TcpStream::connect_timeout(&address, limit)?)
     }
 
     /// Wraps an established stream.
-    pub fn over(stream: TcpStream) -> io::Result<Connection> {
+    pub fn from_stream(stream: TcpStream) -> io::Result<Connection> {
         stream.set_nodelay(true)?;
         // A peer that stops reading must not block the driver forever.
-        stream.set_write_timeout(Some(PATIENCE))?;
+        stream.set_write_timeout(Some(IO_TIMEOUT))?;
         Ok(Connection { stream, decoder: Decoder::default() })
     }
 
@@ -40,12 +40,12 @@ impl Connection {
     }
 
     /// Returns whether the connection is open and has no unread data.
-    pub fn is_open(&self) -> bool {
-        let quiet = self.stream.set_nonblocking(true).and_then(|()| self.stream.peek(&mut [0]));
+    pub fn is_reusable(&self) -> bool {
+        let peeked = self.stream.set_nonblocking(true).and_then(|()| self.stream.peek(&mut [0]));
         let blocking = self.stream.set_nonblocking(false);
         blocking.is_ok()
             && self.decoder.is_empty()
-            && quiet.is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock)
+            && peeked.is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock)
     }
 
     /// Sends a command.
@@ -60,20 +60,20 @@ impl Connection {
 
     /// Reads the next reply. Returns `None` on timeout.
     pub fn receive(&mut self, limit: Duration) -> io::Result<Option<Reply>> {
-        self.frame(Deadline::after(limit), Decoder::reply)
+        self.read_frame(Deadline::after(limit), Decoder::reply)
     }
 
     /// Reads the next reply if it has fully arrived, without blocking.
-    pub fn arrived(&mut self) -> io::Result<Option<Reply>> {
+    pub fn try_receive(&mut self) -> io::Result<Option<Reply>> {
         self.stream.set_nonblocking(true)?;
-        let reply = self.frame(Deadline::after(Duration::ZERO), Decoder::reply);
+        let reply = self.read_frame(Deadline::after(Duration::ZERO), Decoder::reply);
         self.stream.set_nonblocking(false)?;
         reply
     }
 
     /// Reads the next command. Returns `None` on timeout.
     pub fn receive_command(&mut self, limit: Duration) -> io::Result<Option<Command>> {
-        self.frame(Deadline::after(limit), Decoder::command)
+        self.read_frame(Deadline::after(limit), Decoder::command)
     }
 
     /// Sends a command and returns its reply. Fails with `TimedOut` after `limit`.
@@ -84,27 +84,27 @@ impl Connection {
     /// Like [`call`](Self::call), with an explicit deadline.
     pub fn call_by(&mut self, command: &Command, deadline: Deadline) -> io::Result<Reply> {
         self.send(command)?;
-        self.frame(deadline, Decoder::reply)?
-            .ok_or_else(|| Timeout::Reply { command: command.name().to_string(), limit: deadline.given() }.into())
+        self.read_frame(deadline, Decoder::reply)?
+            .ok_or_else(|| Timeout::Reply { command: command.name().to_string(), limit: deadline.timeout() }.into())
     }
 
-    fn frame<T>(
+    fn read_frame<T>(
         &mut self,
         deadline: Deadline,
-        next: impl Fn(&mut Decoder) -> io::Result<Option<T>>,
+        decode: impl Fn(&mut Decoder) -> io::Result<Option<T>>,
     ) -> io::Result<Option<T>> {
-        let mut is_late = false;
+        let mut timed_out = false;
         loop {
-            if let Some(frame) = next(&mut self.decoder)? {
+            if let Some(frame) = decode(&mut self.decoder)? {
                 return Ok(Some(frame));
             }
             // The deadline also applies to a peer that keeps sending an unfinished frame.
-            if is_late {
+            if timed_out {
                 return Ok(None);
             }
-            let left = deadline.left();
-            is_late = left.is_zero();
-            self.stream.set_read_timeout(Some(left.max(Duration::from_millis(1))))?;
+            let remaining = deadline.remaining();
+            timed_out = remaining.is_zero();
+            self.stream.set_read_timeout(Some(remaining.max(Duration::from_millis(1))))?;
             let mut chunk = [0; 16 * 1024];
             match self.stream.read(&mut chunk) {
                 Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
@@ -127,46 +127,45 @@ mod tests {
     use super::*;
 
     /// Sends `PING` to `peer` with a 200 ms timeout. Returns the result and the elapsed time.
-    fn called(peer: impl FnOnce(TcpStream) + Send + 'static) -> (io::Result<Reply>, Duration) {
+    fn ping(peer: impl FnOnce(TcpStream) + Send + 'static) -> (io::Result<Reply>, Duration) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
         let peer = thread::spawn(move || peer(listener.accept().unwrap().0));
-        let mut connection = Connection::connect(address, PATIENCE).unwrap();
-        let begun = Instant::now();
+        let mut connection = Connection::connect(address, IO_TIMEOUT).unwrap();
+        let start = Instant::now();
         let reply = connection.call(&Command::new(["PING"]), Duration::from_millis(200));
-        let took = begun.elapsed();
+        let elapsed = start.elapsed();
         drop(connection);
         peer.join().unwrap();
-        (reply, took)
+        (reply, elapsed)
     }
 
     /// Writes `chunk` repeatedly until the connection closes.
-    fn send_on(mut stream: TcpStream, piece: &[u8], pause: Duration) {
-        while stream.write_all(piece).is_ok() {
+    fn send_forever(mut stream: TcpStream, chunk: &[u8], pause: Duration) {
+        while stream.write_all(chunk).is_ok() {
             thread::sleep(pause);
         }
     }
 
     #[test]
     fn slow_or_silent_peer_times_out() {
-        let drips = |pause| {
-            called(move |mut stream| {
-                let begun = stream.write_all(b"$1000000\r\n");
-                begun.map(|()| send_on(stream, b"x", pause)).unwrap();
+        let trickle = |pause| {
+            ping(move |mut stream| {
+                let start = stream.write_all(b"$1000000\r\n");
+                start.map(|()| send_forever(stream, b"x", pause)).unwrap();
             })
         };
-        let silent = called(|mut stream| drop(io::copy(&mut stream, &mut io::sink())));
-        for (reply, took) in [silent, drips(Duration::from_millis(20)), drips(Duration::from_micros(100))] {
+        let silent = ping(|mut stream| drop(io::copy(&mut stream, &mut io::sink())));
+        for (reply, elapsed) in [silent, trickle(Duration::from_millis(20)), trickle(Duration::from_micros(100))] {
             let error = reply.unwrap_err();
             assert_eq!(error.kind(), ErrorKind::TimedOut, "{error}");
-            assert!(took < Duration::from_secs(2), "{took:?}");
+            assert!(elapsed < Duration::from_secs(2), "{elapsed:?}");
         }
     }
 
     #[test]
     fn flooding_peer_hits_the_size_limit() {
-        let (reply, _) = called(|stream| send_on(stream, &[b'+'; 16 * 1024], Duration::ZERO));
+        let (reply, _) = ping(|stream| send_forever(stream, &[b'+'; 16 * 1024], Duration::ZERO));
         assert_eq!(reply.unwrap_err().kind(), ErrorKind::InvalidData);
     }
 }
-//@ over from_stream, is_open is_reusable, quiet peeked, arrived try_receive, Connection.frame read_frame, next decode, is_late timed_out, left remaining, called ping, begun start, took elapsed, send_on send_forever, piece chunk, drips trickle

@@ -39,8 +39,8 @@ struct State {
     generation: u64,
     streams: Vec<TcpStream>,
     gate: Gate,
-    held: VecDeque<u8>,
-    passed: u64,
+    buffered: VecDeque<u8>,
+    forwarded: u64,
 }
 
 impl Relay {
@@ -48,17 +48,17 @@ impl Relay {
     pub fn open(target: SocketAddr) -> io::Result<Relay> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let address = listener.local_addr()?;
-        let (streams, held) = (Vec::new(), VecDeque::new());
-        let state = State { target, finished: false, generation: 0, streams, gate: Gate::Open, held, passed: 0 };
+        let (streams, buffered) = (Vec::new(), VecDeque::new());
+        let state = State { target, finished: false, generation: 0, streams, gate: Gate::Open, buffered, forwarded: 0 };
         let shared = Arc::new(Shared { state: Mutex::new(state), changed: Condvar::new() });
-        let door = Arc::clone(&shared);
+        let acceptor = Arc::clone(&shared);
         thread::spawn(move || {
             for stream in listener.incoming() {
-                if door.state().finished {
+                if acceptor.state().finished {
                     return;
                 }
                 // On failure, drop the connection. The replica reconnects.
-                let _ = stream.and_then(|stream| lead(&door, stream));
+                let _ = stream.and_then(|stream| connect_replica(&acceptor, stream));
             }
         });
         Ok(Relay { address, shared })
@@ -74,14 +74,14 @@ impl Relay {
     }
 
     /// Returns the total number of bytes forwarded to the replica.
-    pub fn passed(&self) -> u64 {
-        self.shared.state().passed
+    pub fn forwarded(&self) -> u64 {
+        self.shared.state().forwarded
     }
 
     /// Returns the number of bytes waiting at the gate.
     #[cfg(test)]
-    pub fn held(&self) -> usize {
-        self.shared.state().held.len()
+    pub fn buffered(&self) -> usize {
+        self.shared.state().buffered.len()
     }
 }
 
@@ -90,7 +90,7 @@ impl Drop for Relay {
         {
             let mut state = self.shared.state();
             state.finished = true;
-            state.cut();
+            state.disconnect();
         }
         self.shared.changed.notify_all();
         // Wake the accept thread so that it exits.
@@ -110,52 +110,52 @@ impl Shared {
 
 impl State {
     /// Returns the number of buffered bytes that the gate allows through.
-    fn free(&self) -> usize {
+    fn releasable(&self) -> usize {
         match self.gate {
-            Gate::Open => self.held.len(),
-            Gate::UpTo(mark) => {
-                self.held.len().min(usize::try_from(mark.saturating_sub(self.passed)).unwrap_or(usize::MAX))
+            Gate::Open => self.buffered.len(),
+            Gate::UpTo(limit) => {
+                self.buffered.len().min(usize::try_from(limit.saturating_sub(self.forwarded)).unwrap_or(usize::MAX))
             }
         }
     }
 
-    fn cut(&mut self) {
+    fn disconnect(&mut self) {
         self.generation += 1;
         for stream in self.streams.drain(..) {
             // It may be closed already.
             let _ = stream.shutdown(Shutdown::Both);
         }
-        self.held.clear();
+        self.buffered.clear();
     }
 }
 
 /// Connects a replica to the master, replacing any previous connection, and spawns the forwarding threads.
-fn lead(shared: &Arc<Shared>, near: TcpStream) -> io::Result<()> {
+fn connect_replica(shared: &Arc<Shared>, replica: TcpStream) -> io::Result<()> {
     let target = shared.state().target;
-    let far = TcpStream::connect_timeout(&target, Duration::from_secs(1))?;
-    near.set_nodelay(true)?;
-    far.set_nodelay(true)?;
+    let master = TcpStream::connect_timeout(&target, Duration::from_secs(1))?;
+    replica.set_nodelay(true)?;
+    master.set_nodelay(true)?;
     let generation = {
         let mut state = shared.state();
-        state.cut();
-        state.streams = vec![near.try_clone()?, far.try_clone()?];
+        state.disconnect();
+        state.streams = vec![replica.try_clone()?, master.try_clone()?];
         state.generation
     };
-    let (mut up_from, mut up_to, down_from, down_to) = (near.try_clone()?, far.try_clone()?, far, near);
+    let (mut up_from, mut up_to, down_from, down_to) = (replica.try_clone()?, master.try_clone()?, master, replica);
     thread::spawn(move || {
         // Either side can disconnect at any time.
         let _ = io::copy(&mut up_from, &mut up_to);
         let _ = up_to.shutdown(Shutdown::Write);
     });
-    let intake = Arc::clone(shared);
-    thread::spawn(move || take_in(&intake, generation, down_from));
-    let outlet = Arc::clone(shared);
-    thread::spawn(move || let_out(&outlet, generation, down_to));
+    let reader = Arc::clone(shared);
+    thread::spawn(move || read_from_master(&reader, generation, down_from));
+    let writer = Arc::clone(shared);
+    thread::spawn(move || write_to_replica(&writer, generation, down_to));
     Ok(())
 }
 
 /// Buffers the master's stream until the connection closes.
-fn take_in(shared: &Shared, generation: u64, mut from: TcpStream) {
+fn read_from_master(shared: &Shared, generation: u64, mut from: TcpStream) {
     let mut chunk = [0; 16 * 1024];
     loop {
         let length = match from.read(&mut chunk) {
@@ -166,16 +166,16 @@ fn take_in(shared: &Shared, generation: u64, mut from: TcpStream) {
         if state.generation != generation {
             return;
         }
-        state.held.extend(&chunk[..length]);
+        state.buffered.extend(&chunk[..length]);
         shared.changed.notify_all();
     }
     // Bytes that the gate has released still arrive after the master dies. The rest are lost.
     let mut state = shared.state();
-    while state.generation == generation && state.free() > 0 {
+    while state.generation == generation && state.releasable() > 0 {
         state = shared.wait(state);
     }
     if state.generation == generation {
-        state.cut();
+        state.disconnect();
         shared.changed.notify_all();
     }
 }
@@ -184,25 +184,25 @@ fn take_in(shared: &Shared, generation: u64, mut from: TcpStream) {
 ///
 /// The counter is updated before the write. Otherwise, the driver could see the replica apply bytes that are not
 /// counted yet, and compute wrong gate offsets.
-fn let_out(shared: &Shared, generation: u64, mut to: TcpStream) {
+fn write_to_replica(shared: &Shared, generation: u64, mut to: TcpStream) {
     loop {
         let bytes: Vec<u8> = {
             let mut state = shared.state();
-            while state.generation == generation && state.free() == 0 {
+            while state.generation == generation && state.releasable() == 0 {
                 state = shared.wait(state);
             }
             if state.generation != generation {
                 return;
             }
-            let count = state.free();
-            state.passed += count as u64;
-            state.held.drain(..count).collect()
+            let count = state.releasable();
+            state.forwarded += count as u64;
+            state.buffered.drain(..count).collect()
         };
         shared.changed.notify_all();
         if to.write_all(&bytes).is_err() {
             let mut state = shared.state();
             if state.generation == generation {
-                state.cut();
+                state.disconnect();
                 shared.changed.notify_all();
             }
             return;
@@ -217,33 +217,34 @@ mod tests {
     use locklab_core::wire::{Command, Reply};
 
     use super::*;
-    use crate::deadline::PATIENCE;
-    use crate::redis::server::{Persistence, RedisProgram, RedisServer, follow};
+    use crate::deadline::IO_TIMEOUT;
+    use crate::redis::server::{Persistence, RedisProgram, RedisServer, start_replication};
 
     /// A acquires the lock, the master crashes and the replica is promoted. Returns the reply to B's attempt.
     fn second_owner_after_failover() -> Reply {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
-        let start =
-            |name| RedisServer::start(&program, dir.path().join(name), Persistence::Nothing, Vec::new(), None).unwrap();
+        let start = |name| {
+            RedisServer::start(&program, dir.path().join(name), Persistence::Disabled, Vec::new(), None).unwrap()
+        };
         let (mut master, replica) = (start("master"), start("replica"));
         let relay = Relay::open(master.address()).unwrap();
-        follow(&replica, relay.address(), &master).unwrap();
+        start_replication(&replica, relay.address(), &master).unwrap();
 
-        relay.set_gate(Gate::UpTo(relay.passed()));
-        let take = |server: &RedisServer, token| {
+        relay.set_gate(Gate::UpTo(relay.forwarded()));
+        let acquire = |server: &RedisServer, token| {
             let command = Command::new(["SET", "lock", token, "NX", "PX", "30000"]);
-            server.connect().unwrap().call(&command, PATIENCE).unwrap()
+            server.connect().unwrap().call(&command, IO_TIMEOUT).unwrap()
         };
-        assert_eq!(take(&master, "A"), Reply::ok());
-        let deadline = Instant::now() + PATIENCE;
-        while relay.held() == 0 {
+        assert_eq!(acquire(&master, "A"), Reply::ok());
+        let deadline = Instant::now() + IO_TIMEOUT;
+        while relay.buffered() == 0 {
             assert!(Instant::now() < deadline, "the master sends its write to the replica");
             thread::yield_now();
         }
         master.crash();
-        replica.connect().unwrap().call(&Command::new(["REPLICAOF", "NO", "ONE"]), PATIENCE).unwrap();
-        take(&replica, "B")
+        replica.connect().unwrap().call(&Command::new(["REPLICAOF", "NO", "ONE"]), IO_TIMEOUT).unwrap();
+        acquire(&replica, "B")
     }
 
     #[test]
@@ -254,4 +255,3 @@ mod tests {
         }
     }
 }
-//@ held buffered, passed forwarded, door acceptor, lead connect_replica, cut disconnect, free releasable, mark limit, near replica, far master, intake reader, outlet writer, take_in read_from_master, let_out write_to_replica, take acquire

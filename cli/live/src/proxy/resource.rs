@@ -2,64 +2,64 @@
 
 use std::sync::Arc;
 
-use locklab_core::history::{CellId, Effected, Operation, Outcome, Token};
-use locklab_core::resource::Ask;
+use locklab_core::history::{CellId, Operation, Outcome, Token, VersionedValue};
+use locklab_core::resource::ResourceRequest;
 use locklab_core::wire::{Command, Reply};
 
 /// Encodes a request as `OPERATION hold cell token idempotency-key amount [base-version value]`.
-pub fn encode_ask(ask: &Ask) -> Command {
-    let operation = match ask.operation {
+pub fn encode_request(request: &ResourceRequest) -> Command {
+    let operation = match request.operation {
         Operation::Read => "READ",
         Operation::Write => "WRITE",
         Operation::Atomic => "ATOMIC",
         Operation::Call => "CALL",
     };
-    let token = match &ask.token {
+    let token = match &request.token {
         None => "-".into(),
-        Some(Token::Number(number)) => format!("#{number}"),
+        Some(Token::Fencing(number)) => format!("#{number}"),
         Some(Token::Opaque(text)) => format!("={text}"),
     };
-    let (hold, cell, amount) = (ask.hold.to_string(), ask.cell.0.to_string(), ask.amount.to_string());
-    let mut words = vec![operation.into(), hold, cell, token, ask.unique.to_string(), amount];
-    if let Some((base, value)) = &ask.write {
-        words.extend([base.to_string(), value.to_string()]);
+    let (hold, cell, amount) = (request.hold.to_string(), request.cell.0.to_string(), request.amount.to_string());
+    let mut args = vec![operation.into(), hold, cell, token, request.idempotency_key.to_string(), amount];
+    if let Some((base, value)) = &request.write {
+        args.extend([base.to_string(), value.to_string()]);
     }
-    Command::new(words)
+    Command::new(args)
 }
 
 /// Decodes a request. Returns `None` if it is malformed.
-pub fn decode_ask(command: &Command) -> Option<Ask> {
-    let word = |index| command.word(index);
-    let operation = match word(0)? {
+pub fn decode_request(command: &Command) -> Option<ResourceRequest> {
+    let arg = |index| command.arg(index);
+    let operation = match arg(0)? {
         "READ" => Operation::Read,
         "WRITE" => Operation::Write,
         "ATOMIC" => Operation::Atomic,
         "CALL" => Operation::Call,
         _ => return None,
     };
-    let token = match word(3)?.split_at_checked(1)? {
+    let token = match arg(3)?.split_at_checked(1)? {
         ("-", "") => None,
-        ("#", number) => Some(Token::Number(number.parse().ok()?)),
+        ("#", number) => Some(Token::Fencing(number.parse().ok()?)),
         ("=", text) => Some(Token::Opaque(text.into())),
         _ => return None,
     };
-    let write = match word(6) {
+    let write = match arg(6) {
         None => None,
-        Some(base) => Some((base.parse().ok()?, Arc::from(word(7)?))),
+        Some(base) => Some((base.parse().ok()?, Arc::from(arg(7)?))),
     };
-    let (hold, cell, amount) = (word(1)?.parse().ok()?, CellId(word(2)?.parse().ok()?), word(5)?.parse().ok()?);
-    Some(Ask { hold, cell, operation, token, write, amount, unique: word(4)?.into() })
+    let (hold, cell, amount) = (arg(1)?.parse().ok()?, CellId(arg(2)?.parse().ok()?), arg(5)?.parse().ok()?);
+    Some(ResourceRequest { hold, cell, operation, token, write, amount, idempotency_key: arg(4)?.into() })
 }
 
 /// Encodes an outcome as `[base-version, version, value]` or as an error reply.
 pub fn encode_outcome(outcome: &Outcome) -> Reply {
     match outcome {
-        Outcome::Accepted(Effected { base, version, value }) => Reply::Array(vec![
+        Outcome::Accepted(VersionedValue { base, version, value }) => Reply::Array(vec![
             Reply::Integer(i64::from(*base)),
             Reply::Integer(i64::from(*version)),
             Reply::bulk(value.as_bytes()),
         ]),
-        Outcome::Refused { because } => Reply::Error(format!("REFUSED {because}")),
+        Outcome::Rejected { conflict: reason } => Reply::Error(format!("REFUSED {reason}")),
         Outcome::SoldOut => Reply::Error("SOLDOUT".into()),
     }
 }
@@ -72,14 +72,14 @@ pub fn decode_outcome(reply: &Reply) -> Option<Outcome> {
                 return None;
             };
             let value = Arc::from(std::str::from_utf8(value).ok()?);
-            Some(Outcome::Accepted(Effected {
+            Some(Outcome::Accepted(VersionedValue {
                 base: u32::try_from(*base).ok()?,
                 version: u32::try_from(*version).ok()?,
                 value,
             }))
         }
         Reply::Error(text) if text == "SOLDOUT" => Some(Outcome::SoldOut),
-        Reply::Error(text) => Some(Outcome::Refused { because: text.strip_prefix("REFUSED ")?.into() }),
+        Reply::Error(text) => Some(Outcome::Rejected { conflict: text.strip_prefix("REFUSED ")?.into() }),
         _ => None,
     }
 }
@@ -90,19 +90,18 @@ mod tests {
 
     #[test]
     fn requests_and_outcomes_round_trip() {
-        let unique: Arc<str> = "A-1".into();
+        let idempotency_key: Arc<str> = "A-1".into();
         let (hold, cell, operation) = (0, CellId(0), Operation::Read);
-        let plain = Ask { hold, cell, operation, token: None, write: None, amount: -5, unique };
-        let token = Some(Token::Number(33));
-        let full = Ask { operation: Operation::Write, token, write: Some((7, "".into())), ..plain.clone() };
-        let opaque = Ask { token: Some(Token::Opaque("".into())), ..full.clone() };
-        for ask in [plain, full, opaque] {
-            assert_eq!(decode_ask(&encode_ask(&ask)), Some(ask));
+        let plain = ResourceRequest { hold, cell, operation, token: None, write: None, amount: -5, idempotency_key };
+        let token = Some(Token::Fencing(33));
+        let full = ResourceRequest { operation: Operation::Write, token, write: Some((7, "".into())), ..plain.clone() };
+        let opaque = ResourceRequest { token: Some(Token::Opaque("".into())), ..full.clone() };
+        for request in [plain, full, opaque] {
+            assert_eq!(decode_request(&encode_request(&request)), Some(request));
         }
-        let effected = Effected { base: 1, version: 2, value: "A 锁".into() };
-        for outcome in [Outcome::Accepted(effected), Outcome::Refused { because: "34".into() }, Outcome::SoldOut] {
+        let effect = VersionedValue { base: 1, version: 2, value: "A 锁".into() };
+        for outcome in [Outcome::Accepted(effect), Outcome::Rejected { conflict: "34".into() }, Outcome::SoldOut] {
             assert_eq!(decode_outcome(&encode_outcome(&outcome)), Some(outcome));
         }
     }
 }
-//@ encode_ask encode_request, decode_ask decode_request, ask request, words args, word arg, because reason, effected effect

@@ -9,19 +9,19 @@ use locklab_core::wire::{Command, Reply};
 
 use crate::error::{ProtocolError, ProtocolErrorKind};
 
-const LONGEST: usize = 8 << 20;
+const MAX_FRAME_BYTES: usize = 8 << 20;
 /// Applies to simple strings and errors.
-const LONGEST_LINE: usize = 64 << 10;
+const MAX_LINE_BYTES: usize = 64 << 10;
 /// Enough for `:-9223372036854775808\r\n`.
-const LONGEST_NUMBER: usize = 24;
-const DEEPEST: usize = 32;
+const MAX_NUMBER_BYTES: usize = 24;
+const MAX_DEPTH: usize = 32;
 
 /// Encodes a command as an array of bulk strings.
 pub fn encode(command: &Command) -> Vec<u8> {
-    let mut bytes = format!("*{}\r\n", command.words().len()).into_bytes();
-    for word in command.words() {
-        bytes.extend_from_slice(format!("${}\r\n", word.len()).as_bytes());
-        bytes.extend_from_slice(word);
+    let mut bytes = format!("*{}\r\n", command.args().len()).into_bytes();
+    for arg in command.args() {
+        bytes.extend_from_slice(format!("${}\r\n", arg.len()).as_bytes());
+        bytes.extend_from_slice(arg);
         bytes.extend_from_slice(b"\r\n");
     }
     bytes
@@ -58,19 +58,19 @@ fn write_reply(bytes: &mut Vec<u8>, reply: &Reply) {
 pub struct Decoder {
     bytes: Vec<u8>,
     /// The offset of the next element in `bytes`.
-    at: usize,
+    position: usize,
     /// The incomplete arrays, outermost first.
-    open: Vec<Unfinished>,
+    open: Vec<PartialArray>,
 }
 
 #[derive(Debug)]
-struct Unfinished {
+struct PartialArray {
     items: Vec<Reply>,
-    missing: usize,
+    remaining: usize,
 }
 
 enum Element {
-    Whole(Reply),
+    Value(Reply),
     /// The header of a nonempty array with this length.
     Array(usize),
 }
@@ -90,28 +90,28 @@ impl Decoder {
     /// input.
     pub fn reply(&mut self) -> io::Result<Option<Reply>> {
         loop {
-            let (element, length) = match element(&self.bytes[self.at..]) {
-                Err(what) => return Err(malformed(what, &self.bytes[self.at..])),
-                Ok(None) if self.bytes.len() <= LONGEST => return Ok(None),
-                Ok(Some(found)) if self.at <= LONGEST => found,
+            let (element, length) = match element(&self.bytes[self.position..]) {
+                Err(kind) => return Err(malformed(kind, &self.bytes[self.position..])),
+                Ok(None) if self.bytes.len() <= MAX_FRAME_BYTES => return Ok(None),
+                Ok(Some(found)) if self.position <= MAX_FRAME_BYTES => found,
                 Ok(_) => {
-                    return Err(malformed(ProtocolErrorKind::TooLarge { max_bytes: LONGEST }, &self.bytes));
+                    return Err(malformed(ProtocolErrorKind::TooLarge { max_bytes: MAX_FRAME_BYTES }, &self.bytes));
                 }
             };
-            let whole = match element {
-                Element::Whole(reply) => self.close(reply),
-                Element::Array(_) if self.open.len() == DEEPEST => {
-                    return Err(malformed(ProtocolErrorKind::TooDeep, &self.bytes[self.at..]));
+            let frame = match element {
+                Element::Value(reply) => self.push_value(reply),
+                Element::Array(_) if self.open.len() == MAX_DEPTH => {
+                    return Err(malformed(ProtocolErrorKind::TooDeep, &self.bytes[self.position..]));
                 }
-                Element::Array(missing) => {
-                    self.open.push(Unfinished { items: Vec::new(), missing });
+                Element::Array(remaining) => {
+                    self.open.push(PartialArray { items: Vec::new(), remaining });
                     None
                 }
             };
-            self.at += length;
-            if let Some(reply) = whole {
-                self.bytes.drain(..self.at);
-                self.at = 0;
+            self.position += length;
+            if let Some(reply) = frame {
+                self.bytes.drain(..self.position);
+                self.position = 0;
                 return Ok(Some(reply));
             }
         }
@@ -120,21 +120,21 @@ impl Decoder {
     /// Returns the next command, or `None` if it is incomplete.
     pub fn command(&mut self) -> io::Result<Option<Command>> {
         let Some(reply) = self.reply()? else { return Ok(None) };
-        let word = |item| if let Reply::Bulk(word) = item { Some(word) } else { None };
-        let words = match reply {
-            Reply::Array(items) => items.into_iter().map(word).collect::<Option<Vec<Vec<u8>>>>(),
+        let arg = |item| if let Reply::Bulk(arg) = item { Some(arg) } else { None };
+        let args = match reply {
+            Reply::Array(items) => items.into_iter().map(arg).collect::<Option<Vec<Vec<u8>>>>(),
             _ => None,
         };
-        words.map(|words| Some(Command::new(words))).ok_or_else(|| malformed(ProtocolErrorKind::ExpectedCommand, &[]))
+        args.map(|args| Some(Command::new(args))).ok_or_else(|| malformed(ProtocolErrorKind::ExpectedCommand, &[]))
     }
 
     /// Adds a value to the innermost open array and closes any arrays that it completes. Returns the frame once it is
     /// complete.
-    fn close(&mut self, mut reply: Reply) -> Option<Reply> {
+    fn push_value(&mut self, mut reply: Reply) -> Option<Reply> {
         while let Some(array) = self.open.last_mut() {
             array.items.push(reply);
-            array.missing -= 1;
-            if array.missing > 0 {
+            array.remaining -= 1;
+            if array.remaining > 0 {
                 return None;
             }
             reply = Reply::Array(self.open.pop().map(|array| array.items).unwrap_or_default());
@@ -146,16 +146,16 @@ impl Decoder {
 /// Parses one element and returns it with its length in bytes, or `None` if it is incomplete.
 fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> {
     let Some(kind) = bytes.first() else { return Ok(None) };
-    let longest = match kind {
-        b'+' | b'-' => LONGEST_LINE,
-        b':' | b'$' | b'*' => LONGEST_NUMBER,
+    let max_length = match kind {
+        b'+' | b'-' => MAX_LINE_BYTES,
+        b':' | b'$' | b'*' => MAX_NUMBER_BYTES,
         _ => return Err(ProtocolErrorKind::InvalidMessage("RESP2")),
     };
-    let window = &bytes[..bytes.len().min(longest)];
+    let window = &bytes[..bytes.len().min(max_length)];
     let Some(end) = window.windows(2).position(|pair| pair == b"\r\n") else {
-        return if window.len() == longest { Err(ProtocolErrorKind::LineTooLong) } else { Ok(None) };
+        return if window.len() == max_length { Err(ProtocolErrorKind::LineTooLong) } else { Ok(None) };
     };
-    let (line, behind) = (String::from_utf8_lossy(&bytes[1..end]), end + 2);
+    let (line, header_length) = (String::from_utf8_lossy(&bytes[1..end]), end + 2);
     let number = || line.parse::<i64>().map_err(|_| ProtocolErrorKind::InvalidInteger);
     let reply = match kind {
         b'+' => Reply::Status(line.into_owned()),
@@ -163,23 +163,23 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> 
         b':' => Reply::Integer(number()?),
         b'$' => match usize::try_from(number()?) {
             Err(_) => Reply::Nil,
-            Ok(length) if length > LONGEST => return Err(ProtocolErrorKind::StringTooLong),
+            Ok(length) if length > MAX_FRAME_BYTES => return Err(ProtocolErrorKind::StringTooLong),
             Ok(length) => {
-                let Some(content) = bytes.get(behind..behind + length + 2) else { return Ok(None) };
+                let Some(content) = bytes.get(header_length..header_length + length + 2) else { return Ok(None) };
                 let Some(content) = content.strip_suffix(b"\r\n") else {
                     return Err(ProtocolErrorKind::LengthMismatch);
                 };
-                return Ok(Some((Element::Whole(Reply::Bulk(content.to_vec())), behind + length + 2)));
+                return Ok(Some((Element::Value(Reply::Bulk(content.to_vec())), header_length + length + 2)));
             }
         },
         _ => match usize::try_from(number()?) {
             Err(_) => Reply::NilArray,
             Ok(0) => Reply::Array(Vec::new()),
-            Ok(length) if length > LONGEST => return Err(ProtocolErrorKind::ArrayTooLong),
-            Ok(length) => return Ok(Some((Element::Array(length), behind))),
+            Ok(length) if length > MAX_FRAME_BYTES => return Err(ProtocolErrorKind::ArrayTooLong),
+            Ok(length) => return Ok(Some((Element::Array(length), header_length))),
         },
     };
-    Ok(Some((Element::Whole(reply), behind)))
+    Ok(Some((Element::Value(reply), header_length)))
 }
 
 fn malformed(kind: ProtocolErrorKind, received: &[u8]) -> io::Error {
@@ -235,7 +235,7 @@ mod tests {
 
     #[test]
     fn invalid_input_fails_immediately_and_is_quoted() {
-        for (bytes, why) in [
+        for (bytes, expected) in [
             (&b"HTTP/1.1 400 Bad Request\r\n"[..], r#"invalid RESP2 message: "HTTP/1.1 400 Bad Request\r\n""#),
             (b"\r\n", r#"invalid RESP2 message: "\r\n""#),
             (b"\x15", r#"invalid RESP2 message: "\x15""#),
@@ -245,13 +245,13 @@ mod tests {
             (b"$99999999999\r\n", r#"bulk string too long: "$99999999999\r\n""#),
             (b"*99999999999\r\n", r#"array too long: "*99999999999\r\n""#),
         ] {
-            assert_eq!(decode(bytes).unwrap_err().to_string(), why);
+            assert_eq!(decode(bytes).unwrap_err().to_string(), expected);
         }
     }
 
     #[test]
     fn oversized_replies_are_rejected_quickly() {
-        let begun = Instant::now();
+        let start = Instant::now();
         let mut decoder = Decoder::default();
         let chunk = ":1\r\n".repeat(4096);
         decoder.feed(b"*8000000\r\n");
@@ -265,7 +265,6 @@ mod tests {
         assert!(error.to_string().contains("reply exceeds 8 MB"), "{error}");
         let deep = decode("*1\r\n".repeat(1_000_000).as_bytes()).unwrap_err();
         assert!(deep.to_string().contains("nested too deep"), "{deep}");
-        assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
+        assert!(start.elapsed() < Duration::from_secs(10), "{:?}", start.elapsed());
     }
 }
-//@ LONGEST MAX_FRAME_BYTES, LONGEST_LINE MAX_LINE_BYTES, LONGEST_NUMBER MAX_NUMBER_BYTES, DEEPEST MAX_DEPTH, word arg, words args, at position, Unfinished PartialArray, missing remaining, Whole Value, whole frame, what kind, close push_value, longest max_length, behind header_length, why expected, begun start

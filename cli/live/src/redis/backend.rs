@@ -9,34 +9,34 @@ use std::thread;
 use std::time::Duration;
 
 use locklab_core::history::{KeyChange, Outcome};
-use locklab_core::resource::Ask;
-use locklab_core::sim::{Answer, Call, Change, Delivery, Executed, Instant, Parts};
+use locklab_core::resource::ResourceRequest;
+use locklab_core::sim::{Backend, Call, Delivery, Executed, NodeContext, RecordChange, Response};
 use locklab_core::time::{LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_core::worker::{Input, Output};
 
-use super::guard::stopped;
+use super::guard::guard_error;
 use super::node::Node;
-use crate::deadline::{Deadline, PATIENCE};
-use crate::driver::context::{Crew, delegate_to_context};
+use crate::deadline::{Deadline, IO_TIMEOUT};
+use crate::driver::context::{LiveContext, delegate_to_context};
 use crate::error::LiveError;
-use crate::process::supervisor::Belonging;
+use crate::process::supervisor::CleanupItem;
 use crate::proxy::client::LiveClient;
-use crate::proxy::link::LineId;
+use crate::proxy::link::ConnectionId;
 
 /// The number of 1 ms polls to wait for an overdue key to expire.
-const MOST_LOOKS: u32 = 50;
+const MAX_EXPIRY_POLLS: u32 = 50;
 
 /// Runs commands and faults on real Redis servers.
 #[derive(Debug)]
-pub struct LiveParts {
+pub struct RedisBackend {
     pub nodes: Vec<Node>,
-    pub crew: Crew,
+    pub context: LiveContext,
 }
 
-impl LiveParts {
+impl RedisBackend {
     fn client(&mut self, client: ClientId) -> &mut LiveClient {
-        self.crew.client(client)
+        self.context.client(client)
     }
 
     fn node(&mut self, node: NodeId) -> &mut Node {
@@ -51,18 +51,23 @@ impl LiveParts {
         (replica, master)
     }
 
-    fn turn(&mut self, at: Instant<'_>) {
-        self.nodes[usize::from(at.node.0)].turn(at, &self.crew.pace);
+    fn sync_clock(&mut self, at: NodeContext<'_>) {
+        self.nodes[usize::from(at.node.0)].sync_clock(at, &self.context.clock);
     }
 
     /// Advances `at` to the current time. Has no effect on the virtual clock.
-    fn just_now<'a>(&self, at: Instant<'a>) -> Instant<'a> {
-        Instant { now: self.crew.pace.now(at.now), ..at }
+    fn at_current_time<'a>(&self, at: NodeContext<'a>) -> NodeContext<'a> {
+        NodeContext { now: self.context.clock.now(at.now), ..at }
     }
 
-    fn look(&mut self, at: Instant<'_>, by: Option<ClientId>, lost: KeyChange) -> Result<Vec<Change>, LiveError> {
-        let at = self.just_now(at);
-        self.node(at.node).look(at, by, lost)
+    fn observe(
+        &mut self,
+        at: NodeContext<'_>,
+        client: Option<ClientId>,
+        removal: KeyChange,
+    ) -> Result<Vec<RecordChange>, LiveError> {
+        let at = self.at_current_time(at);
+        self.node(at.node).observe(at, client, removal)
     }
 
     fn replicas_of(&self, master: NodeId) -> impl Iterator<Item = &Node> {
@@ -73,19 +78,19 @@ impl LiveParts {
     /// first.
     ///
     /// The clock must not advance while acknowledgements are in flight, or `WAIT` would time out with too low a count.
-    fn confirmed(
+    fn await_acknowledgements(
         &mut self,
         master: NodeId,
         count: u64,
-        (client, link, line): (ClientId, usize, LineId),
+        (client, link, connection): (ClientId, usize, ConnectionId),
     ) -> Result<Option<Reply>, LiveError> {
         let mut applied: Vec<u64> = self.replicas_of(master).filter_map(Node::applied).collect();
         applied.sort_unstable_by(|left, right| right.cmp(left));
         let count = usize::try_from(count).unwrap_or(usize::MAX).min(applied.len());
         let Some(last) = count.checked_sub(1) else { return Ok(None) };
-        let deadline = Deadline::after(PATIENCE);
+        let deadline = Deadline::after(IO_TIMEOUT);
         while self.node(master).acknowledgements(applied[last])? < count {
-            if let Some(reply) = self.client(client).links[link].arrived(line)? {
+            if let Some(reply) = self.client(client).links[link].try_receive(connection)? {
                 return Ok(Some(reply));
             }
             if deadline.has_passed() {
@@ -102,76 +107,78 @@ impl LiveParts {
         node: NodeId,
         client: ClientId,
         command: &Arc<Command>,
-    ) -> Result<(usize, LineId), LiveError> {
-        let access = self.node(node).access().clone();
-        let admitted = self.node(node).admit(command)?;
+    ) -> Result<(usize, ConnectionId), LiveError> {
+        let endpoint = self.node(node).endpoint().clone();
+        let prepared = self.node(node).prepare_command(command)?;
         let client = self.client(client);
         let sent = client.sent.iter().rev().find(|(sent, _, _)| Arc::ptr_eq(sent, command));
         let unknown = || LiveError::Internal(format!("the client never sent {command}"));
-        let (_, link, line) = *sent.ok_or_else(unknown)?;
-        client.links[link].forward(line, &access, &admitted)?;
-        Ok((link, line))
+        let (_, link, connection) = *sent.ok_or_else(unknown)?;
+        client.links[link].forward(connection, &endpoint, &prepared)?;
+        Ok((link, connection))
     }
 
-    fn reply(&mut self, client: ClientId, link: usize, line: LineId) -> Result<Reply, LiveError> {
+    fn reply(&mut self, client: ClientId, link: usize, connection: ConnectionId) -> Result<Reply, LiveError> {
         let reply = self.client(client).links[link]
-            .reply(line, PATIENCE)?
+            .receive(connection, IO_TIMEOUT)?
             .ok_or_else(|| LiveError::Internal(format!("no reply from a server within {PATIENCE:?}")))?;
-        stopped(&reply).map_or(Ok(reply), Err)
+        guard_error(&reply).map_or(Ok(reply), Err)
     }
 
     /// Reads the reply to a forwarded command, or determines that the command has blocked.
-    fn answer_to(
+    fn read_outcome(
         &mut self,
         node: NodeId,
         client: ClientId,
         command: &Command,
         link: usize,
-        line: LineId,
-    ) -> Result<Answer, LiveError> {
+        connection: ConnectionId,
+    ) -> Result<Response, LiveError> {
         let name = command.name();
         if name.ends_with("SUBSCRIBE") {
-            let confirmations = command.words().len().saturating_sub(1).max(1);
-            let replies = (0..confirmations).map(|_| self.reply(client, link, line)).collect::<Result<_, _>>()?;
-            self.client(client).subscribed.retain(|known| *known != (node, link, line));
-            self.client(client).subscribed.push((node, link, line));
-            return Ok(Answer::Reply(Reply::Array(replies)));
+            let confirmations = command.args().len().saturating_sub(1).max(1);
+            let replies = (0..confirmations).map(|_| self.reply(client, link, connection)).collect::<Result<_, _>>()?;
+            self.client(client).subscribed.retain(|known| *known != (node, link, connection));
+            self.client(client).subscribed.push((node, link, connection));
+            return Ok(Response::Reply(Reply::Array(replies)));
         }
-        let Some(wait) = blocking(command) else { return Ok(Answer::Reply(self.reply(client, link, line)?)) };
+        let Some(wait) = parse_blocking(command) else {
+            return Ok(Response::Reply(self.reply(client, link, connection)?));
+        };
         // After two round trips on another connection, any immediate reply has been written.
         self.node(node).command(&["PING"])?;
         self.node(node).command(&["PING"])?;
-        let arrived = self.client(client).links[link].arrived(line)?;
+        let arrived = self.client(client).links[link].try_receive(connection)?;
         if let Some(reply) = arrived {
-            return Ok(Answer::Reply(reply));
+            return Ok(Response::Reply(reply));
         }
-        self.client(client).blocked.push((node, link, line));
+        self.client(client).blocked.push((node, link, connection));
         Ok(match wait {
             Blocking::Replicas { count, timeout } => {
-                Answer::Replicas { count, offset: self.node(node).offset()?, timeout }
+                Response::Replicas { count, offset: self.node(node).offset()?, timeout }
             }
-            Blocking::Other { timeout } => Answer::Blocked { timeout },
+            Blocking::Other { timeout } => Response::Blocked { timeout },
         })
     }
 
     /// Collects the Pub/Sub messages and the replies to unblocked commands that a node has sent.
     fn deliveries(&mut self, node: NodeId) -> Result<Vec<Delivery>, LiveError> {
         let mut deliveries = Vec::new();
-        for (index, client) in self.crew.clients.iter_mut().enumerate() {
+        for (index, client) in self.context.clients.iter_mut().enumerate() {
             let id = ClientId(u16::try_from(index).expect("client ids fit in u16"));
             let LiveClient { links, blocked, subscribed, .. } = client;
             let mut still_blocked = Vec::new();
-            for (on, link, line) in std::mem::take(blocked) {
-                let arrived = if on == node { links[link].arrived(line)? } else { None };
+            for (server, link, connection) in std::mem::take(blocked) {
+                let arrived = if server == node { links[link].try_receive(connection)? } else { None };
                 match arrived {
-                    Some(message) => deliveries.push(Delivery { client: id, message, answers: true }),
-                    None => still_blocked.push((on, link, line)),
+                    Some(message) => deliveries.push(Delivery { client: id, message, is_reply: true }),
+                    None => still_blocked.push((server, link, connection)),
                 }
             }
             *blocked = still_blocked;
-            for (_, link, line) in subscribed.iter().filter(|(on, _, _)| *on == node) {
-                while let Some(message) = links[*link].arrived(*line)? {
-                    deliveries.push(Delivery { client: id, message, answers: false });
+            for (_, link, connection) in subscribed.iter().filter(|(server, _, _)| *server == node) {
+                while let Some(message) = links[*link].try_receive(*connection)? {
+                    deliveries.push(Delivery { client: id, message, is_reply: false });
                 }
             }
         }
@@ -179,7 +186,7 @@ impl LiveParts {
     }
 }
 
-impl Parts for LiveParts {
+impl Backend for RedisBackend {
     type Error = LiveError;
 
     delegate_to_context!();
@@ -187,17 +194,17 @@ impl Parts for LiveParts {
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, LiveError> {
         let Call { at, client, command } = call;
         let node = at.node;
-        self.turn(at);
+        self.sync_clock(at);
         let replicated = self.replicas_of(node).next().is_some();
         if replicated {
             let offset = self.node(node).offset()?;
             self.replicas_of(node).for_each(|replica| replica.hold_beyond(offset));
         }
-        let answer = match client {
-            None => Answer::Reply(self.node(node).run(command)?),
+        let response = match client {
+            None => Response::Reply(self.node(node).run(command)?),
             Some(client) => {
-                let (link, line) = self.forward(node, client, command)?;
-                self.answer_to(node, client, command, link, line)?
+                let (link, connection) = self.forward(node, client, command)?;
+                self.read_outcome(node, client, command, link, connection)?
             }
         };
         let mut offset = 0;
@@ -205,100 +212,105 @@ impl Parts for LiveParts {
             offset = self.node(node).offset()?;
             self.replicas_of(node).for_each(|replica| replica.open_if_caught_up(offset));
         }
-        let changes = self.look(at, client, KeyChange::Deleted)?;
-        self.node(node).carry(offset, &changes, client);
+        let changes = self.observe(at, client, KeyChange::Deleted)?;
+        self.node(node).journal_changes(offset, &changes, client);
         let deliveries = self.deliveries(node)?;
-        Ok(Executed { answer, changes, deliveries, offset })
+        Ok(Executed { response, changes, deliveries, offset })
     }
 
-    fn unblock(&mut self, at: Instant<'_>, client: ClientId, acknowledged: Option<u64>) -> Result<Reply, LiveError> {
+    fn unblock(
+        &mut self,
+        at: NodeContext<'_>,
+        client: ClientId,
+        acknowledged: Option<u64>,
+    ) -> Result<Reply, LiveError> {
         let blocked = &mut self.client(client).blocked;
-        let place = blocked.iter().position(|(node, _, _)| *node == at.node);
+        let position = blocked.iter().position(|(node, _, _)| *node == at.node);
         let unknown = || LiveError::Internal("tried to unblock a client that is not blocked".into());
-        let (_, link, line) = blocked.remove(place.ok_or_else(unknown)?);
-        let reply = self.confirmed(at.node, acknowledged.unwrap_or(0), (client, link, line))?;
-        self.turn(at);
-        reply.map_or_else(|| self.reply(client, link, line), Ok)
+        let (_, link, connection) = blocked.remove(position.ok_or_else(unknown)?);
+        let reply = self.await_acknowledgements(at.node, acknowledged.unwrap_or(0), (client, link, connection))?;
+        self.sync_clock(at);
+        reply.map_or_else(|| self.reply(client, link, connection), Ok)
     }
 
-    fn disconnect(&mut self, at: Instant<'_>, client: ClientId) -> Result<Executed, LiveError> {
+    fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
         let node = at.node;
-        let address = self.node(node).access().address();
+        let address = self.node(node).endpoint().address();
         let client = self.client(client);
-        client.links.iter_mut().for_each(|link| link.part_from(address));
-        client.blocked.retain(|(on, _, _)| *on != node);
-        client.subscribed.retain(|(on, _, _)| *on != node);
+        client.links.iter_mut().for_each(|link| link.close_upstream(address));
+        client.blocked.retain(|(server, _, _)| *server != node);
+        client.subscribed.retain(|(server, _, _)| *server != node);
         Ok(Executed::default())
     }
 
-    fn expire(&mut self, at: Instant<'_>) -> Result<Executed, LiveError> {
-        self.turn(at);
-        let mut changes = self.look(at, None, KeyChange::Expired)?;
+    fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, LiveError> {
+        self.sync_clock(at);
+        let mut changes = self.observe(at, None, KeyChange::Expired)?;
         // On the wall clock, the server can expire a key slightly later than the simulator.
-        for _ in 0..MOST_LOOKS {
+        for _ in 0..MAX_EXPIRY_POLLS {
             if !self.node(at.node).has_overdue(at) {
                 break;
             }
             thread::sleep(Duration::from_millis(1));
-            changes.extend(self.look(at, None, KeyChange::Expired)?);
+            changes.extend(self.observe(at, None, KeyChange::Expired)?);
         }
         let replicated = self.replicas_of(at.node).next().is_some();
         let offset = if replicated { self.node(at.node).offset()? } else { 0 };
-        self.node(at.node).carry(offset, &changes, None);
+        self.node(at.node).journal_changes(offset, &changes, None);
         Ok(Executed { changes, offset, ..Executed::default() })
     }
 
-    fn records(&mut self, at: Instant<'_>) -> Result<Records, LiveError> {
-        self.turn(at);
-        let at = self.just_now(at);
+    fn records(&mut self, at: NodeContext<'_>) -> Result<Records, LiveError> {
+        self.sync_clock(at);
+        let at = self.at_current_time(at);
         self.node(at.node).records(at)
     }
 
-    fn replicate(&mut self, at: Instant<'_>, master: NodeId, upto: u64) -> Result<Vec<Change>, LiveError> {
+    fn replicate(&mut self, at: NodeContext<'_>, master: NodeId, upto: u64) -> Result<Vec<RecordChange>, LiveError> {
         if self.node(at.node).master() != Some(master) {
-            self.synchronise(at, master)?;
+            self.full_sync(at, master)?;
         }
-        self.turn(at);
-        let at = self.just_now(at);
+        self.sync_clock(at);
+        let at = self.at_current_time(at);
         let (replica, master) = self.pair(at.node, master);
         replica.apply(at, master, upto)
     }
 
-    fn synchronise(&mut self, at: Instant<'_>, master: NodeId) -> Result<(), LiveError> {
-        self.turn(at);
+    fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), LiveError> {
+        self.sync_clock(at);
         let (replica, master_node) = self.pair(at.node, master);
-        replica.follow(master, master_node)
+        replica.replicate_from(master, master_node)
     }
 
-    fn promote(&mut self, at: Instant<'_>) -> Result<(), LiveError> {
-        self.turn(at);
+    fn promote(&mut self, at: NodeContext<'_>) -> Result<(), LiveError> {
+        self.sync_clock(at);
         self.node(at.node).promote()
     }
 
-    fn down(&mut self, at: Instant<'_>) -> Result<Vec<Change>, LiveError> {
+    fn stop_server(&mut self, at: NodeContext<'_>) -> Result<Vec<RecordChange>, LiveError> {
         self.node(at.node).crash();
-        for client in self.crew.ids() {
+        for client in self.context.client_ids() {
             self.disconnect(at, client)?;
         }
         Ok(Vec::new())
     }
 
-    fn up(&mut self, at: Instant<'_>, data_kept: bool) -> Result<(), LiveError> {
-        self.turn(at);
+    fn start_server(&mut self, at: NodeContext<'_>, data_kept: bool) -> Result<(), LiveError> {
+        self.sync_clock(at);
         self.node(at.node).restart(data_kept)?;
         match self.node(at.node).process_id() {
-            Some(id) => self.crew.supervisor.entrust(&Belonging::process(id)),
+            Some(id) => self.context.supervisor.register(&CleanupItem::process(id)),
             None => Ok(()),
         }
     }
 
-    fn evict(&mut self, at: Instant<'_>, key: &str) -> Result<Vec<Change>, LiveError> {
-        self.turn(at);
+    fn evict(&mut self, at: NodeContext<'_>, key: &str) -> Result<Vec<RecordChange>, LiveError> {
+        self.sync_clock(at);
         self.node(at.node).evict(key)?;
-        self.look(at, None, KeyChange::Evicted)
+        self.observe(at, None, KeyChange::Evicted)
     }
 
-    fn flush_scripts(&mut self, at: Instant<'_>) -> Result<(), LiveError> {
+    fn flush_scripts(&mut self, at: NodeContext<'_>) -> Result<(), LiveError> {
         self.node(at.node).command(&["SCRIPT", "FLUSH"])?;
         Ok(())
     }
@@ -313,13 +325,13 @@ enum Blocking {
 }
 
 /// Returns `None` if the command does not block or has invalid arguments.
-fn blocking(command: &Command) -> Option<Blocking> {
-    let last = command.word(command.words().len().checked_sub(1)?)?;
+fn parse_blocking(command: &Command) -> Option<Blocking> {
+    let last = command.arg(command.args().len().checked_sub(1)?)?;
     match command.name().as_str() {
         "WAIT" => {
             let millis: u64 = last.parse().ok()?;
             let timeout = (millis > 0).then(|| Span(millis.saturating_mul(1_000)));
-            Some(Blocking::Replicas { count: command.word(1)?.parse().ok()?, timeout })
+            Some(Blocking::Replicas { count: command.arg(1)?.parse().ok()?, timeout })
         }
         "BLPOP" | "BRPOP" | "BRPOPLPUSH" | "BLMOVE" | "BZPOPMIN" | "BZPOPMAX" => {
             let length = Duration::try_from_secs_f64(last.parse().ok()?).ok()?;
@@ -329,4 +341,3 @@ fn blocking(command: &Command) -> Option<Blocking> {
         _ => None,
     }
 }
-//@ MOST_LOOKS MAX_EXPIRY_POLLS, LiveParts RedisBackend, crew context, turn sync_clock, just_now at_current_time, look observe, by client, lost removal, confirmed await_acknowledgements, line connection, access endpoint, admitted prepared, answer_to read_outcome, on server, place position, blocking parse_blocking

@@ -6,32 +6,32 @@ use std::net::SocketAddr;
 use locklab_core::wire::{Command, Reply};
 use serde::{Deserialize, Serialize};
 
-use crate::deadline::{Deadline, PATIENCE};
+use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::error::LiveError;
 use crate::proxy::connection::Connection;
 use crate::url::{ServerUrl, UrlError, UrlKind};
 
 /// The connection parameters of a Redis server. `Display` and `Debug` omit the password.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Access {
+pub struct RedisEndpoint {
     address: SocketAddr,
-    shown: String,
+    display: String,
     user: Option<String>,
     password: Option<String>,
     database: u32,
 }
 
-impl Access {
+impl RedisEndpoint {
     /// Creates the endpoint of a server that the run started.
-    pub(crate) fn own(address: SocketAddr) -> Access {
-        Access { address, shown: address.to_string(), user: None, password: None, database: 0 }
+    pub(crate) fn local(address: SocketAddr) -> RedisEndpoint {
+        RedisEndpoint { address, display: address.to_string(), user: None, password: None, database: 0 }
     }
 
     /// Parses `redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]`.
     ///
     /// # Errors
     /// Fails if the URL is invalid or requires TLS, or if its host cannot be resolved.
-    pub fn parse(text: &str) -> Result<Access, LiveError> {
+    pub fn parse(text: &str) -> Result<RedisEndpoint, LiveError> {
         let ServerUrl { address, host_port, user, password, path, query, .. } = ServerUrl::parse(text, UrlKind::Redis)?;
         let invalid = |error| LiveError::InvalidUrl(UrlKind::Redis, error);
         if let Some((name, _)) = query.into_iter().next() {
@@ -41,16 +41,17 @@ impl Access {
             "" => 0,
             number => number.parse().map_err(|_| invalid(UrlError::InvalidDatabase))?,
         };
-        let shown = format!("redis://{host_port}{}", if database > 0 { format!("/{database}") } else { String::new() });
-        Ok(Access { address, shown, user, password, database })
+        let display =
+            format!("redis://{host_port}{}", if database > 0 { format!("/{database}") } else { String::new() });
+        Ok(RedisEndpoint { address, display, user, password, database })
     }
 
     /// Returns the URL with the password replaced by `PASSWORD`, for use in suggested commands.
-    pub(crate) fn to_type(&self) -> String {
+    pub(crate) fn redacted_url(&self) -> String {
         let user = self.user.as_deref().unwrap_or_default();
         match &self.password {
-            Some(_) => self.shown.replacen("://", &format!("://{user}:PASSWORD@"), 1),
-            None => self.shown.clone(),
+            Some(_) => self.display.replacen("://", &format!("://{user}:PASSWORD@"), 1),
+            None => self.display.clone(),
         }
     }
 
@@ -60,15 +61,16 @@ impl Access {
 
     /// Connects, authenticates and selects the database.
     pub(crate) fn connect(&self) -> Result<Connection, LiveError> {
-        self.connect_by(Deadline::after(PATIENCE))
+        self.connect_by(Deadline::after(IO_TIMEOUT))
     }
 
     /// Like [`connect`](Self::connect), with an explicit deadline.
     pub(crate) fn connect_by(&self, deadline: Deadline) -> Result<Connection, LiveError> {
-        let mut connection = Connection::connect(self.address, deadline.left()).map_err(LiveError::connection(self))?;
+        let mut connection =
+            Connection::connect(self.address, deadline.remaining()).map_err(LiveError::connection(self))?;
         if let Some(password) = &self.password {
-            let words = std::iter::once("AUTH").chain(self.user.as_deref()).chain([password.as_str()]);
-            self.expect_ok(&mut connection, &Command::new(words), deadline)?;
+            let args = std::iter::once("AUTH").chain(self.user.as_deref()).chain([password.as_str()]);
+            self.expect_ok(&mut connection, &Command::new(args), deadline)?;
         }
         if self.database > 0 {
             self.expect_ok(&mut connection, &Command::new(["SELECT", &self.database.to_string()]), deadline)?;
@@ -84,16 +86,16 @@ impl Access {
     }
 }
 
-impl fmt::Display for Access {
+impl fmt::Display for RedisEndpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.shown)
+        f.write_str(&self.display)
     }
 }
 
 /// Omits the password, so that it cannot end up in a log.
-impl fmt::Debug for Access {
+impl fmt::Debug for RedisEndpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.shown)
+        f.write_str(&self.display)
     }
 }
 
@@ -103,29 +105,28 @@ mod tests {
 
     #[test]
     fn url_is_parsed_and_displayed_without_the_password() {
-        let access = Access::parse("redis://me:p%40ss@127.0.0.1:7001/3").unwrap();
-        assert_eq!(access.user.as_deref(), Some("me"));
-        assert_eq!(access.password.as_deref(), Some("p@ss"));
-        assert_eq!(access.database, 3);
-        assert_eq!(format!("{access} {access:?}"), "redis://127.0.0.1:7001/3 redis://127.0.0.1:7001/3");
-        assert_eq!(access.to_type(), "redis://me:PASSWORD@127.0.0.1:7001/3");
-        assert_eq!(Access::parse("redis://:secret@127.0.0.1").unwrap().address.port(), 6379);
+        let endpoint = RedisEndpoint::parse("redis://me:p%40ss@127.0.0.1:7001/3").unwrap();
+        assert_eq!(endpoint.user.as_deref(), Some("me"));
+        assert_eq!(endpoint.password.as_deref(), Some("p@ss"));
+        assert_eq!(endpoint.database, 3);
+        assert_eq!(format!("{endpoint} {endpoint:?}"), "redis://127.0.0.1:7001/3 redis://127.0.0.1:7001/3");
+        assert_eq!(endpoint.redacted_url(), "redis://me:PASSWORD@127.0.0.1:7001/3");
+        assert_eq!(RedisEndpoint::parse("redis://:secret@127.0.0.1").unwrap().address.port(), 6379);
     }
 
     #[test]
     fn invalid_url_error_shows_the_expected_syntax() {
         for text in ["", "localhost", "http://localhost", "redis://", "redis://localhost/x", "redis://localhost?db=1"] {
-            let error = Access::parse(text).unwrap_err();
+            let error = RedisEndpoint::parse(text).unwrap_err();
             assert!(error.to_string().contains("redis://[[USER]:PASSWORD@]HOST"), "{text}: {error}");
         }
     }
 
     #[test]
     fn tls_url_is_rejected_with_a_workaround() {
-        let error = Access::parse("rediss://:secret@localhost").unwrap_err();
+        let error = RedisEndpoint::parse("rediss://:secret@localhost").unwrap_err();
         assert!(error.is_bad_input() && error.to_string().contains("requires TLS"), "{error}");
-        let hint = error.hint().unwrap().en;
+        let hint = error.hint().unwrap().english();
         assert!(hint.contains("use redis://") && hint.contains("ssh -L 16379:127.0.0.1:6379 HOST"), "{hint}");
     }
 }
-//@ Access RedisEndpoint, access endpoint, shown display, own local, to_type redacted_url, words args

@@ -14,17 +14,17 @@ use crate::error::LiveError;
 
 /// The key positions of a command, as in `COMMAND INFO`: first, last (negative counts from the end) and step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Keys(usize, isize, usize);
+struct KeySpec(usize, isize, usize);
 
-const NONE: Keys = Keys(0, 0, 0);
-const ONE: Keys = Keys(1, 1, 1);
-const TWO: Keys = Keys(1, 2, 1);
-const ALL: Keys = Keys(1, -1, 1);
-const PAIRS: Keys = Keys(1, -1, 2);
-const BUT_LAST: Keys = Keys(1, -2, 1);
+const NONE: KeySpec = KeySpec(0, 0, 0);
+const ONE: KeySpec = KeySpec(1, 1, 1);
+const TWO: KeySpec = KeySpec(1, 2, 1);
+const ALL: KeySpec = KeySpec(1, -1, 1);
+const PAIRS: KeySpec = KeySpec(1, -1, 2);
+const ALL_BUT_LAST: KeySpec = KeySpec(1, -2, 1);
 
 /// The allowed commands, grouped by key positions. Any other command could affect more than its keys.
-const COMMANDS: [(Keys, &str); 6] = [
+const ALLOWED_COMMANDS: [(KeySpec, &str); 6] = [
     (
         NONE,
         "DISCARD ECHO EXEC INFO MULTI PING PSUBSCRIBE PUBLISH PUNSUBSCRIBE ROLE SUBSCRIBE TIME UNSUBSCRIBE UNWATCH \
@@ -42,28 +42,28 @@ const COMMANDS: [(Keys, &str); 6] = [
     (TWO, "LMOVE RENAME RENAMENX RPOPLPUSH"),
     (ALL, "DEL EXISTS MGET TOUCH UNLINK WATCH"),
     (PAIRS, "MSET MSETNX"),
-    (BUT_LAST, "BLPOP BRPOP"),
+    (ALL_BUT_LAST, "BLPOP BRPOP"),
 ];
 
 /// Delimits the offending key or command in the prelude's error message.
-const MARKS: (&str, char) = ("locklab<", '>');
+const ERROR_DELIMITERS: (&str, char) = ("locklab<", '>');
 
 /// Adds the prelude to the scripts of one run.
 #[derive(Clone, Debug)]
-pub struct Guard {
-    before: String,
+pub struct ScriptGuard {
+    prelude: String,
     /// Maps the SHA-1 of each original script to the SHA-1 of its guarded version.
-    names: BTreeMap<String, String>,
+    digests: BTreeMap<String, String>,
 }
 
-impl Guard {
+impl ScriptGuard {
     /// Creates a guard that only allows keys that start with `prefix`.
-    pub fn new(prefix: &str) -> Guard {
-        let commands = COMMANDS.iter().flat_map(|(keys, names)| names.split(' ').map(move |name| (name, keys)));
+    pub fn new(prefix: &str) -> ScriptGuard {
+        let commands = ALLOWED_COMMANDS.iter().flat_map(|(keys, names)| names.split(' ').map(move |name| (name, keys)));
         let known: String =
-            commands.map(|(name, Keys(first, last, step))| format!("{name}={{{first},{last},{step}}},")).collect();
-        let (open, close) = MARKS;
-        let before = format!(
+            commands.map(|(name, KeySpec(first, last, step))| format!("{name}={{{first},{last},{step}}},")).collect();
+        let (open, close) = ERROR_DELIMITERS;
+        let prelude = format!(
             "local redis,loadstring,load,getfenv,setfenv,_G,debug=(function(real,prefix,known) \
              local upper,sub,max,tostring,error,setmetatable=string.upper,string.sub,math.max,tostring,error,\
              setmetatable \
@@ -82,59 +82,60 @@ impl Guard {
              return own,barred('loadstring'),barred('load'),barred('getfenv'),barred('setfenv'),closed('_G'),\
              closed('debug') end)(redis,'{prefix}',{{{known}}}) "
         );
-        Guard { before, names: BTreeMap::new() }
+        ScriptGuard { prelude, digests: BTreeMap::new() }
     }
 
     /// Rewrites `EVAL` and `EVALSHA` to use the guarded script. Other commands are unchanged.
-    pub fn guarded(&mut self, command: &Command) -> Command {
-        let mut words = command.words().to_vec();
-        match (command.name().as_str(), words.get(1)) {
+    pub fn rewrite(&mut self, command: &Command) -> Command {
+        let mut args = command.args().to_vec();
+        match (command.name().as_str(), args.get(1)) {
             ("EVAL" | "EVAL_RO", Some(script)) => {
-                let guarded = self.with_prelude(&script.text());
-                self.names.insert(script_digest(script.as_slice()), script_digest(guarded.as_bytes()));
-                words[1] = guarded.as_str().into();
+                let guarded = self.with_prelude(&script.to_string_lossy());
+                self.digests.insert(script_digest(script.as_slice()), script_digest(guarded.as_bytes()));
+                args[1] = guarded.as_str().into();
             }
             // Scripts that this run did not load are unguarded, so force a `NOSCRIPT` error.
             ("EVALSHA" | "EVALSHA_RO", Some(name)) => {
                 let unknown = "0".repeat(40);
-                words[1] = self.names.get(&name.text().to_lowercase()).map_or(&*unknown, String::as_str).into();
+                args[1] =
+                    self.digests.get(&name.to_string_lossy().to_lowercase()).map_or(&*unknown, String::as_str).into();
             }
             _ => {}
         }
-        words.into_iter().collect::<Command>()
+        args.into_iter().collect::<Command>()
     }
 
     /// Prepends the prelude. A shebang must stay on the first line.
     fn with_prelude(&self, script: &str) -> String {
         match script.split_once('\n') {
-            Some((engine, rest)) if engine.starts_with("#!") => format!("{engine}\n{}{rest}", self.before),
-            _ => format!("{}{script}", self.before),
+            Some((shebang, rest)) if shebang.starts_with("#!") => format!("{shebang}\n{}{rest}", self.prelude),
+            _ => format!("{}{script}", self.prelude),
         }
     }
 }
 
 /// Returns an error if the reply shows that the prelude aborted a script.
-pub fn stopped(reply: &Reply) -> Option<LiveError> {
+pub fn guard_error(reply: &Reply) -> Option<LiveError> {
     let Reply::Error(message) = reply else { return None };
-    let (_, rest) = message.split_once(MARKS.0)?;
-    let (stopped, _) = rest.rsplit_once(MARKS.1)?;
-    match stopped.split_once(' ')? {
-        ("key", key) => Some(outside(key)),
-        (_, command) => Some(foreign(command)),
+    let (_, rest) = message.split_once(ERROR_DELIMITERS.0)?;
+    let (detail, _) = rest.rsplit_once(ERROR_DELIMITERS.1)?;
+    match detail.split_once(' ')? {
+        ("key", key) => Some(key_outside_prefix(key)),
+        (_, command) => Some(command_not_allowed(command)),
     }
 }
 
 /// Returns a command's keys. Fails if the command is not allowed or a key is outside the prefix.
-pub fn keys_under(prefix: &str, command: &Command) -> Result<Vec<String>, LiveError> {
-    let keys = keys_of(command).ok_or_else(|| foreign(&command.name()))?;
+pub fn check_keys(prefix: &str, command: &Command) -> Result<Vec<String>, LiveError> {
+    let keys = command_keys(command).ok_or_else(|| command_not_allowed(&command.name()))?;
     match keys.iter().find(|key| !key.starts_with(prefix)) {
-        Some(key) => Err(outside(key)),
+        Some(key) => Err(key_outside_prefix(key)),
         None => Ok(keys),
     }
 }
 
 /// Returns the error for a key outside the run's prefix.
-pub fn outside(key: &str) -> LiveError {
+pub fn key_outside_prefix(key: &str) -> LiveError {
     LiveError::NotApplicable(tr!(
         "the key \"{key}\" is outside the run's prefix; use {{key}} in the lock definition",
         "键 \"{key}\" 不在本次运行的前缀范围内；请在锁定义中使用 {{key}}",
@@ -142,7 +143,7 @@ pub fn outside(key: &str) -> LiveError {
     ))
 }
 
-fn foreign(command: &str) -> LiveError {
+fn command_not_allowed(command: &str) -> LiveError {
     LiveError::NotApplicable(tr!(
         "{command} is not allowed on an external server, because it can affect data outside this run",
         "不允许在外部服务器上执行 {command}，因为它可能影响本次运行以外的数据",
@@ -151,38 +152,38 @@ fn foreign(command: &str) -> LiveError {
 }
 
 /// Returns a command's keys, or `None` if the command is not allowed.
-fn keys_of(command: &Command) -> Option<Vec<String>> {
-    let words = command.words();
+fn command_keys(command: &Command) -> Option<Vec<String>> {
+    let args = command.args();
     let name = command.name();
-    let (first, end, step) = match (name.as_str(), keys_at(&name)) {
+    let (first, end, step) = match (name.as_str(), key_spec(&name)) {
         ("EVAL" | "EVALSHA" | "EVAL_RO" | "EVALSHA_RO", _) => {
-            let count: usize = command.word(2).and_then(|count| count.parse().ok()).unwrap_or(0);
+            let count: usize = command.arg(2).and_then(|count| count.parse().ok()).unwrap_or(0);
             (3, count.saturating_add(3), 1)
         }
         (_, Some(NONE)) => return Some(Vec::new()),
-        (_, Some(Keys(first, last, step))) if last < 0 => (first, words.len().saturating_add_signed(last + 1), step),
-        (_, Some(Keys(first, last, step))) => (first, last.unsigned_abs() + 1, step),
+        (_, Some(KeySpec(first, last, step))) if last < 0 => (first, args.len().saturating_add_signed(last + 1), step),
+        (_, Some(KeySpec(first, last, step))) => (first, last.unsigned_abs() + 1, step),
         (_, None) => return None,
     };
-    let keys = words.get(first..end.min(words.len())).unwrap_or_default();
-    Some(keys.iter().step_by(step).map(Bytes::text).collect())
+    let keys = args.get(first..end.min(args.len())).unwrap_or_default();
+    Some(keys.iter().step_by(step).map(Bytes::to_string_lossy).collect())
 }
 
-fn keys_at(name: &str) -> Option<Keys> {
-    COMMANDS.into_iter().find(|(_, names)| names.split(' ').any(|known| known == name)).map(|(keys, _)| keys)
+fn key_spec(name: &str) -> Option<KeySpec> {
+    ALLOWED_COMMANDS.into_iter().find(|(_, names)| names.split(' ').any(|known| known == name)).map(|(keys, _)| keys)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn keys(words: &[&str]) -> Option<String> {
-        keys_of(&Command::new(words)).map(|keys| keys.join(" "))
+    fn keys(args: &[&str]) -> Option<String> {
+        command_keys(&Command::new(args)).map(|keys| keys.join(" "))
     }
 
     #[test]
     fn keys_are_extracted_from_commands() {
-        for (words, wanted) in [
+        for (args, expected) in [
             (&["SET", "lock", "A", "NX"][..], "lock"),
             (&["DEL", "a", "b"], "a b"),
             (&["MSET", "a", "1", "b", "2"], "a b"),
@@ -192,17 +193,16 @@ mod tests {
             (&["WAIT", "1", "100"], ""),
             (&["GET"], ""),
         ] {
-            assert_eq!(keys(words).as_deref(), Some(wanted), "{words:?}");
+            assert_eq!(keys(args).as_deref(), Some(expected), "{args:?}");
         }
     }
 
     #[test]
     fn server_wide_commands_are_not_allowed() {
-        for words in
+        for args in
             [&["FLUSHALL"][..], &["SELECT", "1"], &["SCRIPT", "FLUSH"], &["CONFIG", "SET", "a", "b"], &["KEYS", "*"]]
         {
-            assert_eq!(keys(words), None, "{words:?}");
+            assert_eq!(keys(args), None, "{args:?}");
         }
     }
 }
-//@ Keys KeySpec, COMMANDS ALLOWED_COMMANDS, BUT_LAST ALL_BUT_LAST, MARKS ERROR_DELIMITERS, Guard ScriptGuard, before prelude, Guard.names digests, Guard.guarded rewrite, words args, engine shebang, stopped.stopped detail, stopped guard_error, keys_under check_keys, outside key_outside_prefix, foreign command_not_allowed, keys_of command_keys, keys_at key_spec, wanted expected

@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 use locklab_core::wire::{Command, Reply};
 
 use crate::clock::shim::ServerClock;
-use crate::deadline::PATIENCE;
+use crate::deadline::IO_TIMEOUT;
 use crate::error::{Incompatibility, LiveError, SystemOperation};
 use crate::process::ports::free_port;
-use crate::process::server::{ServerProcess, on_path};
+use crate::process::server::{ServerProcess, find_on_path};
 use crate::proxy::connection::Connection;
 
 /// The installed `redis-server` binary.
@@ -26,7 +26,7 @@ pub struct RedisProgram {
 impl RedisProgram {
     /// Searches `PATH` for Redis or Valkey. Falls back to `redis-check-rdb`, which on Debian is the same binary.
     pub fn find() -> Result<RedisProgram, LiveError> {
-        let path = ["redis-server", "valkey-server", "redis-check-rdb"].into_iter().find_map(on_path);
+        let path = ["redis-server", "valkey-server", "redis-check-rdb"].into_iter().find_map(find_on_path);
         let missing = LiveError::NotInstalled { server: "redis-server", packages: "redis-server" };
         Ok(RedisProgram { path: path.ok_or(missing)? })
     }
@@ -63,7 +63,7 @@ impl RedisProgram {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Persistence {
     /// A restart loses all data.
-    Nothing,
+    Disabled,
     /// The AOF preserves every acknowledged write.
     AppendOnly,
 }
@@ -74,7 +74,7 @@ pub struct RedisServer {
     program: RedisProgram,
     dir: PathBuf,
     persistence: Persistence,
-    settings: Vec<String>,
+    extra_args: Vec<String>,
     clock: Option<ServerClock>,
     port: u16,
     process: ServerProcess,
@@ -88,14 +88,14 @@ impl RedisServer {
         program: &RedisProgram,
         dir: PathBuf,
         persistence: Persistence,
-        settings: Vec<String>,
+        extra_args: Vec<String>,
         clock: Option<ServerClock>,
     ) -> Result<RedisServer, LiveError> {
         fs::create_dir_all(&dir).map_err(LiveError::temp_file(&dir))?;
         let port = free_port()?;
         let program = program.clone();
         let process = ServerProcess::new("redis-server", dir.join("log"));
-        let mut server = RedisServer { program, dir, persistence, settings, clock, port, process };
+        let mut server = RedisServer { program, dir, persistence, extra_args, clock, port, process };
         server.launch()?;
         Ok(server)
     }
@@ -115,7 +115,7 @@ impl RedisServer {
 
     pub fn connect(&self) -> Result<Connection, LiveError> {
         let address = self.address();
-        Connection::connect(address, PATIENCE).map_err(LiveError::connection(address))
+        Connection::connect(address, IO_TIMEOUT).map_err(LiveError::connection(address))
     }
 
     /// Kills the server with `SIGKILL`.
@@ -129,10 +129,10 @@ impl RedisServer {
     }
 
     /// Empties the data directory. Panics if the server is running.
-    pub fn lose_data(&self) -> Result<(), LiveError> {
+    pub fn delete_data(&self) -> Result<(), LiveError> {
         assert!(self.process.id().is_none(), "cannot delete the data of a running server");
-        let cannot = LiveError::temp_file(&self.dir);
-        fs::remove_dir_all(&self.dir).and_then(|()| fs::create_dir_all(&self.dir)).map_err(cannot)
+        let to_error = LiveError::temp_file(&self.dir);
+        fs::remove_dir_all(&self.dir).and_then(|()| fs::create_dir_all(&self.dir)).map_err(to_error)
     }
 
     fn launch(&mut self) -> Result<(), LiveError> {
@@ -148,13 +148,13 @@ impl RedisServer {
             "86400",
         ]);
         command.args(["--appendonly", if self.persistence == Persistence::AppendOnly { "yes" } else { "no" }]);
-        command.args(&self.settings);
+        command.args(&self.extra_args);
         if let Some(clock) = &self.clock {
             command.envs(clock.environment());
         }
-        self.process.launch(&mut command, |pid| answers(self.port, pid))?;
+        self.process.launch(&mut command, |pid| is_ready(self.port, pid))?;
         match (&self.clock, self.process.id()) {
-            (Some(clock), Some(pid)) if !clock.is_followed_by(pid) => {
+            (Some(clock), Some(pid)) if !clock.is_loaded_by(pid) => {
                 Err(LiveError::incompatible("redis-server", Incompatibility::ShimNotLoaded))
             }
             _ => Ok(()),
@@ -163,15 +163,15 @@ impl RedisServer {
 }
 
 /// Points `replica` at `address` and waits until a test write on `master` has replicated.
-pub fn follow(replica: &RedisServer, address: SocketAddr, master: &RedisServer) -> Result<(), LiveError> {
-    let call = |connection: &mut Connection, words: &[&str]| {
-        connection.call(&Command::new(words), PATIENCE).map_err(LiveError::connection(address))
+pub fn start_replication(replica: &RedisServer, address: SocketAddr, master: &RedisServer) -> Result<(), LiveError> {
+    let call = |connection: &mut Connection, args: &[&str]| {
+        connection.call(&Command::new(args), IO_TIMEOUT).map_err(LiveError::connection(address))
     };
     let port = address.port().to_string();
     call(&mut replica.connect()?, &["REPLICAOF", "127.0.0.1", &port])?;
     let mut observer = replica.connect()?;
     let mut source = master.connect()?;
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + IO_TIMEOUT;
     call(&mut source, &["SET", "locklab-warm", "1"])?;
     while call(&mut observer, &["EXISTS", "locklab-warm"])? != Reply::Integer(1) {
         if Instant::now() > deadline {
@@ -185,13 +185,13 @@ pub fn follow(replica: &RedisServer, address: SocketAddr, master: &RedisServer) 
 }
 
 /// Returns whether the port is served by this process and the server has finished loading its data.
-fn answers(port: u16, process_id: u32) -> bool {
+fn is_ready(port: u16, process_id: u32) -> bool {
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-    let Ok(mut connection) = Connection::connect(address, PATIENCE) else { return false };
-    let Ok(Reply::Bulk(info)) = connection.call(&Command::new(["INFO", "server"]), PATIENCE) else { return false };
+    let Ok(mut connection) = Connection::connect(address, IO_TIMEOUT) else { return false };
+    let Ok(Reply::Bulk(info)) = connection.call(&Command::new(["INFO", "server"]), IO_TIMEOUT) else { return false };
     let expected = format!("process_id:{process_id}");
     // While loading, Redis accepts `INFO` but rejects `PING`.
-    let loaded = connection.call(&Command::new(["PING"]), PATIENCE).is_ok_and(|reply| reply.error_code().is_none());
+    let loaded = connection.call(&Command::new(["PING"]), IO_TIMEOUT).is_ok_and(|reply| reply.error_code().is_none());
     loaded && String::from_utf8_lossy(&info).lines().any(|line| line == expected)
 }
 
@@ -205,23 +205,22 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
         for (persistence, lose, expected) in [
-            (Persistence::Nothing, false, Reply::Nil),
+            (Persistence::Disabled, false, Reply::Nil),
             (Persistence::AppendOnly, false, Reply::bulk("A")),
             (Persistence::AppendOnly, true, Reply::Nil),
         ] {
-            let place = dir.path().join(format!("{persistence:?}-{lose}"));
-            let mut server = RedisServer::start(&program, place, persistence, Vec::new(), None).unwrap();
-            let call = |server: &RedisServer, words: &[&str]| {
-                server.connect().unwrap().call(&Command::new(words), PATIENCE).unwrap()
+            let data_dir = dir.path().join(format!("{persistence:?}-{lose}"));
+            let mut server = RedisServer::start(&program, data_dir, persistence, Vec::new(), None).unwrap();
+            let call = |server: &RedisServer, args: &[&str]| {
+                server.connect().unwrap().call(&Command::new(args), IO_TIMEOUT).unwrap()
             };
             assert_eq!(call(&server, &["SET", "lock", "A"]), Reply::ok());
             server.crash();
             if lose {
-                server.lose_data().unwrap();
+                server.delete_data().unwrap();
             }
             server.restart().unwrap();
             assert_eq!(call(&server, &["GET", "lock"]), expected, "{persistence:?}, lost: {lose}");
         }
     }
 }
-//@ Nothing Disabled, settings extra_args, lose_data delete_data, cannot to_error, follow start_replication, words args, answers is_ready, place data_dir

@@ -2,16 +2,16 @@
 
 pub mod record_ids;
 
-use locklab_core::servers::database::Access;
+use locklab_core::servers::database::ConnectionMode;
 use locklab_core::sim::Plan;
 use locklab_core::wire::{Command, Reply};
 
-use crate::driver::service::Kind;
+use crate::driver::service::ServiceKind;
 
 /// Joins a command's arguments back into SQL text.
-pub fn text_of(command: &Command) -> String {
-    let words: Vec<_> = command.words().iter().map(|word| String::from_utf8_lossy(word)).collect();
-    words.join(" ")
+pub fn sql_text(command: &Command) -> String {
+    let args: Vec<_> = command.args().iter().map(|arg| String::from_utf8_lossy(arg)).collect();
+    args.join(" ")
 }
 
 /// Converts a result set to the model's format: nil, a single value, a single row or an array of rows.
@@ -24,9 +24,8 @@ pub fn rows_to_reply(rows: Vec<Vec<Reply>>) -> Reply {
 ///
 /// The bundled SQLite handles single-statement techniques: unique keys, version columns and conditional updates. Lock
 /// waits, transactions and poolers need PostgreSQL.
-pub fn which(plan: &Plan) -> Kind {
-    let is_one_statement = plan.kind.asks_nobody() || *plan.kind.name == *"lock-row";
-    let is_direct = plan.database_settings.access == Access::Direct;
-    if is_one_statement && is_direct { Kind::Sqlite } else { Kind::PostgreSql }
+pub fn choose_database(plan: &Plan) -> ServiceKind {
+    let is_one_statement = plan.lock.is_no_op() || *plan.lock.name == *"lock-row";
+    let is_direct = plan.database_settings.connection_mode == ConnectionMode::Direct;
+    if is_one_statement && is_direct { ServiceKind::Sqlite } else { ServiceKind::Postgres }
 }
-//@ text_of sql_text, words args, word arg, which choose_database

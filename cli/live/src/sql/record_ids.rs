@@ -6,27 +6,27 @@ use locklab_core::wire::Records;
 
 /// The holder and id of each record in the last snapshot.
 #[derive(Debug, Default)]
-pub struct Ledger {
+pub struct RecordIds {
     known: BTreeMap<String, (String, u64)>,
-    created: u64,
+    last_id: u64,
 }
 
-impl Ledger {
+impl RecordIds {
     /// Returns the record's id. Assigns a new one if the key is new or its holder has changed.
-    pub fn number(&mut self, key: &str, identity: &str) -> u64 {
+    pub fn id(&mut self, key: &str, holder: &str) -> u64 {
         match self.known.get(key) {
-            Some((known, number)) if known == identity => *number,
+            Some((known, id)) if known == holder => *id,
             _ => {
-                self.created += 1;
-                self.known.insert(key.to_owned(), (identity.to_owned(), self.created));
-                self.created
+                self.last_id += 1;
+                self.known.insert(key.to_owned(), (holder.to_owned(), self.last_id));
+                self.last_id
             }
         }
     }
 
     /// Drops the ids of records that no longer exist.
-    pub fn keep(&mut self, shown: &Records) {
-        self.known.retain(|key, _| shown.contains_key(key));
+    pub fn retain(&mut self, current: &Records) {
+        self.known.retain(|key, _| current.contains_key(key));
     }
 }
 
@@ -36,13 +36,12 @@ mod tests {
 
     #[test]
     fn id_changes_after_removal_or_a_new_holder() {
-        let mut ledger = Ledger::default();
-        let first = ledger.number("claims/lock", "A-1");
-        assert_eq!(ledger.number("claims/lock", "A-1"), first);
-        let taken_over = ledger.number("claims/lock", "B-1");
+        let mut ids = RecordIds::default();
+        let first = ids.id("claims/lock", "A-1");
+        assert_eq!(ids.id("claims/lock", "A-1"), first);
+        let taken_over = ids.id("claims/lock", "B-1");
         assert_ne!(taken_over, first);
-        ledger.keep(&Records::new());
-        assert_ne!(ledger.number("claims/lock", "B-1"), taken_over);
+        ids.retain(&Records::new());
+        assert_ne!(ids.id("claims/lock", "B-1"), taken_over);
     }
 }
-//@ Ledger RecordIds, ledger ids, number id, identity holder, created last_id, keep retain, shown current

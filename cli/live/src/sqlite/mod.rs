@@ -15,12 +15,12 @@ use locklab_core::time::Time;
 use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 use rusqlite::Connection;
 
-use self::statement::{answer, reply};
-use crate::deadline::PATIENCE;
-use crate::driver::service::RealService;
+use self::statement::{execute_sql, value_to_reply};
+use crate::deadline::IO_TIMEOUT;
+use crate::driver::service::LiveService;
 use crate::error::LiveError;
-use crate::sql::record_ids::Ledger;
-use crate::sql::text_of;
+use crate::sql::record_ids::RecordIds;
+use crate::sql::sql_text;
 
 /// An SQLite database with its clients' connections.
 #[derive(Debug)]
@@ -29,14 +29,15 @@ pub struct Sqlite {
     connections: BTreeMap<Option<ClientId>, Connection>,
     /// The name and primary key column of each table.
     tables: Vec<(String, String)>,
-    ledger: Ledger,
+    record_ids: RecordIds,
 }
 
 impl Sqlite {
     /// Creates an empty database and opens a connection for each client.
     pub fn start(dir: &Path, clients: usize) -> Result<Sqlite, LiveError> {
         let file = dir.join("locklab.sqlite");
-        let mut server = Sqlite { file, connections: BTreeMap::new(), tables: Vec::new(), ledger: Ledger::default() };
+        let mut server =
+            Sqlite { file, connections: BTreeMap::new(), tables: Vec::new(), record_ids: RecordIds::default() };
         server.connection(None)?;
         for client in (0..clients).filter_map(|id| u16::try_from(id).ok()) {
             server.connection(Some(ClientId(client)))?;
@@ -46,24 +47,24 @@ impl Sqlite {
 
     fn connection(&mut self, client: Option<ClientId>) -> Result<&Connection, LiveError> {
         if !self.connections.contains_key(&client) {
-            let connection = Connection::open(&self.file).map_err(broken)?;
-            connection.busy_timeout(PATIENCE).map_err(broken)?;
+            let connection = Connection::open(&self.file).map_err(sqlite_error)?;
+            connection.busy_timeout(IO_TIMEOUT).map_err(sqlite_error)?;
             // Only power loss would require fsync.
-            connection.pragma_update(None, "synchronous", "OFF").map_err(broken)?;
+            connection.pragma_update(None, "synchronous", "OFF").map_err(sqlite_error)?;
             self.connections.insert(client, connection);
         }
         self.connections.get(&client).ok_or_else(|| LiveError::Internal("missing SQLite connection".into()))
     }
 
-    fn rows_of(&mut self, table: &str, primary: &str, records: &mut Records) -> Result<(), LiveError> {
+    fn read_table(&mut self, table: &str, primary: &str, records: &mut Records) -> Result<(), LiveError> {
         let connection = self.connection(None)?;
-        let mut statement = connection.prepare(&format!("SELECT * FROM {table}")).map_err(broken)?;
+        let mut statement = connection.prepare(&format!("SELECT * FROM {table}")).map_err(sqlite_error)?;
         let names: Vec<String> = statement.column_names().map(str::to_owned).collect();
         let mut found: Vec<BTreeMap<String, String>> = Vec::new();
-        let mut rows = statement.query([]).map_err(broken)?;
-        while let Some(row) = rows.next().map_err(broken)? {
+        let mut rows = statement.query([]).map_err(sqlite_error)?;
+        while let Some(row) = rows.next().map_err(sqlite_error)? {
             let texts = names.iter().enumerate().filter_map(|(index, name)| {
-                Some((name.clone(), row.get_ref(index).ok().and_then(|value| reply(value).text())?))
+                Some((name.clone(), row.get_ref(index).ok().and_then(|value| value_to_reply(value).text())?))
             });
             found.push(texts.collect());
         }
@@ -71,15 +72,15 @@ impl Sqlite {
         drop(statement);
         for fields in found {
             let key = format!("{table}/{}", fields.get(primary).map_or("", String::as_str));
-            let created = self.ledger.number(&key, "");
+            let generation = self.record_ids.id(&key, "");
             let value = RecordValue::Fields(fields);
-            records.insert(key, Record { value, gone_at: None, created_by: None, created });
+            records.insert(key, Record { value, expires_at: None, created_by: None, generation });
         }
         Ok(())
     }
 }
 
-impl RealService for Sqlite {
+impl LiveService for Sqlite {
     fn name(&self) -> String {
         format!("SQLite {}", rusqlite::version())
     }
@@ -90,13 +91,13 @@ impl RealService for Sqlite {
     }
 
     fn execute(&mut self, _now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
-        let statement = text_of(command);
+        let statement = sql_text(command);
         // SQLite has no `to_timestamp`, and the locks that run on it never read that column.
         let text = statement.replace(" DEFAULT to_timestamp(0)", "");
         if let Ok(Statement::Create { table, columns, primary }) = Statement::parse(&statement) {
             self.tables.push((table.to_string(), columns[primary].name.to_string()));
         }
-        Ok(Outcome::Reply(answer(self.connection(client)?, &text)))
+        Ok(Outcome::Reply(execute_sql(self.connection(client)?, &text)))
     }
 
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError> {
@@ -115,13 +116,13 @@ impl RealService for Sqlite {
     fn records(&mut self, _now: Time) -> Result<Records, LiveError> {
         let mut records = Records::new();
         for (table, primary) in self.tables.clone() {
-            self.rows_of(&table, &primary, &mut records)?;
+            self.read_table(&table, &primary, &mut records)?;
         }
-        self.ledger.keep(&records);
+        self.record_ids.retain(&records);
         Ok(records)
     }
 
-    fn due(&self, _now: Time) -> Option<Time> {
+    fn next_poll(&self, _now: Time) -> Option<Time> {
         None
     }
 
@@ -133,7 +134,7 @@ impl RealService for Sqlite {
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         if !data_kept {
             for (table, _) in self.tables.clone() {
-                self.connection(None)?.execute(&format!("DELETE FROM {table}"), []).map_err(broken)?;
+                self.connection(None)?.execute(&format!("DELETE FROM {table}"), []).map_err(sqlite_error)?;
             }
         }
         Ok(())
@@ -148,7 +149,6 @@ impl Drop for Sqlite {
     }
 }
 
-fn broken(error: rusqlite::Error) -> LiveError {
+fn sqlite_error(error: rusqlite::Error) -> LiveError {
     LiveError::Internal(format!("SQLite: {error}"))
 }
-//@ ledger record_ids, broken sqlite_error, rows_of read_table

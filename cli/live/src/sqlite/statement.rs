@@ -5,7 +5,7 @@ use rusqlite::types::ValueRef;
 use rusqlite::{Connection, ffi};
 
 /// Executes a statement. A failure becomes an error reply with a SQLSTATE.
-pub fn answer(sqlite: &Connection, text: &str) -> Reply {
+pub fn execute_sql(sqlite: &Connection, text: &str) -> Reply {
     run(sqlite, text).unwrap_or_else(|error| Reply::Error(format_error(&error)))
 }
 
@@ -21,15 +21,15 @@ fn run(sqlite: &Connection, text: &str) -> rusqlite::Result<Reply> {
         });
     }
     let mut rows = statement.query([])?;
-    let mut found = Vec::new();
+    let mut result = Vec::new();
     while let Some(row) = rows.next()? {
-        let values = (0..columns).map(|index| row.get_ref(index).map(reply)).collect::<Result<Vec<_>, _>>()?;
-        found.push(values);
+        let values = (0..columns).map(|index| row.get_ref(index).map(value_to_reply)).collect::<Result<Vec<_>, _>>()?;
+        result.push(values);
     }
-    Ok(crate::sql::rows_to_reply(found))
+    Ok(crate::sql::rows_to_reply(result))
 }
 
-pub fn reply(value: ValueRef<'_>) -> Reply {
+pub fn value_to_reply(value: ValueRef<'_>) -> Reply {
     match value {
         ValueRef::Null => Reply::Nil,
         ValueRef::Integer(number) => Reply::Integer(number),
@@ -48,4 +48,3 @@ fn format_error(error: &rusqlite::Error) -> String {
     };
     format!("{sqlstate} {error}")
 }
-//@ answer execute_sql, reply value_to_reply, found result

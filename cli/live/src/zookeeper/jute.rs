@@ -33,7 +33,7 @@ impl Writer {
     }
 
     /// Appends another message without a length prefix.
-    pub fn then(mut self, other: &Writer) -> Writer {
+    pub fn append(mut self, other: &Writer) -> Writer {
         self.bytes.extend_from_slice(&other.bytes);
         self
     }
@@ -84,8 +84,8 @@ impl<'a> Reader<'a> {
     }
 
     fn take(&mut self, length: usize) -> io::Result<&'a [u8]> {
-        let cut = || io::Error::new(ErrorKind::UnexpectedEof, "truncated ZooKeeper message");
-        let (taken, rest) = self.bytes.split_at_checked(length).ok_or_else(cut)?;
+        let truncated = || io::Error::new(ErrorKind::UnexpectedEof, "truncated ZooKeeper message");
+        let (taken, rest) = self.bytes.split_at_checked(length).ok_or_else(truncated)?;
         self.bytes = rest;
         Ok(taken)
     }
@@ -110,4 +110,3 @@ mod tests {
         assert!(Reader::new(&[0, 0, 0, 9, 1]).buffer().is_err(), "a length beyond the end");
     }
 }
-//@ then append, cut truncated

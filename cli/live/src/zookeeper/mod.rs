@@ -20,24 +20,24 @@ use locklab_core::servers::{Delivery, Outcome};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
-use crate::deadline::PATIENCE;
-use crate::driver::service::RealService;
+use crate::deadline::IO_TIMEOUT;
+use crate::driver::service::LiveService;
 use crate::error::LiveError;
 use crate::process::ports::free_port;
 use crate::process::server::ServerProcess;
 pub use program::ZooKeeperProgram;
-use session::{NO_NODE, NODE_EXISTS, Refused, Session, Znode};
+use session::{NO_NODE, NODE_EXISTS, RequestError, Session, Znode};
 
 /// `tickTime`. The minimum session timeout is two ticks.
 const TICK: Span = Span::from_millis(100);
 /// The maximum delay from a session's expiry to the deletion of its znodes.
-const LATE: Span = Span::from_millis(500);
+const EXPIRY_SLACK: Span = Span::from_millis(500);
 /// The polling interval while a session is overdue.
-const LOOK: Span = Span::from_millis(10);
+const POLL_INTERVAL: Span = Span::from_millis(10);
 /// A starting server never replies to a handshake that arrives too early, so retry after this timeout.
-const GREETING: Duration = Duration::from_millis(250);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_millis(250);
 /// One day. The driver's session uses this timeout.
-const LONGEST: i32 = 24 * 60 * 60 * 1_000;
+const MAX_SESSION_TIMEOUT_MS: i32 = 24 * 60 * 60 * 1_000;
 
 /// A running (or crashed) ZooKeeper.
 #[derive(Debug)]
@@ -47,8 +47,8 @@ pub struct ZooKeeper {
     address: SocketAddr,
     process: ServerProcess,
     /// The driver's session, opened at launch.
-    own: Option<Session>,
-    sessions: BTreeMap<i64, Client>,
+    control: Option<Session>,
+    sessions: BTreeMap<i64, ClientSession>,
     /// The parent znodes that were created implicitly.
     parents: BTreeSet<String>,
     /// The last snapshot.
@@ -59,11 +59,11 @@ pub struct ZooKeeper {
 }
 
 #[derive(Debug)]
-struct Client {
+struct ClientSession {
     client: Option<ClientId>,
     session: Session,
     /// The earliest expiry. `None` from a restart until the next snapshot.
-    ends: Option<Time>,
+    expiry: Option<Time>,
 }
 
 /// A delete watch on the znode that `czxid` created.
@@ -95,7 +95,7 @@ impl ZooKeeper {
             dir: dir.to_owned(),
             address,
             process: ServerProcess::new("ZooKeeper", dir.join("log")),
-            own: None,
+            control: None,
             sessions: BTreeMap::new(),
             parents: BTreeSet::new(),
             znodes: BTreeMap::new(),
@@ -108,61 +108,63 @@ impl ZooKeeper {
 
     fn launch(&mut self) -> Result<(), LiveError> {
         let mut command = self.program.command(&self.dir.join("zoo.cfg"));
-        let (address, own) = (self.address, &mut self.own);
-        self.process.launch(&mut command, |_| match own {
-            Some(session) => session.connect(GREETING).unwrap_or(false),
+        let (address, control) = (self.address, &mut self.control);
+        self.process.launch(&mut command, |_| match control {
+            Some(session) => session.connect(HANDSHAKE_TIMEOUT).unwrap_or(false),
             None => {
-                *own = Session::open(address, LONGEST, GREETING).ok();
-                own.is_some()
+                *control = Session::open(address, MAX_SESSION_TIMEOUT_MS, HANDSHAKE_TIMEOUT).ok();
+                control.is_some()
             }
         })
     }
 
-    fn own(&mut self) -> &mut Session {
-        self.own.as_mut().expect("launch opens the control session")
+    fn control(&mut self) -> &mut Session {
+        self.control.as_mut().expect("launch opens the control session")
     }
 
     fn connect(&mut self, now: Time, client: Option<ClientId>, timeout: i32) -> Result<Reply, LiveError> {
-        let session = Session::open(self.address, timeout, PATIENCE).map_err(LiveError::connection(self.address))?;
+        let session = Session::open(self.address, timeout, IO_TIMEOUT).map_err(LiveError::connection(self.address))?;
         let id = session.id();
-        let ends = Some(now + length(&session));
-        self.sessions.insert(id, Client { client, session, ends });
+        let expiry = Some(now + session_timeout(&session));
+        self.sessions.insert(id, ClientSession { client, session, expiry });
         Ok(Reply::bulk(id.to_string()))
     }
 
     /// Runs a command in session `id`, or in the driver's session for an operator.
-    fn answer(
+    fn dispatch(
         &mut self,
         client: Option<ClientId>,
-        words: &[&str],
+        args: &[&str],
         id: Option<i64>,
-    ) -> Result<Result<Outcome, Refused>, LiveError> {
-        if let ["create", .., path, _data] = words {
+    ) -> Result<Result<Outcome, RequestError>, LiveError> {
+        if let ["create", .., path, _data] = args {
             self.create_parents(path)?;
         }
         let session = match id {
-            None => self.own(),
+            None => self.control(),
             Some(id) => match self.sessions.get_mut(&id) {
-                Some(known) => &mut known.session,
-                None => return Ok(Err(Refused::Expired)),
+                Some(entry) => &mut entry.session,
+                None => return Ok(Err(RequestError::SessionExpired)),
             },
         };
-        let reply = match *words {
+        let reply = match *args {
             ["ping"] => session.ping().map(|()| Reply::Status("PONG".into())),
             ["close"] => session.close().map(|()| Reply::ok()),
-            ["create", "-s", "-e", path, data] => session.create_place(&real(path), data).map(created),
-            ["create", path, data] => session.create(&real(path), data).map(created),
-            ["ls", path] => session.children(&real(path)).or_else(no_children).map(listed),
-            ["exists", path] => session.read(&real(path), false).map(shown),
-            ["exists", "-w", path] => match (session.read(&real(path), client.is_some()), client, id) {
+            ["create", "-s", "-e", path, data] => {
+                session.create_ephemeral_sequential(&absolute_path(path), data).map(create_reply)
+            }
+            ["create", path, data] => session.create(&absolute_path(path), data).map(create_reply),
+            ["ls", path] => session.children(&absolute_path(path)).or_else(ignore_missing).map(children_reply),
+            ["exists", path] => session.read(&absolute_path(path), false).map(exists_reply),
+            ["exists", "-w", path] => match (session.read(&absolute_path(path), client.is_some()), client, id) {
                 (Ok(Some(znode)), Some(client), Some(session)) => {
                     self.watches.push(Watch { client, session, path: path.to_owned(), czxid: znode.czxid });
                     return Ok(Ok(Outcome::Blocked { timeout: None }));
                 }
-                (znode, ..) => znode.map(shown),
+                (znode, ..) => znode.map(exists_reply),
             },
-            ["delete", path] => session.delete(&real(path)).map(|()| Reply::ok()),
-            _ => Ok(Reply::Error(format!("BADARGUMENTS not understood: {}", words.join(" ")))),
+            ["delete", path] => session.delete(&absolute_path(path)).map(|()| Reply::ok()),
+            _ => Ok(Reply::Error(format!("BADARGUMENTS not understood: {}", args.join(" ")))),
         };
         Ok(reply.map(Outcome::Reply))
     }
@@ -175,29 +177,29 @@ impl ZooKeeper {
             if self.parents.contains(parent) || self.znodes.contains_key(parent) {
                 continue;
             }
-            match self.own().create(&real(parent), "") {
+            match self.control().create(&absolute_path(parent), "") {
                 Ok(_) => drop(self.parents.insert(parent.to_owned())),
-                Err(Refused::Code(NODE_EXISTS)) => {}
-                Err(refused) => return Err(refused.into_error(address)),
+                Err(RequestError::Code(NODE_EXISTS)) => {}
+                Err(error) => return Err(error.into_error(address)),
             }
         }
         Ok(())
     }
 
     /// Adds all descendants of `path` to `found`.
-    fn walk(&mut self, path: &str, found: &mut BTreeMap<String, Znode>) -> Result<(), Refused> {
-        let below = match self.own().children(&real(path)) {
+    fn walk(&mut self, path: &str, found: &mut BTreeMap<String, Znode>) -> Result<(), RequestError> {
+        let children = match self.control().children(&absolute_path(path)) {
             // The znode was deleted during the walk.
-            Err(Refused::Code(NO_NODE)) => return Ok(()),
-            below => below?,
+            Err(RequestError::Code(NO_NODE)) => return Ok(()),
+            children => children?,
         };
-        for name in below {
+        for name in children {
             let child = if path.is_empty() { name } else { format!("{path}/{name}") };
             // ZooKeeper's own bookkeeping.
             if child == "zookeeper" {
                 continue;
             }
-            if let Some(znode) = self.own().read(&real(&child), false)? {
+            if let Some(znode) = self.control().read(&absolute_path(&child), false)? {
                 // Ephemeral znodes cannot have children.
                 if znode.owner == 0 {
                     self.walk(&child, found)?;
@@ -211,12 +213,12 @@ impl ZooKeeper {
 
 impl Watch {
     /// Returns `false` if the znode has been deleted and recreated.
-    fn waits_for(&self, znode: &Znode) -> bool {
+    fn matches(&self, znode: &Znode) -> bool {
         znode.czxid == self.czxid
     }
 }
 
-impl RealService for ZooKeeper {
+impl LiveService for ZooKeeper {
     fn name(&self) -> String {
         self.program.version()
     }
@@ -226,29 +228,29 @@ impl RealService for ZooKeeper {
     }
 
     fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
-        let words = command.texts().unwrap_or_default();
-        if let ["connect", timeout] = words[..]
+        let args = command.str_args().unwrap_or_default();
+        if let ["connect", timeout] = args[..]
             && let Ok(timeout) = timeout.parse()
         {
             return self.connect(now, client, timeout).map(Outcome::Reply);
         }
-        let named = words.last().and_then(|last| last.strip_prefix('@')).and_then(|id| id.parse().ok());
-        let words = if named.is_some() { &words[..words.len() - 1] } else { &words[..] };
-        let outcome = self.answer(client, words, named)?;
-        if let Some(known) = named.and_then(|id| self.sessions.get_mut(&id)) {
-            known.ends = Some(now + length(&known.session));
+        let session_id = args.last().and_then(|last| last.strip_prefix('@')).and_then(|id| id.parse().ok());
+        let args = if session_id.is_some() { &args[..args.len() - 1] } else { &args[..] };
+        let outcome = self.dispatch(client, args, session_id)?;
+        if let Some(entry) = session_id.and_then(|id| self.sessions.get_mut(&id)) {
+            entry.expiry = Some(now + session_timeout(&entry.session));
         }
         match outcome {
-            Err(Refused::Unreachable(error)) => Err(LiveError::connection(self.address)(error)),
+            Err(RequestError::Io(error)) => Err(LiveError::connection(self.address)(error)),
             Err(refused) => {
-                Ok(Outcome::Reply(refused.reply(words.iter().find(|word| word.contains('/')).unwrap_or(&""))))
+                Ok(Outcome::Reply(refused.to_reply(args.iter().find(|arg| arg.contains('/')).unwrap_or(&""))))
             }
             Ok(outcome) => Ok(outcome),
         }
     }
 
     fn may_remove(&self, command: &Command, key: &str) -> bool {
-        match command.texts().unwrap_or_default()[..] {
+        match command.str_args().unwrap_or_default()[..] {
             ["delete", path, ..] => path == key,
             ["close", session] => {
                 let session = session.strip_prefix('@').and_then(|id| id.parse::<i64>().ok());
@@ -263,17 +265,19 @@ impl RealService for ZooKeeper {
     }
 
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError> {
-        let (told, waiting): (Vec<Watch>, Vec<Watch>) = std::mem::take(&mut self.watches)
+        let (fired, waiting): (Vec<Watch>, Vec<Watch>) = std::mem::take(&mut self.watches)
             .into_iter()
-            .partition(|watch| !self.znodes.get(&watch.path).is_some_and(|znode| watch.waits_for(znode)));
+            .partition(|watch| !self.znodes.get(&watch.path).is_some_and(|znode| watch.matches(znode)));
         self.watches = waiting;
         let mut deliveries = Vec::new();
-        for Watch { client, session, path, .. } in told {
-            let heard =
-                self.sessions.get_mut(&session).is_some_and(|known| known.session.hears_of_deletion(&real(&path)));
-            if heard {
+        for Watch { client, session, path, .. } in fired {
+            let notified = self
+                .sessions
+                .get_mut(&session)
+                .is_some_and(|entry| entry.session.await_deletion(&absolute_path(&path)));
+            if notified {
                 let message = Reply::Array(vec![Reply::bulk("NodeDeleted"), Reply::bulk(path)]);
-                deliveries.push(Delivery { client, message, answers: true });
+                deliveries.push(Delivery { client, message, is_reply: true });
             }
         }
         Ok(deliveries)
@@ -287,101 +291,107 @@ impl RealService for ZooKeeper {
     /// A session outlives its connection; a watch does not.
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError> {
         self.watches.retain(|watch| watch.client != client);
-        self.sessions.values_mut().filter(|known| known.client == Some(client)).for_each(|known| known.session.cut());
+        self.sessions
+            .values_mut()
+            .filter(|entry| entry.client == Some(client))
+            .for_each(|entry| entry.session.disconnect());
         Ok(())
     }
 
     fn records(&mut self, now: Time) -> Result<Records, LiveError> {
-        for known in self.sessions.values_mut() {
-            known.ends.get_or_insert(now + length(&known.session));
+        for entry in self.sessions.values_mut() {
+            entry.expiry.get_or_insert(now + session_timeout(&entry.session));
         }
         let mut found = BTreeMap::new();
-        self.walk("", &mut found).map_err(|refused| refused.into_error(self.address))?;
+        self.walk("", &mut found).map_err(|error| error.into_error(self.address))?;
         found.retain(|path, _| !self.parents.contains(path));
         self.znodes = found;
         self.owners.extend(self.znodes.iter().map(|(path, znode)| (path.clone(), znode.owner)));
-        let soon = now + LOOK + LOOK;
+        let soon = now + POLL_INTERVAL + POLL_INTERVAL;
         let records = self.znodes.iter().map(|(path, znode)| {
-            let ends = self.sessions.get(&znode.owner).and_then(|known| known.ends);
-            let gone_at = ends.map(|ends| (ends + LATE).max(soon));
+            let expiry = self.sessions.get(&znode.owner).and_then(|entry| entry.expiry);
+            let expires_at = expiry.map(|expiry| (expiry + EXPIRY_SLACK).max(soon));
             let value = RecordValue::Text(znode.data.clone());
-            (path.clone(), Record { value, gone_at, created_by: None, created: znode.czxid })
+            (path.clone(), Record { value, expires_at, created_by: None, generation: znode.czxid })
         });
         Ok(records.collect())
     }
 
-    fn due(&self, now: Time) -> Option<Time> {
-        let ends = self.znodes.values().filter_map(|znode| self.sessions.get(&znode.owner)?.ends);
-        ends.map(|ends| if ends > now { ends } else { now + LOOK }).min()
+    fn next_poll(&self, now: Time) -> Option<Time> {
+        let expiry = self.znodes.values().filter_map(|znode| self.sessions.get(&znode.owner)?.expiry);
+        expiry.map(|expiry| if expiry > now { expiry } else { now + POLL_INTERVAL }).min()
     }
 
     fn crash(&mut self) {
         self.watches.clear();
-        self.sessions.values_mut().map(|known| &mut known.session).chain(&mut self.own).for_each(Session::cut);
+        self.sessions
+            .values_mut()
+            .map(|entry| &mut entry.session)
+            .chain(&mut self.control)
+            .for_each(Session::disconnect);
         self.process.crash();
     }
 
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         if !data_kept {
-            (self.own, self.parents) = (None, BTreeSet::new());
+            (self.control, self.parents) = (None, BTreeSet::new());
             let removed = fs::remove_dir_all(self.dir.join("data"));
             removed.map_err(LiveError::temp_file(&self.dir))?;
         }
         self.launch()?;
         // A restarted server resets every session's timeout.
-        self.sessions.values_mut().for_each(|known| known.ends = None);
+        self.sessions.values_mut().for_each(|entry| entry.expiry = None);
         Ok(())
     }
 }
 
-impl Refused {
+impl RequestError {
     /// Converts the failure of a client's request on `path` to the model's error reply.
-    fn reply(&self, path: &str) -> Reply {
+    fn to_reply(&self, path: &str) -> Reply {
         Reply::Error(match self {
-            Refused::Expired => "SESSIONEXPIRED the session is over".into(),
-            Refused::Code(NO_NODE) => format!("NONODE {path}"),
-            Refused::Code(NODE_EXISTS) => format!("NODEEXISTS {path}"),
-            Refused::Code(code) => format!("REFUSED {code}"),
-            Refused::Unreachable(error) => format!("CONNECTIONLOSS {error}"),
+            RequestError::SessionExpired => "SESSIONEXPIRED the session is over".into(),
+            RequestError::Code(NO_NODE) => format!("NONODE {path}"),
+            RequestError::Code(NODE_EXISTS) => format!("NODEEXISTS {path}"),
+            RequestError::Code(code) => format!("REFUSED {code}"),
+            RequestError::Io(error) => format!("CONNECTIONLOSS {error}"),
         })
     }
 
     /// Converts the failure of one of the driver's own requests to a fatal error.
     fn into_error(self, server: SocketAddr) -> LiveError {
         match self {
-            Refused::Unreachable(error) => LiveError::connection(server)(error),
-            refused => LiveError::Refused { server: server.to_string(), reply: refused.reply("").to_string() },
+            RequestError::Io(error) => LiveError::connection(server)(error),
+            refused => LiveError::Refused { server: server.to_string(), reply: refused.to_reply("").to_string() },
         }
     }
 }
 
-fn length(session: &Session) -> Span {
+fn session_timeout(session: &Session) -> Span {
     Span::from_millis(u64::try_from(session.timeout()).unwrap_or(0))
 }
 
-fn real(path: &str) -> String {
+fn absolute_path(path: &str) -> String {
     format!("/{path}")
 }
 
-fn created((path, znode): (String, Znode)) -> Reply {
-    Reply::Array(vec![Reply::bulk(path.trim_start_matches('/')), number(znode.czxid)])
+fn create_reply((path, znode): (String, Znode)) -> Reply {
+    Reply::Array(vec![Reply::bulk(path.trim_start_matches('/')), zxid_reply(znode.czxid)])
 }
 
-fn shown(znode: Option<Znode>) -> Reply {
-    znode.map_or(Reply::Nil, |znode| Reply::Array(vec![Reply::bulk(znode.data), number(znode.czxid)]))
+fn exists_reply(znode: Option<Znode>) -> Reply {
+    znode.map_or(Reply::Nil, |znode| Reply::Array(vec![Reply::bulk(znode.data), zxid_reply(znode.czxid)]))
 }
 
-fn listed(mut names: Vec<String>) -> Reply {
+fn children_reply(mut names: Vec<String>) -> Reply {
     names.sort();
     Reply::Array(names.into_iter().map(Reply::bulk).collect())
 }
 
 /// Treats a missing parent as empty, because parents are implicit in the model.
-fn no_children(refused: Refused) -> Result<Vec<String>, Refused> {
-    if matches!(refused, Refused::Code(NO_NODE)) { Ok(Vec::new()) } else { Err(refused) }
+fn ignore_missing(error: RequestError) -> Result<Vec<String>, RequestError> {
+    if matches!(error, RequestError::Code(NO_NODE)) { Ok(Vec::new()) } else { Err(error) }
 }
 
-fn number(czxid: u64) -> Reply {
+fn zxid_reply(czxid: u64) -> Reply {
     Reply::Integer(i64::try_from(czxid).unwrap_or(i64::MAX))
 }
-//@ LATE EXPIRY_SLACK, LOOK POLL_INTERVAL, GREETING HANDSHAKE_TIMEOUT, LONGEST MAX_SESSION_TIMEOUT_MS, own control, Client ClientSession, ends expiry, length session_timeout, answer dispatch, words args, word arg, known entry, real absolute_path, created create_reply, listed children_reply, shown exists_reply, no_children ignore_missing, refused error, below children, waits_for matches, named session_id, told fired, heard notified, Refused.reply to_reply, number zxid_reply

@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::error::LiveError;
-use crate::process::server::on_path;
+use crate::process::server::find_on_path;
 
-const DEBIAN: &str = "/usr/share/java/zookeeper.jar";
+const DEBIAN_JAR: &str = "/usr/share/java/zookeeper.jar";
 
 /// An SLF4J binding that logs to standard error. Debian's ZooKeeper package depends on it.
-const LOGGER: &str = "/usr/share/java/slf4j-simple.jar";
+const LOGGER_JAR: &str = "/usr/share/java/slf4j-simple.jar";
 
 /// The installed JVM and ZooKeeper class path.
 #[derive(Clone, Debug)]
@@ -26,9 +26,9 @@ impl ZooKeeperProgram {
         let missing = || LiveError::NotInstalled { server: "ZooKeeper", packages: "--no-install-recommends zookeeper" };
         let home = env::var_os("ZOOKEEPER_HOME").map(|home| Path::new(&home).join("lib"));
         // In a class path, `*` matches every JAR in the directory.
-        let of_home = home.filter(|dir| dir.is_dir()).map(|dir| dir.join("*"));
-        let classes = of_home.or_else(|| Some(PathBuf::from(DEBIAN)).filter(|archive| archive.is_file()));
-        match (on_path("java"), classes) {
+        let home_jars = home.filter(|dir| dir.is_dir()).map(|dir| dir.join("*"));
+        let classes = home_jars.or_else(|| Some(PathBuf::from(DEBIAN_JAR)).filter(|archive| archive.is_file()));
+        match (find_on_path("java"), classes) {
             (Some(java), Some(classes)) => Ok(ZooKeeperProgram { java, classes }),
             _ => Err(missing()),
         }
@@ -47,7 +47,7 @@ impl ZooKeeperProgram {
     fn class_path(&self) -> OsString {
         let mut path = self.classes.clone().into_os_string();
         path.push(":");
-        path.push(LOGGER);
+        path.push(LOGGER_JAR);
         path
     }
 
@@ -69,4 +69,3 @@ impl ZooKeeperProgram {
         command
     }
 }
-//@ DEBIAN DEBIAN_JAR, LOGGER LOGGER_JAR, of_home home_jars

@@ -8,10 +8,10 @@ use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
 use super::jute::{Reader, Writer};
-use crate::deadline::PATIENCE;
+use crate::deadline::IO_TIMEOUT;
 
-const LONGEST: usize = 16 << 20;
-const ALL: i32 = 31;
+const MAX_FRAME_BYTES: usize = 16 << 20;
+const ALL_PERMISSIONS: i32 = 31;
 const EPHEMERAL_SEQUENTIAL: i32 = 3;
 // Request opcodes.
 const DELETE: i32 = 2;
@@ -41,11 +41,11 @@ pub struct Session {
 
 /// The reason that a request failed.
 #[derive(Debug)]
-pub enum Refused {
-    Expired,
+pub enum RequestError {
+    SessionExpired,
     /// A ZooKeeper error code.
     Code(i32),
-    Unreachable(io::Error),
+    Io(io::Error),
 }
 
 // Error codes.
@@ -65,10 +65,10 @@ pub struct Znode {
 
 impl Session {
     /// Opens a session. `timeout` is the requested session timeout in milliseconds.
-    pub fn open(address: SocketAddr, timeout: i32, patience: Duration) -> io::Result<Session> {
+    pub fn open(address: SocketAddr, timeout: i32, handshake_timeout: Duration) -> io::Result<Session> {
         let password = vec![0; 16];
         let mut session = Session { address, id: 0, password, timeout, stream: None, xid: 0, deleted: Vec::new() };
-        if !session.connect(patience)? {
+        if !session.connect(handshake_timeout)? {
             return Err(io::Error::new(ErrorKind::ConnectionRefused, "ZooKeeper rejected the session"));
         }
         Ok(session)
@@ -84,93 +84,93 @@ impl Session {
     }
 
     /// Drops the connection without closing the session.
-    pub fn cut(&mut self) {
+    pub fn disconnect(&mut self) {
         self.stream = None;
     }
 
-    pub fn ping(&mut self) -> Result<(), Refused> {
+    pub fn ping(&mut self) -> Result<(), RequestError> {
         self.request(PING, Writer::default()).map(drop)
     }
 
     /// Closes the session, which deletes its ephemeral znodes.
-    pub fn close(&mut self) -> Result<(), Refused> {
+    pub fn close(&mut self) -> Result<(), RequestError> {
         self.request(CLOSE, Writer::default())?;
         self.stream = None;
         Ok(())
     }
 
     /// Creates a persistent znode.
-    pub fn create(&mut self, path: &str, data: &str) -> Result<(String, Znode), Refused> {
-        self.create_as(path, data, 0)
+    pub fn create(&mut self, path: &str, data: &str) -> Result<(String, Znode), RequestError> {
+        self.create_with_flags(path, data, 0)
     }
 
     /// Creates an ephemeral sequential znode. The returned path includes the sequence number.
-    pub fn create_place(&mut self, path: &str, data: &str) -> Result<(String, Znode), Refused> {
-        self.create_as(path, data, EPHEMERAL_SEQUENTIAL)
+    pub fn create_ephemeral_sequential(&mut self, path: &str, data: &str) -> Result<(String, Znode), RequestError> {
+        self.create_with_flags(path, data, EPHEMERAL_SEQUENTIAL)
     }
 
-    fn create_as(&mut self, path: &str, data: &str, flags: i32) -> Result<(String, Znode), Refused> {
+    fn create_with_flags(&mut self, path: &str, data: &str, flags: i32) -> Result<(String, Znode), RequestError> {
         let body = Writer::default().buffer(path).buffer(data);
-        let body = body.int(1).int(ALL).buffer("world").buffer("anyone").int(flags);
-        let answer = self.request(CREATE, body)?;
-        let mut answer = Reader::new(&answer);
-        let path = answer.string()?;
-        Ok((path, znode(data.to_owned(), &mut answer)?))
+        let body = body.int(1).int(ALL_PERMISSIONS).buffer("world").buffer("anyone").int(flags);
+        let response = self.request(CREATE, body)?;
+        let mut response = Reader::new(&response);
+        let path = response.string()?;
+        Ok((path, read_znode(data.to_owned(), &mut response)?))
     }
 
     /// Deletes a znode.
-    pub fn delete(&mut self, path: &str) -> Result<(), Refused> {
+    pub fn delete(&mut self, path: &str) -> Result<(), RequestError> {
         self.request(DELETE, Writer::default().buffer(path).int(-1)).map(drop)
     }
 
     /// Returns the names of a znode's children.
-    pub fn children(&mut self, path: &str) -> Result<Vec<String>, Refused> {
-        let answer = self.request(GET_CHILDREN, Writer::default().buffer(path).bool(false))?;
-        Ok(Reader::new(&answer).strings()?)
+    pub fn children(&mut self, path: &str) -> Result<Vec<String>, RequestError> {
+        let response = self.request(GET_CHILDREN, Writer::default().buffer(path).bool(false))?;
+        Ok(Reader::new(&response).strings()?)
     }
 
     /// Reads a znode and optionally sets a watch. Returns `None`, without a watch, if it does not exist.
-    pub fn read(&mut self, path: &str, watch: bool) -> Result<Option<Znode>, Refused> {
-        let answer = match self.request(GET_DATA, Writer::default().buffer(path).bool(watch)) {
-            Err(Refused::Code(NO_NODE)) => return Ok(None),
-            answer => answer?,
+    pub fn read(&mut self, path: &str, watch: bool) -> Result<Option<Znode>, RequestError> {
+        let response = match self.request(GET_DATA, Writer::default().buffer(path).bool(watch)) {
+            Err(RequestError::Code(NO_NODE)) => return Ok(None),
+            response => response?,
         };
-        let mut answer = Reader::new(&answer);
-        let data = answer.string()?;
-        Ok(Some(znode(data, &mut answer)?))
+        let mut response = Reader::new(&response);
+        let data = response.string()?;
+        Ok(Some(read_znode(data, &mut response)?))
     }
 
     /// Waits for a watched znode's delete event. Returns `false` if the connection is lost.
-    pub fn hears_of_deletion(&mut self, path: &str) -> bool {
+    pub fn await_deletion(&mut self, path: &str) -> bool {
         loop {
-            if let Some(place) = self.deleted.iter().position(|deleted| deleted == path) {
-                self.deleted.remove(place);
+            if let Some(index) = self.deleted.iter().position(|deleted| deleted == path) {
+                self.deleted.remove(index);
                 return true;
             }
             let Some(stream) = &mut self.stream else { return false };
             let Ok(message) = receive(stream) else { return false };
-            if self.note(&message).is_err() {
+            if self.handle_event(&message).is_err() {
                 return false;
             }
         }
     }
 
     /// Sends a request, reconnecting if necessary, and returns the response body.
-    fn request(&mut self, kind: i32, body: Writer) -> Result<Vec<u8>, Refused> {
+    fn request(&mut self, kind: i32, body: Writer) -> Result<Vec<u8>, RequestError> {
         if self.stream.is_some() {
             match self.exchange(kind, &body) {
                 // The server closes the connection of an expired session. Reconnecting reveals whether it expired.
-                Err(Refused::Unreachable(_)) => self.stream = None,
-                answered => return answered,
+                Err(RequestError::Io(_)) => self.stream = None,
+                result => return result,
             }
         }
-        if !self.connect(PATIENCE)? {
-            return Err(Refused::Expired);
+        if !self.connect(IO_TIMEOUT)? {
+            return Err(RequestError::SessionExpired);
         }
         self.exchange(kind, &body)
     }
 
-    fn exchange(&mut self, kind: i32, body: &Writer) -> Result<Vec<u8>, Refused> {
+    fn exchange(&mut self, kind: i32, body: &Writer) -> Result<Vec<u8>, RequestError> {
         let closed = || io::Error::from(ErrorKind::NotConnected);
         let xid = if kind == PING {
             PING_XID
@@ -179,29 +179,29 @@ impl Session {
             self.xid
         };
         let stream = self.stream.as_mut().ok_or_else(closed)?;
-        stream.write_all(&Writer::default().int(xid).int(kind).then(body).frame())?;
+        stream.write_all(&Writer::default().int(xid).int(kind).append(body).frame())?;
         loop {
             let stream = self.stream.as_mut().ok_or_else(closed)?;
             let message = receive(stream)?;
-            if self.note(&message)? {
+            if self.handle_event(&message)? {
                 continue;
             }
             let mut header = Reader::new(&message);
-            let (answered, _zxid, code) = (header.int()?, header.long()?, header.int()?);
-            if answered != xid {
+            let (response_xid, _zxid, code) = (header.int()?, header.long()?, header.int()?);
+            if response_xid != xid {
                 continue;
             }
             return match code {
                 // Skip the 16-byte header.
                 0 => Ok(message[16..].to_vec()),
-                SESSION_EXPIRED => Err(Refused::Expired),
-                code => Err(Refused::Code(code)),
+                SESSION_EXPIRED => Err(RequestError::SessionExpired),
+                code => Err(RequestError::Code(code)),
             };
         }
     }
 
     /// Returns whether the message is a watch event, and records it if it is a deletion.
-    fn note(&mut self, message: &[u8]) -> io::Result<bool> {
+    fn handle_event(&mut self, message: &[u8]) -> io::Result<bool> {
         let mut event = Reader::new(message);
         let (xid, _zxid, _code) = (event.int()?, event.long()?, event.int()?);
         if xid != EVENT_XID {
@@ -215,34 +215,34 @@ impl Session {
     }
 
     /// Connects and creates or resumes the session. Returns `false` if the session has expired.
-    pub fn connect(&mut self, patience: Duration) -> io::Result<bool> {
-        let mut stream = TcpStream::connect_timeout(&self.address, PATIENCE)?;
+    pub fn connect(&mut self, handshake_timeout: Duration) -> io::Result<bool> {
+        let mut stream = TcpStream::connect_timeout(&self.address, IO_TIMEOUT)?;
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(patience))?;
-        let (version, seen) = (0, 0);
-        let hello = Writer::default().int(version).long(seen).int(self.timeout).long(self.id);
+        stream.set_read_timeout(Some(handshake_timeout))?;
+        let (version, last_zxid) = (0, 0);
+        let hello = Writer::default().int(version).long(last_zxid).int(self.timeout).long(self.id);
         stream.write_all(&hello.buffer(&self.password).bool(false).frame())?;
-        let answer = receive(&mut stream)?;
-        let mut answer = Reader::new(&answer);
-        let (_version, timeout, id) = (answer.int()?, answer.int()?, answer.long()?);
+        let response = receive(&mut stream)?;
+        let mut response = Reader::new(&response);
+        let (_version, timeout, id) = (response.int()?, response.int()?, response.long()?);
         if id == 0 || timeout <= 0 {
             return Ok(false);
         }
-        (self.timeout, self.id, self.password) = (timeout, id, answer.buffer()?.to_vec());
-        stream.set_read_timeout(Some(PATIENCE))?;
+        (self.timeout, self.id, self.password) = (timeout, id, response.buffer()?.to_vec());
+        stream.set_read_timeout(Some(IO_TIMEOUT))?;
         self.stream = Some(stream);
         Ok(true)
     }
 }
 
-impl From<io::Error> for Refused {
-    fn from(error: io::Error) -> Refused {
-        Refused::Unreachable(error)
+impl From<io::Error> for RequestError {
+    fn from(error: io::Error) -> RequestError {
+        RequestError::Io(error)
     }
 }
 
 /// Parses a `Stat` structure.
-fn znode(data: String, stat: &mut Reader<'_>) -> io::Result<Znode> {
+fn read_znode(data: String, stat: &mut Reader<'_>) -> io::Result<Znode> {
     let czxid = u64::try_from(stat.long()?).unwrap_or(0);
     let (_mzxid, _created, _modified) = (stat.long()?, stat.long()?, stat.long()?);
     let (_version, _children, _acl) = (stat.int()?, stat.int()?, stat.int()?);
@@ -252,10 +252,9 @@ fn znode(data: String, stat: &mut Reader<'_>) -> io::Result<Znode> {
 fn receive(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
     let mut length = [0; 4];
     stream.read_exact(&mut length)?;
-    let length = usize::try_from(i32::from_be_bytes(length)).ok().filter(|length| *length <= LONGEST);
+    let length = usize::try_from(i32::from_be_bytes(length)).ok().filter(|length| *length <= MAX_FRAME_BYTES);
     let length = length.ok_or_else(|| io::Error::new(ErrorKind::InvalidData, "invalid ZooKeeper frame length"))?;
     let mut message = vec![0; length];
     stream.read_exact(&mut message)?;
     Ok(message)
 }
-//@ LONGEST MAX_FRAME_BYTES, ALL ALL_PERMISSIONS, Refused RequestError, Expired SessionExpired, Unreachable Io, patience handshake_timeout, cut disconnect, create_place create_ephemeral_sequential, create_as create_with_flags, answer response, hears_of_deletion await_deletion, place index, note handle_event, request.answered result, answered response_xid, seen last_zxid, znode read_znode

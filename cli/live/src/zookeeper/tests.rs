@@ -9,7 +9,7 @@ use super::*;
 const A: ClientId = ClientId(0);
 
 /// Formats an outcome without zxids, which differ because the driver also writes to the server.
-fn shape(outcome: &Outcome) -> String {
+fn normalize(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Blocked { .. } => "(waits)".into(),
         Outcome::Reply(Reply::Array(items)) => {
@@ -26,14 +26,14 @@ fn model_matches_zookeeper() {
     let dir = tempfile::tempdir().unwrap();
     let mut real = ZooKeeper::start(dir.path()).expect("ZooKeeper is installed: apt-get install zookeeper");
     let mut model = Model::default();
-    let mut ask = |line: &str, session: &str, id: &str| {
+    let mut run_both = |line: &str, session: &str, id: &str| {
         let command = |id: &str| Command::new(line.replace(session, id).split(' '));
-        let said = real.execute(Time::START, Some(A), &command(id)).unwrap();
-        (said, model.execute(LocalTime::default(), Some(A), &command(session)).outcome)
+        let actual = real.execute(Time::START, Some(A), &command(id)).unwrap();
+        (actual, model.execute(LocalTime::default(), Some(A), &command(session)).outcome)
     };
-    let (said, meant) = ask("connect 10000", "@1", "@1");
-    assert_eq!(meant, Outcome::Reply(Reply::bulk("1")));
-    let Outcome::Reply(reply) = said else { panic!("connect must not block") };
+    let (actual, expected) = run_both("connect 10000", "@1", "@1");
+    assert_eq!(expected, Outcome::Reply(Reply::bulk("1")));
+    let Outcome::Reply(reply) = actual else { panic!("connect must not block") };
     let id = format!("@{}", reply.text().unwrap());
     for line in [
         "ls lock @1",
@@ -56,10 +56,9 @@ fn model_matches_zookeeper() {
         "ls lock",
         "set k v",
     ] {
-        let (said, meant) = ask(line, "@1", &id);
-        assert_eq!(shape(&said), shape(&meant), "{line}");
+        let (actual, expected) = run_both(line, "@1", &id);
+        assert_eq!(normalize(&actual), normalize(&expected), "{line}");
     }
     let records = real.records(Time::START).unwrap();
     assert_eq!(records.keys().collect::<Vec<_>>(), ["config"], "ephemeral znodes are deleted with their session");
 }
-//@ shape normalize, ask run_both, said actual, meant expected

@@ -1,7 +1,7 @@
 //! Renders advice as JSON. The format is described in `docs/compare.md`.
 
 use locklab_core::compare::Mechanism;
-use locklab_core::compare::advice::{Advice, Check, Reason, Server, Situation};
+use locklab_core::compare::advice::{Advice, Check, Evidence, Server, Situation};
 use serde_json::{Value, json};
 
 /// Returns the JSON document.
@@ -18,11 +18,11 @@ pub fn render(situation: &Situation, advice: &Advice) -> String {
         },
         "choice": mechanism(&advice.choice),
         "needs_no_lock": advice.needs_no_lock(),
-        "is_sufficient": advice.is_enough(),
+        "is_sufficient": advice.is_sufficient(),
         "alternatives": advice.alternatives.iter().map(mechanism).collect::<Vec<_>>(),
         "reasons": advice.reasons.iter().map(reason).collect::<Vec<_>>(),
         "rejected": advice.rejected.iter().map(reason).collect::<Vec<_>>(),
-        "remaining_risks": advice.left.iter().map(|reason| left(reason, situation.check)).collect::<Vec<_>>(),
+        "remaining_risks": advice.remaining_risks.iter().map(|reason| risk(reason, situation.check)).collect::<Vec<_>>(),
     });
     format!("{document:#}\n")
 }
@@ -31,22 +31,21 @@ fn mechanism(mechanism: &Mechanism) -> Value {
     json!({ "mechanism": mechanism.name(), "title": mechanism.title() })
 }
 
-fn reason(reason: &Reason) -> Value {
+fn reason(reason: &Evidence) -> Value {
     json!({
         "mechanism": reason.cell.mechanism.name(),
-        "against": reason.cell.threat.name(),
-        "answer": reason.found.answer.name(),
-        "runs": reason.found.runs,
-        "broken": reason.found.broken,
-        "unavailable": reason.found.unavailable,
-        "overlapped": reason.found.overlapped,
-        "passes": reason.is_good(),
+        "against": reason.cell.failure_mode.name(),
+        "answer": reason.result.verdict.name(),
+        "runs": reason.result.runs,
+        "broken": reason.result.broken,
+        "unavailable": reason.result.unavailable,
+        "overlapped": reason.result.overlapped,
+        "passes": reason.passes(),
     })
 }
 
-fn left(of: &Reason, check: Check) -> Value {
-    let mut value = reason(of);
-    value["remedy"] = json!(of.remedy(check).message());
+fn risk(evidence: &Evidence, check: Check) -> Value {
+    let mut value = reason(evidence);
+    value["remedy"] = json!(evidence.remedy(check).message());
     value
 }
-//@ left risk, of evidence

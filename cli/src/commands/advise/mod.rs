@@ -8,23 +8,22 @@ mod text;
 use locklab_core::compare::advice;
 use locklab_core::i18n::Language;
 
-use crate::error::{Ending, Failure};
-use crate::input::options::ListFormat;
+use crate::error::{CliError, Exit};
+use crate::input::options::PlainFormat;
 use crate::output::Output;
 
-pub use args::AdviseArguments;
+pub use args::AdviseArgs;
 
 /// Prompts for missing options and prints a recommendation.
-pub fn advise(arguments: &AdviseArguments, language: Language) -> Result<Ending, Failure> {
-    let situation = prompt::situation(arguments, language)?;
+pub fn advise(args: &AdviseArgs, language: Language) -> Result<Exit, CliError> {
+    let situation = prompt::situation(args, language)?;
     let advice = advice::advise(&situation);
-    let text = match arguments.format {
-        ListFormat::Text => text::render(&situation, &advice, language),
-        ListFormat::Json => json::render(&situation, &advice),
+    let text = match args.format {
+        PlainFormat::Text => text::render(&situation, &advice, language),
+        PlainFormat::Json => json::render(&situation, &advice),
     };
-    let mut output = Output::standard();
+    let mut output = Output::stdout();
     output.write(&text)?;
     output.finish()?;
-    Ok(Ending::AsExpected)
+    Ok(Exit::Success)
 }
-//@ arguments args

@@ -6,49 +6,49 @@ use locklab_core::compare::advice::{Check, Server, Situation, Stakes, Task};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
-use super::args::{AdviseArguments, Work, work};
-use crate::error::Failure;
-use crate::output::terminal::STRONG;
+use super::args::{AdviseArgs, WorkDuration, parse_work};
+use crate::error::CliError;
+use crate::output::terminal::BOLD;
 
 /// Builds the situation from the arguments, reading one line of stdin for each missing option.
-pub fn situation(arguments: &AdviseArguments, language: Language) -> Result<Situation, Failure> {
-    let asker = Asker { language };
+pub fn situation(args: &AdviseArgs, language: Language) -> Result<Situation, CliError> {
+    let prompter = Prompter { language };
     // In a script that supplies all other options, `--work` defaults to unknown.
-    let asks_work = arguments.leaves_questions() || io::stdin().is_terminal();
-    let task = match arguments.task {
+    let asks_work = args.is_incomplete() || io::stdin().is_terminal();
+    let task = match args.task {
         Some(task) => task,
-        None => asker.choose(Task::prompt(), "--task", Task::ALL, Task::name, Task::title)?,
+        None => prompter.choose(Task::prompt(), "--task", Task::ALL, Task::name, Task::title)?,
     };
-    let stakes = match arguments.stakes {
+    let stakes = match args.stakes {
         Some(stakes) => stakes,
-        None => asker.choose(Stakes::prompt(), "--stakes", Stakes::ALL, Stakes::name, Stakes::title)?,
+        None => prompter.choose(Stakes::prompt(), "--stakes", Stakes::ALL, Stakes::name, Stakes::title)?,
     };
-    let check = match arguments.check {
+    let check = match args.check {
         Some(check) => check,
-        None => asker.choose(Check::prompt(), "--check", Check::ALL, Check::name, Check::title)?,
+        None => prompter.choose(Check::prompt(), "--check", Check::ALL, Check::name, Check::title)?,
     };
-    let work = match arguments.work {
+    let work = match args.work {
         Some(work) => work,
-        None if asks_work => asker.work()?,
-        None => Work::Unknown,
+        None if asks_work => prompter.work()?,
+        None => WorkDuration::Unknown,
     };
-    let servers = match arguments.servers.as_slice() {
-        [] => asker.servers()?,
+    let servers = match args.servers.as_slice() {
+        [] => prompter.servers()?,
         servers => servers.to_vec(),
     };
     Ok(Situation { task, stakes, check, work: work.bound(), servers })
 }
 
 /// The limit on attempts per question, in case stdin is an endless stream of invalid input.
-const TRIES: u32 = 10;
-const LONGEST: u64 = 4096;
+const MAX_ATTEMPTS: u32 = 10;
+const MAX_LINE_BYTES: u64 = 4096;
 
 /// Writes prompts to stderr and reads answers from stdin.
-struct Asker {
+struct Prompter {
     language: Language,
 }
 
-impl Asker {
+impl Prompter {
     fn choose<A: Copy>(
         &self,
         question: Text,
@@ -56,27 +56,27 @@ impl Asker {
         answers: &[A],
         name: fn(A) -> &'static str,
         title: fn(A) -> Text,
-    ) -> Result<A, Failure> {
+    ) -> Result<A, CliError> {
         self.list(&question, answers, name, title);
-        self.ask(option, &names(answers, name), &from_the_list(), |line| pick(line, answers, name))
+        self.ask(option, &names(answers, name), &choice_hint(), |line| pick(line, answers, name))
     }
 
-    fn servers(&self) -> Result<Vec<Server>, Failure> {
+    fn servers(&self) -> Result<Vec<Server>, CliError> {
         self.list(&Server::prompt(), Server::ALL, Server::name, Server::title);
-        self.tell(&tr!("separate multiple answers with commas", "可多选，用逗号分隔"));
-        self.ask("--servers", &names(Server::ALL, Server::name), &from_the_list(), |line| {
+        self.print(&tr!("separate multiple answers with commas", "可多选，用逗号分隔"));
+        self.ask("--servers", &names(Server::ALL, Server::name), &choice_hint(), |line| {
             let parts = line.split([',', ' ', '，', '、']).filter(|part| !part.is_empty());
             let picked: Option<Vec<Server>> = parts.map(|part| pick(part, Server::ALL, Server::name)).collect();
             picked.filter(|servers| !servers.is_empty())
         })
     }
 
-    fn work(&self) -> Result<Work, Failure> {
+    fn work(&self) -> Result<WorkDuration, CliError> {
         self.heading(&tr!("What is the maximum duration of the work?", "工作最长需要多久？"));
         let allowed = tr!("a duration such as 200ms or 3s, or \"unknown\"", "时长（如 200ms 或 3s），或 unknown");
-        self.tell(&allowed);
-        let again = tr!("enter {allowed}", "请输入{allowed}", allowed);
-        self.ask("--work", &["200ms", "3s", "unknown"], &again, |line| work(line).ok())
+        self.print(&allowed);
+        let retry_hint = tr!("enter {allowed}", "请输入{allowed}", allowed);
+        self.ask("--work", &["200ms", "3s", "unknown"], &retry_hint, |line| parse_work(line).ok())
     }
 
     /// Reads lines until `parse` accepts one.
@@ -84,24 +84,24 @@ impl Asker {
         &self,
         option: &str,
         allowed: &[&str],
-        again: &Text,
-        understood: impl Fn(&str) -> Option<A>,
-    ) -> Result<A, Failure> {
-        for _ in 0..TRIES {
-            let Some(line) = self.line() else { return Err(unsaid(option, allowed)) };
-            match understood(&line) {
+        retry_hint: &Text,
+        parse: impl Fn(&str) -> Option<A>,
+    ) -> Result<A, CliError> {
+        for _ in 0..MAX_ATTEMPTS {
+            let Some(line) = self.read_line() else { return Err(end_of_input(option, allowed)) };
+            match parse(&line) {
                 Some(answer) => return Ok(answer),
-                None => self.tell(again),
+                None => self.print(retry_hint),
             }
         }
-        Err(not_understood(option, allowed))
+        Err(too_many_attempts(option, allowed))
     }
 
     fn list<A: Copy>(&self, question: &Text, answers: &[A], name: fn(A) -> &'static str, title: fn(A) -> Text) {
         self.heading(question);
         for (number, answer) in (1..).zip(answers) {
             let label = format!("{number} {:<11}", name(*answer));
-            self.tell(&tr!("{label} {title}", "{label} {title}", label, title = title(*answer)));
+            self.print(&tr!("{label} {title}", "{label} {title}", label, title = title(*answer)));
         }
     }
 
@@ -109,16 +109,16 @@ impl Asker {
         let _ = writeln!(anstream::stderr(), "\n{STRONG}{}{STRONG:#}", text.in_language(self.language));
     }
 
-    fn tell(&self, text: &Text) {
+    fn print(&self, text: &Text) {
         let _ = writeln!(anstream::stderr(), "  {}", text.in_language(self.language));
     }
 
     /// Prompts for a line. Returns `None` at the end of input.
-    fn line(&self) -> Option<String> {
+    fn read_line(&self) -> Option<String> {
         let mut stderr = anstream::stderr();
         let _ = write!(stderr, "> ").and_then(|()| stderr.flush());
         let mut line = String::new();
-        match io::stdin().lock().take(LONGEST).read_line(&mut line) {
+        match io::stdin().lock().take(MAX_LINE_BYTES).read_line(&mut line) {
             Ok(length) if length > 0 => Some(line.trim().to_owned()),
             _ => {
                 // Terminate the prompt's line.
@@ -140,26 +140,26 @@ fn names<A: Copy>(answers: &[A], name: fn(A) -> &'static str) -> Vec<&'static st
     answers.iter().map(|answer| name(*answer)).collect()
 }
 
-fn from_the_list() -> Text {
+fn choice_hint() -> Text {
     tr!("enter a number or a name from the list", "请输入列表中的编号或名称")
 }
 
-fn unsaid(option: &str, answers: &[&str]) -> Failure {
+fn end_of_input(option: &str, answers: &[&str]) -> CliError {
     let message = tr!("unexpected end of input: no value for {option}", "输入意外结束：缺少 {option} 的值", option);
-    Failure::input(message).hint(takes(option, answers))
+    CliError::input(message).hint(values_hint(option, answers))
 }
 
-fn not_understood(option: &str, answers: &[&str]) -> Failure {
+fn too_many_attempts(option: &str, answers: &[&str]) -> CliError {
     let message = tr!(
         "no valid value for {option} after {count} attempts",
         "尝试 {count} 次后仍未得到有效的 {option} 值",
-        count = TRIES,
+        count = MAX_ATTEMPTS,
         option
     );
-    Failure::input(message).hint(takes(option, answers))
+    CliError::input(message).hint(values_hint(option, answers))
 }
 
-fn takes(option: &str, answers: &[&str]) -> Text {
+fn values_hint(option: &str, answers: &[&str]) -> Text {
     tr!("possible values for {option}: {names}", "{option} 可以是 {names}", option, names = Text::list(answers))
 }
 
@@ -174,4 +174,3 @@ mod tests {
         assert_eq!((pick("0", Task::ALL, Task::name), pick("6", Task::ALL, Task::name)), (None, None));
     }
 }
-//@ arguments args, Asker Prompter, asker prompter, TRIES MAX_ATTEMPTS, LONGEST MAX_LINE_BYTES, again retry_hint, understood parse, tell print, Asker.line read_line, from_the_list choice_hint, unsaid end_of_input, not_understood too_many_attempts, takes values_hint

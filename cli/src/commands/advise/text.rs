@@ -1,19 +1,19 @@
 //! Renders a recommendation with its evidence, alternatives and remaining risks.
 
-use locklab_core::compare::advice::{Advice, Check, Reason, Situation, Stakes};
-use locklab_core::compare::{Answer, Means, workload_note};
+use locklab_core::compare::advice::{Advice, Check, Evidence, Situation, Stakes};
+use locklab_core::compare::{CellVerdict, Protection, workload_note};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
 use crate::output::document::Document;
-use crate::output::terminal::{ALARM, FINE, HINT};
+use crate::output::terminal::{ERROR, HINT, SUCCESS};
 
 const BULLET: &str = "  - ";
 
 /// Renders the advice for the terminal.
 pub fn render(situation: &Situation, advice: &Advice, language: Language) -> String {
     let mut document = Document::new(language);
-    let style = if advice.is_enough() { FINE } else { ALARM };
+    let style = if advice.is_sufficient() { SUCCESS } else { ERROR };
     document.line(&format!("{style}{}{style:#}", headline(advice).in_language(language)));
     if !advice.needs_no_lock() {
         document.paragraph(&advice.choice.lock.summary);
@@ -21,17 +21,17 @@ pub fn render(situation: &Situation, advice: &Advice, language: Language) -> Str
     document.paragraph(&rationale(situation));
     write_evidence(&mut document, advice);
     write_other_candidates(&mut document, advice);
-    if !advice.left.is_empty() {
+    if !advice.remaining_risks.is_empty() {
         document.heading(&tr!("Remaining risks and mitigations", "剩余风险与对策"));
     }
-    for (remedy, risks) in group(advice.left.iter().map(|risk| (risk.remedy(situation.check), risk))) {
+    for (remedy, risks) in group(advice.remaining_risks.iter().map(|risk| (risk.remedy(situation.check), risk))) {
         document.item(BULLET, &remedy.message());
         risks.into_iter().for_each(|risk| document.item("      ", &describe(risk)));
     }
     document.line("");
     document.paragraph(&workload_note());
-    if let Some(example) = advice.left.first().or(advice.reasons.first()) {
-        let command = format!("locklab compare --locks {} --against {}", advice.choice, example.cell.threat);
+    if let Some(example) = advice.remaining_risks.first().or(advice.reasons.first()) {
+        let command = format!("locklab compare --locks {} --against {}", advice.choice, example.cell.failure_mode);
         let hint = tr!("To see the runs: {command}", "查看相关运行：{command}", command);
         document.line(&format!("{HINT}{}{HINT:#}", hint.in_language(language)));
     }
@@ -40,11 +40,11 @@ pub fn render(situation: &Situation, advice: &Advice, language: Language) -> Str
 
 fn headline(advice: &Advice) -> Text {
     let (name, title) = (advice.choice.name(), advice.choice.title());
-    let choice = match advice.choice.means {
-        Means::Nothing => title,
+    let choice = match advice.choice.protection {
+        Protection::Nothing => title,
         _ => tr!("{title} ({name})", "{title}，即 {name}", title, name),
     };
-    if advice.is_enough() {
+    if advice.is_sufficient() {
         tr!("Recommendation: {choice}", "建议：{choice}", choice)
     } else {
         tr!(
@@ -80,15 +80,15 @@ fn rationale(situation: &Situation) -> Text {
 fn write_evidence(document: &mut Document, advice: &Advice) {
     document.heading(&tr!("Evidence", "依据"));
     let mut inapplicable = Vec::new();
-    for evidence in advice.reasons.iter().filter(|evidence| evidence.is_good()) {
-        if let Answer::NotApplicable { why } = &evidence.found.answer {
-            inapplicable.push((why, evidence.cell.threat.title()));
-        } else if evidence.found.runs > 0 {
+    for evidence in advice.reasons.iter().filter(|evidence| evidence.passes()) {
+        if let CellVerdict::NotApplicable { reason } = &evidence.result.verdict {
+            inapplicable.push((reason, evidence.cell.failure_mode.title()));
+        } else if evidence.result.runs > 0 {
             document.item(BULLET, &describe(evidence));
         }
     }
     for (cause, faults) in group(inapplicable) {
-        let (cause, faults) = (cause.message(), Text::joined(faults));
+        let (cause, faults) = (cause.message(), Text::join_clauses(faults));
         document.item(BULLET, &tr!("{faults}: not applicable ({cause})", "{faults}：不适用（{cause}）", faults, cause));
     }
 }
@@ -100,11 +100,11 @@ fn write_other_candidates(document: &mut Document, advice: &Advice) {
     for evidence in &advice.rejected {
         let (mechanism, failure) = (evidence.cell.mechanism.title(), describe(evidence));
         document.item(BULLET, &tr!("{mechanism}: {failure}", "{mechanism}：{failure}", mechanism, failure));
-        let chosen = advice.reasons.iter().find(|chosen| chosen.cell.threat == evidence.cell.threat);
-        if let Some(chosen) = chosen.filter(|chosen| !chosen.is_good()) {
+        let chosen = advice.reasons.iter().find(|chosen| chosen.cell.failure_mode == evidence.cell.failure_mode);
+        if let Some(chosen) = chosen.filter(|chosen| !chosen.passes()) {
             document.item(
                 "    ",
-                &tr!("(closest option: {summary})", "（最接近的方案：{summary}）", summary = chosen.found.sentence()),
+                &tr!("(closest option: {summary})", "（最接近的方案：{summary}）", summary = chosen.result.summary()),
             );
         }
     }
@@ -114,10 +114,10 @@ fn write_other_candidates(document: &mut Document, advice: &Advice) {
     advice.alternatives.iter().for_each(|mechanism| document.item(BULLET, &mechanism.title()));
 }
 
-fn describe(evidence: &Reason) -> Text {
-    let (fault, summary) = (evidence.cell.threat.title(), evidence.found.sentence());
+fn describe(evidence: &Evidence) -> Text {
+    let (fault, summary) = (evidence.cell.failure_mode.title(), evidence.result.summary());
     let line = tr!("{fault}: {summary}", "{fault}：{summary}", fault, summary);
-    let count = evidence.found.overlapped;
+    let count = evidence.result.overlapped;
     if evidence.is_strict && count > 0 {
         return tr!(
             "{line}; mutual exclusion was violated in {count}",
@@ -140,4 +140,3 @@ fn group<K: PartialEq, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Ve
     }
     groups
 }
-//@ why reason

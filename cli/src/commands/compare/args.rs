@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use clap::Args;
 use locklab_core::api::Shard;
 
-use crate::input::options::shard;
+use crate::input::options::parse_shard;
 use crate::output::compare::CompareFormat;
 
 /// Options for a comparison.
 #[derive(Debug, Args)]
-pub struct CompareArguments {
+pub struct CompareArgs {
     /// Compare locks in this scenario instead of against the standard failure modes.
     #[arg(value_name = "FILE")]
     pub file: Option<PathBuf>,
@@ -24,13 +24,13 @@ pub struct CompareArguments {
     pub locks: Vec<String>,
     /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
     #[arg(long = "set", value_name = "KEY=VALUE", requires = "file")]
-    pub settings: Vec<String>,
+    pub overrides: Vec<String>,
     /// Failure modes to test, such as pause,failover (see `locklab list failure-modes`).
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
     pub against: Vec<String>,
     /// Run only shard I of N; combine the results with `locklab merge`.
     #[arg(long, allow_hyphen_values = true, value_name = "I/N")]
-    #[arg(value_parser = shard, conflicts_with_all = ["file", "format"])]
+    #[arg(value_parser = parse_shard, conflicts_with_all = ["file", "format"])]
     pub shard: Option<Shard>,
     /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
@@ -39,5 +39,3 @@ pub struct CompareArguments {
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
-
-//@ CompareArguments CompareArgs, settings overrides

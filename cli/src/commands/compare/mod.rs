@@ -1,43 +1,43 @@
 //! `locklab compare`: compares locks under standard failure modes, or on one scenario.
 
 mod args;
-pub use args::CompareArguments;
+pub use args::CompareArgs;
 
 mod scenario;
 
 use locklab_core::api::compare::{CompareJob, CompareRequest, LockSelector};
 use locklab_core::api::{self, Job, Shard};
-use locklab_core::compare::Threat;
+use locklab_core::compare::FailureMode;
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::input::lock_file;
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
-use crate::jobs::shard_file::{Partial, Work};
+use crate::jobs::shard_file::{JobKind, ShardFile};
 use crate::output::{self, Output, format};
 
 /// Runs the comparison and writes its report or shard file.
-pub fn compare(args: &CompareArguments, language: Language) -> Result<Ending, Failure> {
-    let format = format::of_whole(args.format, args.output.as_deref(), args.shard)?;
-    let mut output = Output::to(args.output.as_deref())?;
+pub fn compare(args: &CompareArgs, language: Language) -> Result<Exit, CliError> {
+    let format = format::resolve_sharded(args.format, args.output.as_deref(), args.shard)?;
+    let mut output = Output::create(args.output.as_deref())?;
     if let Some(file) = &args.file {
         output.write(&scenario::compare(file, args, format, language)?)?;
         output.finish()?;
-        return Ok(Ending::AsExpected);
+        return Ok(Exit::Success);
     }
-    let executor = Executor::new(None, Interrupt::listen(), language);
+    let executor = Executor::new(None, Interrupt::install(), language);
     let request = request(args)?;
     let mut job = CompareJob::new(&request).map_err(with_list_hint)?.with_shard(args.shard.unwrap_or(Shard::WHOLE));
     executor.run(&mut job, &tr!("cells", "个单元格"));
     match args.shard {
-        Some(shard) => Partial::new(Work::Compare, shard, request, job.shard_result()?).write(output),
+        Some(shard) => ShardFile::new(JobKind::Compare, shard, request, job.shard_result()?).write(output),
         None => output::compare::write(&request, &job.report()?, format, output, language),
     }
 }
 
-fn request(args: &CompareArguments) -> Result<CompareRequest, Failure> {
+fn request(args: &CompareArgs) -> Result<CompareRequest, CliError> {
     if !args.all && args.locks.is_empty() && args.against.is_empty() {
         return Ok(CompareRequest::summary());
     }
@@ -47,17 +47,17 @@ fn request(args: &CompareArguments) -> Result<CompareRequest, Failure> {
     })
 }
 
-fn select_lock(name: &str) -> Result<LockSelector, Failure> {
+fn select_lock(name: &str) -> Result<LockSelector, CliError> {
     if !lock_file::is_file(name) {
         return Ok(LockSelector::BuiltIn(name.to_owned()));
     }
     let lock = lock_file::read(name)?;
-    Ok(LockSelector::Custom { name: lock.name.to_string(), definition: lock.code.to_string() })
+    Ok(LockSelector::Custom { name: lock.name.to_string(), definition: lock.source.to_string() })
 }
 
-fn parse_failure_mode(name: &str) -> Result<Threat, Failure> {
-    name.trim().parse::<Threat>().map_err(|error| {
-        Failure::input(tr!("unknown failure mode \"{name}\"", "未知的故障模式 \"{name}\"", name)).hint(error.hint())
+fn parse_failure_mode(name: &str) -> Result<FailureMode, CliError> {
+    name.trim().parse::<FailureMode>().map_err(|error| {
+        CliError::input(tr!("unknown failure mode \"{name}\"", "未知的故障模式 \"{name}\"", name)).hint(error.hint())
     })
 }
 

@@ -6,12 +6,12 @@ use std::path::Path;
 use locklab_core::api::{self, LoadedScenario, Outcome, RunResult, ScenarioSource};
 use locklab_core::check::{Property, Report, RunVerdict, TOTALS};
 use locklab_core::i18n::{Language, Localize, Text};
-use locklab_core::replay::Change;
+use locklab_core::replay::Override;
 use locklab_core::tr;
 use serde_json::{Value, json};
 
-use super::CompareArguments;
-use crate::error::Failure;
+use super::CompareArgs;
+use crate::error::CliError;
 use crate::input::{self, lock_file};
 use crate::output::compare::{CompareFormat, html};
 use crate::output::document::Document;
@@ -22,28 +22,23 @@ use crate::output::terminal;
 const OVERHEAD_METRICS: [&str; 5] = ["messages_per_acquisition", "commands", "wait_time", "longest_wait", "idle_time"];
 
 /// Runs the scenario once per lock and renders the results.
-pub fn compare(
-    file: &Path,
-    args: &CompareArguments,
-    format: CompareFormat,
-    language: Language,
-) -> Result<String, Failure> {
+pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language: Language) -> Result<String, CliError> {
     if !args.against.is_empty() {
-        return Err(Failure::input(tr!("--against cannot be used with a scenario", "--against 不能与场景同时使用"))
+        return Err(CliError::input(tr!("--against cannot be used with a scenario", "--against 不能与场景同时使用"))
             .hint(tr!("a scenario defines its own faults", "场景已经定义了自己的故障")));
     }
-    let [source] = <[ScenarioSource; 1]>::try_from(input::sources(&[file.to_owned()])?)
-        .map_err(|_| Failure::input(tr!("expected a single scenario", "一次只能对比一个场景")))?;
-    let overrides = api::parse_overrides(&args.settings)?;
+    let [source] = <[ScenarioSource; 1]>::try_from(input::read_scenarios(&[file.to_owned()])?)
+        .map_err(|_| CliError::input(tr!("expected a single scenario", "一次只能对比一个场景")))?;
+    let overrides = api::parse_overrides(&args.overrides)?;
     let mut runs = Vec::new();
-    for (source, locks) in lock_file::settled(source, &args.locks)? {
+    for (source, locks) in lock_file::embed_each(source, &args.locks)? {
         let loaded = LoadedScenario::new(&source, overrides.clone(), &locks)?;
         for lock in loaded.locks(&locks)? {
             runs.push(loaded.run(&lock, loaded.choices(None))?);
         }
     }
     let first = runs.first().expect("a scenario has at least one lock");
-    let settings = overrides.iter().map(|Change { key, value }| format!("{key}={value}"));
+    let settings = overrides.iter().map(|Override { key, value }| format!("{key}={value}"));
     let name = Text::list([first.scenario.clone()].into_iter().chain(settings));
     let heading = tr!("{title} ({name})", "{title}（{name}）", title = first.title, name);
     Ok(match format {
@@ -55,7 +50,7 @@ pub fn compare(
             html::page(&heading, &body, language)
         }
         CompareFormat::Json => {
-            let overrides: BTreeMap<_, _> = overrides.iter().map(|Change { key, value }| (key, value)).collect();
+            let overrides: BTreeMap<_, _> = overrides.iter().map(|Override { key, value }| (key, value)).collect();
             let locks: Vec<Value> = runs.iter().map(run_json).collect();
             format!(
                 "{:#}\n",
@@ -97,12 +92,12 @@ fn table(corner: &str, runs: &[RunResult], language: Language) -> Table {
     };
     push(tr!("verdict", "结论").localize(language), &|report| report.run_verdict.title().localize(language));
     for property in Property::ALL {
-        if reports.iter().flatten().any(|report| report.verdict(property).is_broken()) {
+        if reports.iter().flatten().any(|report| report.verdict(property).is_violated()) {
             push(property.title().localize(language), &|report| report.verdict(property).title().localize(language));
         }
     }
     let nonzero: Vec<_> =
-        reports.iter().flatten().flat_map(|report| report.totals.of_safety()).map(|(info, _)| info.name).collect();
+        reports.iter().flatten().flat_map(|report| report.totals.safety_metrics()).map(|(info, _)| info.name).collect();
     let safety =
         TOTALS.iter().map(|info| info.name).filter(|name| nonzero.contains(name) && !OVERHEAD_METRICS.contains(name));
     for name in safety.chain(OVERHEAD_METRICS) {

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use clap::Args;
 use locklab_core::time::Span;
 
-use crate::input::options::{ChartFormat, integer_in, size};
+use crate::input::options::{ChartFormat, integer_in, parse_size};
 
 /// Options for a parameter sweep.
 #[derive(Debug, Args)]
-pub struct EnvelopeArguments {
+pub struct EnvelopeArgs {
     /// A scenario file, a built-in scenario such as expiry/gc-pause, or - for stdin.
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
@@ -40,7 +40,7 @@ pub struct EnvelopeArguments {
     pub properties: Vec<String>,
     /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
     #[arg(long = "set", value_name = "KEY=VALUE")]
-    pub settings: Vec<String>,
+    pub overrides: Vec<String>,
     /// Fault budget per run, such as pause=1,crash=1 [default: the scenario's fault counts].
     #[arg(long, value_name = "KIND=N,...", conflicts_with = "scripted_faults")]
     pub faults: Option<String>,
@@ -51,7 +51,7 @@ pub struct EnvelopeArguments {
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", default_value = "120s")]
     pub budget: Span,
     /// Memory limit, such as 500MB or 2GB.
-    #[arg(long, allow_hyphen_values = true, value_name = "SIZE", default_value = "1GB", value_parser = size)]
+    #[arg(long, allow_hyphen_values = true, value_name = "SIZE", default_value = "1GB", value_parser = parse_size)]
     pub memory: usize,
     /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
@@ -60,4 +60,3 @@ pub struct EnvelopeArguments {
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
-//@ EnvelopeArguments EnvelopeArgs, settings overrides

@@ -1,7 +1,7 @@
 //! `locklab envelope`: finds the parameter values at which a verdict changes.
 
 mod args;
-pub use args::EnvelopeArguments;
+pub use args::EnvelopeArgs;
 
 use locklab_core::api::envelope::{EnvelopeFaults, EnvelopeJob, EnvelopeRequest, SecondAxis};
 use locklab_core::api::{self, Job, RunSpec};
@@ -9,26 +9,26 @@ use locklab_core::explore::envelope::Axis;
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
 use crate::jobs::request::{fault_budget, run_spec};
 use crate::output::{Output, analysis, format};
 
 /// Runs the sweep and writes its report.
-pub fn envelope(args: &EnvelopeArguments, language: Language) -> Result<Ending, Failure> {
-    let format = format::wanted(args.format, args.output.as_deref())?;
-    let executor = Executor::new(None, Interrupt::listen(), language).with_limits(args.budget, args.memory);
-    let output = Output::to(args.output.as_deref())?;
-    let spec = run_spec(&args.file, args.lock.as_ref(), &args.settings)?;
+pub fn envelope(args: &EnvelopeArgs, language: Language) -> Result<Exit, CliError> {
+    let format = format::resolve(args.format, args.output.as_deref())?;
+    let executor = Executor::new(None, Interrupt::install(), language).with_limits(args.budget, args.memory);
+    let output = Output::create(args.output.as_deref())?;
+    let spec = run_spec(&args.file, args.lock.as_ref(), &args.overrides)?;
     let mut job = EnvelopeJob::new(&request(args, spec)?)?;
     executor.run(&mut job, &tr!("points", "个点"));
     analysis::envelope::write(&job.report()?, format, output, language)
 }
 
-fn request(args: &EnvelopeArguments, spec: RunSpec) -> Result<EnvelopeRequest, api::Error> {
+fn request(args: &EnvelopeArgs, spec: RunSpec) -> Result<EnvelopeRequest, api::Error> {
     let axis = Axis::from_name(&args.vary)?;
-    let parse = |value: &Option<String>| value.as_deref().map(|text| axis.read(text)).transpose();
+    let parse = |value: &Option<String>| value.as_deref().map(|text| axis.parse_value(text)).transpose();
     Ok(EnvelopeRequest {
         spec,
         axis,
@@ -55,5 +55,5 @@ fn parse_second_axis(text: &str, rows: u64) -> Result<SecondAxis, api::Error> {
         api::Error::new(tr!("invalid range \"{range}\"", "无效的范围 \"{range}\"", range))
             .hint(tr!("use FROM..TO, such as 1s..20s", "请使用 起点..终点 的格式，例如 1s..20s"))
     })?;
-    Ok(SecondAxis { axis, range: Some((axis.read(from)?, axis.read(to)?)), rows })
+    Ok(SecondAxis { axis, range: Some((axis.parse_value(from)?, axis.parse_value(to)?)), rows })
 }

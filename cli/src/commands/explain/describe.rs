@@ -4,27 +4,27 @@ use std::path::Path;
 
 use locklab_core::catalog::{Entry, FaultInfo, GuardInfo, Topic};
 use locklab_core::check::Property;
-use locklab_core::compare::Threat;
-use locklab_core::explain::mixed_units;
+use locklab_core::compare::FailureMode;
+use locklab_core::explain::ttl_unit_mismatch;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::locks::{self, Difference, Kind, Preset};
-use locklab_core::replay::Change;
+use locklab_core::locks::{self, LockSpec, Preset, PresetOverride};
+use locklab_core::replay::Override;
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::tr;
 
 use super::markdown;
-use crate::error::Failure;
+use crate::error::CliError;
 use crate::input::{self, lock_file};
 use crate::output::document::Document;
-use crate::output::terminal::FAINT;
+use crate::output::terminal::DIM;
 
-pub fn lock(doc: &mut Document, lock: &Kind) {
+pub fn lock(doc: &mut Document, lock: &LockSpec) {
     title(doc, &lock.name, &lock.summary);
     if let Some(preset) = locks::preset(&lock.name) {
         preset_differences(doc, preset);
     }
     markdown::append(doc, &lock.explanation);
-    code_section(doc, &tr!("Code", "代码"), &lock.code);
+    code_section(doc, &tr!("Code", "代码"), &lock.source);
     if !lock.parameters.is_empty() {
         doc.heading(&tr!("Parameters", "参数"));
     }
@@ -47,8 +47,10 @@ pub fn guard(doc: &mut Document, info: &GuardInfo) {
 pub fn property(doc: &mut Document, property: Property) {
     let id = property.name();
     doc.heading(&Text::new(id, format!("{id} ({})", property.title().in_language(Language::Chinese))));
-    doc.paragraph(&property.sentence());
-    related_scenarios(doc, |scenario| scenario.expectations.iter().any(|expected| expected.broken.contains(&property)));
+    doc.paragraph(&property.description());
+    related_scenarios(doc, |scenario| {
+        scenario.expectations.iter().any(|expected| expected.violated.contains(&property))
+    });
 }
 
 /// Describes a fault, followed by the failure mode of the same name if there is one.
@@ -60,15 +62,15 @@ pub fn fault(doc: &mut Document, fault: &FaultInfo) {
     }
 }
 
-pub fn failure_mode(doc: &mut Document, mode: Threat) {
+pub fn failure_mode(doc: &mut Document, mode: FailureMode) {
     let (id, label) = (mode.name(), mode.title());
     doc.heading(&tr!("{id} (failure mode: {label})", "{id}（故障模式：{label}）", id, label));
-    doc.paragraph(&mode.sentence());
+    doc.paragraph(&mode.description());
     doc.code(&format!("locklab compare --against {id}"));
 }
 
-pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Result<(), Failure> {
-    let scenario = Scenario::parse(built_in.name, built_in.text).map_err(Failure::File)?;
+pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Result<(), CliError> {
+    let scenario = Scenario::parse(built_in.name, built_in.text).map_err(CliError::File)?;
     title(doc, built_in.name, &scenario.title);
     doc.paragraph(&scenario.question);
     code_section(doc, &tr!("Source", "源文件"), built_in.text);
@@ -76,12 +78,12 @@ pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Res
     Ok(())
 }
 
-pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), Failure> {
-    let source = input::read(Path::new(path))?;
-    let scenario = Scenario::parse(&source.name, &source.text).map_err(Failure::File)?;
+pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), CliError> {
+    let source = input::read_scenario_file(Path::new(path))?;
+    let scenario = Scenario::parse(&source.name, &source.text).map_err(CliError::File)?;
     title(doc, &scenario.name, &scenario.title);
     doc.paragraph(&scenario.question);
-    if let Some(definition) = &scenario.lock.listing {
+    if let Some(definition) = &scenario.lock.definition {
         code_section(doc, &tr!("Lock definition: {name}", "锁定义：{name}", name = &*scenario.lock.kind), definition);
     }
     next_steps(doc, path);
@@ -89,17 +91,17 @@ pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), Failure> {
 }
 
 /// Shows a lock definition and the commands that it sends in a fault-free run.
-pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), Failure> {
+pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), CliError> {
     let lock = lock_file::read(path)?;
     title(doc, &lock.name, &lock.summary);
-    code_section(doc, &tr!("Code", "代码"), &lock.code);
+    code_section(doc, &tr!("Code", "代码"), &lock.source);
     // Long enough to show a renewal at half the TTL, but short enough to finish without one.
-    let work = Change { key: "A.work".to_owned(), value: "5500ms".to_owned() };
+    let work = Override { key: "A.work".to_owned(), value: "5500ms".to_owned() };
     let loaded = lock_file::trial_scenario(&lock)?.with_overrides([work], &lock)?;
     if let Some(run) = loaded.run(&lock, loaded.choices(None))?.checked() {
         doc.heading(&tr!("Timeline with one client and no faults", "单个客户端、无故障时的时间线"));
         doc.timeline(run);
-        if let Some(warning) = mixed_units(&run.history) {
+        if let Some(warning) = ttl_unit_mismatch(&run.history) {
             doc.heading(&tr!("Possible unit mismatch", "时间单位可能有误"));
             doc.paragraph(&warning);
         }
@@ -115,14 +117,14 @@ pub fn entry(doc: &mut Document, topic: Topic, entry: &Entry) {
 
 /// Lists how a library preset differs from its base lock.
 fn preset_differences(doc: &mut Document, preset: &Preset) {
-    let base = preset.stands_on;
-    let differences = preset.differences();
-    doc.heading(&match (preset.has_code_of_its_own(), differences.is_empty()) {
+    let base = preset.base;
+    let differences = preset.overrides();
+    doc.heading(&match (preset.has_custom_definition(), differences.is_empty()) {
         (true, _) => tr!("Based on {base}, with different commands", "基于 {base}，但命令不同", base),
         (false, false) => tr!("Differences from {base}", "与 {base} 的区别", base),
         (false, true) => tr!("Identical to {base}", "与 {base} 相同", base),
     });
-    for Difference { name, value, summary } in differences {
+    for PresetOverride { name, value, summary } in differences {
         bullet(doc, &format!("{name} = {value}"), &summary);
     }
 }

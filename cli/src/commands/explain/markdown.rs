@@ -7,7 +7,7 @@ use pulldown_cmark::{Event, Parser, Tag, TagEnd};
 use unicode_width::UnicodeWidthChar;
 
 use crate::output::document::Document;
-use crate::output::terminal::STRONG;
+use crate::output::terminal::BOLD;
 
 /// Appends headings, paragraphs, lists and code. Emphasis becomes bold, and links keep only their text.
 pub fn append(doc: &mut Document, markdown: &Text) {

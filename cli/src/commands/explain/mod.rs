@@ -8,13 +8,13 @@ use std::path::Path;
 use clap::Args;
 use locklab_core::catalog::{self, GuardInfo, Topic};
 use locklab_core::check::Property;
-use locklab_core::compare::Threat;
+use locklab_core::compare::FailureMode;
 use locklab_core::i18n::{Language, did_you_mean};
-use locklab_core::locks::{self, Kind};
+use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::library;
 use locklab_core::tr;
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::input::lock_file;
 use crate::output::Output;
 use crate::output::document::Document;
@@ -27,14 +27,14 @@ pub struct ExplainArgs {
 }
 
 /// Looks up the name and prints its description.
-pub fn explain(args: &ExplainArgs, language: Language) -> Result<Ending, Failure> {
+pub fn explain(args: &ExplainArgs, language: Language) -> Result<Exit, CliError> {
     let mut doc = Document::new(language);
     describe_name(&mut doc, &args.name)?;
-    Output::standard().write(&doc.finish())?;
-    Ok(Ending::AsExpected)
+    Output::stdout().write(&doc.finish())?;
+    Ok(Exit::Success)
 }
 
-fn describe_name(doc: &mut Document, name: &str) -> Result<(), Failure> {
+fn describe_name(doc: &mut Document, name: &str) -> Result<(), CliError> {
     if let Ok(lock) = locks::find(name) {
         describe::lock(doc, lock);
     } else if let Some(guard) = catalog::guard(&name.to_lowercase()) {
@@ -46,7 +46,7 @@ fn describe_name(doc: &mut Document, name: &str) -> Result<(), Failure> {
         describe::property(doc, property);
     } else if let Some(fault) = catalog::fault(name) {
         describe::fault(doc, fault);
-    } else if let Ok(mode) = name.parse::<Threat>() {
+    } else if let Ok(mode) = name.parse::<FailureMode>() {
         describe::failure_mode(doc, mode);
     } else if let Some(scenario) = library::find(name) {
         describe::built_in_scenario(doc, scenario)?;
@@ -65,7 +65,7 @@ fn describe_name(doc: &mut Document, name: &str) -> Result<(), Failure> {
 }
 
 /// Parses a combination as `locklab compare` writes it, such as `fenced+fencing`.
-fn find_lock_and_guard(name: &str) -> Option<(&'static Kind, &'static GuardInfo)> {
+fn find_lock_and_guard(name: &str) -> Option<(&'static LockSpec, &'static GuardInfo)> {
     let (lock, guard) = name.split_once('+')?;
     Some((locks::find(lock).ok()?, catalog::guard(guard)?))
 }
@@ -79,8 +79,8 @@ fn find_property(name: &str) -> Option<Property> {
     name.parse().ok().or_else(|| Property::ALL.into_iter().find(has_name))
 }
 
-fn unknown_name(name: &str) -> Failure {
-    Failure::input(tr!("unknown name \"{name}\"", "未知的名称 \"{name}\"", name)).hint(match catalog::suggest(name) {
+fn unknown_name(name: &str) -> CliError {
+    CliError::input(tr!("unknown name \"{name}\"", "未知的名称 \"{name}\"", name)).hint(match catalog::suggest(name) {
         Some(suggestion) => did_you_mean(&suggestion),
         None => tr!("to see all names: locklab list", "查看所有名称：locklab list"),
     })

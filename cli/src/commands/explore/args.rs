@@ -6,11 +6,11 @@ use clap::Args;
 use locklab_core::api::Shard;
 use locklab_core::time::Span;
 
-use crate::input::options::{ListFormat, integer_in, search_shard, size};
+use crate::input::options::{PlainFormat, integer_in, parse_search_shard, parse_size};
 
 /// Options for a search.
 #[derive(Debug, Args)]
-pub struct ExploreArguments {
+pub struct ExploreArgs {
     /// A scenario file, a built-in scenario such as expiry/gc-pause, or - for stdin.
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
@@ -19,7 +19,7 @@ pub struct ExploreArguments {
     pub locks: Vec<String>,
     /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
     #[arg(long = "set", value_name = "KEY=VALUE")]
-    pub settings: Vec<String>,
+    pub overrides: Vec<String>,
     /// Fault budget per run, such as pause=1,crash=1 [default: the scenario's fault counts].
     #[arg(long, value_name = "KIND=N,...")]
     pub faults: Option<String>,
@@ -36,7 +36,7 @@ pub struct ExploreArguments {
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", default_value = "60s")]
     pub budget: Span,
     /// Memory limit, such as 500MB or 2GB.
-    #[arg(long, allow_hyphen_values = true, value_name = "SIZE", default_value = "1GB", value_parser = size)]
+    #[arg(long, allow_hyphen_values = true, value_name = "SIZE", default_value = "1GB", value_parser = parse_size)]
     pub memory: usize,
     /// Number of threads; does not affect the result [default: one per CPU].
     #[arg(long, allow_hyphen_values = true, value_name = "N", value_parser = integer_in::<u16>(1..=1_024))]
@@ -46,13 +46,12 @@ pub struct ExploreArguments {
     #[arg(value_parser = integer_in::<u64>(1..=1_000_000_000))]
     pub split_after: u64,
     /// Run only shard I of N (at most 16); combine the results with `locklab merge`.
-    #[arg(long, allow_hyphen_values = true, value_name = "I/N", value_parser = search_shard, conflicts_with = "swarm")]
+    #[arg(long, allow_hyphen_values = true, value_name = "I/N", value_parser = parse_search_shard, conflicts_with = "swarm")]
     pub shard: Option<Shard>,
     /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
-    pub format: Option<ListFormat>,
+    pub format: Option<PlainFormat>,
     /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
-//@ ExploreArguments ExploreArgs, settings overrides

@@ -1,7 +1,7 @@
 //! `locklab explore`: searches event orders and fault timings for a counterexample.
 
 mod args;
-pub use args::ExploreArguments;
+pub use args::ExploreArgs;
 
 mod swarm;
 
@@ -14,22 +14,22 @@ use locklab_core::i18n::Language;
 use locklab_core::time::Span;
 use locklab_core::tr;
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::input::{self, lock_file};
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
 use crate::jobs::request::{fault_budget, strip_path};
-use crate::jobs::shard_file::{Partial, Work};
+use crate::jobs::shard_file::{JobKind, ShardFile};
 use crate::output::analysis::explore::SearchReporter;
 use crate::output::note::note;
 use crate::output::{Output, format};
 
 /// Searches the scenario with each selected lock.
-pub fn explore(args: &ExploreArguments, language: Language) -> Result<Ending, Failure> {
-    let format = format::of_whole(args.format, args.output.as_deref(), args.shard)?;
-    let executor = Executor::new(args.threads, Interrupt::listen(), language).with_limits(args.budget, args.memory);
+pub fn explore(args: &ExploreArgs, language: Language) -> Result<Exit, CliError> {
+    let format = format::resolve_sharded(args.format, args.output.as_deref(), args.shard)?;
+    let executor = Executor::new(args.threads, Interrupt::install(), language).with_limits(args.budget, args.memory);
     let requests = requests(args, language)?;
-    let output = Output::to(args.output.as_deref())?;
+    let output = Output::create(args.output.as_deref())?;
     if let Some(runs) = args.swarm {
         return swarm::run(&requests, runs, args.seed, &executor, format, output, language);
     }
@@ -51,10 +51,10 @@ pub fn explore(args: &ExploreArguments, language: Language) -> Result<Ending, Fa
 }
 
 /// Builds one request per lock. An incompatible lock is skipped unless the user named it.
-fn requests(args: &ExploreArguments, language: Language) -> Result<Vec<ExploreRequest>, Failure> {
-    let (scenario, locks) = lock_file::settled_together(input::one(&args.file)?, &args.locks)?;
+fn requests(args: &ExploreArgs, language: Language) -> Result<Vec<ExploreRequest>, CliError> {
+    let (scenario, locks) = lock_file::embed(input::read_scenario(&args.file)?, &args.locks)?;
     let template = ExploreRequest {
-        spec: RunSpec { overrides: api::parse_overrides(&args.settings)?, ..RunSpec::new(scenario) },
+        spec: RunSpec { overrides: api::parse_overrides(&args.overrides)?, ..RunSpec::new(scenario) },
         faults: fault_budget(args.faults.as_deref())?,
         properties: api::parse_properties(&args.properties)?,
         split_after: args.split_after,
@@ -64,14 +64,14 @@ fn requests(args: &ExploreArguments, language: Language) -> Result<Vec<ExploreRe
     for request in template.for_locks(&locks)? {
         match request {
             Ok(request) => requests.push(request),
-            Err(error) if locks.is_empty() => note(&error.why, language),
-            Err(error) => return Err(Failure::input(error.why)),
+            Err(error) if locks.is_empty() => note(&error.reason, language),
+            Err(error) => return Err(CliError::input(error.reason)),
         }
     }
     Ok(requests)
 }
 
-fn search(request: &ExploreRequest, shard: Shard, executor: &Executor) -> Result<ExploreJob, Failure> {
+fn search(request: &ExploreRequest, shard: Shard, executor: &Executor) -> Result<ExploreJob, CliError> {
     let mut job = ExploreJob::new(request)?.with_shard(shard);
     executor.run(&mut job, &tr!("states", "个状态"));
     Ok(job)
@@ -82,13 +82,13 @@ fn write_shard(
     shard: Shard,
     executor: &Executor,
     output: Output,
-) -> Result<Ending, Failure> {
+) -> Result<Exit, CliError> {
     let mut results = Vec::new();
     for request in &mut requests {
         results.push(search(request, shard, executor)?.shard_result());
         strip_path(&mut request.spec);
     }
-    Partial::new(Work::Explore, shard, requests, results).write(output)
+    ShardFile::new(JobKind::Explore, shard, requests, results).write(output)
 }
 
 /// Prints the speed to a terminal. It is not part of the report, which must be reproducible.

@@ -8,14 +8,14 @@ use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use serde_json::{Value, json};
 
-use crate::error::{Ending, Failure};
-use crate::input::options::ListFormat;
+use crate::error::{CliError, Exit};
+use crate::input::options::PlainFormat;
 use crate::jobs::Executor;
 use crate::output::Output;
 use crate::output::analysis::{shrink, styled, to_json};
 use crate::output::document::Document;
 use crate::output::subject::subject;
-use crate::output::terminal::{ALARM, FAINT, WARNING};
+use crate::output::terminal::{DIM, ERROR, WARNING};
 
 /// Runs a swarm for each request. Never exits with success, because sampling cannot show that a property holds.
 pub fn run(
@@ -23,10 +23,10 @@ pub fn run(
     runs: u64,
     seed: u64,
     executor: &Executor,
-    format: ListFormat,
+    format: PlainFormat,
     mut output: Output,
     language: Language,
-) -> Result<Ending, Failure> {
+) -> Result<Exit, CliError> {
     let mut swarms = Vec::new();
     for request in requests {
         let mut job = SwarmJob::new(request, runs, seed)?;
@@ -37,19 +37,19 @@ pub fn run(
             shrunk.push((*run, executor.shrink(counterexample, report.counterexamples.len() as u32)?));
         }
         match format {
-            ListFormat::Text => output.write(&render(&report, &shrunk, seed, language))?,
-            ListFormat::Json => swarms.push(json_entry(&report, &shrunk)),
+            PlainFormat::Text => output.write(&render(&report, &shrunk, seed, language))?,
+            PlainFormat::Json => swarms.push(json_entry(&report, &shrunk)),
         }
         if executor.is_interrupted() {
             break;
         }
     }
-    if format == ListFormat::Json {
+    if format == PlainFormat::Json {
         let scenario = requests.first().map(|request| &request.spec.scenario.name);
         output.write(&to_json(&json!({ "scenario": scenario, "seed": seed, "swarms": swarms })))?;
     }
     output.finish()?;
-    Ok(Ending::NotAsExpected)
+    Ok(Exit::Failure)
 }
 
 fn render(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64, language: Language) -> String {
@@ -57,8 +57,8 @@ fn render(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64, langu
     let (style, mut headline) = if shrunk.is_empty() {
         (WARNING, tr!("Unknown: no violations in {runs} random runs", "无法判定：{runs} 次随机运行中未发现违例", runs))
     } else {
-        let names = Text::joined(shrunk.iter().map(|(_, example)| example.property.violation()));
-        (ALARM, tr!("Violations in {runs} random runs: {names}", "{runs} 次随机运行中发现违例：{names}", runs, names))
+        let names = Text::join_clauses(shrunk.iter().map(|(_, example)| example.property.violation()));
+        (ERROR, tr!("Violations in {runs} random runs: {names}", "{runs} 次随机运行中发现违例：{names}", runs, names))
     };
     if let Some(reason) = report.stopped {
         headline = tr!("{headline} ({reason})", "{headline}（{reason}）", headline, reason = reason.description());
@@ -72,7 +72,7 @@ fn render(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64, langu
         doc.line(shrink::render(example, language).trim_end());
         styled(
             &mut doc,
-            FAINT,
+            DIM,
             &tr!("Found in run {run} with seed {seed}.", "发现于种子 {seed} 的第 {run} 次运行。", run, seed),
         );
     }

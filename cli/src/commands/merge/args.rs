@@ -6,7 +6,7 @@ use clap::{Args, ValueEnum};
 
 /// Options for merging shards.
 #[derive(Debug, Args)]
-pub struct MergeArguments {
+pub struct MergeArgs {
     /// The shard files of one job, in any order.
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
@@ -32,4 +32,3 @@ pub enum MergeFormat {
     /// Only for compare.
     Md,
 }
-//@ MergeArguments MergeArgs

@@ -7,9 +7,9 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::messages;
-use crate::error::Failure;
+use crate::error::CliError;
 use crate::input;
-use crate::jobs::shard_file::{FORMAT, Partial, Share, Work};
+use crate::jobs::shard_file::{FORMAT_VERSION, JobKind, ShardFile, ShardResult};
 
 /// Large enough for a risk shard, which embeds its model and pause log.
 const MAX_FILE_BYTES: u64 = 256 << 20;
@@ -24,10 +24,10 @@ pub struct RawShard {
 /// The fields that all kinds of shard file have.
 #[derive(Deserialize)]
 pub struct ShardHeader {
-    pub kind: Work,
+    pub kind: JobKind,
     pub locklab: String,
     pub shard: u32,
-    pub of: u32,
+    pub shard_count: u32,
 }
 
 /// The only field that every version of the format has.
@@ -37,15 +37,15 @@ struct Version {
 }
 
 impl RawShard {
-    pub fn read(path: &Path) -> Result<RawShard, Failure> {
+    pub fn read(path: &Path) -> Result<RawShard, CliError> {
         let bytes = input::read_bytes(path, MAX_FILE_BYTES)?;
         let path = path.display().to_string();
         let Version { format } = parse(&bytes, &path)?;
-        if format != FORMAT {
-            return Err(messages::unsupported_version(&path, format, FORMAT));
+        if format != FORMAT_VERSION {
+            return Err(messages::unsupported_version(&path, format, FORMAT_VERSION));
         }
         let header: ShardHeader = parse(&bytes, &path)?;
-        if !(1..=header.of).contains(&header.shard) {
+        if !(1..=header.shard_count).contains(&header.shard) {
             return Err(messages::index_out_of_range(&path));
         }
         Ok(RawShard { path, header, bytes })
@@ -53,16 +53,17 @@ impl RawShard {
 }
 
 /// Parses the files and returns each shard once, in order. Fails if a shard is missing, corrupt or from another job.
-pub fn parse_shards<R, T>(files: &[RawShard]) -> Result<Vec<Partial<R, T>>, Failure>
+pub fn parse_shards<R, T>(files: &[RawShard]) -> Result<Vec<ShardFile<R, T>>, CliError>
 where
     R: Serialize + DeserializeOwned + PartialEq,
-    T: Serialize + DeserializeOwned + PartialEq + Share,
+    T: Serialize + DeserializeOwned + PartialEq + ShardResult,
 {
-    let mut shards: BTreeMap<u32, Partial<R, T>> = BTreeMap::new();
+    let mut shards: BTreeMap<u32, ShardFile<R, T>> = BTreeMap::new();
     for file in files {
-        let shard: Partial<R, T> = parse(&file.bytes, &file.path)?;
+        let shard: ShardFile<R, T> = parse(&file.bytes, &file.path)?;
         if let Some(other) = shards.values().next()
-            && (&other.question, other.of, &other.locklab) != (&shard.question, shard.of, &shard.locklab)
+            && (&other.request, other.shard_count, &other.locklab)
+                != (&shard.request, shard.shard_count, &shard.locklab)
         {
             return Err(messages::different_jobs(file, &files[0]));
         }
@@ -70,20 +71,19 @@ where
             return Err(messages::checksum_mismatch(&file.path));
         }
         // A shard may have been run more than once. A complete result takes precedence over a stopped one.
-        if let Some(complete) = shards.get(&shard.shard).filter(|other| other.found.is_complete()) {
-            if shard.found.is_complete() && *complete != shard {
+        if let Some(complete) = shards.get(&shard.shard).filter(|other| other.result.is_complete()) {
+            if shard.result.is_complete() && *complete != shard {
                 return Err(messages::conflicting_results(shard.shard));
             }
         } else {
             shards.insert(shard.shard, shard);
         }
     }
-    let count = files[0].header.of;
+    let count = files[0].header.shard_count;
     let missing: Vec<u32> = (1..=count).filter(|index| !shards.contains_key(index)).collect();
     if missing.is_empty() { Ok(shards.into_values().collect()) } else { Err(messages::missing_shards(&missing, count)) }
 }
 
-fn parse<T: DeserializeOwned>(bytes: &[u8], path: &str) -> Result<T, Failure> {
+fn parse<T: DeserializeOwned>(bytes: &[u8], path: &str) -> Result<T, CliError> {
     serde_json::from_slice(bytes).map_err(|error| messages::malformed(path, &error))
 }
-//@ of shard_count

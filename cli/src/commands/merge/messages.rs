@@ -5,9 +5,9 @@ use locklab_core::tr;
 use serde_json::error::Category;
 
 use super::files::RawShard;
-use crate::error::Failure;
+use crate::error::CliError;
 
-pub fn malformed(path: &str, error: &serde_json::Error) -> Failure {
+pub fn malformed(path: &str, error: &serde_json::Error) -> CliError {
     let problem = match error.classify() {
         Category::Data => tr!("missing or invalid field", "字段缺失或无效"),
         Category::Eof => tr!("unexpected end of file", "文件意外结束"),
@@ -26,19 +26,19 @@ pub fn malformed(path: &str, error: &serde_json::Error) -> Failure {
     )
 }
 
-pub fn unsupported_version(path: &str, actual: u32, expected: u32) -> Failure {
+pub fn unsupported_version(path: &str, actual: u32, expected: u32) -> CliError {
     not_a_shard(
         path,
         tr!("format version {actual}, expected {expected}", "格式版本为 {actual}，应为 {expected}", actual, expected),
     )
 }
 
-pub fn index_out_of_range(path: &str) -> Failure {
+pub fn index_out_of_range(path: &str) -> CliError {
     not_a_shard(path, tr!("the shard number is out of range", "分片序号超出范围"))
 }
 
-fn not_a_shard(path: &str, reason: Text) -> Failure {
-    Failure::input(tr!(
+fn not_a_shard(path: &str, reason: Text) -> CliError {
+    CliError::input(tr!(
         "{path} is not a valid shard file: {reason}",
         "{path} 不是有效的分片文件：{reason}",
         path,
@@ -50,13 +50,13 @@ fn not_a_shard(path: &str, reason: Text) -> Failure {
     ))
 }
 
-pub fn checksum_mismatch(path: &str) -> Failure {
-    Failure::input(tr!("{path} is corrupt: checksum mismatch", "{path} 已损坏：校验和不匹配", path))
+pub fn checksum_mismatch(path: &str) -> CliError {
+    CliError::input(tr!("{path} is corrupt: checksum mismatch", "{path} 已损坏：校验和不匹配", path))
         .hint(tr!("rerun this shard", "请重新运行此分片"))
 }
 
-pub fn different_commands(file: &RawShard, other: &RawShard) -> Failure {
-    Failure::input(tr!(
+pub fn different_commands(file: &RawShard, other: &RawShard) -> CliError {
+    CliError::input(tr!(
         "{path} is from {command}, but {other_path} is from {other_command}",
         "{path} 来自 {command}，而 {other_path} 来自 {other_command}",
         path = file.path,
@@ -67,7 +67,7 @@ pub fn different_commands(file: &RawShard, other: &RawShard) -> Failure {
     .hint(tr!("all shards must come from the same command", "所有分片必须来自同一条命令"))
 }
 
-pub fn different_jobs(file: &RawShard, first: &RawShard) -> Failure {
+pub fn different_jobs(file: &RawShard, first: &RawShard) -> CliError {
     let (a, b) = (&file.header, &first.header);
     let hint = if a.locklab != b.locklab {
         tr!(
@@ -76,12 +76,17 @@ pub fn different_jobs(file: &RawShard, first: &RawShard) -> Failure {
             a = a.locklab,
             b = b.locklab
         )
-    } else if a.of != b.of {
-        tr!("the shard counts differ: {a} and {b}", "分片总数不一致：分别为 {a} 和 {b}", a = a.of, b = b.of)
+    } else if a.shard_count != b.shard_count {
+        tr!(
+            "the shard counts differ: {a} and {b}",
+            "分片总数不一致：分别为 {a} 和 {b}",
+            a = a.shard_count,
+            b = b.shard_count
+        )
     } else {
         tr!("the scenario and options must be the same for all shards", "所有分片的场景和选项必须相同")
     };
-    Failure::input(tr!(
+    CliError::input(tr!(
         "{a} and {b} belong to different jobs",
         "{a} 与 {b} 不属于同一个任务",
         a = file.path,
@@ -90,17 +95,17 @@ pub fn different_jobs(file: &RawShard, first: &RawShard) -> Failure {
     .hint(hint)
 }
 
-pub fn conflicting_results(shard: u32) -> Failure {
-    Failure::input(tr!(
+pub fn conflicting_results(shard: u32) -> CliError {
+    CliError::input(tr!(
         "two files have different results for shard {shard}",
         "分片 {shard} 的两个文件结果不一致",
         shard
     ))
 }
 
-pub fn missing_shards(indices: &[u32], count: u32) -> Failure {
+pub fn missing_shards(indices: &[u32], count: u32) -> CliError {
     let names: Vec<String> = indices.iter().map(|index| format!("{index}/{count}")).collect();
-    Failure::input(tr!("missing shards: {names}", "缺少分片：{names}", names = Text::list(&names))).hint(tr!(
+    CliError::input(tr!("missing shards: {names}", "缺少分片：{names}", names = Text::list(&names))).hint(tr!(
         "run the same command with --shard {first}",
         "请用相同的命令加上 --shard {first} 运行",
         first = names[0]

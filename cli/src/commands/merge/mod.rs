@@ -1,7 +1,7 @@
 //! `locklab merge`: combines the shard files of `explore`, `risk` or `compare`.
 
 mod args;
-pub use args::MergeArguments;
+pub use args::MergeArgs;
 
 mod files;
 mod messages;
@@ -12,31 +12,31 @@ use locklab_core::api::explore::{ExploreJob, ExploreRequest, ExploreShard};
 use locklab_core::api::risk::{RiskJob, RiskReport, RiskRequest, RiskShard};
 use locklab_core::i18n::Language;
 
-use crate::error::{Ending, Failure};
-use crate::jobs::shard_file::{Partial, Work};
+use crate::error::{CliError, Exit};
+use crate::jobs::shard_file::{JobKind, ShardFile};
 use crate::output::analysis::explore::SearchReporter;
 use crate::output::{Output, analysis, compare, format};
 use files::{RawShard, parse_shards};
 
 /// Writes the report that the unsharded command would have written.
-pub fn merge(args: &MergeArguments, language: Language) -> Result<Ending, Failure> {
+pub fn merge(args: &MergeArgs, language: Language) -> Result<Exit, CliError> {
     let files: Vec<RawShard> = args.files.iter().map(|path| RawShard::read(path)).collect::<Result<_, _>>()?;
     let first = files.first().expect("clap requires a file");
     if let Some(other) = files.iter().find(|file| file.header.kind != first.header.kind) {
         return Err(messages::different_commands(first, other));
     }
-    let output = || Output::to(args.output.as_deref());
+    let output = || Output::create(args.output.as_deref());
     match first.header.kind {
-        Work::Explore => {
+        JobKind::Explore => {
             merge_searches(&parse_shards(&files)?, SearchReporter::new(report_format(args)?, output()?, language))
         }
-        Work::Risk => {
+        JobKind::Risk => {
             analysis::risk::write(&merge_risk(&parse_shards(&files)?)?, report_format(args)?, output()?, language)
         }
-        Work::Compare => {
-            let shards: Vec<Partial<CompareRequest, CompareShard>> = parse_shards(&files)?;
-            let request = &shards[0].question;
-            let results: Vec<_> = shards.iter().map(|file| &file.found).collect();
+        JobKind::Compare => {
+            let shards: Vec<ShardFile<CompareRequest, CompareShard>> = parse_shards(&files)?;
+            let request = &shards[0].request;
+            let results: Vec<_> = shards.iter().map(|file| &file.result).collect();
             let report = CompareJob::new(request)?.merge(&results)?;
             compare::write(request, &report, report_format(args)?, output()?, language)
         }
@@ -44,27 +44,27 @@ pub fn merge(args: &MergeArguments, language: Language) -> Result<Ending, Failur
 }
 
 fn merge_searches(
-    shards: &[Partial<Vec<ExploreRequest>, Vec<ExploreShard>>],
+    shards: &[ShardFile<Vec<ExploreRequest>, Vec<ExploreShard>>],
     mut reporter: SearchReporter,
-) -> Result<Ending, Failure> {
-    for (index, request) in shards[0].question.iter().enumerate() {
+) -> Result<Exit, CliError> {
+    for (index, request) in shards[0].request.iter().enumerate() {
         let mut results = Vec::new();
         for file in shards {
-            let result = file.found.get(index).filter(|result| result.is_mergeable());
-            results.push(result.ok_or_else(|| messages::missing_shards(&[file.shard], file.of))?);
+            let result = file.result.get(index).filter(|result| result.is_mergeable());
+            results.push(result.ok_or_else(|| messages::missing_shards(&[file.shard], file.shard_count))?);
         }
         reporter.add(ExploreJob::new(request)?.merge(&results)?, &request.spec.scenario)?;
     }
     reporter.finish()
 }
 
-fn merge_risk(shards: &[Partial<RiskRequest, RiskShard>]) -> Result<RiskReport, Failure> {
-    let results: Vec<_> = shards.iter().map(|file| &file.found).collect();
-    Ok(RiskJob::new(&shards[0].question)?.merge(&results)?)
+fn merge_risk(shards: &[ShardFile<RiskRequest, RiskShard>]) -> Result<RiskReport, CliError> {
+    let results: Vec<_> = shards.iter().map(|file| &file.result).collect();
+    Ok(RiskJob::new(&shards[0].request)?.merge(&results)?)
 }
 
 /// Selects one of the sharded command's formats from `--format` or the output file's extension.
-fn report_format<F: ValueEnum + Default>(args: &MergeArguments) -> Result<F, Failure> {
-    let requested = args.format.map(|format| format::named(&format::name_of(format))).transpose()?;
-    format::wanted(requested, args.output.as_deref())
+fn report_format<F: ValueEnum + Default>(args: &MergeArgs) -> Result<F, CliError> {
+    let requested = args.format.map(|format| format::parse(&format::name_of(format))).transpose()?;
+    format::resolve(requested, args.output.as_deref())
 }

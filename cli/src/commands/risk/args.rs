@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use clap::Args;
 use locklab_core::api::Shard;
 
-use crate::input::options::{ChartFormat, integer_in, shard};
+use crate::input::options::{ChartFormat, integer_in, parse_shard};
 
 /// Options for a risk estimate.
 #[derive(Debug, Args)]
-pub struct RiskArguments {
+pub struct RiskArgs {
     /// A scenario file, a built-in scenario such as expiry/gc-pause, or - for stdin.
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
@@ -31,12 +31,12 @@ pub struct RiskArguments {
     pub properties: Vec<String>,
     /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
     #[arg(long = "set", value_name = "KEY=VALUE")]
-    pub settings: Vec<String>,
+    pub overrides: Vec<String>,
     /// Number of threads; does not affect the result [default: one per CPU].
     #[arg(long, allow_hyphen_values = true, value_name = "N", value_parser = integer_in::<u16>(1..=1_024))]
     pub threads: Option<u16>,
     /// Run only shard I of N; combine the results with `locklab merge`.
-    #[arg(long, allow_hyphen_values = true, value_name = "I/N", value_parser = shard, conflicts_with = "format")]
+    #[arg(long, allow_hyphen_values = true, value_name = "I/N", value_parser = parse_shard, conflicts_with = "format")]
     pub shard: Option<Shard>,
     /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
@@ -45,4 +45,3 @@ pub struct RiskArguments {
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
-//@ RiskArguments RiskArgs, settings overrides

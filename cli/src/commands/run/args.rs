@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::input::options::{LiveArguments, OutputArguments, integer_in};
+use crate::input::options::{LiveArgs, OutputArgs, integer_in};
 
 /// Options for a batch of runs.
 #[derive(Debug, Args)]
-pub struct RunArguments {
+pub struct RunArgs {
     /// Scenario files, built-in scenarios such as expiry/gc-pause, or - for stdin.
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
@@ -17,7 +17,7 @@ pub struct RunArguments {
     pub locks: Vec<String>,
     /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable); disables `[expect]`.
     #[arg(long = "set", value_name = "KEY=VALUE")]
-    pub settings: Vec<String>,
+    pub overrides: Vec<String>,
     /// Randomize delays and other choices with this seed [default: the scenario's seed, or no randomness].
     #[arg(long, allow_hyphen_values = true, value_name = "N")]
     pub seed: Option<u64>,
@@ -26,11 +26,10 @@ pub struct RunArguments {
     #[arg(value_parser = integer_in::<u32>(1..=1_000_000))]
     pub runs: u32,
     #[command(flatten)]
-    pub live: LiveArguments,
+    pub live: LiveArgs,
     /// Open the last run in the web UI, and serve it until interrupted.
     #[arg(long)]
     pub open: bool,
     #[command(flatten)]
-    pub output: OutputArguments,
+    pub output: OutputArgs,
 }
-//@ RunArguments RunArgs, settings overrides

@@ -1,17 +1,17 @@
 //! `locklab run`: runs scenarios and reports violations.
 
 mod args;
-pub use args::RunArguments;
+pub use args::RunArgs;
 
 mod unavailable;
 
 use locklab_core::api::{self, LoadedScenario};
 use locklab_core::i18n::Language;
-use locklab_core::locks::Kind;
+use locklab_core::locks::LockSpec;
 use unicode_width::UnicodeWidthStr;
 
-use self::unavailable::Missed;
-use crate::error::{Ending, Failure, collect_all};
+use self::unavailable::ServerErrors;
+use crate::error::{CliError, Exit, collect_all};
 use crate::input::{self, lock_file};
 use crate::output::Output;
 use crate::output::page::PageServer;
@@ -19,13 +19,13 @@ use crate::output::report::{Batch, Reporter};
 use crate::runner::RunMode;
 
 /// Runs each scenario with each selected lock. All inputs are validated before the first run.
-pub fn run(args: &RunArguments, language: Language) -> Result<Ending, Failure> {
+pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     let output = Output::new(&args.output)?;
     let server = args.open.then(|| PageServer::bind(0)).transpose()?;
     let mode = RunMode::new(&args.live, language)?;
     let (cases, batch) = load_cases(args)?;
     let mut reporter = Reporter::new(output, &args.output, batch, mode.replay_flags(), language)?;
-    let mut server_errors = Missed::default();
+    let mut server_errors = ServerErrors::default();
     let mut last_code = None;
     let mut executed = 0;
     for Case { loaded, locks } in &cases {
@@ -38,12 +38,12 @@ pub fn run(args: &RunArguments, language: Language) -> Result<Ending, Failure> {
                         executed += usize::from(result.checked().is_some());
                         reporter.add(&result)?;
                     }
-                    Err(error) => server_errors.note(format!("{} ({})", loaded.scenario.name, lock.name), error)?,
+                    Err(error) => server_errors.record(format!("{} ({})", loaded.scenario.name, lock.name), error)?,
                 }
             }
         }
     }
-    if let Some(error) = server_errors.failure(executed) {
+    if let Some(error) = server_errors.into_error(executed) {
         if executed > 0 {
             reporter.finish()?;
         }
@@ -57,14 +57,14 @@ pub fn run(args: &RunArguments, language: Language) -> Result<Ending, Failure> {
 /// A scenario and the locks to run it with.
 struct Case {
     loaded: LoadedScenario,
-    locks: Vec<Kind>,
+    locks: Vec<LockSpec>,
 }
 
-fn load_cases(args: &RunArguments) -> Result<(Vec<Case>, Batch), Failure> {
-    let overrides = api::parse_overrides(&args.settings)?;
-    let sources = input::sources(&args.files)?;
+fn load_cases(args: &RunArgs) -> Result<(Vec<Case>, Batch), CliError> {
+    let overrides = api::parse_overrides(&args.overrides)?;
+    let sources = input::read_scenarios(&args.files)?;
     let scenarios = sources.len();
-    let embedded = collect_all(sources.into_iter().map(|source| lock_file::settled(source, &args.locks)))?;
+    let embedded = collect_all(sources.into_iter().map(|source| lock_file::embed_each(source, &args.locks)))?;
     let cases = collect_all(embedded.iter().flatten().map(|(source, lock_names)| {
         let loaded = LoadedScenario::new(source, overrides.clone(), lock_names)?;
         Ok(Case { locks: loaded.locks(lock_names)?, loaded })

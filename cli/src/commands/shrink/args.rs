@@ -6,7 +6,7 @@ use clap::Args;
 
 /// Options for shrinking a run.
 #[derive(Debug, Args)]
-pub struct ShrinkArguments {
+pub struct ShrinkArgs {
     /// A scenario file, a built-in scenario, a replay code (L1-...), or a history of a built-in scenario.
     #[arg(value_name = "RUN")]
     pub run: PathBuf,
@@ -18,7 +18,7 @@ pub struct ShrinkArguments {
     pub property: Option<String>,
     /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
     #[arg(long = "set", value_name = "KEY=VALUE")]
-    pub settings: Vec<String>,
+    pub overrides: Vec<String>,
     /// Random seed of the original run.
     #[arg(long, allow_hyphen_values = true, value_name = "N")]
     pub seed: Option<u64>,
@@ -26,4 +26,3 @@ pub struct ShrinkArguments {
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
-//@ ShrinkArguments ShrinkArgs, settings overrides

@@ -1,15 +1,15 @@
 //! `locklab shrink`: reduces a run while it still violates the same property.
 
 mod args;
-pub use args::ShrinkArguments;
+pub use args::ShrinkArgs;
 
 use locklab_core::api::shrink::{ShrinkRequest, first_violation};
 use locklab_core::api::{self, RunResult, RunSpec, ScenarioSource};
 use locklab_core::i18n::Language;
-use locklab_core::replay::ChoicesAddress;
+use locklab_core::replay::ChoiceSpec;
 use locklab_core::tr;
 
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::input::{history, replay};
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
@@ -18,9 +18,9 @@ use crate::output::note::note;
 use crate::output::{Output, analysis};
 
 /// Shrinks the run and prints a report or, with `-o`, writes the reduced scenario.
-pub fn shrink(args: &ShrinkArguments, language: Language) -> Result<Ending, Failure> {
-    let executor = Executor::new(Some(1), Interrupt::listen(), language);
-    let mut output = Output::to(args.output.as_deref())?;
+pub fn shrink(args: &ShrinkArgs, language: Language) -> Result<Exit, CliError> {
+    let executor = Executor::new(Some(1), Interrupt::install(), language);
+    let mut output = Output::create(args.output.as_deref())?;
     let report = executor.shrink(&request(args, language)?, 1)?;
     if args.output.is_some() {
         if let Some(code) = report.result.replay_code().filter(|_| report.needs_replay_code()) {
@@ -36,13 +36,13 @@ pub fn shrink(args: &ShrinkArguments, language: Language) -> Result<Ending, Fail
         output.write(&analysis::shrink::render(&report, language))?;
     }
     output.finish()?;
-    Ok(if report.is_minimal { Ending::AsExpected } else { Ending::NotAsExpected })
+    Ok(if report.is_minimal { Exit::Success } else { Exit::Failure })
 }
 
 /// Builds the request from a replay code, a history file or a scenario.
-fn request(args: &ShrinkArguments, language: Language) -> Result<ShrinkRequest, Failure> {
+fn request(args: &ShrinkArgs, language: Language) -> Result<ShrinkRequest, CliError> {
     let property = api::parse_properties(args.property.as_slice())?.pop();
-    let choices = args.seed.map(ChoicesAddress::Seed);
+    let choices = args.seed.map(ChoiceSpec::Seed);
     let input = args.run.to_string_lossy();
     if input.starts_with("L1-") {
         return Ok(ShrinkRequest { spec: replay::load(&input, language)?.0, property });
@@ -51,11 +51,11 @@ fn request(args: &ShrinkArguments, language: Language) -> Result<ShrinkRequest, 
         let recorded = RunResult::from_history(history::read(&args.run)?);
         let scenario = recorded_scenario(&recorded)?;
         let violated = first_violation(&recorded)?;
-        let overrides = api::parse_overrides(&args.settings)?;
+        let overrides = api::parse_overrides(&args.overrides)?;
         let spec = RunSpec { scenario, lock: Some(recorded.lock), overrides, choices };
         return Ok(ShrinkRequest { spec, property: property.or(Some(violated)) });
     }
-    let spec = run_spec(&args.run, args.lock.as_ref(), &args.settings)?;
+    let spec = run_spec(&args.run, args.lock.as_ref(), &args.overrides)?;
     Ok(ShrinkRequest { spec: RunSpec { choices, ..spec }, property })
 }
 

@@ -7,12 +7,12 @@ use locklab_core::tr;
 use locklab_core::view::svg::StyleSheet;
 
 use super::{finish, reproduction, styled, to_json};
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::input::options::ChartFormat;
 use crate::output::Output;
 use crate::output::document::Document;
 use crate::output::subject::subject;
-use crate::output::terminal::{self, ALARM, FAINT, FINE, WARNING};
+use crate::output::terminal::{self, DIM, ERROR, SUCCESS, WARNING};
 
 const SVG_WIDTH: u64 = 1_000;
 
@@ -22,7 +22,7 @@ pub fn write(
     format: ChartFormat,
     output: Output,
     language: Language,
-) -> Result<Ending, Failure> {
+) -> Result<Exit, CliError> {
     let text = match format {
         ChartFormat::Text => render(report, language),
         ChartFormat::Json => {
@@ -30,7 +30,7 @@ pub fn write(
             json["unit"] = if report.axis.is_time() { "microseconds" } else { "ppm" }.into();
             to_json(&json)
         }
-        ChartFormat::Svg => report.chart(language).svg(language, SVG_WIDTH, StyleSheet::Inside),
+        ChartFormat::Svg => report.chart(language).svg(language, SVG_WIDTH, StyleSheet::Embedded),
     };
     finish(output, &text, report.is_complete())
 }
@@ -49,14 +49,14 @@ fn render(report: &EnvelopeReport, language: Language) -> String {
         doc.heading(&tr!("Counterexamples at the lowest violating value", "发生违例的最小取值及其反例"));
     }
     for threshold in &report.thresholds {
-        let values = [report.axis.at(threshold.value)].into_iter().chain(threshold.against.map(AxisValue::label));
-        let (name, values) = (threshold.property.violation(), Text::joined(values));
+        let values = [report.axis.label(threshold.value)].into_iter().chain(threshold.against.map(AxisValue::label));
+        let (name, values) = (threshold.property.violation(), Text::join_clauses(values));
         doc.item("  ", &tr!("{name}: {values}", "{name}：{values}", name, values));
         reproduction(&mut doc, &threshold.counterexample);
     }
     doc.heading(&tr!("Search bounds at each point", "每个点的搜索范围"));
     report.bounds.iter().for_each(|bound| doc.item("  - ", &bound.description()));
-    styled(&mut doc, FAINT, &report.coverage());
+    styled(&mut doc, DIM, &report.coverage());
     if let Some(reason) = report.stopped {
         let warning = tr!(
             "Incomplete ({reason}): some points were not fully searched.",
@@ -72,13 +72,13 @@ fn intervals(doc: &mut Document, report: &EnvelopeReport) {
     doc.heading(&tr!("Verdicts by {axis}", "各{axis}下的结论", axis = report.axis.title()));
     for (against, result) in report.by_property() {
         let style =
-            if result.intervals.iter().all(|interval| interval.outcome == Outcome::Held) { FINE } else { ALARM };
+            if result.intervals.iter().all(|interval| interval.outcome == Outcome::Holds) { SUCCESS } else { ERROR };
         let line = tr!(
             "{property}{row}: {verdicts}",
             "{property}{row}：{verdicts}",
-            property = format!("{style}{}{style:#}", doc.localize(&result.property.called())),
+            property = format!("{style}{}{style:#}", doc.localize(&result.property.label())),
             row = against.map(|fixed| tr!(" ({label})", "（{label}）", label = fixed.label())).unwrap_or_default(),
-            verdicts = report.axis.tell(&result.intervals)
+            verdicts = report.axis.describe_intervals(&result.intervals)
         );
         doc.item("  ", &line);
     }

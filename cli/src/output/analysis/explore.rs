@@ -9,19 +9,19 @@ use locklab_core::tr;
 use serde_json::json;
 
 use super::{finish, group_by_key, reproduction, styled, to_json};
-use crate::error::{Ending, Failure};
-use crate::input::options::ListFormat;
+use crate::error::{CliError, Exit};
+use crate::input::options::PlainFormat;
 use crate::output::Output;
 use crate::output::document::{Document, pad};
-use crate::output::report::{cause_and_timeline, listed};
+use crate::output::report::{cause_and_timeline, property_list};
 use crate::output::subject::subject;
-use crate::output::terminal::{ALARM, FAINT, FINE, WARNING};
+use crate::output::terminal::{DIM, ERROR, SUCCESS, WARNING};
 
 const LABEL_WIDTH: usize = 11;
 
 /// Writes one report per lock. Text is written as each search finishes, and JSON at the end.
 pub struct SearchReporter {
-    format: ListFormat,
+    format: PlainFormat,
     output: Output,
     language: Language,
     reports: Vec<ExploreReport>,
@@ -29,13 +29,13 @@ pub struct SearchReporter {
 
 impl SearchReporter {
     /// Creates an empty reporter.
-    pub fn new(format: ListFormat, output: Output, language: Language) -> SearchReporter {
+    pub fn new(format: PlainFormat, output: Output, language: Language) -> SearchReporter {
         SearchReporter { format, output, language, reports: Vec::new() }
     }
 
     /// Adds the report of a search of `source`.
-    pub fn add(&mut self, report: ExploreReport, source: &ScenarioSource) -> Result<(), Failure> {
-        if self.format == ListFormat::Text {
+    pub fn add(&mut self, report: ExploreReport, source: &ScenarioSource) -> Result<(), CliError> {
+        if self.format == PlainFormat::Text {
             let separator = if self.reports.is_empty() { "" } else { "\n" };
             self.output.write(&format!("{separator}{}", render(&report, source, self.language)?))?;
         }
@@ -44,22 +44,22 @@ impl SearchReporter {
     }
 
     /// Completes the output. The command succeeds only if the properties hold for every lock.
-    pub fn finish(self) -> Result<Ending, Failure> {
+    pub fn finish(self) -> Result<Exit, CliError> {
         let text = match self.format {
-            ListFormat::Json => to_json(&json!({ "searches": self.reports })),
-            ListFormat::Text => compare_locks(&self.reports, self.language),
+            PlainFormat::Json => to_json(&json!({ "searches": self.reports })),
+            PlainFormat::Text => compare_locks(&self.reports, self.language),
         };
         let verdicts_hold = self.reports.iter().all(|report| report.verdict == SearchVerdict::Holds);
         finish(self.output, &text, verdicts_hold && !self.reports.is_empty())
     }
 }
 
-fn render(report: &ExploreReport, source: &ScenarioSource, language: Language) -> Result<String, Failure> {
+fn render(report: &ExploreReport, source: &ScenarioSource, language: Language) -> Result<String, CliError> {
     let mut doc = Document::new(language);
     let style = match report.conclusion {
-        RunVerdict::DataCorrupted | RunVerdict::LockViolated => ALARM,
+        RunVerdict::DataCorrupted | RunVerdict::LockViolated => ERROR,
         RunVerdict::DataSafe | RunVerdict::Unknown | RunVerdict::NotTested => WARNING,
-        RunVerdict::NoViolations => FINE,
+        RunVerdict::NoViolations => SUCCESS,
     };
     styled(&mut doc, style, &report.headline());
     doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
@@ -89,12 +89,12 @@ fn render(report: &ExploreReport, source: &ScenarioSource, language: Language) -
 fn verdicts(doc: &mut Document, report: &ExploreReport) {
     let violations = report.counterexamples().map(|(property, _)| {
         let text = tr!("{name} [{id}]", "{name} [{id}]", name = property.violation(), id = property.name());
-        (tr!("Violation:", "违例："), ALARM, text)
+        (tr!("Violation:", "违例："), ERROR, text)
     });
     let others = [
-        (tr!("Unknown:", "无法判定："), WARNING, listed(report.properties_with(SearchVerdict::Unknown))),
-        (tr!("Holds:", "成立："), FINE, listed(report.properties_with(SearchVerdict::Holds))),
-        (tr!("Untested:", "未经检验："), FAINT, listed(report.properties_with(SearchVerdict::NotApplicable))),
+        (tr!("Unknown:", "无法判定："), WARNING, property_list(report.properties_with(SearchVerdict::Unknown))),
+        (tr!("Holds:", "成立："), SUCCESS, property_list(report.properties_with(SearchVerdict::Holds))),
+        (tr!("Untested:", "未经检验："), DIM, property_list(report.properties_with(SearchVerdict::NotApplicable))),
     ];
     doc.line("");
     for (label, style, text) in violations.chain(others) {
@@ -106,7 +106,7 @@ fn counterexamples(doc: &mut Document, report: &ExploreReport) {
     doc.heading(&tr!("Counterexample for each violation", "各项违例的反例"));
     let by_run = report.counterexamples().map(|(property, counterexample)| (counterexample, property.violation()));
     for (counterexample, names) in group_by_key(by_run) {
-        let (names, summary) = (Text::joined(names), counterexample.summary());
+        let (names, summary) = (Text::join_clauses(names), counterexample.summary());
         doc.item("  ", &tr!("{names}: {summary}", "{names}：{summary}", names, summary));
         reproduction(doc, counterexample);
     }
@@ -145,7 +145,7 @@ fn compare_locks(reports: &[ExploreReport], language: Language) -> String {
     let mut doc = Document::new(language);
     doc.heading(&tr!("Violations by lock", "各锁的违例对比"));
     for (locks, properties) in rows {
-        let names = Text::joined(properties.into_iter().map(Property::violation));
+        let names = Text::join_clauses(properties.into_iter().map(Property::violation));
         doc.item("  ", &tr!("{locks}: {names}", "{locks}：{names}", locks, names));
     }
     format!("\n{}", doc.finish())

@@ -13,7 +13,7 @@ use serde::Serialize;
 use super::Output;
 use super::document::Document;
 use super::terminal;
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 
 /// Serializes a report as JSON, adding the format version.
 pub fn to_json(report: &impl Serialize) -> String {
@@ -27,15 +27,15 @@ pub fn to_json(report: &impl Serialize) -> String {
 }
 
 /// Writes the last part of a report and returns the exit status.
-fn finish(mut output: Output, text: &str, success: bool) -> Result<Ending, Failure> {
+fn finish(mut output: Output, text: &str, success: bool) -> Result<Exit, CliError> {
     output.write(text)?;
     output.finish()?;
-    Ok(if success { Ending::AsExpected } else { Ending::NotAsExpected })
+    Ok(if success { Exit::Success } else { Exit::Failure })
 }
 
 /// Appends a styled paragraph.
 pub fn styled(doc: &mut Document, style: Style, text: &Text) {
-    doc.line(&format!("{style}{}{style:#}", terminal::wrapped("", "", doc.localize(text))));
+    doc.line(&format!("{style}{}{style:#}", terminal::wrap("", "", doc.localize(text))));
 }
 
 /// Appends the faults of a counterexample and the command that replays it.

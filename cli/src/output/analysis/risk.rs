@@ -1,28 +1,30 @@
 //! Renders a risk report: the estimates, their sources, their convergence and their dependence on the TTL.
 
 use locklab_core::api::risk::{PropertyRisk, RiskReport};
-use locklab_core::explore::risk::shown;
+use locklab_core::explore::risk::format_number;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use locklab_core::view::svg::StyleSheet;
 use unicode_width::UnicodeWidthStr;
 
 use super::{finish, group_by_key, styled, to_json};
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 use crate::input::options::ChartFormat;
 use crate::output::Output;
 use crate::output::document::{Document, pad};
 use crate::output::subject::subject;
-use crate::output::terminal::{self, ALARM, FAINT, STRONG};
+use crate::output::terminal::{self, BOLD, DIM, ERROR};
 
 const SVG_WIDTH: u64 = 900;
 
 /// Writes the report. The command succeeds if sampling was not stopped early.
-pub fn write(report: &RiskReport, format: ChartFormat, output: Output, language: Language) -> Result<Ending, Failure> {
+pub fn write(report: &RiskReport, format: ChartFormat, output: Output, language: Language) -> Result<Exit, CliError> {
     let text = match format {
         ChartFormat::Text => render(report, language),
         ChartFormat::Json => to_json(report),
-        ChartFormat::Svg => report.chart(&report.properties[0], language).svg(language, SVG_WIDTH, StyleSheet::Inside),
+        ChartFormat::Svg => {
+            report.chart(&report.properties[0], language).svg(language, SVG_WIDTH, StyleSheet::Embedded)
+        }
     };
     finish(output, &text, report.stopped.is_none())
 }
@@ -31,10 +33,10 @@ fn render(report: &RiskReport, language: Language) -> String {
     let mut doc = Document::new(language);
     doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
     if !report.model.is_empty() {
-        styled(&mut doc, FAINT, &tr!("Model: {model}", "模型：{model}", model = report.model));
+        styled(&mut doc, DIM, &tr!("Model: {model}", "模型：{model}", model = report.model));
     }
     if !report.source.is_empty() {
-        styled(&mut doc, FAINT, &tr!("Data source: {source}", "数据来源：{source}", source = report.source));
+        styled(&mut doc, DIM, &tr!("Data source: {source}", "数据来源：{source}", source = report.source));
     }
     doc.line("");
     report.properties.iter().for_each(|risk| estimates(&mut doc, risk));
@@ -53,22 +55,23 @@ fn render(report: &RiskReport, language: Language) -> String {
         counterexamples(&mut doc, report);
     }
     doc.line("");
-    report.notes().iter().for_each(|note| styled(&mut doc, FAINT, note));
+    report.notes().iter().for_each(|note| styled(&mut doc, DIM, note));
     doc.finish()
 }
 
 fn estimates(doc: &mut Document, risk: &PropertyRisk) {
-    let style = if risk.acquisition.probability.is_some() { ALARM } else { STRONG };
+    let style = if risk.acquisition.probability.is_some() { ERROR } else { BOLD };
     let (name, id) = (risk.property.violation(), risk.property.name());
     styled(doc, style, &tr!("Risk of {name} [{id}]", "{name}的风险 [{id}]", name, id));
     let yearly = tr!(
         "{estimate}, out of {count} {contended}acquisitions",
         "{estimate}，按 {count} 次{contended}获取计算",
-        estimate = risk.year.words(),
+        estimate = risk.year.description(),
         count = risk.acquisitions_per_year,
-        contended = if risk.property.takes_two() { tr!("contended ", "有竞争的") } else { Text::default() }
+        contended =
+            if risk.property.requires_contention() { tr!("contended ", "有竞争的") } else { Text::default() }
     );
-    doc.item(doc.localize(&tr!("  per acquisition  ", "  每次获取  ")), &risk.acquisition.words());
+    doc.item(doc.localize(&tr!("  per acquisition  ", "  每次获取  ")), &risk.acquisition.description());
     doc.item(doc.localize(&tr!("  per year         ", "  每年次数  ")), &yearly);
 }
 
@@ -90,7 +93,7 @@ fn precision_advice(report: &RiskReport) -> Option<Text> {
             "Not observed: {names}. This gives an upper bound, not a proof; ten times as many runs lower the bound \
              tenfold. To check whether a violation is possible at all, use locklab explore.",
             "未观察到：{names}。这只给出上限，不是证明；运行次数增至十倍，上限降为十分之一。要检查是否可能发生违例，请使用 locklab explore。",
-            names = Text::joined(names)
+            names = Text::join_clauses(names)
         )
     })
 }
@@ -108,7 +111,7 @@ fn strata(doc: &mut Document, report: &RiskReport) {
         tr!("Share of risk", "风险占比"),
     ]];
     for stratum in &report.strata {
-        let (probability, samples) = (Text::same(shown(stratum.weight)), Text::same(stratum.runs.to_string()));
+        let (probability, samples) = (Text::same(format_number(stratum.weight)), Text::same(stratum.runs.to_string()));
         rows.push([stratum.title.clone(), probability, samples, report.contribution(stratum)]);
     }
     let widths = [0, 1, 2].map(|column| rows.iter().map(|row| doc.localize(&row[column]).width()).max().unwrap_or(0));
@@ -122,7 +125,7 @@ fn convergence(doc: &mut Document, risk: &PropertyRisk) {
     let name = risk.property.violation();
     doc.heading(&tr!("Convergence by number of runs: {name}", "估计值随运行次数的收敛：{name}", name));
     for point in &risk.convergence {
-        doc.item(&format!("  {:>9}  ", point.runs), &point.acquisition.words());
+        doc.item(&format!("  {:>9}  ", point.runs), &point.acquisition.description());
     }
 }
 
@@ -131,7 +134,7 @@ fn counterexamples(doc: &mut Document, report: &RiskReport) {
     let by_run =
         report.properties.iter().filter_map(|risk| Some((risk.replay_code.as_ref()?, risk.property.violation())));
     for (code, names) in group_by_key(by_run) {
-        doc.item("  ", &Text::joined(names));
+        doc.item("  ", &Text::join_clauses(names));
         doc.code(&format!("locklab replay {code}"));
     }
 }

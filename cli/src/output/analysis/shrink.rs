@@ -6,14 +6,14 @@ use locklab_core::tr;
 
 use super::styled;
 use crate::output::document::Document;
-use crate::output::report::story;
-use crate::output::terminal::FAINT;
+use crate::output::report::render_run;
+use crate::output::terminal::DIM;
 
 /// Renders the report as text.
 pub fn render(report: &ShrinkReport, language: Language) -> String {
     let mut doc = Document::new(language);
     doc.heading(&tr!("Shrunk counterexample: {name}", "最小化后的反例：{name}", name = report.property.violation()));
-    doc.line(story(&report.result, language).trim_end());
+    doc.line(render_run(&report.result, language).trim_end());
     doc.heading(&tr!("Scenario", "场景"));
     doc.code(report.scenario.trim());
     doc.line("");
@@ -40,6 +40,6 @@ pub fn render(report: &ShrinkReport, language: Language) -> String {
             attempts
         )
     };
-    styled(&mut doc, FAINT, &footer);
+    styled(&mut doc, DIM, &footer);
     doc.finish()
 }

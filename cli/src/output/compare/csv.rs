@@ -1,7 +1,7 @@
 //! Renders a comparison as CSV, with one record per cell.
 
 use locklab_core::api::compare::CompareReport;
-use locklab_core::compare::Answer;
+use locklab_core::compare::CellVerdict;
 use locklab_core::i18n::{Language, Localize};
 use serde::Serialize;
 
@@ -31,19 +31,18 @@ pub(super) fn render(report: &CompareReport, language: Language) -> String {
         lock: &row.lock,
         resource: row.resource.name(),
         against: cell.against.name(),
-        answer: cell.result.answer.name(),
+        answer: cell.result.verdict.name(),
         runs: cell.result.runs,
         broken: cell.result.broken,
         unavailable: cell.result.unavailable,
         overlapped: cell.result.overlapped,
-        completed: cell.result.served,
+        completed: cell.result.completed,
         longest_wait_ms: cell.result.longest_wait.as_millis(),
-        safe_up_to_ms: cell.result.edge.map(|threshold| threshold.held.as_millis()),
-        reason: match &cell.result.answer {
-            Answer::NotApplicable { why } => Some(why.message().localize(language)),
-            Answer::Held | Answer::Broken | Answer::Unavailable | Answer::Unknown => None,
+        safe_up_to_ms: cell.result.threshold.map(|threshold| threshold.held.as_millis()),
+        reason: match &cell.result.verdict {
+            CellVerdict::NotApplicable { reason } => Some(reason.message().localize(language)),
+            CellVerdict::Held | CellVerdict::Broken | CellVerdict::Unavailable | CellVerdict::Unknown => None,
         },
         replay_code: cell.replay_code.as_deref(),
     }))
 }
-//@ why reason

@@ -42,8 +42,8 @@ fn table(view: &View) -> String {
         html += &format!("<tr><th scope=\"row\">{}</th>", localize(failure_mode.title()));
         for row in &view.report.rows {
             let cell = &row.cells[index];
-            let (class, id) = (cell.result.answer.name(), anchor(row, cell));
-            let (word, summary) = (localize(cell.result.answer.title()), localize(cell.result.sentence()));
+            let (class, id) = (cell.result.verdict.name(), anchor(row, cell));
+            let (word, summary) = (localize(cell.result.verdict.title()), localize(cell.result.summary()));
             html += &format!("<td class=\"{class}\"><a href=\"#{id}\" title=\"{summary}\">{word}</a></td>");
         }
         html += "</tr>\n";
@@ -57,7 +57,7 @@ fn table(view: &View) -> String {
 fn section(row: &CompareRow, cell: &CompareCell, language: Language) -> String {
     let mut html = format!("<section id=\"{}\">\n", anchor(row, cell));
     html += &elements("h2", &[messages::cell_heading(row, cell)], language);
-    html += &elements("p", &[cell.result.sentence()], language);
+    html += &elements("p", &[cell.result.summary()], language);
     for (tag, items) in [("ul", &cell.result.details(cell.against)), ("ol", &cell.explanation)] {
         if !items.is_empty() {
             html += &format!("<{tag}>\n{}</{tag}>\n", elements("li", items, language));

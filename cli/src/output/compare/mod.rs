@@ -8,14 +8,14 @@ mod messages;
 mod text;
 
 use clap::ValueEnum;
-use locklab_core::check::Amount;
 use locklab_core::api::compare::{CompareReport, CompareRequest, CompareRow};
-use locklab_core::compare::{Answer, workload_note};
+use locklab_core::check::Amount;
+use locklab_core::compare::{CellVerdict, workload_note};
 use locklab_core::i18n::{Language, Localize, Text};
 
 use super::Output;
 use super::table::Table;
-use crate::error::{Ending, Failure};
+use crate::error::{CliError, Exit};
 
 /// The width, in characters, above which a Markdown table is split.
 const MARKDOWN_WIDTH: usize = 140;
@@ -43,7 +43,7 @@ pub fn write(
     format: CompareFormat,
     mut output: Output,
     language: Language,
-) -> Result<Ending, Failure> {
+) -> Result<Exit, CliError> {
     let view = View { report, is_summary: *request == CompareRequest::summary(), language };
     output.write(&match format {
         CompareFormat::Text => text::render(&view)?,
@@ -57,7 +57,7 @@ pub fn write(
         }
     })?;
     output.finish()?;
-    Ok(if report.stopped.is_none() { Ending::AsExpected } else { Ending::NotAsExpected })
+    Ok(if report.stopped.is_none() { Exit::Success } else { Exit::Failure })
 }
 
 /// The content that the text, Markdown and HTML formats share.
@@ -78,9 +78,9 @@ impl View<'_> {
     }
 
     /// Appends the verdict rows and the overhead rows. `decorate` adds emphasis to a verdict's word.
-    fn push_rows(&self, table: &mut Table, decorate: impl Fn(&Answer, String) -> String) {
+    fn push_rows(&self, table: &mut Table, decorate: impl Fn(&CellVerdict, String) -> String) {
         for (index, failure_mode) in self.report.against.iter().enumerate() {
-            let verdicts = self.report.rows.iter().map(|row| &row.cells[index].result.answer);
+            let verdicts = self.report.rows.iter().map(|row| &row.cells[index].result.verdict);
             let cells = verdicts.map(|verdict| decorate(verdict, verdict.title().localize(self.language)));
             table.push(failure_mode.title().localize(self.language), cells);
         }
@@ -104,7 +104,7 @@ impl View<'_> {
         [
             Amount::from(cost.messages).localize(self.language),
             (cost.round_trips() as f64 / 100.0).to_string(),
-            cost.hand_over.map_or("-".to_owned(), |span| span.localize(self.language)),
+            cost.handover.map_or("-".to_owned(), |span| span.localize(self.language)),
         ]
     }
 
@@ -121,7 +121,7 @@ impl View<'_> {
         table.push(messages::fault_heading().localize(self.language), headings);
         self.push_rows(
             &mut table,
-            |verdict, word| if *verdict == Answer::Broken { format!("**{word}**") } else { word },
+            |verdict, word| if *verdict == CellVerdict::Broken { format!("**{word}**") } else { word },
         );
         let mut blocks: Vec<String> = table.split(MARKDOWN_WIDTH).iter().map(Table::markdown).collect();
         let notes = messages::stopped(self.report).into_iter().chain(self.notes());

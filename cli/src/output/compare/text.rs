@@ -3,22 +3,22 @@
 use anstyle::Style;
 use locklab_core::api;
 use locklab_core::api::compare::{CompareCell, CompareRow};
-use locklab_core::compare::Answer;
+use locklab_core::compare::CellVerdict;
 use locklab_core::tr;
 
 use super::{View, messages};
-use crate::error::Failure;
+use crate::error::CliError;
 use crate::input::replay;
 use crate::output::document::Document;
 use crate::output::report;
 use crate::output::table::Table;
-use crate::output::terminal::{self, ALARM, FAINT, FINE, STRONG, WARNING};
+use crate::output::terminal::{self, BOLD, DIM, ERROR, SUCCESS, WARNING};
 
 /// The maximum number of cells for which details are printed.
 const MAX_DETAILED_CELLS: usize = 24;
 
 /// Renders the table and, if it is small, the details of each cell. A single cell is shown with its example run.
-pub(super) fn render(view: &View) -> Result<String, Failure> {
+pub(super) fn render(view: &View) -> Result<String, CliError> {
     let mut document = Document::new(view.language);
     if let Some(warning) = messages::stopped(view.report) {
         document.line(&format!("{ALARM}{}{ALARM:#}\n", document.localize(&warning)));
@@ -30,7 +30,7 @@ pub(super) fn render(view: &View) -> Result<String, Failure> {
         if let Some(code) = &cell.replay_code {
             let (spec, _) = replay::load(code, view.language)?;
             document.line("");
-            document.line(report::story(&api::run(&spec)?, view.language).trim_end());
+            document.line(report::render_run(&api::run(&spec)?, view.language).trim_end());
         }
         return Ok(document.finish());
     }
@@ -66,7 +66,7 @@ fn write_table(document: &mut Document, view: &View) {
 
 fn write_cell(document: &mut Document, row: &CompareRow, cell: &CompareCell) {
     document.heading(&messages::cell_heading(row, cell));
-    document.line(&format!("  {}", styled(&cell.result.answer, document.localize(&cell.result.sentence()))));
+    document.line(&format!("  {}", styled(&cell.result.verdict, document.localize(&cell.result.summary()))));
     for line in cell.result.details(cell.against) {
         document.item("  ", &line);
     }
@@ -75,12 +75,12 @@ fn write_cell(document: &mut Document, row: &CompareRow, cell: &CompareCell) {
     }
 }
 
-fn styled(verdict: &Answer, text: &str) -> String {
+fn styled(verdict: &CellVerdict, text: &str) -> String {
     let style: Style = match verdict {
-        Answer::Held => FINE,
-        Answer::Broken => ALARM,
-        Answer::Unavailable => WARNING,
-        Answer::NotApplicable { .. } | Answer::Unknown => FAINT,
+        CellVerdict::Held => SUCCESS,
+        CellVerdict::Broken => ERROR,
+        CellVerdict::Unavailable => WARNING,
+        CellVerdict::NotApplicable { .. } | CellVerdict::Unknown => DIM,
     };
     format!("{style}{text}{style:#}")
 }

@@ -12,7 +12,7 @@ const EXAMPLES: &str = "示例：
 const POSITIONAL: &str = "";
 
 /// Translates the help of the root command and of all subcommands.
-pub fn translated(root: Command) -> Command {
+pub fn translate(root: Command) -> Command {
     let version = Arg::new("version").short('V').long("version").action(ArgAction::Version);
     translate_usage(translate_command(root.after_help(EXAMPLES).disable_version_flag(true).arg(version)))
 }
@@ -191,11 +191,11 @@ mod tests {
     use clap::CommandFactory;
 
     use super::*;
-    use crate::args::Arguments;
+    use crate::args::Cli;
 
     #[test]
     fn every_command_and_argument_is_translated() {
-        for command in Arguments::command().get_subcommands() {
+        for command in Cli::command().get_subcommands() {
             let name = command.get_name();
             assert!(about(name).is_some(), "{name}");
             for arg in command.get_arguments() {
@@ -206,7 +206,7 @@ mod tests {
 
     #[test]
     fn help_contains_no_english_labels() {
-        let mut root = translated(Arguments::command());
+        let mut root = translate(Cli::command());
         root.build();
         for command in [root.clone()].iter_mut().chain(root.get_subcommands_mut()) {
             let help = format!("{}{}", command.render_help(), command.render_long_help());
@@ -218,7 +218,6 @@ mod tests {
 
     #[test]
     fn translated_command_is_valid() {
-        translated(Arguments::command()).debug_assert();
+        translate(Cli::command()).debug_assert();
     }
 }
-//@ translated translate

@@ -10,21 +10,21 @@ use std::process::ExitCode;
 use clap::{Command, CommandFactory, FromArgMatches};
 use locklab_core::i18n::Language;
 
-use crate::args::Arguments;
-use crate::error::harmless;
+use crate::args::Cli;
+use crate::error::escape_controls;
 
 /// Parses the arguments. For `--help`, `--version` or a usage error, prints the text and returns the exit code.
-pub fn parse(language: Language) -> Result<Arguments, ExitCode> {
+pub fn parse(language: Language) -> Result<Cli, ExitCode> {
     let command = match language {
-        Language::English => Arguments::command(),
-        Language::Chinese => chinese::translated(Arguments::command()),
+        Language::English => Cli::command(),
+        Language::Chinese => chinese::translate(Cli::command()),
     };
-    read(command.clone(), env::args_os()).map_err(|error| {
-        let error = told_harmlessly(command, error);
+    try_parse(command.clone(), env::args_os()).map_err(|error| {
+        let error = sanitize_error(command, error);
         if error.use_stderr()
-            && let Some(failure) = errors::failure(&error, language)
+            && let Some(localized) = errors::localize(&error, language)
         {
-            return failure.tell(language);
+            return localized.print(language);
         }
         // There is nowhere to report a failure to print.
         let _ = error.print();
@@ -32,16 +32,15 @@ pub fn parse(language: Language) -> Result<Arguments, ExitCode> {
     })
 }
 
-fn read(command: Command, arguments: impl Iterator<Item = OsString>) -> Result<Arguments, clap::Error> {
-    command.try_get_matches_from(arguments).and_then(|matches| Arguments::from_arg_matches(&matches))
+fn try_parse(command: Command, args: impl Iterator<Item = OsString>) -> Result<Cli, clap::Error> {
+    command.try_get_matches_from(args).and_then(|matches| Cli::from_arg_matches(&matches))
 }
 
 /// Recreates the error from escaped arguments, because `clap` echoes them and they may contain control characters.
-fn told_harmlessly(command: Command, error: clap::Error) -> clap::Error {
-    let arguments: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
-    if arguments.iter().all(|argument| harmless(argument) == *argument) {
+fn sanitize_error(command: Command, error: clap::Error) -> clap::Error {
+    let args: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
+    if args.iter().all(|argument| escape_controls(argument) == *argument) {
         return error;
     }
-    read(command, arguments.iter().map(|argument| harmless(argument).into())).err().unwrap_or(error)
+    try_parse(command, args.iter().map(|argument| escape_controls(argument).into())).err().unwrap_or(error)
 }
-//@ read try_parse, told_harmlessly sanitize_error, failure localized, arguments args

@@ -9,12 +9,12 @@ use std::net::{Ipv4Addr, TcpListener};
 use std::process::{Command, Stdio};
 
 use locklab_core::i18n::Language;
-use locklab_core::replay::Address;
+use locklab_core::replay::ReplayCode;
 use locklab_core::tr;
 use rust_embed::Embed;
 
 use self::routes::FileLookup;
-use crate::error::{Ending, Failure, reason};
+use crate::error::{CliError, Exit, describe_io_error};
 use crate::output::note::note;
 
 /// Commands that open a URL on Linux, macOS and Windows.
@@ -34,11 +34,11 @@ pub struct PageServer {
 
 impl PageServer {
     /// Binds to `port`, or to a free port if it is 0. Fails if the port is unavailable or the page was not embedded.
-    pub fn bind(port: u16) -> Result<PageServer, Failure> {
+    pub fn bind(port: u16) -> Result<PageServer, CliError> {
         PageServer::with_files(port, |path| Assets::get(path).map(|file| file.data))
     }
 
-    fn with_files(port: u16, files: FileLookup) -> Result<PageServer, Failure> {
+    fn with_files(port: u16, files: FileLookup) -> Result<PageServer, CliError> {
         files("index.html").ok_or_else(page_missing)?;
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(|error| cannot_listen(port, &error))?;
         let address = listener.local_addr().map_err(|error| cannot_listen(port, &error))?;
@@ -51,7 +51,7 @@ impl PageServer {
     }
 
     /// Serves requests until the process is terminated.
-    pub fn serve(self) -> Result<Ending, Failure> {
+    pub fn serve(self) -> Result<Exit, CliError> {
         let PageServer { listener, port, files } = self;
         let server = async {
             listener.set_nonblocking(true)?;
@@ -59,11 +59,11 @@ impl PageServer {
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.and_then(|runtime| runtime.block_on(server)).map_err(|error| cannot_listen(port, &error))?;
-        Ok(Ending::AsExpected)
+        Ok(Exit::Success)
     }
 
     /// Opens the page in the default browser, showing the run for `code`, and serves it.
-    pub fn open(self, code: Option<&Address>, language: Language) -> Result<Ending, Failure> {
+    pub fn open(self, code: Option<&ReplayCode>, language: Language) -> Result<Exit, CliError> {
         let url = code.map_or_else(|| self.url(), |code| format!("{}#{code}", self.url()));
         note(&tr!("serving {url} (press Ctrl-C to stop)", "网页地址：{url}（按 Ctrl-C 停止）", url), language);
         // If no opener is installed, the user can still copy the URL.
@@ -78,8 +78,8 @@ impl PageServer {
     }
 }
 
-fn page_missing() -> Failure {
-    Failure::Server {
+fn page_missing() -> CliError {
+    CliError::Server {
         message: tr!("this binary was built without the web UI", "此程序在构建时未包含网页界面"),
         hint: Some(tr!(
             "run `cargo xtask serve` in the Locklab repository to build and serve it",
@@ -88,9 +88,9 @@ fn page_missing() -> Failure {
     }
 }
 
-fn cannot_listen(port: u16, error: &io::Error) -> Failure {
-    let (port, cause) = (port.to_string(), reason(error));
-    Failure::Server {
+fn cannot_listen(port: u16, error: &io::Error) -> CliError {
+    let (port, cause) = (port.to_string(), describe_io_error(error));
+    CliError::Server {
         message: tr!("cannot listen on port {port}: {cause}", "无法监听端口 {port}：{cause}", port, cause),
         hint: Some(tr!("use --port 0 to select a free port", "可用 --port 0 自动选择空闲端口")),
     }

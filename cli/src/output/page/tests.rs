@@ -90,7 +90,7 @@ fn malformed_and_oversized_requests_are_rejected() {
 
 #[test]
 fn a_binary_without_the_page_suggests_the_build_command() {
-    let Err(Failure::Server { hint: Some(hint), .. }) = PageServer::with_files(0, |_| None) else {
+    let Err(CliError::Server { hint: Some(hint), .. }) = PageServer::with_files(0, |_| None) else {
         panic!("expected a server error with a hint")
     };
     assert!(hint.in_language(Language::English).contains("cargo xtask serve"));

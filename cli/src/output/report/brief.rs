@@ -6,7 +6,7 @@ use locklab_core::tr;
 
 use super::{Batch, Counts, Options, messages};
 use crate::output::document::pad;
-use crate::output::terminal::{ALARM, FAINT, FINE, STRONG};
+use crate::output::terminal::{BOLD, DIM, ERROR, SUCCESS};
 
 /// Renders a run's pass/fail mark, scenario, lock and verdict.
 pub fn line(result: &RunResult, batch: &Batch, language: Language) -> String {
@@ -27,7 +27,7 @@ pub fn line(result: &RunResult, batch: &Batch, language: Language) -> String {
 
 /// Renders the safety metrics of a run, or returns `None` if all are zero.
 pub fn safety_metrics(result: &RunResult, language: Language) -> Option<String> {
-    let metrics = result.checked()?.report.totals.of_safety();
+    let metrics = result.checked()?.report.totals.safety_metrics();
     let list = Text::list(metrics.iter().map(|(info, value)| format!("{} {}", info.name, value.localize(language))));
     (!metrics.is_empty()).then(|| format!("  {FAINT}{}{FAINT:#}\n", list.in_language(language)))
 }
@@ -42,7 +42,8 @@ pub fn summary(batch: &Batch, counts: &Counts, options: &Options) -> String {
         (not_run, tr!("not run", "未运行")),
     ];
     let parts = always.into_iter().chain(if_nonzero.into_iter().filter(|(count, _)| *count > 0));
-    let totals = Text::joined(parts.map(|(count, label)| tr!("{n} {label}", "{n} 次{label}", n = count as u64, label)));
+    let totals =
+        Text::join_clauses(parts.map(|(count, label)| tr!("{n} {label}", "{n} 次{label}", n = count as u64, label)));
     let scenarios = match batch.scenarios {
         1 => tr!("1 scenario", "1 个场景"),
         count => tr!("{n} scenarios", "{n} 个场景", n = count as u64),
@@ -52,7 +53,7 @@ pub fn summary(batch: &Batch, counts: &Counts, options: &Options) -> String {
     } else {
         tr!(" ({scenarios}; use -v for details)", "（{scenarios}；使用 -v 查看详情）", scenarios)
     };
-    let style = if counts.failed + not_run > 0 { ALARM } else { STRONG };
+    let style = if counts.failed + not_run > 0 { ERROR } else { BOLD };
     let (totals, suffix) = (totals.in_language(options.language), suffix.in_language(options.language));
     format!("\n{style}{totals}{style:#}{FAINT}{suffix}{FAINT:#}\n")
 }

@@ -3,16 +3,16 @@
 use anstyle::Style;
 use locklab_core::api::{CheckedRun, Outcome, RunResult, Timing};
 use locklab_core::check::{Property, Verdict};
-use locklab_core::history::Place;
+use locklab_core::history::Environment;
 use locklab_core::i18n::{Localize, Text};
-use locklab_core::replay::Change;
+use locklab_core::replay::Override;
 use locklab_core::tr;
 use unicode_width::UnicodeWidthStr;
 
 use super::{Options, messages};
 use crate::output::document::{Document, pad};
 use crate::output::subject::subject;
-use crate::output::terminal::{ALARM, FAINT, FINE, STRONG, WARNING};
+use crate::output::terminal::{BOLD, DIM, ERROR, SUCCESS, WARNING};
 
 const LABEL_WIDTH: usize = 11;
 const MAX_VALUE_WIDTH: usize = 24;
@@ -49,8 +49,8 @@ fn headline(doc: &mut Document, result: &RunResult) {
         text = tr!("{text}: {data}", "{text}：{data}", text, data);
     }
     let (suffix, suffix_style) = match result.as_expected() {
-        Some(true) => (tr!(" (as expected)", "（符合预期）"), FAINT),
-        Some(false) => (tr!(" (not as expected)", "（不符合预期）"), ALARM),
+        Some(true) => (tr!(" (as expected)", "（符合预期）"), DIM),
+        Some(false) => (tr!(" (not as expected)", "（不符合预期）"), ERROR),
         None => (Text::default(), Style::new()),
     };
     let (text, suffix) = (doc.localize(&text), doc.localize(&suffix));
@@ -60,15 +60,16 @@ fn headline(doc: &mut Document, result: &RunResult) {
 fn setup(doc: &mut Document, run: &CheckedRun) {
     let header = &run.history.header;
     doc.paragraph(&header.question);
-    let overrides: Vec<String> = run.replay_code.iter().flat_map(|code| &code.changes).map(Change::to_string).collect();
+    let overrides: Vec<String> =
+        run.replay_code.iter().flat_map(|code| &code.overrides).map(Override::to_string).collect();
     if !overrides.is_empty() {
-        doc.paragraph(&Change::told(&Text::same(overrides.join(", "))));
+        doc.paragraph(&Override::note(&Text::same(overrides.join(", "))));
     }
-    if header.played_on != Place::Simulator {
+    if header.environment != Environment::Simulator {
         doc.paragraph(&tr!(
             "Ran on {environment}. Each client was a separate process.",
             "运行环境：{environment}。每个客户端都是独立的进程。",
-            environment = header.played_on.words()
+            environment = header.environment.description()
         ));
     }
 }
@@ -76,25 +77,25 @@ fn setup(doc: &mut Document, run: &CheckedRun) {
 /// Lists the verdicts of the applicable properties, ineffective faults, and differences from the expectation.
 fn findings(doc: &mut Document, run: &CheckedRun, verbose: bool) {
     doc.line("");
-    for property in run.report.broken() {
+    for property in run.report.violated() {
         let (name, id) = (property.violation(), property.name());
-        finding(doc, &tr!("Violation:", "违例："), ALARM, &tr!("{name} [{id}]", "{name} [{id}]", name, id));
+        finding(doc, &tr!("Violation:", "违例："), ERROR, &tr!("{name} [{id}]", "{name} [{id}]", name, id));
         if verbose {
-            let rule = property.sentence();
+            let rule = property.description();
             doc.item(&pad("", LABEL_WIDTH), &tr!("Property: {rule}", "性质：{rule}", rule));
         }
     }
     let with_verdict = |verdict: Verdict| {
-        messages::listed(Property::ALL.into_iter().filter(|property| *run.report.verdict(*property) == verdict))
+        messages::property_list(Property::ALL.into_iter().filter(|property| *run.report.verdict(*property) == verdict))
     };
     finding(doc, &tr!("Unknown:", "无法判定："), WARNING, &with_verdict(Verdict::Unknown));
-    finding(doc, &tr!("Satisfied:", "成立："), FINE, &with_verdict(Verdict::Holds));
+    finding(doc, &tr!("Satisfied:", "成立："), SUCCESS, &with_verdict(Verdict::Holds));
     // Without this warning, a reader could conclude that the lock tolerated the fault.
-    for fault in &run.report.unstruck {
-        finding(doc, &tr!("Warning:", "警告："), WARNING, &fault.why);
+    for fault in &run.report.ineffective_faults {
+        finding(doc, &tr!("Warning:", "警告："), WARNING, &fault.reason);
     }
     for difference in run.expectation.differences() {
-        finding(doc, &tr!("Mismatch:", "不符预期："), ALARM, difference);
+        finding(doc, &tr!("Mismatch:", "不符预期："), ERROR, difference);
     }
 }
 
@@ -113,15 +114,20 @@ fn explanation(doc: &mut Document, run: &CheckedRun) {
 }
 
 fn metrics(doc: &mut Document, run: &CheckedRun, options: &Options) {
-    let rows: Vec<_> =
-        run.report.totals.telling().into_iter().map(|(info, value)| (info, value.localize(options.language))).collect();
+    let rows: Vec<_> = run
+        .report
+        .totals
+        .notable_metrics()
+        .into_iter()
+        .map(|(info, value)| (info, value.localize(options.language)))
+        .collect();
     let Some(name_width) = rows.iter().map(|(info, _)| info.name.len()).max() else { return };
     let value_width = rows.iter().map(|(_, value)| value.width()).max().unwrap_or(0).min(MAX_VALUE_WIDTH);
     doc.heading(&tr!("Metrics", "指标"));
     for (info, value) in rows {
         let name = pad(info.name, name_width);
         if options.verbose {
-            doc.item(&format!("  {name}  {}  ", pad(&value, value_width)), &info.meaning());
+            doc.item(&format!("  {name}  {}  ", pad(&value, value_width)), &info.description());
         } else {
             doc.line(&format!("  {name}  {value}"));
         }

@@ -1,7 +1,7 @@
 //! The JSON report, specified in `docs/json.md`. Times are in microseconds.
 
 use locklab_core::api::{CheckedRun, Outcome, RunResult};
-use locklab_core::check::{Amount, RunVerdict, TOTALS, Unstruck, Violation};
+use locklab_core::check::{Amount, IneffectiveFault, RunVerdict, TOTALS, Violation};
 use locklab_core::history::{Header, VERSION as HISTORY_VERSION};
 use locklab_core::i18n::Text;
 use locklab_core::time::Time;
@@ -55,9 +55,9 @@ impl Run {
                 verdicts: verdicts(run),
                 totals: totals(run),
                 differences: run.expectation.differences().to_vec(),
-                ineffective_faults: run.report.unstruck.iter().map(ineffective_fault).collect(),
+                ineffective_faults: run.report.ineffective_faults.iter().map(ineffective_fault).collect(),
                 cause: run.explanation.clone(),
-                environment: Some(run.history.header.played_on.to_string()),
+                environment: Some(run.history.header.environment.to_string()),
                 digest: Some(run.history.digest().to_string()),
                 replay: run.replay_code.as_ref().map(ToString::to_string),
                 ..base
@@ -102,14 +102,14 @@ fn verdicts(run: &CheckedRun) -> Vec<PropertyVerdict> {
     entries.collect()
 }
 
-fn ineffective_fault(ineffective: &Unstruck) -> Value {
-    json!({ "fault": ineffective.fault, "reason": ineffective.why })
+fn ineffective_fault(ineffective: &IneffectiveFault) -> Value {
+    json!({ "fault": ineffective.fault, "reason": ineffective.reason })
 }
 
 fn evidence(violation: &Violation, header: &Header) -> Evidence {
     Evidence {
         from: violation.from.0,
-        until: instant(violation.until),
+        until: end_time(violation.until),
         clients: violation.clients.iter().map(|client| header.clients[usize::from(client.0)].name.clone()).collect(),
         lock: violation.lock.map(|lock| header.locks[usize::from(lock.0)].key.clone()),
         grant: violation.grant.map(|grant| grant.0),
@@ -120,23 +120,22 @@ fn evidence(violation: &Violation, header: &Header) -> Evidence {
 
 fn totals(run: &CheckedRun) -> Map<String, Value> {
     let totals = &run.report.totals;
-    let value = |name: &str| totals.by_name(name).map_or(Value::Null, |amount| amount_value(&amount));
+    let value = |name: &str| totals.by_name(name).map_or(Value::Null, |amount| metric_value(&amount));
     TOTALS.iter().map(|total| (total.name.to_owned(), value(total.name))).collect()
 }
 
-fn amount_value(amount: &Amount) -> Value {
+fn metric_value(amount: &Amount) -> Value {
     match amount {
         Amount::Span(span) => json!(span.micros()),
         Amount::Count(count) => json!(count),
         Amount::Intervals(intervals) => {
-            intervals.iter().map(|(from, until)| json!([from.0, instant(*until)])).collect()
+            intervals.iter().map(|(from, until)| json!([from.0, end_time(*until)])).collect()
         }
-        Amount::Ratio(ratio) => json!({ "of": ratio.of, "by": ratio.by }),
+        Amount::Ratio(ratio) => json!({ "of": ratio.numerator, "by": ratio.denominator }),
     }
 }
 
 /// Returns `None` for an interval that never ends.
-fn instant(at: Time) -> Option<u64> {
+fn end_time(at: Time) -> Option<u64> {
     (at != Time::NEVER).then_some(at.0)
 }
-//@ instant end_time, amount_value metric_value

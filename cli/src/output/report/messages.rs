@@ -6,16 +6,16 @@ use locklab_core::check::{Property, RunVerdict};
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
-use crate::error::Failure;
-use crate::output::terminal::{ALARM, FAINT, FINE, WARNING};
+use crate::error::CliError;
+use crate::output::terminal::{DIM, ERROR, SUCCESS, WARNING};
 
 /// Returns the conclusion of a run and its style.
 pub fn headline(result: &RunResult) -> (Text, Style) {
-    let Some(run) = result.checked() else { return (tr!("Not applicable", "不适用"), FAINT) };
+    let Some(run) = result.checked() else { return (tr!("Not applicable", "不适用"), DIM) };
     let style = match run.report.run_verdict {
-        RunVerdict::DataCorrupted | RunVerdict::LockViolated => ALARM,
+        RunVerdict::DataCorrupted | RunVerdict::LockViolated => ERROR,
         RunVerdict::DataSafe | RunVerdict::Unknown | RunVerdict::NotTested => WARNING,
-        RunVerdict::NoViolations => FINE,
+        RunVerdict::NoViolations => SUCCESS,
     };
     (run.report.headline(), style)
 }
@@ -31,20 +31,19 @@ pub fn headline_details(result: &RunResult) -> Text {
 }
 
 /// Formats properties as a comma-separated list.
-pub fn listed(properties: impl IntoIterator<Item = Property>) -> Text {
-    let labels: Vec<Text> = properties.into_iter().map(Property::called).collect();
+pub fn property_list(properties: impl IntoIterator<Item = Property>) -> Text {
+    let labels: Vec<Text> = properties.into_iter().map(Property::label).collect();
     Text::from_fn(|language| {
         Text::list(labels.iter().map(|label| label.in_language(language))).in_language(language).to_owned()
     })
 }
 
 /// Returns the error for several runs in a format that supports only one.
-pub fn single_run_format(runs: usize) -> Failure {
-    Failure::input(tr!(
+pub fn single_run_format(runs: usize) -> CliError {
+    CliError::input(tr!(
         "this format supports only one run, but {runs} were selected",
         "此格式只支持单次运行，但选择了 {runs} 次",
         runs = runs as u64
     ))
     .hint(tr!("pass one scenario and select one lock with --lock", "请只指定一个场景，并用 --lock 选择一把锁"))
 }
-//@ listed property_list

@@ -8,14 +8,14 @@ mod json;
 mod junit;
 
 mod messages;
-pub use messages::listed;
+pub use messages::property_list;
 
 use locklab_core::api::{CheckedRun, Outcome, RunResult};
 use locklab_core::i18n::Language;
 use locklab_core::view::{self, Highlight, svg};
 
-use crate::error::{Ending, Failure};
-use crate::input::options::{Format, OutputArguments};
+use crate::error::{CliError, Exit};
+use crate::input::options::{Format, OutputArgs};
 use crate::output::{Output, format};
 
 /// Reports runs as they finish. JSON and JUnit output is buffered until [`Reporter::finish`].
@@ -74,12 +74,12 @@ impl Reporter {
     /// Fails if the format supports only one run and the batch has several.
     pub fn new(
         output: Output,
-        args: &OutputArguments,
+        args: &OutputArgs,
         batch: Batch,
         replay_flags: String,
         language: Language,
-    ) -> Result<Reporter, Failure> {
-        let format = format::wanted(args.format, args.output.as_deref())?;
+    ) -> Result<Reporter, CliError> {
+        let format = format::resolve(args.format, args.output.as_deref())?;
         if matches!(format, Format::Svg | Format::Html | Format::History) && batch.runs != 1 {
             return Err(messages::single_run_format(batch.runs));
         }
@@ -89,7 +89,7 @@ impl Reporter {
     }
 
     /// Adds a run to the report.
-    pub fn add(&mut self, result: &RunResult) -> Result<(), Failure> {
+    pub fn add(&mut self, result: &RunResult) -> Result<(), CliError> {
         match result.passed() {
             Some(true) => self.counts.passed += 1,
             Some(false) => self.counts.failed += 1,
@@ -103,7 +103,7 @@ impl Reporter {
             Format::Junit => self.test_cases.push(junit::test_case(result, &self.options)),
             Format::Svg => {
                 let run = require_checked(result)?;
-                let scene = view::scene(&run.history, Highlight::of(&run.report, &run.history.header));
+                let scene = view::scene(&run.history, Highlight::from_report(&run.report, &run.history.header));
                 let options =
                     svg::Options { language, headline: Some(run.report.headline()), ..svg::Options::default() };
                 self.output.write(&svg::svg(&scene, &options))?;
@@ -112,13 +112,13 @@ impl Reporter {
                 let run = require_checked(result)?;
                 self.output.write(&view::html(&run.history, &run.report, language))?;
             }
-            Format::History => self.output.write(&require_checked(result)?.history.to_lines())?,
+            Format::History => self.output.write(&require_checked(result)?.history.to_jsonl())?,
         }
         Ok(())
     }
 
     /// Completes the report and returns the exit status.
-    pub fn finish(mut self) -> Result<Ending, Failure> {
+    pub fn finish(mut self) -> Result<Exit, CliError> {
         match self.format {
             Format::Text if self.batch.runs > 1 => {
                 self.output.write(&brief::summary(&self.batch, &self.counts, &self.options))?
@@ -128,7 +128,7 @@ impl Reporter {
             Format::Text | Format::Svg | Format::Html | Format::History => {}
         }
         self.output.finish()?;
-        Ok(if self.counts.failed == 0 { Ending::AsExpected } else { Ending::NotAsExpected })
+        Ok(if self.counts.failed == 0 { Exit::Success } else { Exit::Failure })
     }
 
     /// Renders failed runs, and the first run of a single scenario, in full. Other runs get one line without `-v`.
@@ -151,10 +151,10 @@ impl Reporter {
 /// Writes the report for a single run and returns the exit status.
 pub fn write_one(
     result: &RunResult,
-    args: &OutputArguments,
+    args: &OutputArgs,
     replay_flags: String,
     language: Language,
-) -> Result<Ending, Failure> {
+) -> Result<Exit, CliError> {
     let batch = Batch { scenarios: 1, runs: 1, scenario_width: 0, lock_width: 0 };
     let mut reporter = Reporter::new(Output::new(args)?, args, batch, replay_flags, language)?;
     reporter.add(result)?;
@@ -162,14 +162,13 @@ pub fn write_one(
 }
 
 /// Renders the full text report of a simulated run, for inclusion in another report.
-pub fn story(result: &RunResult, language: Language) -> String {
+pub fn render_run(result: &RunResult, language: Language) -> String {
     full::render(result, &Options { language, verbose: false, replay_flags: String::new() })
 }
 
-fn require_checked(result: &RunResult) -> Result<&CheckedRun, Failure> {
+fn require_checked(result: &RunResult) -> Result<&CheckedRun, CliError> {
     match &result.outcome {
         Outcome::Checked(run) => Ok(run),
-        Outcome::NotApplicable { reason, .. } => Err(Failure::input(reason.clone())),
+        Outcome::NotApplicable { reason, .. } => Err(CliError::input(reason.clone())),
     }
 }
-//@ story render_run

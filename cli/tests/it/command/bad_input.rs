@@ -5,24 +5,24 @@ use std::process::Stdio;
 
 use expect_test::{Expect, expect};
 
-use super::{GC_PAUSE, Said, command, locklab, locklab_with, workspace};
+use super::{CommandOutput, GC_PAUSE, command, locklab, locklab_with, workspace};
 
 /// Asserts exit code 2, empty stdout and the expected stderr.
-fn refused(result: &Said, expected: Expect) {
-    expected.assert_eq(&result.err);
-    assert_eq!((result.code, result.out.as_str()), (Some(2), ""));
+fn assert_rejected(result: &CommandOutput, expected: Expect) {
+    expected.assert_eq(&result.stderr);
+    assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""));
 }
 
 /// Runs the GC pause scenario from stdin after replacing `from` with `to`.
-fn with(piece: &str, other: &str) -> Said {
+fn run_edited(from: &str, to: &str) -> CommandOutput {
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
-    assert!(text.contains(piece), "{piece} is not in the scenario");
-    locklab_with(&["run", "-"], &[], text.replacen(piece, other, 1).as_bytes())
+    assert!(text.contains(from), "{from} is not in the scenario");
+    locklab_with(&["run", "-"], &[], text.replacen(from, to, 1).as_bytes())
 }
 
 #[test]
 fn malformed_toml_is_reported_with_its_location() {
-    refused(
+    assert_rejected(
         &locklab_with(&["run", "-"], &[], b"title = \"a\n"),
         expect![[r#"
             error: invalid TOML: invalid basic string, expected `"`
@@ -38,59 +38,59 @@ fn malformed_toml_is_reported_with_its_location() {
 fn duplicate_diagnostics_are_merged() {
     let result = locklab_with(&["run", "-"], &[], format!("a={}", "[".repeat(10_000)).as_bytes());
     assert_eq!(result.code, Some(2));
-    assert_eq!(result.err.matches("unclosed array").count(), 1, "{}", result.err);
+    assert_eq!(result.stderr.matches("unclosed array").count(), 1, "{}", result.stderr);
 }
 
 #[test]
 fn unknown_lock_kind_lists_allowed_values_and_a_suggestion() {
-    let result = with("kind = \"token-lua\"", "kind = \"tokn-lua\"");
-    assert_eq!((result.code, result.out.as_str()), (Some(2), ""));
-    let lines: Vec<&str> = result.err.lines().collect();
+    let result = run_edited("kind = \"token-lua\"", "kind = \"tokn-lua\"");
+    assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""));
+    let lines: Vec<&str> = result.stderr.lines().collect();
     assert_eq!(lines[0], "error: unknown lock \"tokn-lua\"");
-    assert!(lines[6].starts_with("  = allowed: token-lua, "), "{}", result.err);
+    assert!(lines[6].starts_with("  = allowed: token-lua, "), "{}", result.stderr);
     assert_eq!(lines[7], "  = hint: did you mean \"token-lua\"?");
-    let result = with("kind = \"token-lua\"", "kind = \"our-own-way\"");
-    assert!(result.err.contains("= hint: to define a custom lock"), "{}", result.err);
+    let result = run_edited("kind = \"token-lua\"", "kind = \"our-own-way\"");
+    assert!(result.stderr.contains("= hint: to define a custom lock"), "{}", result.stderr);
 }
 
 #[test]
 fn unknown_key_gets_a_suggestion() {
-    let result = with("ttl  = ", "tll  = ");
-    assert_eq!((result.code, result.out.as_str()), (Some(2), ""));
-    assert!(result.err.ends_with("= hint: did you mean \"ttl\"?\n"), "{}", result.err);
+    let result = run_edited("ttl  = ", "tll  = ");
+    assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""));
+    assert!(result.stderr.ends_with("= hint: did you mean \"ttl\"?\n"), "{}", result.stderr);
 }
 
 #[test]
 fn invalid_durations_are_rejected() {
     for number in ["0s", "-3s", "1e30s", "1000000000000000000000000000000s", "10"] {
-        let result = with("ttl  = \"10s\"", &format!("ttl  = \"{number}\""));
-        assert_eq!(result.code, Some(2), "{number}: {}", result.out);
-        assert!(result.err.contains(" --> -:"), "{}", result.err);
-        assert!(result.err.contains("= allowed: "), "{}", result.err);
+        let result = run_edited("ttl  = \"10s\"", &format!("ttl  = \"{number}\""));
+        assert_eq!(result.code, Some(2), "{number}: {}", result.stdout);
+        assert!(result.stderr.contains(" --> -:"), "{}", result.stderr);
+        assert!(result.stderr.contains("= allowed: "), "{}", result.stderr);
     }
 }
 
 #[test]
 fn excessive_client_count_is_rejected() {
-    let result = with("name = \"A\"", "name = \"A\"\ncount = 1000000");
-    assert_eq!(result.code, Some(2), "{}", result.out);
-    assert!(result.err.starts_with("error: "), "{}", result.err);
+    let result = run_edited("name = \"A\"", "name = \"A\"\ncount = 1000000");
+    assert_eq!(result.code, Some(2), "{}", result.stdout);
+    assert!(result.stderr.starts_with("error: "), "{}", result.stderr);
 }
 
 #[test]
 fn conflicting_faults_are_rejected() {
-    let twice =
+    let conflicting =
         "[[fault]]\ncrash = \"A\"\nat = \"1s\"\n[[fault]]\npause = \"A\"\nat = \"2s\"\nfor = \"1s\"\n[[fault]]\npause";
-    let result = with("[[fault]]\npause", twice);
-    assert_eq!(result.code, Some(2), "{}", result.out);
-    assert!(result.err.contains("error: "), "{}", result.err);
+    let result = run_edited("[[fault]]\npause", conflicting);
+    assert_eq!(result.code, Some(2), "{}", result.stdout);
+    assert!(result.stderr.contains("error: "), "{}", result.stderr);
 }
 
 #[test]
 fn typo_in_a_lock_definition_is_reported_with_its_location() {
-    let listing = "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    STE {key} {token} NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n\"\"\"";
-    refused(
-        &with("kind = \"token-lua\"", listing),
+    let definition = "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    STE {key} {token} NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n\"\"\"";
+    assert_rejected(
+        &run_edited("kind = \"token-lua\"", definition),
         expect![[r#"
             error: unknown command "STE"
               --> -:12:5
@@ -104,14 +104,14 @@ fn typo_in_a_lock_definition_is_reported_with_its_location() {
 }
 
 /// Runs a lock with `body` as its acquire script. The scenario expects the acquire to fail.
-fn scripted(body: &str) -> Said {
-    let listing = format!(
+fn run_script(body: &str) -> CommandOutput {
+    let definition = format!(
         "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    EVAL @take 1 {{key}} {{token}} -> 1: next, *: retry\nrelease:\n    \
          DEL {{key}}\n\nscript take:\n    {body}\n\"\"\""
     );
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
-    let opening = text.replacen("kind = \"token-lua\"", &listing, 1);
-    let scenario = opening.split("[[fault]]").next().unwrap();
+    let edited = text.replacen("kind = \"token-lua\"", &definition, 1);
+    let scenario = edited.split("[[fault]]").next().unwrap();
     locklab_with(&["run", "-"], &[], format!("{scenario}[expect]\nhappens = [\"A.refused\"]\n").as_bytes())
 }
 
@@ -122,16 +122,16 @@ fn lua_errors_and_excessive_allocations_become_error_replies() {
         ("error('no')", "ERR user_script:1: no"),
         ("return string.rep('x', 1e9)", "ERR "),
     ] {
-        let result = scripted(body);
-        assert_eq!((result.code, result.err.as_str()), (Some(0), ""), "{body}: {}", result.out);
-        assert!(result.out.contains(&format!("A: EVAL @take 1 lock A-1 → {reply}")), "{body}: {}", result.out);
+        let result = run_script(body);
+        assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{body}: {}", result.stdout);
+        assert!(result.stdout.contains(&format!("A: EVAL @take 1 lock A-1 → {reply}")), "{body}: {}", result.stdout);
     }
 }
 
 #[test]
 fn nonterminating_script_is_rejected() {
-    refused(
-        &scripted("while true do end"),
+    assert_rejected(
+        &run_script("while true do end"),
         expect![[r#"
         error: lock "mine": the script called on line 2 does not terminate: EVAL @take 1 {key} {token}
         hint: check its loops; a running script blocks all other Redis clients until SCRIPT KILL
@@ -141,8 +141,8 @@ fn nonterminating_script_is_rejected() {
 
 #[test]
 fn lua_syntax_error_is_reported_with_its_location() {
-    refused(
-        &scripted("retrun 1"),
+    assert_rejected(
+        &run_script("retrun 1"),
         expect![[r#"
             error: Lua 5.1 syntax error: '=' expected near '1'
               --> -:17:5
@@ -155,7 +155,7 @@ fn lua_syntax_error_is_reported_with_its_location() {
 
 #[test]
 fn invalid_utf8_is_rejected() {
-    refused(
+    assert_rejected(
         &locklab_with(&["run", "-"], &[], &[b'a', 0xff, 0, 0x1b]),
         expect![[r#"
             error: invalid UTF-8
@@ -171,7 +171,7 @@ fn invalid_utf8_is_rejected() {
 
 #[test]
 fn every_invalid_scenario_argument_is_reported() {
-    refused(
+    assert_rejected(
         &locklab(&["run", "nope.toml", "gc-pause", "scenarios/expiry", "nope/**/*.toml", "scenarios/no*.toml"]),
         expect![[r#"
             error: no file or built-in scenario named nope.toml
@@ -196,12 +196,12 @@ fn every_invalid_scenario_argument_is_reported() {
 fn unknown_lock_argument_gets_a_suggestion() {
     let result = locklab(&["run", GC_PAUSE, "--lock", "token-lau"]);
     assert_eq!(result.code, Some(2));
-    assert!(result.err.contains("hint: did you mean \"token-lua\"?"), "{}", result.err);
+    assert!(result.stderr.contains("hint: did you mean \"token-lua\"?"), "{}", result.stderr);
 }
 
 #[test]
 fn invalid_override_is_rejected() {
-    refused(
+    assert_rejected(
         &locklab(&["run", GC_PAUSE, "--set", "tll"]),
         expect![[r#"
         error: "tll" is not KEY=VALUE
@@ -210,12 +210,12 @@ fn invalid_override_is_rejected() {
     );
     let result = locklab(&["run", GC_PAUSE, "--set", "C.work=3s"]);
     assert_eq!(result.code, Some(2));
-    assert!(result.err.contains("hint: "), "{}", result.err);
+    assert!(result.stderr.contains("hint: "), "{}", result.stderr);
 }
 
 #[test]
 fn single_run_format_rejects_multiple_runs() {
-    refused(
+    assert_rejected(
         &locklab(&["run", GC_PAUSE, "--format", "svg"]),
         expect![[r#"
             error: this format supports only one run, but 2 were selected
@@ -226,14 +226,14 @@ fn single_run_format_rejects_multiple_runs() {
 
 #[test]
 fn unwritable_output_path_is_reported() {
-    refused(
+    assert_rejected(
         &locklab(&["run", GC_PAUSE, "-o", "nope/report.txt"]),
         expect![[r#"
             error: cannot write to nope/report.txt: no such file or directory
             hint: create the parent directory first
         "#]],
     );
-    refused(
+    assert_rejected(
         &locklab(&["run", GC_PAUSE, "-o", "scenarios"]),
         expect![[r#"
             error: cannot write to scenarios: is a directory
@@ -256,8 +256,8 @@ fn output_never_overwrites_an_input_file() {
         [(scenario, ["-o", scenario]), (scenario, ["--output", link]), (pattern.to_str().unwrap(), ["-o", scenario])]
     {
         let result = locklab(&[&["run", input][..], &output].concat());
-        assert_eq!(result.code, Some(2), "{}{}", result.out, result.err);
-        assert!(result.err.contains("refusing to overwrite the input file"), "{}", result.err);
+        assert_eq!(result.code, Some(2), "{}{}", result.stdout, result.stderr);
+        assert!(result.stderr.contains("refusing to overwrite the input file"), "{}", result.stderr);
         assert_eq!(fs::read_to_string(scenario).unwrap(), text);
     }
     // Overwriting an earlier report is allowed.
@@ -265,12 +265,12 @@ fn output_never_overwrites_an_input_file() {
     for _ in 0..2 {
         assert_eq!(locklab(&["run", scenario, "-o", report.to_str().unwrap()]).code, Some(0));
     }
-    assert!(locklab(&["run", scenario, "-o", "-"]).out.contains("locklab replay"));
+    assert!(locklab(&["run", scenario, "-o", "-"]).stdout.contains("locklab replay"));
 }
 
 #[test]
 fn full_disk_is_reported() {
-    refused(
+    assert_rejected(
         &locklab(&["run", GC_PAUSE, "-o", "/dev/full"]),
         expect![[r#"
             error: cannot write to /dev/full: the disk is full
@@ -282,37 +282,42 @@ fn full_disk_is_reported() {
 #[cfg(target_os = "linux")]
 #[test]
 fn unwritable_stdout_is_reported() {
-    for (language, words) in [("en", "error: cannot write to stdout: "), ("zh", "错误：无法写入 stdout：")] {
+    for (language, prefix) in [("en", "error: cannot write to stdout: "), ("zh", "错误：无法写入 stdout：")] {
         let full = fs::OpenOptions::new().write(true).open("/dev/full").unwrap();
         let output = command(&["list", "--lang", language]).stdout(full).output().unwrap();
         let result = String::from_utf8_lossy(&output.stderr).into_owned();
         assert_eq!(output.status.code(), Some(2), "{result}");
-        assert!(result.starts_with(words), "{result}");
+        assert!(result.starts_with(prefix), "{result}");
     }
 }
 
 #[test]
 fn control_characters_in_input_are_escaped() {
-    let harmful = "a\u{1b}[31mb\r\u{202e}c";
+    let hostile = "a\u{1b}[31mb\r\u{202e}c";
     for args in [
-        &["explain", harmful][..],
-        &["run", harmful],
-        &["run", GC_PAUSE, "--lock", harmful],
-        &["run", GC_PAUSE, "--set", harmful],
-        &["compare", "--locks", harmful],
-        &["replay", harmful],
-        &["advise", "--task", harmful],
-        &["list", harmful],
-        &[harmful],
+        &["explain", hostile][..],
+        &["run", hostile],
+        &["run", GC_PAUSE, "--lock", hostile],
+        &["run", GC_PAUSE, "--set", hostile],
+        &["compare", "--locks", hostile],
+        &["replay", hostile],
+        &["advise", "--task", hostile],
+        &["list", hostile],
+        &[hostile],
     ] {
         for language in ["en", "zh"] {
             let result = locklab(&[args, &["--lang", language]].concat());
             assert_eq!(result.code, Some(2), "{args:?}");
-            assert!(!result.err.contains(['\u{1b}', '\r', '\u{202e}']), "{:?}", result.err);
+            assert!(!result.stderr.contains(['\u{1b}', '\r', '\u{202e}']), "{:?}", result.stderr);
         }
     }
-    let result = with("title    = { en = \"", "title    = { en = \"\\u001b[31m");
-    assert!(!result.out.contains('\u{1b}') && !result.err.contains('\u{1b}'), "{:?}{:?}", result.out, result.err);
+    let result = run_edited("title    = { en = \"", "title    = { en = \"\\u001b[31m");
+    assert!(
+        !result.stdout.contains('\u{1b}') && !result.stderr.contains('\u{1b}'),
+        "{:?}{:?}",
+        result.stdout,
+        result.stderr
+    );
 }
 
 #[test]
@@ -332,8 +337,8 @@ fn value_constraints_are_described_in_chinese() {
         (&["advise", "--servers", "reids"], "提示：是不是想写 \"redis\"？"),
     ] {
         let result = locklab(&[args, &["--lang", "zh"]].concat());
-        assert_eq!((result.code, result.out.as_str()), (Some(2), ""), "{args:?}");
-        assert!(result.err.contains(rule), "{args:?}: {}", result.err);
+        assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""), "{args:?}");
+        assert!(result.stderr.contains(rule), "{args:?}: {}", result.stderr);
     }
 }
 
@@ -350,22 +355,26 @@ fn value_constraints_are_described_in_english() {
     ] {
         let result = locklab(args);
         let (option, value) = (args[args.len() - 2], args[args.len() - 1]);
-        assert_eq!((result.code, result.out.as_str()), (Some(2), ""), "{args:?}");
-        assert!(result.err.starts_with(&format!("error: invalid value \"{value}\" for {option} <")), "{}", result.err);
-        assert!(result.err.contains(&format!(">\nhint: {rule}")), "{}", result.err);
+        assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""), "{args:?}");
+        assert!(
+            result.stderr.starts_with(&format!("error: invalid value \"{value}\" for {option} <")),
+            "{}",
+            result.stderr
+        );
+        assert!(result.stderr.contains(&format!(">\nhint: {rule}")), "{}", result.stderr);
     }
 }
 
 #[test]
 fn invalid_advise_option_lists_allowed_values() {
-    refused(
+    assert_rejected(
         &locklab(&["advise", "--task", "foo"]),
         expect![[r#"
             error: invalid value "foo" for --task <TASK>
             hint: expected one of: update, once, counter, several and job
         "#]],
     );
-    refused(
+    assert_rejected(
         &locklab(&["advise", "--servers", "redis,databse"]),
         expect![[r#"
             error: invalid value "databse" for --servers <NAME,...>
@@ -382,14 +391,14 @@ fn unsupported_output_extension_is_rejected() {
         (&["run", GC_PAUSE, "--lock", "none", "-o", "x.csv"], "text, json, junit, svg, html, history"),
     ] {
         let result = locklab(args);
-        assert_eq!(result.code, Some(2), "{}", result.err);
-        assert!(result.err.contains(&format!("hint: supported formats: {known}; ")), "{}", result.err);
+        assert_eq!(result.code, Some(2), "{}", result.stderr);
+        assert!(result.stderr.contains(&format!("hint: supported formats: {known}; ")), "{}", result.stderr);
     }
 }
 
 #[test]
 fn invalid_replay_code_is_rejected() {
-    refused(
+    assert_rejected(
         &locklab(&["replay", "expiry/gc-pause"]),
         expect![[r#"
             error: not a replay code
@@ -402,18 +411,18 @@ fn invalid_replay_code_is_rejected() {
 fn invalid_history_is_rejected() {
     let result = locklab_with(&["check-history", "-"], &[], b"{\"version\":1}\n");
     assert_eq!(result.code, Some(2));
-    assert!(result.err.starts_with("error: invalid history in -: line 1: "), "{}", result.err);
+    assert!(result.stderr.starts_with("error: invalid history in -: line 1: "), "{}", result.stderr);
     let chinese = [("LANG", "zh_CN.UTF-8")];
     let result = locklab_with(&["check-history", "-"], &chinese, b"{\"version\":99}\n");
-    assert!(result.err.starts_with("错误：- 不是有效的历史记录：第 1 行：不支持格式版本 99"), "{}", result.err);
+    assert!(result.stderr.starts_with("错误：- 不是有效的历史记录：第 1 行：不支持格式版本 99"), "{}", result.stderr);
     let result = locklab_with(&["check-history", "-"], &chinese, b"ab\xff\n");
-    assert!(result.err.starts_with("错误：- 不是有效的历史记录：第 3 个字节不是有效的 UTF-8"), "{}", result.err);
+    assert!(result.stderr.starts_with("错误：- 不是有效的历史记录：第 3 个字节不是有效的 UTF-8"), "{}", result.stderr);
 }
 
 #[test]
 fn errors_follow_the_locale() {
     let result = locklab_with(&["run", "nope.toml"], &[("LANG", "zh_CN.UTF-8")], b"");
-    refused(
+    assert_rejected(
         &result,
         expect![[r#"
             错误：找不到名为 nope.toml 的文件或内置场景
@@ -433,9 +442,9 @@ fn broken_pipe_is_not_an_error() {
 #[test]
 fn unreachable_redis_exits_with_3() {
     let result = locklab(&["run", GC_PAUSE, "--redis", "redis://127.0.0.1:1"]);
-    assert_eq!((result.code, result.out.as_str()), (Some(3), ""));
-    assert!(result.err.starts_with("error: cannot reach the server redis://127.0.0.1:1: "), "{}", result.err);
-    assert!(result.err.contains("\nhint: "), "{}", result.err);
+    assert_eq!((result.code, result.stdout.as_str()), (Some(3), ""));
+    assert!(result.stderr.starts_with("error: cannot reach the server redis://127.0.0.1:1: "), "{}", result.stderr);
+    assert!(result.stderr.contains("\nhint: "), "{}", result.stderr);
 }
 
 #[test]
@@ -447,7 +456,7 @@ fn invalid_live_options_exit_with_2() {
 #[test]
 fn usage_errors_are_translated() {
     let result = locklab(&["run", GC_PAUSE, "--fromat", "json", "--lang", "zh"]);
-    refused(
+    assert_rejected(
         &result,
         expect![[r#"
             错误：未知参数 --fromat
@@ -455,4 +464,3 @@ fn usage_errors_are_translated() {
         "#]],
     );
 }
-//@ refused assert_rejected, with run_edited, piece from, other to, scripted run_script, listing definition, opening edited, twice conflicting, words prefix, harmful hostile

@@ -7,7 +7,7 @@ use super::{locklab, locklab_with};
 
 #[test]
 fn every_entry_has_a_summary_in_both_languages() {
-    let lists: Value = serde_json::from_str(&locklab(&["list", "--format", "json"]).out).unwrap();
+    let lists: Value = serde_json::from_str(&locklab(&["list", "--format", "json"]).stdout).unwrap();
     for (topic, entries) in lists.as_object().unwrap() {
         assert!(!entries.as_array().unwrap().is_empty(), "{topic}");
         for entry in entries.as_array().unwrap() {
@@ -18,8 +18,8 @@ fn every_entry_has_a_summary_in_both_languages() {
         }
         let name = entries[0]["name"].as_str().unwrap();
         let result = locklab_with(&["explain", name, "--lang", "zh"], &[], b"");
-        assert_eq!(result.code, Some(0), "{name}: {}", result.err);
-        assert!(result.out.starts_with(name), "{}", result.out);
+        assert_eq!(result.code, Some(0), "{name}: {}", result.stderr);
+        assert!(result.stdout.starts_with(name), "{}", result.stdout);
     }
 }
 
@@ -27,15 +27,15 @@ fn every_entry_has_a_summary_in_both_languages() {
 fn list_filters_by_topic() {
     let result = locklab(&["list", "properties"]);
     assert_eq!(result.code, Some(0));
-    assert!(result.out.starts_with("Properties\n  mutual-exclusion "), "{}", result.out);
-    assert!(!result.out.contains("token-lua"));
+    assert!(result.stdout.starts_with("Properties\n  mutual-exclusion "), "{}", result.stdout);
+    assert!(!result.stdout.contains("token-lua"));
 }
 
 #[test]
 fn explain_resolves_a_lock_alias_and_shows_the_code() {
     let result = locklab(&["explain", "v4"]);
-    assert!(result.out.starts_with("token-lua\n"), "{}", result.out);
-    assert!(result.out.contains("    EVAL @release 1 {key} {token}"), "{}", result.out);
+    assert!(result.stdout.starts_with("token-lua\n"), "{}", result.stdout);
+    assert!(result.stdout.contains("    EVAL @release 1 {key} {token}"), "{}", result.stdout);
 }
 
 #[test]
@@ -46,19 +46,19 @@ fn unknown_name_gets_a_suggestion() {
         error: unknown name "mutual-exlusion"
         hint: did you mean "mutual-exclusion"?
     "#]]
-    .assert_eq(&result.err);
+    .assert_eq(&result.stderr);
 }
 
 #[test]
 fn case_insensitive_match_is_the_preferred_suggestion() {
-    assert!(locklab(&["explain", "Pause"]).err.ends_with("hint: did you mean \"pause\"?\n"));
+    assert!(locklab(&["explain", "Pause"]).stderr.ends_with("hint: did you mean \"pause\"?\n"));
 }
 
 #[test]
 fn explain_shows_a_fault_and_its_failure_mode() {
     let result = locklab(&["explain", "pause"]);
-    assert!(result.out.contains("    [[fault]]\n"), "{}", result.out);
-    assert!(result.out.ends_with("    locklab compare --against pause\n"), "{}", result.out);
+    assert!(result.stdout.contains("    [[fault]]\n"), "{}", result.stdout);
+    assert!(result.stdout.ends_with("    locklab compare --against pause\n"), "{}", result.stdout);
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn completions_include_subcommands() {
     for shell in ["bash", "zsh", "fish"] {
         let result = locklab(&["completions", shell]);
         assert_eq!(result.code, Some(0));
-        assert!(result.out.contains("check-history"), "{shell}");
+        assert!(result.stdout.contains("check-history"), "{shell}");
     }
 }
 
@@ -75,6 +75,6 @@ fn doctor_checks_every_supported_server() {
     let result = locklab(&["doctor"]);
     assert_eq!(result.code, Some(0));
     for program in ["redis-server", "--clock virtual", "etcd", "ZooKeeper", "SQLite", "PostgreSQL"] {
-        assert!(result.out.contains(program), "{program}: {}", result.out);
+        assert!(result.stdout.contains(program), "{program}: {}", result.stdout);
     }
 }

@@ -3,7 +3,7 @@
 use super::{GC_PAUSE, locklab, locklab_with};
 
 /// Varies the scripted pause in a narrow range around its threshold.
-const AROUND: [&str; 10] = [
+const NEAR_THRESHOLD: [&str; 10] = [
     "envelope",
     GC_PAUSE,
     "--vary",
@@ -16,51 +16,52 @@ const AROUND: [&str; 10] = [
     "--step=50ms",
 ];
 
-fn envelope(more: &[&str]) -> super::Said {
-    locklab(&[&AROUND[..], more].concat())
+fn envelope(extra: &[&str]) -> super::CommandOutput {
+    locklab(&[&NEAR_THRESHOLD[..], extra].concat())
 }
 
 #[test]
-fn the_edge_of_a_pause_is_told_to_the_millisecond_and_plays_again() {
-    let said = envelope(&[]);
-    assert_eq!((said.code, said.err.as_str()), (Some(0), ""), "{}", said.out);
-    let edge = "no-overrun: holds from 7.9s to 8.001s, violated from 8.002s to 8.1s";
-    assert!(said.out.contains(edge), "{}", said.out);
-    let address = said.out.lines().find_map(|line| line.trim().strip_prefix("locklab replay ")).expect("a replay code");
-    let replayed = locklab(&["replay", address]);
-    assert!(replayed.out.contains("lease overrun [no-overrun]"), "{}", replayed.out);
-    let chinese = locklab_with(&AROUND, &[("LOCKLAB_LANG", "zh")], b"");
-    assert!(chinese.out.contains("7.9 秒到 8.001 秒成立，8.002 秒到 8.1 秒违反"), "{}", chinese.out);
+fn reports_the_threshold_to_the_millisecond_with_a_replay_code() {
+    let output = envelope(&[]);
+    assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""), "{}", output.stdout);
+    let intervals = "no-overrun: holds from 7.9s to 8.001s, violated from 8.002s to 8.1s";
+    assert!(output.stdout.contains(intervals), "{}", output.stdout);
+    let code =
+        output.stdout.lines().find_map(|line| line.trim().strip_prefix("locklab replay ")).expect("a replay code");
+    let replayed = locklab(&["replay", code]);
+    assert!(replayed.stdout.contains("lease overrun [no-overrun]"), "{}", replayed.stdout);
+    let chinese = locklab_with(&NEAR_THRESHOLD, &[("LOCKLAB_LANG", "zh")], b"");
+    assert!(chinese.stdout.contains("7.9 秒到 8.001 秒成立，8.002 秒到 8.1 秒违反"), "{}", chinese.stdout);
 }
 
 #[test]
-fn a_map_has_a_line_for_each_value_of_the_second_figure() {
-    let said = envelope(&["--against", "ttl=10s..10200ms", "--rows", "3", "--format", "json"]);
-    let document: serde_json::Value = serde_json::from_str(&said.out).expect("valid JSON");
-    let lines = document["rows"].as_array().expect("rows");
-    let edges: Vec<(u64, u64)> = lines
+fn second_parameter_gives_one_row_per_value() {
+    let output = envelope(&["--against", "ttl=10s..10200ms", "--rows", "3", "--format", "json"]);
+    let document: serde_json::Value = serde_json::from_str(&output.stdout).expect("valid JSON");
+    let rows = document["rows"].as_array().expect("rows");
+    let thresholds: Vec<(u64, u64)> = rows
         .iter()
         .map(|line| {
-            let stretch = &line["properties"][0]["intervals"][0];
-            (line["against"]["value"].as_u64().unwrap_or(0), stretch["to"].as_u64().unwrap_or(0))
+            let interval = &line["properties"][0]["intervals"][0];
+            (line["against"]["value"].as_u64().unwrap_or(0), interval["to"].as_u64().unwrap_or(0))
         })
         .collect();
     // A longer TTL raises the threshold by the same amount, up to the end of the range.
-    assert_eq!(edges, [(10_000_000, 8_001_000), (10_100_000, 8_100_000), (10_200_000, 8_100_000)]);
+    assert_eq!(thresholds, [(10_000_000, 8_001_000), (10_100_000, 8_100_000), (10_200_000, 8_100_000)]);
 }
 
 #[test]
-fn an_envelope_is_drawn_when_the_file_says_so() {
+fn svg_extension_selects_the_chart() {
     let folder = tempfile::tempdir().expect("temporary directory");
     let file = folder.path().join("edge.svg");
-    let said = envelope(&["-o", &file.display().to_string()]);
-    assert_eq!((said.code, said.out.as_str()), (Some(0), ""), "{}", said.err);
+    let output = envelope(&["-o", &file.display().to_string()]);
+    assert_eq!((output.code, output.stdout.as_str()), (Some(0), ""), "{}", output.stderr);
     let svg = std::fs::read_to_string(file).expect("readable file");
     assert!(svg.starts_with("<svg ") && svg.contains(">8.002s<"), "{svg}");
 }
 
 #[test]
-fn what_cannot_be_varied_is_told_with_a_hint() {
+fn rejects_invalid_parameters_with_a_hint() {
     for (arguments, hint) in [
         (&["--vary", "patience"][..], "pause, ttl, latency"),
         (&["--vary", "lag"], "failover/before-replication"),
@@ -74,17 +75,16 @@ fn what_cannot_be_varied_is_told_with_a_hint() {
         (&["--vary", "ttl", "--from", "0s"], "allowed: 1ms to 2400h"),
         (&["--vary", "latency", "--to", "2h"], "allowed: 0s to 1h"),
     ] {
-        let said = locklab(&[&["envelope", GC_PAUSE][..], arguments].concat());
-        assert_eq!(said.code, Some(2), "{arguments:?} {}", said.out);
-        assert!(said.err.contains(hint), "{arguments:?} {}", said.err);
+        let output = locklab(&[&["envelope", GC_PAUSE][..], arguments].concat());
+        assert_eq!(output.code, Some(2), "{arguments:?} {}", output.stdout);
+        assert!(output.stderr.contains(hint), "{arguments:?} {}", output.stderr);
     }
 }
 
 #[test]
-fn an_envelope_without_time_knows_nothing() {
-    let said = envelope(&["--budget", "1us"]);
-    assert_eq!(said.code, Some(1));
-    assert!(said.out.contains("no-overrun: unknown from 7.9s to 8.1s"), "{}", said.out);
-    assert!(said.out.contains("\nChecked 0 points"), "{}", said.out);
+fn time_limit_gives_unknown_intervals() {
+    let output = envelope(&["--budget", "1us"]);
+    assert_eq!(output.code, Some(1));
+    assert!(output.stdout.contains("no-overrun: unknown from 7.9s to 8.1s"), "{}", output.stdout);
+    assert!(output.stdout.contains("\nChecked 0 points"), "{}", output.stdout);
 }
-//@ AROUND NEAR_THRESHOLD, said output, more extra, edge intervals, edges thresholds, address code, lines rows, stretch interval, the_edge_of_a_pause_is_told_to_the_millisecond_and_plays_again reports_the_threshold_to_the_millisecond_with_a_replay_code, a_map_has_a_line_for_each_value_of_the_second_figure second_parameter_gives_one_row_per_value, an_envelope_is_drawn_when_the_file_says_so svg_extension_selects_the_chart, what_cannot_be_varied_is_told_with_a_hint rejects_invalid_parameters_with_a_hint, an_envelope_without_time_knows_nothing time_limit_gives_unknown_intervals

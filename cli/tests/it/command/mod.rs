@@ -18,28 +18,28 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// The captured result of a command.
-pub struct Said {
+pub struct CommandOutput {
     /// The exit code, or `None` if a signal terminated the process.
     pub code: Option<i32>,
     /// The standard output.
-    pub out: String,
+    pub stdout: String,
     /// The standard error.
-    pub err: String,
+    pub stderr: String,
 }
 
 /// Extracts the first replay code from a report.
-pub fn address(result: &Said) -> String {
-    let (_, address) = result.out.split_once("locklab replay ").expect("the report has a replay command");
-    address.split_whitespace().next().expect("the command has a code").to_owned()
+pub fn replay_code(result: &CommandOutput) -> String {
+    let (_, replay_code) = result.stdout.split_once("locklab replay ").expect("the report has a replay command");
+    replay_code.split_whitespace().next().expect("the command has a code").to_owned()
 }
 
 /// Runs `locklab` in the workspace root, in English, without a terminal.
-pub fn locklab(args: &[&str]) -> Said {
+pub fn locklab(args: &[&str]) -> CommandOutput {
     locklab_with(args, &[], b"")
 }
 
 /// Runs `locklab` with extra environment variables and `input` on stdin.
-pub fn locklab_with(args: &[&str], environment: &[(&str, &str)], input: &[u8]) -> Said {
+pub fn locklab_with(args: &[&str], environment: &[(&str, &str)], input: &[u8]) -> CommandOutput {
     let mut child = command(args)
         .envs(environment.iter().copied())
         .stdin(Stdio::piped())
@@ -50,10 +50,10 @@ pub fn locklab_with(args: &[&str], environment: &[(&str, &str)], input: &[u8]) -
     // The process may exit without reading its input.
     let _ = child.stdin.take().expect("stdin is piped").write_all(input);
     let output = child.wait_with_output().expect("locklab exits");
-    Said {
+    CommandOutput {
         code: output.status.code(),
-        out: String::from_utf8(output.stdout).expect("stdout is UTF-8"),
-        err: String::from_utf8(output.stderr).expect("stderr is UTF-8"),
+        stdout: String::from_utf8(output.stdout).expect("stdout is UTF-8"),
+        stderr: String::from_utf8(output.stderr).expect("stderr is UTF-8"),
     }
 }
 
@@ -74,4 +74,3 @@ pub fn workspace() -> &'static Path {
 
 /// The scenario that the README demonstrates.
 pub const GC_PAUSE: &str = "scenarios/expiry/gc-pause.toml";
-//@ Said CommandOutput, out stdout, err stderr, address replay_code

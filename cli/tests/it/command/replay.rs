@@ -1,19 +1,19 @@
 //! Tests of `locklab replay`.
 
-use super::{GC_PAUSE, Said, address, locklab, locklab_with};
+use super::{CommandOutput, GC_PAUSE, locklab, locklab_with, replay_code};
 
 /// Returns the report without its headline, which depends on the expectation.
-fn told(result: &Said) -> String {
-    result.out.lines().skip(1).collect::<Vec<_>>().join("\n")
+fn report_body(result: &CommandOutput) -> String {
+    result.stdout.lines().skip(1).collect::<Vec<_>>().join("\n")
 }
 
 #[test]
 fn replay_reproduces_the_run() {
-    for more in [&["--seed", "42"][..], &["--set", "ttl=12s", "--set", "B.starts=3s"]] {
-        let run = locklab(&[&["run", GC_PAUSE, "--lock", "fenced"], more].concat());
-        let replayed = locklab(&["replay", &address(&run)]);
-        assert_eq!((replayed.code, replayed.err.as_str()), (Some(0), ""));
-        assert_eq!(told(&replayed), told(&run));
+    for extra_args in [&["--seed", "42"][..], &["--set", "ttl=12s", "--set", "B.starts=3s"]] {
+        let run = locklab(&[&["run", GC_PAUSE, "--lock", "fenced"], extra_args].concat());
+        let replayed = locklab(&["replay", &replay_code(&run)]);
+        assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(0), ""));
+        assert_eq!(report_body(&replayed), report_body(&run));
     }
 }
 
@@ -21,20 +21,19 @@ fn replay_reproduces_the_run() {
 fn replay_code_embeds_a_custom_scenario() {
     let text = std::fs::read_to_string(super::workspace().join(GC_PAUSE)).unwrap().replace("2s", "2500ms");
     let run = locklab_with(&["run", "-", "--lock", "fenced", "--set", "ttl=11s"], &[], text.as_bytes());
-    let replayed = locklab(&["replay", &address(&run)]);
-    assert_eq!((replayed.code, replayed.err.as_str()), (Some(0), ""));
-    assert_eq!(told(&replayed), told(&run));
+    let replayed = locklab(&["replay", &replay_code(&run)]);
+    assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(0), ""));
+    assert_eq!(report_body(&replayed), report_body(&run));
 }
 
 #[test]
 fn diverging_replay_is_reported_with_a_note() {
-    use locklab_core::replay::{Address, Check};
+    use locklab_core::replay::{Checksum, ReplayCode};
     let run = locklab(&["run", GC_PAUSE, "--lock", "fenced"]);
-    let mut other: Address = address(&run).parse().unwrap();
-    other.check = Check::of("another history");
-    let replayed = locklab(&["replay", &other.to_string()]);
+    let mut tampered: ReplayCode = replay_code(&run).parse().unwrap();
+    tampered.checksum = Checksum::new("another history");
+    let replayed = locklab(&["replay", &tampered.to_string()]);
     assert_eq!(replayed.code, Some(0));
-    assert!(replayed.err.starts_with("note: the replay differs from the original run"), "{}", replayed.err);
-    assert_eq!(told(&replayed), told(&run));
+    assert!(replayed.stderr.starts_with("note: the replay differs from the original run"), "{}", replayed.stderr);
+    assert_eq!(report_body(&replayed), report_body(&run));
 }
-//@ told report_body, more extra_args, other tampered

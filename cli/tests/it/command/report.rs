@@ -10,36 +10,36 @@ use super::{GC_PAUSE, locklab, locklab_with, workspace};
 #[test]
 fn english_report_matches_the_snapshot() {
     let result = locklab(&["run", GC_PAUSE]);
-    assert_eq!((result.code, result.err.as_str()), (Some(0), ""));
-    expect_file!["gc-pause.en.txt"].assert_eq(&result.out);
+    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
+    expect_file!["gc-pause.english().txt"].assert_eq(&result.stdout);
 }
 
 #[test]
 fn chinese_report_matches_the_snapshot() {
     let result = locklab_with(&["run", GC_PAUSE], &[("LOCKLAB_LANG", "zh")], b"");
-    assert_eq!((result.code, result.err.as_str()), (Some(0), ""));
-    expect_file!["gc-pause.zh.txt"].assert_eq(&result.out);
+    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
+    expect_file!["gc-pause.chinese().txt"].assert_eq(&result.stdout);
 }
 
 /// Returns the (property, verdict) pairs of the first run in a JSON report.
 fn verdicts(report: &Value) -> Vec<(String, String)> {
-    let word = |value: &Value| value.as_str().unwrap().to_owned();
+    let string = |value: &Value| value.as_str().unwrap().to_owned();
     let verdicts = report["runs"][0]["verdicts"].as_array().unwrap();
-    verdicts.iter().map(|verdict| (word(&verdict["property"]), word(&verdict["verdict"]))).collect()
+    verdicts.iter().map(|verdict| (string(&verdict["property"]), string(&verdict["verdict"]))).collect()
 }
 
 fn json(args: &[&str]) -> Value {
     let result = locklab(args);
-    assert_eq!((result.code, result.err.as_str()), (Some(0), ""));
-    serde_json::from_str(&result.out).unwrap()
+    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
+    serde_json::from_str(&result.stdout).unwrap()
 }
 
 #[test]
 fn json_lists_the_violations_caused_by_a_pause() {
     let report = json(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "json"]);
-    let broken: Vec<String> =
+    let violated: Vec<String> =
         verdicts(&report).into_iter().filter(|(_, verdict)| verdict == "broken").map(|(name, _)| name).collect();
-    assert_eq!(broken, ["mutual-exclusion", "no-overrun", "no-stale-write", "no-lost-update"]);
+    assert_eq!(violated, ["mutual-exclusion", "no-overrun", "no-stale-write", "no-lost-update"]);
     let run = &report["runs"][0];
     assert_eq!((report["version"].as_u64(), run["expected"].as_bool()), (Some(1), Some(true)));
     assert_eq!((run["scenario"].as_str(), run["lock"].as_str()), (Some("expiry/gc-pause"), Some("token-lua")));
@@ -58,15 +58,15 @@ fn json_shows_that_fencing_rejects_the_stale_write() {
 
 #[test]
 fn stale_write_based_on_the_latest_value_does_not_corrupt_data() {
-    let late =
+    let args =
         ["run", GC_PAUSE, "--lock", "token-lua", "--set", "resource.guard=version", "--set", "A.when_rejected=retry"];
-    let result = locklab(&late).out;
-    let words = result.split_whitespace().collect::<Vec<_>>().join(" ");
+    let result = locklab(&args).stdout;
+    let unwrapped = result.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(
-        words.contains("data safe: 1 write rejected, 1 stale write accepted but based on the latest value"),
+        unwrapped.contains("data safe: 1 write rejected, 1 stale write accepted but based on the latest value"),
         "{result}"
     );
-    assert!(words.contains("Violation: stale write [no-stale-write]"), "{result}");
+    assert!(unwrapped.contains("Violation: stale write [no-stale-write]"), "{result}");
 }
 
 #[test]
@@ -81,35 +81,35 @@ fn unmet_expectation_exits_with_1_and_lists_the_mismatch() {
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
     let text = text.replacen("broken = [\"mutual-exclusion\", ", "broken = [", 1);
     let result = locklab_with(&["run", "-", "--lock", "token-lua"], &[], text.as_bytes());
-    assert_eq!(result.code, Some(1), "{}", result.err);
+    assert_eq!(result.code, Some(1), "{}", result.stderr);
     assert!(
-        result.out.starts_with("Data corrupted: 1 stale write accepted, 1 update lost (not as expected)\n"),
+        result.stdout.starts_with("Data corrupted: 1 stale write accepted, 1 update lost (not as expected)\n"),
         "{}",
-        result.out
+        result.stdout
     );
     assert!(
-        result.out.contains("Mismatch:  expected mutual-exclusion to hold, but it was violated\n"),
+        result.stdout.contains("Mismatch:  expected mutual-exclusion to hold, but it was violated\n"),
         "{}",
-        result.out
+        result.stdout
     );
     let result = locklab_with(&["run", "-", "--lock", "token-lua", "--format", "junit"], &[], text.as_bytes());
     let failure =
         "<failure message=\"expected mutual-exclusion to hold, but it was violated\">At 0s, A acquired the lock";
-    assert!(result.out.contains(failure), "missing mismatch or cause: {}", result.out);
+    assert!(result.stdout.contains(failure), "missing mismatch or cause: {}", result.stdout);
 }
 
 #[test]
 fn ineffective_fault_is_reported_in_every_format() {
-    let played = |more: &[&str]| {
+    let run = |extra_args: &[&str]| {
         let args = ["run", GC_PAUSE, "--lock", "token-lua", "--set", "fault.1.at=\"A.renewed\""];
-        locklab(&[&args[..], more].concat()).out
+        locklab(&[&args[..], extra_args].concat()).stdout
     };
-    let text = played(&[]);
+    let text = run(&[]);
     assert!(text.starts_with("No violations (fault 1 had no effect)\n"), "{text}");
     assert!(text.contains("\nWarning:   fault 1 was not injected: \"A.renewed\" was never reached\n"), "{text}");
-    assert!(played(&["--lang", "zh"]).contains("故障 1 未注入"));
-    assert!(played(&["--format", "junit"]).contains("<system-out>No violations (fault 1 had no effect)\n"));
-    let json: Value = serde_json::from_str(&played(&["--format", "json"])).unwrap();
+    assert!(run(&["--lang", "zh"]).contains("故障 1 未注入"));
+    assert!(run(&["--format", "junit"]).contains("<system-out>No violations (fault 1 had no effect)\n"));
+    let json: Value = serde_json::from_str(&run(&["--format", "json"])).unwrap();
     assert_eq!(json["runs"][0]["ineffective_faults"][0]["fault"], 1);
 }
 
@@ -117,27 +117,32 @@ fn ineffective_fault_is_reported_in_every_format() {
 fn batch_has_one_line_and_one_test_case_per_run() {
     let result = locklab(&["run", GC_PAUSE, "expiry/gc-pause", "--runs", "2"]);
     assert_eq!(result.code, Some(0));
-    assert_eq!(result.out.lines().filter(|line| line.starts_with("✓ expiry/gc-pause")).count(), 8, "{}", result.out);
-    assert!(result.out.contains("\n8 passed, 0 failed (2 scenarios; use -v for details)"), "{}", result.out);
+    assert_eq!(
+        result.stdout.lines().filter(|line| line.starts_with("✓ expiry/gc-pause")).count(),
+        8,
+        "{}",
+        result.stdout
+    );
+    assert!(result.stdout.contains("\n8 passed, 0 failed (2 scenarios; use -v for details)"), "{}", result.stdout);
     let result = locklab(&["run", GC_PAUSE, "--format", "junit"]);
-    assert_eq!(result.out.matches(" classname=\"expiry/gc-pause\"").count(), 2);
-    assert!(result.out.contains("tests=\"2\" skipped=\"0\" failures=\"0\""), "{}", result.out);
+    assert_eq!(result.stdout.matches(" classname=\"expiry/gc-pause\"").count(), 2);
+    assert!(result.stdout.contains("tests=\"2\" skipped=\"0\" failures=\"0\""), "{}", result.stdout);
 }
 
 #[test]
 fn history_output_is_deterministic() {
     let args = ["run", GC_PAUSE, "--lock", "fenced", "--seed", "7", "--format", "history"];
-    assert_eq!(locklab(&args).out, locklab(&args).out);
+    assert_eq!(locklab(&args).stdout, locklab(&args).stdout);
 }
 
 #[test]
 fn check_history_matches_the_original_run() {
-    let history = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "history"]).out;
+    let history = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "history"]).stdout;
     let result = locklab_with(&["check-history", "-"], &[], history.as_bytes());
-    assert_eq!(result.code, Some(0), "{}", result.err);
-    let run = locklab(&["run", GC_PAUSE, "--lock", "token-lua"]).out;
+    assert_eq!(result.code, Some(0), "{}", result.stderr);
+    let run = locklab(&["run", GC_PAUSE, "--lock", "token-lua"]).stdout;
     let timeline = |text: &str| text[text.find("\nTimeline").unwrap()..text.find("\nMetrics").unwrap()].to_owned();
-    assert_eq!(timeline(&result.out), timeline(&run));
+    assert_eq!(timeline(&result.stdout), timeline(&run));
 }
 
 #[test]
@@ -145,22 +150,22 @@ fn output_extension_selects_the_format() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("timeline.svg");
     let result = locklab(&["run", GC_PAUSE, "--lock", "fenced", "-o", file.to_str().unwrap()]);
-    assert_eq!((result.code, result.out.as_str(), result.err.as_str()), (Some(0), "", ""));
+    assert_eq!((result.code, result.stdout.as_str(), result.stderr.as_str()), (Some(0), "", ""));
     assert!(fs::read_to_string(&file).unwrap().starts_with("<svg "));
-    let left: Vec<_> = fs::read_dir(dir.path()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
-    assert_eq!(left, ["timeline.svg"]);
+    let remaining: Vec<_> = fs::read_dir(dir.path()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+    assert_eq!(remaining, ["timeline.svg"]);
 }
 
 #[test]
 fn html_report_is_self_contained() {
     let result = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "html"]);
-    assert_eq!((result.code, result.err.as_str()), (Some(0), ""));
+    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
     assert!(
-        result.out.starts_with("<!DOCTYPE html>") || result.out.starts_with("<!doctype html>"),
+        result.stdout.starts_with("<!DOCTYPE html>") || result.stdout.starts_with("<!doctype html>"),
         "{}",
-        &result.out[..80]
+        &result.stdout[..80]
     );
-    assert!(result.out.contains("<svg "));
+    assert!(result.stdout.contains("<svg "));
 }
 
 #[test]
@@ -176,24 +181,24 @@ fn failed_command_preserves_the_existing_output_file() {
 
 #[test]
 fn colors_are_disabled_without_a_terminal() {
-    assert!(!locklab(&["run", GC_PAUSE]).out.contains('\u{1b}'));
-    assert!(locklab_with(&["run", GC_PAUSE], &[("CLICOLOR_FORCE", "1")], b"").out.contains('\u{1b}'));
+    assert!(!locklab(&["run", GC_PAUSE]).stdout.contains('\u{1b}'));
+    assert!(locklab_with(&["run", GC_PAUSE], &[("CLICOLOR_FORCE", "1")], b"").stdout.contains('\u{1b}'));
     let both = [("CLICOLOR_FORCE", "1"), ("NO_COLOR", "1")];
-    assert!(!locklab_with(&["run", GC_PAUSE], &both, b"").out.contains('\u{1b}'));
+    assert!(!locklab_with(&["run", GC_PAUSE], &both, b"").stdout.contains('\u{1b}'));
 }
 
 #[test]
 fn lang_flag_overrides_the_environment() {
     let environment = [("LOCKLAB_LANG", "zh")];
     let result = locklab_with(&["run", GC_PAUSE, "--lang", "en"], &environment, b"");
-    assert!(result.out.starts_with("Data corrupted: 1 stale write accepted, 1 update lost (as expected)\n"));
+    assert!(result.stdout.starts_with("Data corrupted: 1 stale write accepted, 1 update lost (as expected)\n"));
     let result = locklab_with(&["run", GC_PAUSE], &environment, b"");
-    assert!(result.out.starts_with("数据已损坏：接受了 1 次过期写入，丢失了 1 次更新（符合预期）\n"));
+    assert!(result.stdout.starts_with("数据已损坏：接受了 1 次过期写入，丢失了 1 次更新（符合预期）\n"));
 }
 
 #[test]
 fn report_leads_with_one_of_three_conclusions() {
-    let report = |extra: &[&str]| locklab(&[&["run", GC_PAUSE], extra].concat()).out;
+    let report = |extra: &[&str]| locklab(&[&["run", GC_PAUSE], extra].concat()).stdout;
     assert!(report(&["--lock", "fenced"]).starts_with("Lock property violated, data safe: 1 stale write rejected"));
     assert!(report(&["--set", "ttl=60s"]).starts_with("No violations\n"));
     let text = report(&[]);
@@ -204,7 +209,7 @@ fn report_leads_with_one_of_three_conclusions() {
 #[test]
 fn metric_definitions_require_verbose() {
     let fields = |args: &[&str]| {
-        let text = locklab(args).out;
+        let text = locklab(args).stdout;
         text.lines().find(|line| line.starts_with("  lost_updates")).unwrap().split_whitespace().count()
     };
     assert_eq!(fields(&["run", GC_PAUSE]), 2);
@@ -218,12 +223,11 @@ fn without_expectations_any_violation_fails_the_run() {
     for (extra, code) in [(&[][..], 1), (&["--lock", "fenced"], 1), (&["--set", "ttl=60s", "--runs", "2"], 0)] {
         let run = |format| locklab_with(&[&["run", "-", "--format", format], extra].concat(), &[], scenario.as_bytes());
         let result = run("text");
-        assert_eq!((result.code, result.err.as_str()), (Some(code), ""), "{extra:?}");
-        assert!(!result.out.contains("expect"), "{}", result.out);
-        assert_eq!(run("junit").out.contains("<failure "), code == 1);
-        let report: Value = serde_json::from_str(&run("json").out).unwrap();
+        assert_eq!((result.code, result.stderr.as_str()), (Some(code), ""), "{extra:?}");
+        assert!(!result.stdout.contains("expect"), "{}", result.stdout);
+        assert_eq!(run("junit").stdout.contains("<failure "), code == 1);
+        let report: Value = serde_json::from_str(&run("json").stdout).unwrap();
         assert_eq!(report["runs"][0]["passed"], code == 0);
         assert_eq!(report["runs"][0]["expected"], Value::Null);
     }
 }
-//@ word string, broken violated, late args, words unwrapped, played run, more extra_args, left remaining

@@ -1,105 +1,106 @@
 //! Tests of `locklab shrink` and `locklab explore --swarm`.
 
-use super::{GC_PAUSE, address, locklab, locklab_with};
+use super::{GC_PAUSE, locklab, locklab_with, replay_code};
 
 /// Returns whether the printed scenario has the shortest violating pause and no second client.
-fn edge(said: &super::Said) -> bool {
-    said.out.contains("\"8.002s\"") && !said.out.contains("name   = \"B\"")
+fn is_minimal(output: &super::CommandOutput) -> bool {
+    output.stdout.contains("\"8.002s\"") && !output.stdout.contains("name   = \"B\"")
 }
 
 #[test]
-fn a_scenario_is_shrunk_to_the_edge_and_its_address_shrinks_to_itself() {
-    let said = locklab(&["shrink", GC_PAUSE, "--property", "no-overrun"]);
-    assert_eq!((said.code, said.err.as_str()), (Some(0), ""));
-    assert!(edge(&said), "{}", said.out);
-    let address = said.out.lines().find_map(|line| line.trim().strip_prefix("locklab replay ")).expect("a replay code");
-    let replayed = locklab(&["replay", address]);
-    assert!(replayed.out.contains("lease overrun [no-overrun]"), "{}", replayed.out);
-    let again = locklab(&["shrink", address, "--property", "no-overrun"]);
-    assert!(again.out.contains(address), "{}", again.out);
+fn shrinking_reaches_the_threshold_and_is_idempotent() {
+    let output = locklab(&["shrink", GC_PAUSE, "--property", "no-overrun"]);
+    assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""));
+    assert!(is_minimal(&output), "{}", output.stdout);
+    let code =
+        output.stdout.lines().find_map(|line| line.trim().strip_prefix("locklab replay ")).expect("a replay code");
+    let replayed = locklab(&["replay", code]);
+    assert!(replayed.stdout.contains("lease overrun [no-overrun]"), "{}", replayed.stdout);
+    let again = locklab(&["shrink", code, "--property", "no-overrun"]);
+    assert!(again.stdout.contains(code), "{}", again.stdout);
 }
 
 #[test]
-fn a_recorded_history_is_shrunk_by_its_scenario_or_what_is_missing_is_told() {
+fn shrinks_a_history_only_if_its_scenario_is_built_in() {
     let folder = tempfile::tempdir().expect("temporary directory");
     let file = folder.path().join("run.jsonl").display().to_string();
     let written = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "history", "-o", &file]);
-    assert_eq!(written.code, Some(0), "{}", written.err);
-    let said = locklab(&["shrink", &file, "--property", "no-overrun"]);
-    assert!(said.code == Some(0) && edge(&said), "{}{}", said.out, said.err);
+    assert_eq!(written.code, Some(0), "{}", written.stderr);
+    let output = locklab(&["shrink", &file, "--property", "no-overrun"]);
+    assert!(output.code == Some(0) && is_minimal(&output), "{}{}", output.stdout, output.stderr);
     let text = std::fs::read_to_string(&file).expect("readable file");
-    let unnamed = folder.path().join("run.txt").display().to_string();
-    std::fs::write(&unnamed, &text).expect("writable file");
+    let renamed = folder.path().join("run.txt").display().to_string();
+    std::fs::write(&renamed, &text).expect("writable file");
     assert_eq!(
-        locklab(&["shrink", &unnamed, "--property", "no-overrun"]).out,
-        said.out,
+        locklab(&["shrink", &renamed, "--property", "no-overrun"]).stdout,
+        output.stdout,
         "the extension should not matter"
     );
     let piped = locklab_with(&["shrink", "-", "--property", "no-overrun"], &[], text.as_bytes());
-    assert_eq!(piped.out, said.out, "{}", piped.err);
-    let played = locklab(&["run", &unnamed]);
-    assert!(played.err.contains("locklab check-history FILE"), "{}", played.err);
+    assert_eq!(piped.stdout, output.stdout, "{}", piped.stderr);
+    let as_scenario = locklab(&["run", &renamed]);
+    assert!(as_scenario.stderr.contains("locklab check-history FILE"), "{}", as_scenario.stderr);
     std::fs::write(&file, text.replace("expiry/gc-pause", "mine/own")).expect("writable file");
-    let said = locklab(&["shrink", &file]);
-    assert_eq!(said.code, Some(2));
-    assert!(said.err.contains("locklab shrink FILE --lock token-lua"), "{}", said.err);
+    let output = locklab(&["shrink", &file]);
+    assert_eq!(output.code, Some(2));
+    assert!(output.stderr.contains("locklab shrink FILE --lock token-lua"), "{}", output.stderr);
 }
 
 #[test]
-fn the_smallest_scenario_is_written_to_a_file_and_runs() {
+fn writes_a_scenario_that_passes() {
     let folder = tempfile::tempdir().expect("temporary directory");
     let file = folder.path().join("small.toml").display().to_string();
-    let said = locklab(&["shrink", GC_PAUSE, "--property", "no-stale-write", "-o", &file]);
-    assert_eq!((said.code, said.out.as_str()), (Some(0), ""), "{}", said.err);
+    let output = locklab(&["shrink", GC_PAUSE, "--property", "no-stale-write", "-o", &file]);
+    assert_eq!((output.code, output.stdout.as_str()), (Some(0), ""), "{}", output.stderr);
     // The generated expectation lists all of the run's violations, so the run passes.
     let run = locklab(&["run", &file]);
-    assert_eq!(run.code, Some(0), "{}{}", run.out, run.err);
+    assert_eq!(run.code, Some(0), "{}{}", run.stdout, run.stderr);
     let text = std::fs::read_to_string(&file).expect("readable file");
     assert!(text.contains("\"no-overrun\", \"no-stale-write\""), "{text}");
 }
 
 #[test]
-fn what_breaks_only_in_another_order_of_events_is_not_expected_of_the_scenario_alone() {
+fn order_dependent_violations_are_left_out_of_the_expectation() {
     let found =
         locklab(&["explore", "redlock/small-clock-jump", "--faults", "clock-step=1", "--property", "no-overrun"]);
     let folder = tempfile::tempdir().expect("temporary directory");
     let file = folder.path().join("small.toml").display().to_string();
-    let address = address(&found);
-    let said = locklab(&["shrink", &address, "--property", "no-overrun", "-o", &file]);
-    assert!(said.code == Some(0) && said.err.contains("cannot express the event order"), "{}", said.err);
+    let code = replay_code(&found);
+    let output = locklab(&["shrink", &code, "--property", "no-overrun", "-o", &file]);
+    assert!(output.code == Some(0) && output.stderr.contains("cannot express the event order"), "{}", output.stderr);
     let run = locklab(&["run", &file]);
-    assert_eq!(run.code, Some(0), "{}{}", run.out, run.err);
-    let told = locklab(&["shrink", &address, "--property", "no-overrun"]);
-    assert!(told.out.contains("Only the replay code reproduces"), "{}", told.out);
+    assert_eq!(run.code, Some(0), "{}{}", run.stdout, run.stderr);
+    let printed = locklab(&["shrink", &code, "--property", "no-overrun"]);
+    assert!(printed.stdout.contains("Only the replay code reproduces"), "{}", printed.stdout);
 }
 
 #[test]
-fn what_breaks_nothing_is_told() {
-    let said = locklab(&["shrink", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write"]);
-    assert_eq!(said.code, Some(2));
-    assert!(said.err.contains("does not violate no-stale-write"), "{}", said.err);
-    let said = locklab_with(&["shrink", "basics/uncontended"], &[("LOCKLAB_LANG", "zh")], b"");
-    assert_eq!(said.code, Some(2));
-    assert!(said.err.contains("没有违例"), "{}", said.err);
+fn rejects_a_run_without_violations() {
+    let output = locklab(&["shrink", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write"]);
+    assert_eq!(output.code, Some(2));
+    assert!(output.stderr.contains("does not violate no-stale-write"), "{}", output.stderr);
+    let output = locklab_with(&["shrink", "basics/uncontended"], &[("LOCKLAB_LANG", "zh")], b"");
+    assert_eq!(output.code, Some(2));
+    assert!(output.stderr.contains("没有违例"), "{}", output.stderr);
 }
 
 #[test]
-fn random_runs_find_the_same_again_and_what_they_find_is_small() {
+fn swarm_is_deterministic_and_shrinks_its_counterexamples() {
     let arguments =
         ["explore", GC_PAUSE, "--lock", "token-lua", "--property", "no-overrun", "--swarm", "2000", "--seed", "3"];
-    let said = locklab(&arguments);
-    assert_eq!(said.code, Some(1), "{}", said.err);
-    assert!(said.out.starts_with("Violations in"), "{}", said.out);
-    assert_eq!(said.out.matches("[[fault]]").count(), 1, "{}", said.out);
-    assert_eq!(said.out, locklab(&arguments).out);
+    let output = locklab(&arguments);
+    assert_eq!(output.code, Some(1), "{}", output.stderr);
+    assert!(output.stdout.starts_with("Violations in"), "{}", output.stdout);
+    assert_eq!(output.stdout.matches("[[fault]]").count(), 1, "{}", output.stdout);
+    assert_eq!(output.stdout, locklab(&arguments).stdout);
     let json = locklab(&[&arguments[..], &["--format", "json"]].concat());
-    let document: serde_json::Value = serde_json::from_str(&json.out).expect("valid JSON");
+    let document: serde_json::Value = serde_json::from_str(&json.stdout).expect("valid JSON");
     assert_eq!(document["swarms"][0]["counterexamples"][0]["property"], "no-overrun");
-    let nothing = locklab(&["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write", "--swarm", "50"]);
+    let inconclusive =
+        locklab(&["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write", "--swarm", "50"]);
     assert!(
-        nothing.code == Some(1) && nothing.out.starts_with("Unknown: no violations in 50 random runs"),
+        inconclusive.code == Some(1) && inconclusive.stdout.starts_with("Unknown: no violations in 50 random runs"),
         "{}",
-        nothing.out
+        inconclusive.stdout
     );
 }
-//@ edge is_minimal, said output, address code, played as_scenario, unnamed renamed, told printed, nothing inconclusive, a_scenario_is_shrunk_to_the_edge_and_its_address_shrinks_to_itself shrinking_reaches_the_threshold_and_is_idempotent, a_recorded_history_is_shrunk_by_its_scenario_or_what_is_missing_is_told shrinks_a_history_only_if_its_scenario_is_built_in, the_smallest_scenario_is_written_to_a_file_and_runs writes_a_scenario_that_passes, what_breaks_only_in_another_order_of_events_is_not_expected_of_the_scenario_alone order_dependent_violations_are_left_out_of_the_expectation, what_breaks_nothing_is_told rejects_a_run_without_violations, random_runs_find_the_same_again_and_what_they_find_is_small swarm_is_deterministic_and_shrinks_its_counterexamples

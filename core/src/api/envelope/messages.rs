@@ -6,37 +6,37 @@ use crate::explore::Bound;
 use crate::explore::envelope::{Axis, Outcome};
 use crate::i18n::{Language, Text};
 use crate::tr;
-use crate::view::chart::{Piece, Strip, Strips, Tone, Unit};
+use crate::view::chart::{Strip, StripChart, StripSegment, Tone, Unit};
 
 impl AxisValue {
     /// Formats the parameter and its value, such as "ttl 10s".
     pub fn label(self) -> Text {
-        self.axis.at(self.value)
+        self.axis.label(self.value)
     }
 }
 
 impl EnvelopeReport {
     /// Builds a chart with one strip per property and row.
-    pub fn chart(&self, language: Language) -> Strips {
+    pub fn chart(&self, language: Language) -> StripChart {
         let localize = |text: Text| text.in_language(language).to_owned();
         let strips = self.by_property().map(|(against, result)| {
-            let segments = result.intervals.iter().map(|interval| Piece {
+            let segments = result.intervals.iter().map(|interval| StripSegment {
                 from: interval.from,
                 to: interval.to,
                 tone: match interval.outcome {
-                    Outcome::Held => Tone::Held,
-                    Outcome::Broken => Tone::Broken,
+                    Outcome::Holds => Tone::Holds,
+                    Outcome::Violated => Tone::Violated,
                     Outcome::Unknown => Tone::Unknown,
                 },
             });
             Strip::new(
-                localize(result.property.called()),
+                localize(result.property.label()),
                 against.map(AxisValue::label).map(localize),
                 segments.collect(),
             )
         });
         let (title, lock, axis) = (&self.title, &self.lock, self.axis.title());
-        Strips {
+        StripChart {
             title: localize(tr!("{title} ({lock}): {axis}", "{title}（{lock}）：{axis}", title, lock, axis)),
             axis,
             unit: if self.axis.is_time() { Unit::Micros } else { Unit::Ppm },
@@ -49,7 +49,7 @@ impl EnvelopeReport {
     /// Explains thresholds that are surprisingly low.
     pub fn notes(&self) -> Vec<Text> {
         let mut notes = Vec::new();
-        if self.axis.class().is_none() || self.bounds.contains(&Bound::ScriptedFaults) {
+        if self.axis.fault_class().is_none() || self.bounds.contains(&Bound::ScriptedFaults) {
             return notes;
         }
         let (fault_free, with_faults): (Vec<_>, Vec<_>) =
@@ -58,7 +58,7 @@ impl EnvelopeReport {
             notes.push(tr!(
                 "These counterexamples need no fault at all: {names}.",
                 "以下反例不需要任何故障：{names}。",
-                names = Text::joined(fault_free.iter().map(|threshold| threshold.property.violation()))
+                names = Text::join_clauses(fault_free.iter().map(|threshold| threshold.property.violation()))
             ));
         }
         if self.axis == Axis::Pause && with_faults.iter().any(|threshold| threshold.value < self.ttl.micros()) {

@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 
 use super::explore::advance_until;
 use super::{Checkpoint, Error, Job, Step, StopReason};
-use crate::explore::envelope::{Envelope, Outcome, critical};
-use crate::explore::{Answer, Bound, lengths_of};
+use crate::explore::envelope::{Envelope, Outcome, candidate_thresholds};
+use crate::explore::{Answer, Bound, scenario_durations};
 use request::Sweep;
 
 /// The [`Job::time_divisor`] of each attempt at a point.
@@ -75,7 +75,7 @@ impl EnvelopeJob {
             sweep.search_at(against, from)?;
             sweep.search_at(against, to)?;
             let (loaded, search) = sweep.search(against.as_slice())?;
-            let candidates = critical(search.plan(), lengths_of(&loaded.scenario));
+            let candidates = candidate_thresholds(search.plan(), scenario_durations(&loaded.scenario));
             let envelope = Envelope::new(from, to, step, resolution, &candidates);
             rows.push(Row { against, envelope, answers: BTreeMap::new() });
         }
@@ -91,7 +91,7 @@ impl EnvelopeJob {
                 *answer = previous;
             }
         }
-        row.envelope.settle(task.value, answers.iter().map(Outcome::from).collect());
+        row.envelope.record(task.value, answers.iter().map(Outcome::from).collect());
         row.answers.insert(task.value, answers);
         if stopped == Some(StopReason::Time) && task.attempt + 1 < TIME_DIVISORS.len() {
             self.retries.push(PointTask { attempt: task.attempt + 1, ..task });

@@ -6,7 +6,7 @@ use super::{EnvelopeJob, Row, Sweep};
 use crate::api::counterexample::Witness;
 use crate::api::{CounterexampleReport, Error, StopReason};
 use crate::check::Property;
-use crate::explore::envelope::{Axis, Outcome, Stretch};
+use crate::explore::envelope::{Axis, Interval, Outcome};
 use crate::explore::{Answer, Bound};
 use crate::i18n::Text;
 use crate::time::Span;
@@ -65,7 +65,7 @@ pub struct PropertyIntervals {
     /// The checked property.
     pub property: Property,
     /// The intervals with a constant verdict, in increasing order.
-    pub intervals: Vec<Stretch>,
+    pub intervals: Vec<Interval>,
 }
 
 /// The lowest value at which a property is violated.
@@ -86,10 +86,10 @@ impl EnvelopeReport {
         let sweep = &job.sweep;
         let scenario = &sweep.loaded.scenario;
         let rows = job.rows.iter().map(|row| {
-            let result = |(index, &property)| PropertyIntervals { property, intervals: row.envelope.stretches(index) };
+            let result = |(index, &property)| PropertyIntervals { property, intervals: row.envelope.intervals(index) };
             EnvelopeRow { against: row.against, properties: sweep.properties.iter().enumerate().map(result).collect() }
         });
-        let matches_scenario = |fixed: AxisValue| fixed.axis.own_value(scenario) == Some(fixed.value);
+        let matches_scenario = |fixed: AxisValue| fixed.axis.scenario_value(scenario) == Some(fixed.value);
         let main_row = job.rows.iter().find(|row| row.against.is_some_and(matches_scenario)).unwrap_or(&job.rows[0]);
         Ok(EnvelopeReport {
             scenario: scenario.name.to_string(),
@@ -99,7 +99,7 @@ impl EnvelopeReport {
             axis: sweep.axis,
             from: job.range.0,
             to: job.range.1,
-            points: job.rows.iter().map(|row| row.envelope.decided() as u64).sum(),
+            points: job.rows.iter().map(|row| row.envelope.completed_points() as u64).sum(),
             rows: rows.collect(),
             thresholds: thresholds(sweep, main_row)?,
             bounds: job.bounds.clone(),
@@ -125,7 +125,7 @@ fn thresholds(sweep: &Sweep, row: &Row) -> Result<Vec<Threshold>, Error> {
     let mut thresholds = Vec::new();
     for (index, &property) in sweep.properties.iter().enumerate() {
         for (&value, answers) in &row.answers {
-            let Answer::Broken(found) = &answers[index] else { continue };
+            let Answer::Violated(found) = &answers[index] else { continue };
             let (loaded, search) = sweep.search_at(row.against, value)?;
             let witness = Witness::new(found, search.plan(), &loaded.scenario);
             let counterexample = witness.report(property, &loaded, &sweep.lock)?;

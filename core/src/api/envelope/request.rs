@@ -5,11 +5,11 @@ use serde::{Deserialize, Serialize};
 use super::{AxisValue, messages};
 use crate::api::{Error, LoadedScenario, RunSpec, properties};
 use crate::check::Property;
-use crate::explore::envelope::{Axis, point};
-use crate::explore::{Adversity, Bound, Search, allowance_of, lengths_of};
-use crate::locks::Kind;
-use crate::replay::Change;
-use crate::sim::{Allowance, Plan};
+use crate::explore::envelope::{Axis, configure_point};
+use crate::explore::{Bound, FaultModel, Search, scenario_budget, scenario_durations};
+use crate::locks::LockSpec;
+use crate::replay::Override;
+use crate::sim::{FaultBudget, Plan};
 
 const MAX_GRID_POINTS: u64 = 10_000;
 
@@ -30,7 +30,7 @@ pub struct EnvelopeRequest {
     pub against: Option<SecondAxis>,
     /// The faults to inject at each point.
     pub faults: EnvelopeFaults,
-    /// The properties to check, or [`Property::USUAL`] if empty.
+    /// The properties to check, or [`Property::DEFAULT`] if empty.
     pub properties: Vec<Property>,
 }
 
@@ -51,7 +51,7 @@ pub enum EnvelopeFaults {
     /// One fault of the varied class or, if the axis is not a fault, the kinds and counts of the scenario's faults.
     Default,
     /// An explicit budget, which must include the varied class.
-    Budget(Allowance),
+    Budget(FaultBudget),
     /// The scenario's faults at their scripted times.
     Scripted,
 }
@@ -78,34 +78,34 @@ impl SecondAxis {
 #[derive(Debug)]
 pub(super) struct Sweep {
     pub loaded: LoadedScenario,
-    pub lock: Kind,
+    pub lock: LockSpec,
     pub axis: Axis,
     pub properties: Vec<Property>,
     plan: Plan,
-    faults: Adversity,
+    faults: FaultModel,
 }
 
 impl Sweep {
     pub fn new(request: &EnvelopeRequest) -> Result<Sweep, Error> {
         let (loaded, lock) = request.spec.load()?;
-        let searched = |budget| Adversity::Placed(budget, lengths_of(&loaded.scenario));
-        let faults = match (request.faults, request.axis.class()) {
-            (EnvelopeFaults::Scripted, _) => Adversity::Own,
-            (EnvelopeFaults::Default, Some(class)) => searched(Allowance::default().with(class, 1)),
-            (EnvelopeFaults::Default, None) => searched(allowance_of(&loaded.scenario)?),
-            (EnvelopeFaults::Budget(budget), Some(class)) if budget.of(class) == 0 => {
+        let searched = |budget| FaultModel::Searched(budget, scenario_durations(&loaded.scenario));
+        let faults = match (request.faults, request.axis.fault_class()) {
+            (EnvelopeFaults::Scripted, _) => FaultModel::Scripted,
+            (EnvelopeFaults::Default, Some(class)) => searched(FaultBudget::default().with(class, 1)),
+            (EnvelopeFaults::Default, None) => searched(scenario_budget(&loaded.scenario)?),
+            (EnvelopeFaults::Budget(budget), Some(class)) if budget.count(class) == 0 => {
                 return Err(messages::class_not_in_budget(class.name()));
             }
             (EnvelopeFaults::Budget(budget), _) => searched(budget),
         };
         let plan = Plan::new(&loaded.scenario, &lock)?;
-        let properties = properties::select(&request.properties, &Property::USUAL);
+        let properties = properties::select(&request.properties, &Property::DEFAULT);
         Ok(Sweep { loaded, lock, axis: request.axis, properties, plan, faults })
     }
 
     /// Returns the initial grid as `(from, to, step)`.
     pub fn grid(&self, request: &EnvelopeRequest) -> Result<(u64, u64, u64), Error> {
-        let (default_from, default_to) = self.axis.usual_range(&self.plan);
+        let (default_from, default_to) = self.axis.default_range(&self.plan);
         let from = request.from.unwrap_or_else(|| default_from.next_multiple_of(self.resolution(self.axis)));
         let to = request.to.unwrap_or(default_to);
         let width = range_width(from, to)?;
@@ -122,14 +122,14 @@ impl Sweep {
         if axis == self.axis {
             return Err(messages::same_axis());
         }
-        let (from, to) = range.unwrap_or_else(|| axis.usual_range(&self.plan));
+        let (from, to) = range.unwrap_or_else(|| axis.default_range(&self.plan));
         let rows = rows.clamp(2, 100);
         let step = range_width(from, to)? / (rows - 1);
         let resolution = self.resolution(axis);
         let mut values: Vec<u64> =
             (0..rows).map(|row| ((from + step * row) / resolution * resolution).max(from)).collect();
         if range.is_none() {
-            values.extend(axis.own_value(&self.loaded.scenario));
+            values.extend(axis.scenario_value(&self.loaded.scenario));
         }
         values.sort_unstable();
         values.dedup();
@@ -137,13 +137,15 @@ impl Sweep {
     }
 
     pub fn resolution(&self, axis: Axis) -> u64 {
-        axis.unit_in(&self.loaded.scenario, |value| self.search(&[AxisValue { axis, value }]).is_ok())
+        axis.resolution_for(&self.loaded.scenario, |value| self.search(&[AxisValue { axis, value }]).is_ok())
     }
 
     /// Returns the bounds of the search at `value`, with the varied parameter left open.
     pub fn bounds(&self, value: u64) -> Result<Vec<Bound>, Error> {
         let mut bounds = self.search_at(None, value)?.1.bounds();
-        bounds.retain(|bound| !matches!(bound, Bound::FixedDuration(class, _) if Some(*class) == self.axis.class()));
+        bounds.retain(
+            |bound| !matches!(bound, Bound::FixedDuration(class, _) if Some(*class) == self.axis.fault_class()),
+        );
         bounds.push(Bound::Varied(self.axis));
         Ok(bounds)
     }
@@ -156,10 +158,11 @@ impl Sweep {
     /// Builds the scenario and the search with the given parameters fixed.
     pub fn search(&self, values: &[AxisValue]) -> Result<(LoadedScenario, Search), Error> {
         let values: Vec<_> = values.iter().map(|fixed| (fixed.axis, fixed.value)).collect();
-        let (faults, settings) = point(&values, self.faults, &self.loaded.scenario, self.loaded.text(), &self.plan)?;
-        let overrides = settings.into_iter().map(|(key, value)| Change { key, value });
+        let (faults, settings) =
+            configure_point(&values, self.faults, &self.loaded.scenario, self.loaded.text(), &self.plan)?;
+        let overrides = settings.into_iter().map(|(key, value)| Override { key, value });
         let loaded = self.loaded.with_overrides(overrides, &self.lock)?;
-        let search = Search::against(&loaded.scenario, &self.lock, faults, &self.properties)?;
+        let search = Search::with_fault_model(&loaded.scenario, &self.lock, faults, &self.properties)?;
         Ok((loaded, search))
     }
 }

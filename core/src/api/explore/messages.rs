@@ -15,7 +15,7 @@ impl ExploreReport {
             (SearchVerdict::Violated, _) => {
                 let is_corrupted = self.conclusion == RunVerdict::DataCorrupted;
                 let causes = self.counterexamples().filter(|(_, example)| example.corrupts_data == is_corrupted);
-                Text::joined(causes.map(|(property, _)| property.violation()))
+                Text::join_clauses(causes.map(|(property, _)| property.violation()))
             }
             (SearchVerdict::Unknown, Some(reason)) => {
                 tr!("{reason}; no violations so far", "{reason}；目前未发现违例", reason = reason.description())
@@ -44,7 +44,7 @@ impl ExploreReport {
                 "已搜索 {states} 个状态（未完成：{reason}）。已完整覆盖：{runs}",
                 states,
                 reason = reason.description(),
-                runs = self.reached.done_before()
+                runs = self.reached.coverage()
             ),
         }
     }
@@ -78,8 +78,8 @@ impl CounterexampleReport {
             1 => Some(tr!("1 scheduling change", "1 次调度变更")),
             count => Some(tr!("{count} scheduling changes", "{count} 次调度变更", count)),
         };
-        let start = tr!("violation at {at}", "违例始于 {at}", at = self.cost.length());
-        Text::joined([self.cost.fault_summary()].into_iter().chain(scheduling).chain([start]))
+        let start = tr!("violation at {at}", "违例始于 {at}", at = self.cost.time());
+        Text::join_clauses([self.cost.fault_summary()].into_iter().chain(scheduling).chain([start]))
     }
 }
 

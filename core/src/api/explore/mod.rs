@@ -19,7 +19,7 @@ use super::counterexample::Witness;
 use super::messages::inconsistent_shards;
 use super::{Checkpoint, Error, Job, LoadedScenario, Shard, Step, StopReason};
 use crate::explore::{Bound, PARTS, Progress, Search, Summary};
-use crate::locks::Kind;
+use crate::locks::LockSpec;
 
 /// Kept small because a state can have hundreds of successors, and cancellation must be prompt.
 const STATES_PER_CHECKPOINT: u64 = 16;
@@ -28,7 +28,7 @@ const STATES_PER_CHECKPOINT: u64 = 16;
 #[derive(Debug)]
 pub struct ExploreJob {
     loaded: LoadedScenario,
-    lock: Kind,
+    lock: LockSpec,
     split_after: u64,
     shard: Shard,
     root: Search,
@@ -120,7 +120,7 @@ impl ExploreJob {
         if !has_all_parts || shards.iter().any(|shard| shard.root != *root) {
             return Err(inconsistent_shards());
         }
-        let summary = root.clone().joined(&parts.into_values().collect::<Vec<_>>());
+        let summary = root.clone().merge(&parts.into_values().collect::<Vec<_>>());
         ExploreReport::new(self, summary, shards.iter().find_map(|shard| shard.stopped))
     }
 
@@ -161,8 +161,9 @@ impl Job for ExploreJob {
         match output {
             ExploreOutput::Root(search) => {
                 self.root = *search;
-                if self.root.waiting() > 0 && self.stopped.get().is_none() {
-                    self.pending.extend(self.shard.pieces(PARTS as usize).map(|index| ExploreTask::Part(index as u32)));
+                if self.root.frontier_len() > 0 && self.stopped.get().is_none() {
+                    self.pending
+                        .extend(self.shard.indices(PARTS as usize).map(|index| ExploreTask::Part(index as u32)));
                 }
             }
             ExploreOutput::Part(index, summary) => {
@@ -184,21 +185,21 @@ impl Job for ExploreJob {
 pub(super) fn advance_until(search: &mut Search, max_states: u64, checkpoint: Checkpoint<'_>) -> Option<StopReason> {
     loop {
         let before = search.states();
-        let states = STATES_PER_CHECKPOINT.min(max_states.saturating_sub(search.taken()));
-        if search.advance(states as usize) == Progress::Over {
+        let states = STATES_PER_CHECKPOINT.min(max_states.saturating_sub(search.expanded()));
+        if search.advance(states as usize) == Progress::Done {
             return None;
         }
         let step = Step {
             work: (search.states() - before) as u64,
             bytes: search.bytes(),
-            frontier: search.waiting() as u64,
+            frontier: search.frontier_len() as u64,
             reached: search.reached(),
         };
         if let Some(reason) = checkpoint(step) {
-            search.give_up();
+            search.accept_best();
             return Some(reason);
         }
-        if search.taken() >= max_states {
+        if search.expanded() >= max_states {
             return None;
         }
     }

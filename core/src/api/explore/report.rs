@@ -72,7 +72,7 @@ impl ExploreReport {
         let mut properties = Vec::new();
         for (property, answer) in summary.answers {
             let (answer, witness) = match answer {
-                Answer::Broken(witness) => (SearchVerdict::Violated, Some(witness)),
+                Answer::Violated(witness) => (SearchVerdict::Violated, Some(witness)),
                 Answer::Holds => (SearchVerdict::Holds, None),
                 Answer::NotApplicable => (SearchVerdict::NotApplicable, None),
                 Answer::Unknown => (SearchVerdict::Unknown, None),
@@ -96,9 +96,9 @@ impl ExploreReport {
                 SearchVerdict::Unknown => RunVerdict::Unknown,
                 SearchVerdict::Violated => effect_on_data(&properties, job.root.plan().header.resource.guard),
             },
-            lock_acquired: summary.is_ever_got,
+            lock_acquired: summary.lock_acquired,
             states: summary.states,
-            frontier: summary.waiting,
+            frontier: summary.frontier_len,
             reached: summary.reached,
             stopped,
             bounds: job.bounds(),
@@ -130,6 +130,6 @@ fn effect_on_data(results: &[PropertyResult], guard: Guard) -> RunVerdict {
         Some(result) => result.answer,
         None => SearchVerdict::Unknown,
     };
-    let is_safe = Property::OF_DATA.into_iter().map(data_verdict).max() == Some(SearchVerdict::Holds);
+    let is_safe = Property::DATA.into_iter().map(data_verdict).max() == Some(SearchVerdict::Holds);
     if is_safe { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
 }

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::messages;
 use crate::api::{Error, LoadedScenario, RunSpec, properties};
 use crate::check::Property;
-use crate::explore::{Search, allowance_of};
-use crate::sim::{Allowance, NotApplicable};
+use crate::explore::{Search, scenario_budget};
+use crate::sim::{FaultBudget, NotApplicable};
 
 /// A request to model-check one scenario with one lock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,7 +14,7 @@ pub struct ExploreRequest {
     /// The scenario and lock. The spec's choices are ignored.
     pub spec: RunSpec,
     /// The fault budget. Defaults to the kinds and counts of the scenario's faults.
-    pub faults: Option<Allowance>,
+    pub faults: Option<FaultBudget>,
     /// The properties to check, or all of them if empty.
     pub properties: Vec<Property>,
     /// The number of expanded states after which the search is split into parts. Affects the state count.
@@ -61,8 +61,8 @@ impl ExploreRequest {
     }
 
     /// Returns the fault budget and the properties, with defaults applied.
-    pub(in crate::api) fn resolve(&self, loaded: &LoadedScenario) -> Result<(Allowance, Vec<Property>), Error> {
-        let budget = self.faults.map_or_else(|| allowance_of(&loaded.scenario), Ok)?;
+    pub(in crate::api) fn resolve(&self, loaded: &LoadedScenario) -> Result<(FaultBudget, Vec<Property>), Error> {
+        let budget = self.faults.map_or_else(|| scenario_budget(&loaded.scenario), Ok)?;
         Ok((budget, properties::select(&self.properties, &Property::ALL)))
     }
 }

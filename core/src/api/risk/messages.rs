@@ -2,7 +2,7 @@
 
 use super::{PropertyRisk, RiskReport, StratumReport, TtlPoint};
 use crate::explore::envelope::Axis;
-use crate::explore::risk::decades;
+use crate::explore::risk::log10_thousandths;
 use crate::i18n::{Language, Text};
 use crate::tr;
 use crate::view::chart::{Curve, CurvePoint, Unit};
@@ -12,10 +12,10 @@ impl RiskReport {
     pub fn chart(&self, risk: &PropertyRisk, language: Language) -> Curve {
         let points = risk.ttl.iter().map(|&TtlPoint { micros, acquisition: estimate }| CurvePoint {
             at: micros,
-            height: estimate.probability.filter(|_| !estimate.is_vague()).map(decades),
-            low: (estimate.low > 0.0).then(|| decades(estimate.low)),
-            high: decades(estimate.most()),
-            words: estimate.in_one_number(),
+            height: estimate.probability.filter(|_| !estimate.is_imprecise()).map(log10_thousandths),
+            low: (estimate.low > 0.0).then(|| log10_thousandths(estimate.low)),
+            high: log10_thousandths(estimate.upper_bound()),
+            label: estimate.short_label(),
         });
         let title = tr!(
             "{title} ({lock}): probability of {violation} per acquisition",
@@ -37,7 +37,7 @@ impl RiskReport {
             return tr!("no violations observed", "未观察到违例");
         }
         let shares = self.properties.iter().zip(&stratum.shares).filter(|(_, share)| **share > 0.0);
-        Text::joined(shares.map(|(risk, share)| {
+        Text::join_clauses(shares.map(|(risk, share)| {
             let percent = if *share < 0.01 { "<1%".to_owned() } else { format!("{:.0}%", share * 100.0) };
             Text::from_fn(|language| format!("{} {percent}", risk.property.violation().in_language(language)))
         }))

@@ -16,9 +16,9 @@ use super::job::take_runs;
 use super::messages::inconsistent_shards;
 use super::{Checkpoint, Error, Job, LoadedScenario, RunSpec, Shard, Step, StopReason, properties};
 use crate::check::Property;
-use crate::explore::risk::{Model, Risk, Tally};
-use crate::locks::Kind;
-use crate::replay::Change;
+use crate::explore::risk::{RiskModel, Sampler, Tally};
+use crate::locks::LockSpec;
+use crate::replay::Override;
 use crate::time::Span;
 
 /// The number of stages of the main sample. They end after 1/16, 1/8, 1/4, 1/2 and all of its runs.
@@ -33,7 +33,7 @@ pub struct RiskRequest {
     pub model: String,
     /// The contents of the pause log, if the model refers to one.
     pub log: Option<String>,
-    /// The properties to check, or [`Property::USUAL`] if empty.
+    /// The properties to check, or [`Property::DEFAULT`] if empty.
     pub properties: Vec<Property>,
     /// The size of the main sample. Each of up to four alternative TTLs adds a quarter as many runs.
     pub runs: u64,
@@ -55,12 +55,12 @@ impl RiskRequest {
 #[derive(Debug)]
 pub struct RiskJob {
     loaded: LoadedScenario,
-    lock: Kind,
-    model: Model,
+    lock: LockSpec,
+    model: RiskModel,
     runs: u64,
     seed: u64,
-    main: Risk,
-    other_ttls: Vec<(Span, Risk)>,
+    main: Sampler,
+    other_ttls: Vec<(Span, Sampler)>,
     shard: Shard,
     /// The runs of the current stage that have not been handed out.
     remaining: Range<u64>,
@@ -84,14 +84,14 @@ impl RiskJob {
     pub fn new(request: &RiskRequest) -> Result<RiskJob, Error> {
         let RiskRequest { runs, seed, .. } = *request;
         let (loaded, lock) = request.spec.load()?;
-        let properties = properties::select(&request.properties, &Property::USUAL);
+        let properties = properties::select(&request.properties, &Property::DEFAULT);
         let model =
-            Model::parse("model.toml", &request.model, |_| request.log.clone().ok_or_else(messages::missing_log))?;
-        let sampler = |loaded: &LoadedScenario| Risk::new(&loaded.scenario, &lock, model.clone(), &properties, seed);
-        let main = sampler(&loaded).map_err(|error| Error::new(error.why))?;
+            RiskModel::parse("model.toml", &request.model, |_| request.log.clone().ok_or_else(messages::missing_log))?;
+        let sampler = |loaded: &LoadedScenario| Sampler::new(&loaded.scenario, &lock, model.clone(), &properties, seed);
+        let main = sampler(&loaded).map_err(|error| Error::new(error.reason))?;
         // Skips TTLs that the lock does not support, such as fractions of a second.
         let with_ttl = |ttl: Span| {
-            let change = Change { key: "lock.ttl".into(), value: ttl.to_string() };
+            let change = Override { key: "lock.ttl".into(), value: ttl.to_string() };
             Some((ttl, sampler(&loaded.with_overrides([change], &lock).ok()?).ok()?))
         };
         let ttl = loaded.scenario.lock.ttl.0;
@@ -119,7 +119,7 @@ impl RiskJob {
     pub fn merge(&self, shards: &[&RiskShard]) -> Result<RiskReport, Error> {
         let mut stages: Vec<Tally> = Vec::new();
         for (stage, tally) in shards.iter().flat_map(|shard| shard.stages.iter().enumerate()) {
-            if stage >= self.stage_count() || !self.sampler(stage).has_tally(tally) {
+            if stage >= self.stage_count() || !self.sampler(stage).is_valid_tally(tally) {
                 return Err(inconsistent_shards());
             }
             match stages.get_mut(stage) {
@@ -137,14 +137,14 @@ impl RiskJob {
         MAIN_STAGES + self.other_ttls.len()
     }
 
-    fn sampler(&self, stage: usize) -> &Risk {
+    fn sampler(&self, stage: usize) -> &Sampler {
         stage.checked_sub(MAIN_STAGES).map_or(&self.main, |index| &self.other_ttls[index].1)
     }
 
     /// Returns this shard's run numbers in a stage.
     fn stage_runs(&self, stage: usize) -> Range<u64> {
         let end = |stage: usize| self.runs >> (MAIN_STAGES - 1 - stage);
-        self.shard.runs(&match stage {
+        self.shard.subrange(&match stage {
             0 => 0..end(0),
             1..MAIN_STAGES => end(stage - 1)..end(stage),
             _ => 0..(self.runs / 4).max(self.sampler(stage).strata().len() as u64),
@@ -164,7 +164,7 @@ impl Job for RiskJob {
         while self.remaining.is_empty() && self.result.stages.len() < self.stage_count() {
             let stage = self.result.stages.len();
             self.remaining = self.stage_runs(stage);
-            self.result.stages.push(self.sampler(stage).tally());
+            self.result.stages.push(self.sampler(stage).empty_tally());
         }
         take_runs(&mut self.remaining)
     }

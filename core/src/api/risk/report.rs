@@ -7,7 +7,7 @@ use crate::api::{Error, StopReason};
 use crate::check::Property;
 use crate::explore::risk::{Estimate, Tally};
 use crate::i18n::Text;
-use crate::replay::{Address, Change, ChoicesAddress};
+use crate::replay::{ChoiceSpec, Override, ReplayCode};
 use crate::scenario;
 use crate::time::Span;
 
@@ -66,7 +66,7 @@ pub struct PropertyRisk {
     /// The index of the stratum that could hide the most unobserved risk.
     pub most_uncertain_stratum: Option<usize>,
     /// The first sampled run that violates the property, if any.
-    pub replay_code: Option<Address>,
+    pub replay_code: Option<ReplayCode>,
 }
 
 /// An intermediate estimate.
@@ -112,28 +112,28 @@ impl RiskReport {
         stopped: Option<StopReason>,
     ) -> Result<Self, Error> {
         let sampler = &job.main;
-        let mut total = sampler.tally();
+        let mut total = sampler.empty_tally();
         main.iter().for_each(|stage| total.add(stage));
         let indices = || 0..sampler.properties().len();
         let properties = indices().map(|index| {
             let property = sampler.properties()[index];
-            let acquisition = sampler.of_an_acquisition(&total, index);
+            let acquisition = sampler.per_acquisition(&total, index);
             Ok(PropertyRisk {
                 property,
                 acquisition,
-                year: sampler.of_a_year(&total, index),
-                acquisitions_per_year: sampler.exposed(property) as u64,
+                year: sampler.per_year(&total, index),
+                acquisitions_per_year: sampler.exposed_acquisitions(property) as u64,
                 convergence: convergence(job, main, index),
                 ttl: ttl_curve(job, other_ttls, index, acquisition),
-                most_uncertain_stratum: sampler.least_known(&total, index),
-                replay_code: total.first[index].map_or(Ok(None), |run| replay_code(job, run))?,
+                most_uncertain_stratum: sampler.most_uncertain_stratum(&total, index),
+                replay_code: total.first_violation[index].map_or(Ok(None), |run| replay_code(job, run))?,
             })
         });
         let strata = sampler.strata().iter().enumerate().map(|(index, stratum)| StratumReport {
             title: stratum.kind.title(),
             weight: stratum.weight,
             runs: total.runs[index],
-            violations: total.broken[index].clone(),
+            violations: total.violations[index].clone(),
             shares: indices().map(|property| sampler.share(&total, index, property).unwrap_or(0.0)).collect(),
             excluded: indices().map(|property| sampler.is_excluded(index, property)).collect(),
         });
@@ -145,7 +145,7 @@ impl RiskReport {
             source: job.model.source.clone(),
             runs: total.runs.iter().sum(),
             requested_runs: job.runs,
-            unfinished_runs: total.endless,
+            unfinished_runs: total.unfinished,
             seed: job.seed,
             acquisitions_per_run: sampler.acquisitions(),
             run_duration: sampler.window(),
@@ -160,9 +160,9 @@ impl RiskReport {
     ///
     /// At that size, the bound on unobserved risk drops to the observed risk. Returns `None` if it is already close.
     pub fn suggested_runs(&self) -> Option<(&StratumReport, u64)> {
-        let imprecise = self.properties.iter().filter(|risk| risk.acquisition.is_vague());
+        let imprecise = self.properties.iter().filter(|risk| risk.acquisition.is_imprecise());
         let factors =
-            imprecise.filter_map(|risk| Some((risk, risk.acquisition.unseen / risk.acquisition.probability?)));
+            imprecise.filter_map(|risk| Some((risk, risk.acquisition.unobserved / risk.acquisition.probability?)));
         let (risk, factor) = factors.max_by(|a, b| a.1.total_cmp(&b.1))?;
         let runs = ((self.runs as f64 * factor) as u64).max(1);
         let rounded = runs.checked_next_multiple_of(10_u64.pow(runs.ilog10())).unwrap_or(runs);
@@ -171,10 +171,10 @@ impl RiskReport {
 }
 
 fn convergence(job: &RiskJob, stages: &[Tally], property: usize) -> Vec<ConvergencePoint> {
-    let mut sum = job.main.tally();
+    let mut sum = job.main.empty_tally();
     let points = stages.iter().map(|stage| {
         sum.add(stage);
-        ConvergencePoint { runs: sum.runs.iter().sum(), acquisition: job.main.of_an_acquisition(&sum, property) }
+        ConvergencePoint { runs: sum.runs.iter().sum(), acquisition: job.main.per_acquisition(&sum, property) }
     });
     points.collect()
 }
@@ -182,7 +182,7 @@ fn convergence(job: &RiskJob, stages: &[Tally], property: usize) -> Vec<Converge
 fn ttl_curve(job: &RiskJob, tallies: &[Tally], property: usize, main_estimate: Estimate) -> Vec<TtlPoint> {
     let mut curve = Vec::new();
     for ((ttl, sampler), tally) in job.other_ttls.iter().zip(tallies) {
-        curve.push(TtlPoint { micros: ttl.0, acquisition: sampler.of_an_acquisition(tally, property) });
+        curve.push(TtlPoint { micros: ttl.0, acquisition: sampler.per_acquisition(tally, property) });
     }
     if !curve.is_empty() {
         curve.push(TtlPoint { micros: job.loaded.scenario.lock.ttl.0, acquisition: main_estimate });
@@ -192,12 +192,12 @@ fn ttl_curve(job: &RiskJob, tallies: &[Tally], property: usize, main_estimate: E
 }
 
 /// Repeats a sampled run as an ordinary run with overrides, and returns its replay code.
-fn replay_code(job: &RiskJob, run: u64) -> Result<Option<Address>, Error> {
-    let sampled = job.main.drawn(run);
+fn replay_code(job: &RiskJob, run: u64) -> Result<Option<ReplayCode>, Error> {
+    let sampled = job.main.sampled_run(run);
     let latency =
-        sampled.latency.map(|(min, max)| Change { key: "network.latency".into(), value: format!("{min}..{max}") });
+        sampled.latency.map(|(min, max)| Override { key: "network.latency".into(), value: format!("{min}..{max}") });
     let faults =
-        Change { key: "fault".into(), value: scenario::written_faults(&sampled.faults, &job.main.plan().header) };
+        Override { key: "fault".into(), value: scenario::format_faults(&sampled.faults, &job.main.plan().header) };
     let loaded = job.loaded.with_overrides(latency.into_iter().chain([faults]), &job.lock)?;
-    Ok(loaded.run(&job.lock, ChoicesAddress::Taken(sampled.taken))?.replay_code().cloned())
+    Ok(loaded.run(&job.lock, ChoiceSpec::Recorded(sampled.choices))?.replay_code().cloned())
 }

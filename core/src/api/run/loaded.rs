@@ -3,8 +3,8 @@
 use super::{Outcome, PreparedRun, RunResult, ScenarioSource, Timing};
 use crate::api::Error;
 use crate::i18n::Text;
-use crate::locks::{self, Kind};
-use crate::replay::{Change, ChoicesAddress};
+use crate::locks::{self, LockSpec};
+use crate::replay::{ChoiceSpec, Override};
 use crate::scenario::{self, Expectation, FileErrors, Scenario};
 use crate::sim;
 
@@ -16,7 +16,7 @@ pub struct LoadedScenario {
     /// The original source, without the overrides.
     pub source: ScenarioSource,
     /// The overrides, in the order in which they were applied.
-    pub overrides: Vec<Change>,
+    pub overrides: Vec<Override>,
     text: String,
 }
 
@@ -29,7 +29,7 @@ impl LoadedScenario {
     /// Fails if the scenario is invalid before or after the overrides, or if an override has an unknown key.
     pub fn new(
         source: &ScenarioSource,
-        overrides: Vec<Change>,
+        overrides: Vec<Override>,
         lock_names: &[impl AsRef<str>],
     ) -> Result<LoadedScenario, Error> {
         let mut text = source.text.clone();
@@ -37,7 +37,7 @@ impl LoadedScenario {
             .map_err(|errors| FileErrors { name: source.label.clone(), ..errors })?;
         if !overrides.is_empty() {
             let settings: Vec<String> =
-                overrides.iter().map(|Change { key, value }| format!("{key}={value}")).collect();
+                overrides.iter().map(|Override { key, value }| format!("{key}={value}")).collect();
             for setting in &settings {
                 text = scenario::set(&text, setting)?;
             }
@@ -45,7 +45,7 @@ impl LoadedScenario {
             let label = format!("{} (--set {})", source.label, settings.join(" --set "));
             scenario = Scenario::parse_for(&source.name, &text, &lock_names)
                 .map_err(|errors| FileErrors { name: label, ..errors })?;
-            for Change { key, .. } in &overrides {
+            for Override { key, .. } in &overrides {
                 reject_unused_parameter(key, &scenario, &lock_names)?;
             }
         }
@@ -58,8 +58,8 @@ impl LoadedScenario {
     /// Fails if an override is invalid.
     pub fn with_overrides(
         &self,
-        extra: impl IntoIterator<Item = Change>,
-        lock: &Kind,
+        extra: impl IntoIterator<Item = Override>,
+        lock: &LockSpec,
     ) -> Result<LoadedScenario, Error> {
         LoadedScenario::new(&self.source, self.overrides.iter().cloned().chain(extra).collect(), &[&lock.name])
     }
@@ -76,13 +76,13 @@ impl LoadedScenario {
     ///
     /// # Errors
     /// See [`LoadedScenario::lock`].
-    pub fn locks(&self, requested: &[String]) -> Result<Vec<Kind>, Error> {
+    pub fn locks(&self, requested: &[String]) -> Result<Vec<LockSpec>, Error> {
         let names = if requested.is_empty() {
             self.default_lock_names()
         } else {
             requested.iter().map(String::as_str).collect()
         };
-        let mut resolved: Vec<Kind> = Vec::new();
+        let mut resolved: Vec<LockSpec> = Vec::new();
         for name in names {
             let lock = self.lock(name)?;
             if resolved.iter().all(|other| other.name != lock.name) {
@@ -96,32 +96,32 @@ impl LoadedScenario {
     ///
     /// # Errors
     /// Fails if the name is unknown or the custom lock fails its trial run.
-    pub fn lock(&self, name: &str) -> Result<Kind, Error> {
-        Ok(sim::kind(&self.scenario, name)?)
+    pub fn lock(&self, name: &str) -> Result<LockSpec, Error> {
+        Ok(sim::resolve_lock(&self.scenario, name)?)
     }
 
     /// Returns the choices for `seed`, falling back to the scenario's seed and then to the default choices.
-    pub fn choices(&self, seed: Option<u64>) -> ChoicesAddress {
-        seed.or(self.scenario.seed).map_or(ChoicesAddress::Defaults, ChoicesAddress::Seed)
+    pub fn choices(&self, seed: Option<u64>) -> ChoiceSpec {
+        seed.or(self.scenario.seed).map_or(ChoiceSpec::Defaults, ChoiceSpec::Seed)
     }
 
     /// Simulates a run and checks its history. An incompatible lock gives [`Outcome::NotApplicable`].
     ///
     /// # Errors
     /// Fails if the lock sends a command that is not modeled.
-    pub fn run(&self, lock: &Kind, choices: ChoicesAddress) -> Result<RunResult, Error> {
+    pub fn run(&self, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, Error> {
         match PreparedRun::new(self, lock, choices) {
             Ok(prepared) => Ok(prepared.finish(prepared.simulate(sim::MAX_STEPS)?, Timing::Deterministic)),
-            Err(error) => Ok(self.not_applicable(lock, error.why)),
+            Err(error) => Ok(self.not_applicable(lock, error.reason)),
         }
     }
 
     /// Returns the result for a lock that is incompatible with this scenario.
-    pub fn not_applicable(&self, lock: &Kind, reason: Text) -> RunResult {
+    pub fn not_applicable(&self, lock: &LockSpec, reason: Text) -> RunResult {
         self.result(lock, Outcome::NotApplicable { reason, expected_to_run: self.expectation(lock).is_some() })
     }
 
-    pub(super) fn result(&self, lock: &Kind, outcome: Outcome) -> RunResult {
+    pub(super) fn result(&self, lock: &LockSpec, outcome: Outcome) -> RunResult {
         RunResult {
             scenario: self.scenario.name.to_string(),
             title: self.scenario.title.clone(),
@@ -132,7 +132,7 @@ impl LoadedScenario {
     }
 
     /// Returns the expectation for `lock`. Expectations describe the scenario as written, so overrides disable them.
-    pub(super) fn expectation(&self, lock: &Kind) -> Option<&Expectation> {
+    pub(super) fn expectation(&self, lock: &LockSpec) -> Option<&Expectation> {
         let expectation = self.scenario.expectations.iter().find(|expectation| expectation.lock == lock.name);
         expectation.filter(|_| self.overrides.is_empty())
     }
@@ -140,12 +140,12 @@ impl LoadedScenario {
     /// Lists the scenario's primary lock first and the others in registry order.
     fn default_lock_names(&self) -> Vec<&str> {
         let primary = &*self.scenario.lock.kind;
-        let overridden = self.overrides.iter().any(|Change { key, .. }| key == "kind" || key == "lock.kind");
+        let overridden = self.overrides.iter().any(|Override { key, .. }| key == "kind" || key == "lock.kind");
         if overridden || self.scenario.expectations.is_empty() {
             return vec![primary];
         }
         let mut names: Vec<&str> = self.scenario.expectations.iter().map(|expectation| &*expectation.lock).collect();
-        names.sort_by_key(|&name| (name != primary, locks::kinds().iter().position(|lock| *lock.name == *name)));
+        names.sort_by_key(|&name| (name != primary, locks::all_specs().iter().position(|lock| *lock.name == *name)));
         names
     }
 }

@@ -5,15 +5,15 @@ use std::sync::Arc;
 use super::{CheckedRun, ExpectationResult, LoadedScenario, Outcome, RunResult, Timing};
 use crate::history::History;
 use crate::i18n::Text;
-use crate::locks::Kind;
-use crate::replay::{Address, Check, ChoicesAddress};
+use crate::locks::LockSpec;
+use crate::replay::{Checksum, ChoiceSpec, ReplayCode};
 use crate::sim::{self, NotApplicable, Plan};
 
 /// A run that is ready to execute in the simulator or against real servers.
 pub struct PreparedRun<'a> {
     loaded: &'a LoadedScenario,
-    lock: &'a Kind,
-    choices: ChoicesAddress,
+    lock: &'a LockSpec,
+    choices: ChoiceSpec,
     plan: Arc<Plan>,
 }
 
@@ -22,11 +22,11 @@ impl<'a> PreparedRun<'a> {
     ///
     /// # Errors
     /// Fails if the lock is incompatible with the scenario.
-    pub fn new(loaded: &'a LoadedScenario, lock: &'a Kind, choices: ChoicesAddress) -> Result<Self, NotApplicable> {
+    pub fn new(loaded: &'a LoadedScenario, lock: &'a LockSpec, choices: ChoiceSpec) -> Result<Self, NotApplicable> {
         let mut plan = Plan::new(&loaded.scenario, lock)?;
         // Recorded choices come from a search, where the order of simultaneous events is a choice point. A replay must
         // see the same choice points. All other runs order such events as in the scenario file.
-        plan.order_is_chosen = matches!(choices, ChoicesAddress::Taken(_));
+        plan.order_is_chosen = matches!(choices, ChoiceSpec::Recorded(_));
         Ok(PreparedRun { loaded, lock, choices, plan: Arc::new(plan) })
     }
 
@@ -47,12 +47,12 @@ impl<'a> PreparedRun<'a> {
     pub fn finish(&self, history: History, timing: Timing) -> RunResult {
         let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
         run.expectation = self.compare_with_expectation(&run);
-        run.replay_code = Some(Address {
+        run.replay_code = Some(ReplayCode {
             scenario: self.loaded.source.reference(),
             lock: self.lock.name.to_string(),
-            changes: self.loaded.overrides.clone(),
+            overrides: self.loaded.overrides.clone(),
             choices: self.choices.clone(),
-            check: self.checksum(&run),
+            checksum: self.checksum(&run),
         });
         self.loaded.result(self.lock, Outcome::Checked(Box::new(run)))
     }
@@ -79,17 +79,17 @@ impl<'a> PreparedRun<'a> {
 
     /// Wall-clock histories never repeat, so their replay codes use the checksum of the equivalent simulation, or a
     /// constant if the run cannot be simulated.
-    fn checksum(&self, run: &CheckedRun) -> Check {
+    fn checksum(&self, run: &CheckedRun) -> Checksum {
         match run.timing {
             Timing::Deterministic => history_checksum(&run.history),
             Timing::WallClock => {
-                self.simulate(sim::MAX_STEPS).map_or_else(|_| Check::of(""), |history| history_checksum(&history))
+                self.simulate(sim::MAX_STEPS).map_or_else(|_| Checksum::new(""), |history| history_checksum(&history))
             }
         }
     }
 }
 
 /// Returns the checksum that a replay code stores for a history. It ignores whether the run was simulated or live.
-pub fn history_checksum(history: &History) -> Check {
-    Check::of(history.story_digest().to_string())
+pub fn history_checksum(history: &History) -> Checksum {
+    Checksum::new(history.portable_digest().to_string())
 }

@@ -7,7 +7,7 @@ use crate::check::{self, Report};
 use crate::explain::explain;
 use crate::history::History;
 use crate::i18n::Text;
-use crate::replay::Address;
+use crate::replay::ReplayCode;
 
 /// The result of running one scenario with one lock.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -75,13 +75,13 @@ impl RunResult {
     }
 
     /// Returns the replay code, unless the run was imported or not executed.
-    pub fn replay_code(&self) -> Option<&Address> {
+    pub fn replay_code(&self) -> Option<&ReplayCode> {
         self.checked()?.replay_code.as_ref()
     }
 
     /// Returns a warning if this run's history differs from the one that `original` was created from.
-    pub fn verify_replay(&self, original: &Address) -> Option<ReplayWarning> {
-        (self.replay_code()?.check != original.check).then_some(ReplayWarning::HistoryChanged)
+    pub fn verify_replay(&self, original: &ReplayCode) -> Option<ReplayWarning> {
+        (self.replay_code()?.checksum != original.checksum).then_some(ReplayWarning::HistoryChanged)
     }
 }
 
@@ -111,7 +111,7 @@ pub struct CheckedRun {
     /// The comparison with the scenario's `[expect]` table.
     pub expectation: ExpectationResult,
     /// The code that reproduces the run, or `None` for an imported history.
-    pub replay_code: Option<Address>,
+    pub replay_code: Option<ReplayCode>,
     /// Whether a replay reproduces the timestamps.
     pub timing: Timing,
 }

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::{LoadedScenario, messages};
 use crate::api::Error;
 use crate::i18n::Text;
-use crate::locks::{self, Kind};
-use crate::replay::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
+use crate::locks::{self, LockSpec};
+use crate::replay::{Checksum, ChoiceSpec, Override, ReplayCode, ScenarioRef};
 use crate::scenario::{self, FileErrors, Scenario, library};
 
 /// A complete description of a run. Simulating equal specs gives equal results.
@@ -17,9 +17,9 @@ pub struct RunSpec {
     /// A lock name or alias. Defaults to the scenario's `lock.kind`.
     pub lock: Option<String>,
     /// Parameter overrides, applied in order.
-    pub overrides: Vec<Change>,
+    pub overrides: Vec<Override>,
     /// The source of nondeterministic choices. Defaults to the scenario's seed, if it has one.
-    pub choices: Option<ChoicesAddress>,
+    pub choices: Option<ChoiceSpec>,
 }
 
 impl RunSpec {
@@ -35,23 +35,23 @@ impl RunSpec {
     /// # Errors
     /// Fails if the code names an unknown built-in scenario or if `read_file` fails.
     pub fn from_replay_code<E: From<Error>>(
-        code: &Address,
+        code: &ReplayCode,
         read_file: impl FnOnce(&str) -> Result<ScenarioSource, E>,
     ) -> Result<(RunSpec, Option<ReplayWarning>), E> {
         let (scenario, checksum) = match &code.scenario {
-            ScenarioAddress::BuiltIn { name, check: checksum } => {
+            ScenarioRef::BuiltIn { name, checksum: checksum } => {
                 let source = ScenarioSource::built_in(name).map_err(|error| error.hint(messages::version_hint()))?;
                 (source, Some(*checksum))
             }
-            ScenarioAddress::Inside { name, text } => (ScenarioSource::new(name, text), None),
-            ScenarioAddress::File { path, check: checksum } => (read_file(path)?, Some(*checksum)),
+            ScenarioRef::Embedded { name, text } => (ScenarioSource::new(name, text), None),
+            ScenarioRef::File { path, checksum: checksum } => (read_file(path)?, Some(*checksum)),
         };
-        let changed = checksum.is_some_and(|checksum| checksum != Check::of(&scenario.text));
+        let changed = checksum.is_some_and(|checksum| checksum != Checksum::new(&scenario.text));
         let warning = changed.then(|| ReplayWarning::ScenarioChanged(code.scenario.name().to_owned()));
         let spec = RunSpec {
             scenario,
             lock: Some(code.lock.clone()),
-            overrides: code.changes.clone(),
+            overrides: code.overrides.clone(),
             choices: Some(code.choices.clone()),
         };
         Ok((spec, warning))
@@ -61,14 +61,14 @@ impl RunSpec {
     ///
     /// # Errors
     /// Fails if the scenario, an override or the lock is invalid.
-    pub fn load(&self) -> Result<(LoadedScenario, Kind), Error> {
+    pub fn load(&self) -> Result<(LoadedScenario, LockSpec), Error> {
         let loaded = LoadedScenario::new(&self.scenario, self.overrides.clone(), self.lock.as_slice())?;
         let lock = loaded.lock(self.lock.as_deref().unwrap_or(&loaded.scenario.lock.kind))?;
         Ok((loaded, lock))
     }
 
     /// Returns the spec's choices, falling back to those of the scenario.
-    pub fn resolve_choices(&self, loaded: &LoadedScenario) -> ChoicesAddress {
+    pub fn resolve_choices(&self, loaded: &LoadedScenario) -> ChoiceSpec {
         self.choices.clone().unwrap_or_else(|| loaded.choices(None))
     }
 }
@@ -117,21 +117,21 @@ impl ScenarioSource {
     ///
     /// # Errors
     /// Fails if the scenario is not valid TOML.
-    pub fn with_lock(self, lock: &Kind) -> Result<ScenarioSource, Error> {
+    pub fn with_lock(self, lock: &LockSpec) -> Result<ScenarioSource, Error> {
         if locks::find(&lock.name).is_ok() {
             return Ok(self);
         }
         let text =
-            scenario::with_own_lock(&self.text, lock).map_err(|error| Error::new(Text::same(error.message())))?;
+            scenario::with_custom_lock(&self.text, lock).map_err(|error| Error::new(Text::same(error.message())))?;
         Ok(ScenarioSource { text, ..self })
     }
 
     /// Returns the reference that identifies this scenario in a replay code.
-    pub fn reference(&self) -> ScenarioAddress {
+    pub fn reference(&self) -> ScenarioRef {
         if self.is_built_in() {
-            ScenarioAddress::built_in(&self.name, &self.text)
+            ScenarioRef::built_in(&self.name, &self.text)
         } else {
-            ScenarioAddress::of(&self.name, &self.text)
+            ScenarioRef::custom(&self.name, &self.text)
         }
     }
 }
@@ -149,10 +149,10 @@ pub enum ReplayWarning {
 ///
 /// # Errors
 /// Fails if a setting contains no `=`.
-pub fn parse_overrides(settings: &[String]) -> Result<Vec<Change>, Error> {
+pub fn parse_overrides(settings: &[String]) -> Result<Vec<Override>, Error> {
     let parse = |setting: &String| {
         let (key, value) = setting.split_once('=').ok_or_else(|| messages::malformed_override(setting))?;
-        Ok(Change { key: key.trim().to_owned(), value: value.trim().to_owned() })
+        Ok(Override { key: key.trim().to_owned(), value: value.trim().to_owned() })
     };
     settings.iter().map(parse).collect()
 }

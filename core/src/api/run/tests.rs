@@ -1,13 +1,13 @@
 //! Tests of the run API.
 
 use super::*;
-use crate::replay::{Address, Check, ChoicesAddress, ScenarioAddress};
+use crate::replay::{Checksum, ChoiceSpec, ReplayCode, ScenarioRef};
 
 fn spec(name: &str) -> RunSpec {
     RunSpec::new(ScenarioSource::built_in(name).unwrap())
 }
 
-fn replay(code: &Address) -> (RunResult, Option<ReplayWarning>) {
+fn replay(code: &ReplayCode) -> (RunResult, Option<ReplayWarning>) {
     let (spec, warning) =
         RunSpec::from_replay_code::<Error>(code, |_| unreachable!("the scenario is built in")).unwrap();
     (run(&spec).unwrap(), warning)
@@ -24,8 +24,7 @@ fn spec_and_result_round_trip_through_json() {
 #[test]
 fn replay_code_reproduces_overrides_and_seed() {
     let overrides = parse_overrides(&["ttl = 5s".into()]).unwrap();
-    let result =
-        run(&RunSpec { overrides, choices: Some(ChoicesAddress::Seed(7)), ..spec("expiry/gc-pause") }).unwrap();
+    let result = run(&RunSpec { overrides, choices: Some(ChoiceSpec::Seed(7)), ..spec("expiry/gc-pause") }).unwrap();
     assert_eq!(result.passed(), None, "overrides disable the expectation");
     assert_eq!(replay(result.replay_code().unwrap()), (result, None));
 }
@@ -33,8 +32,8 @@ fn replay_code_reproduces_overrides_and_seed() {
 #[test]
 fn replay_warns_about_a_changed_scenario_or_history() {
     let mut code = run(&spec("expiry/gc-pause")).unwrap().replay_code().unwrap().clone();
-    code.scenario = ScenarioAddress::built_in("expiry/gc-pause", "an older version");
-    code.check = Check::of("another history");
+    code.scenario = ScenarioRef::built_in("expiry/gc-pause", "an older version");
+    code.checksum = Checksum::new("another history");
     let (result, warning) = replay(&code);
     assert_eq!(warning, Some(ReplayWarning::ScenarioChanged("expiry/gc-pause".into())));
     assert_eq!(result.verify_replay(&code), Some(ReplayWarning::HistoryChanged));

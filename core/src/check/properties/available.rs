@@ -4,9 +4,9 @@ use std::hash::Hasher;
 
 use crate::check::monitor::{PropertyMonitor, Status};
 use crate::check::state::RunState;
-use crate::check::wait_bound::Patience;
+use crate::check::wait_bound::WaitBound;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, Header, LockEvent, What};
+use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent};
 use crate::time::Time;
 use crate::wire::LockId;
 
@@ -20,59 +20,58 @@ use crate::wire::LockId;
 /// Exercised once a client tries to acquire while a server is unreachable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    patience: Patience,
+    bound: WaitBound,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
-        Monitor { patience: Patience::new(Property::Available, header) }
+        Monitor { bound: WaitBound::new(Property::Available, header) }
     }
 
-    fn want(&mut self, state: &RunState, lock: LockId) {
-        if state.troubles.unreachable_since.is_some() && !state.anyone_inside(lock) {
-            self.patience.test();
-            self.patience.begin(lock, state.now);
+    fn on_attempt(&mut self, state: &RunState, lock: LockId) {
+        if state.faults.unreachable_since.is_some() && !state.is_occupied(lock) {
+            self.bound.mark_tested();
+            self.bound.begin(lock, state.now);
         }
     }
 }
 
 impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
-        for (lock, _) in state.each_lock() {
-            if state.troubles.unreachable_since.is_none() || state.anyone_inside(lock) {
-                self.patience.end(lock);
+        for (lock, _) in state.iter_locks() {
+            if state.faults.unreachable_since.is_none() || state.is_occupied(lock) {
+                self.bound.end(lock);
             } else if state.waiters(lock).next().is_some() {
-                self.want(state, lock);
+                self.on_attempt(state, lock);
             }
         }
-        let stretches = self.patience.stretches().collect();
-        self.patience.elapse(state, stretches, until);
+        let stalls = self.bound.stalls().collect();
+        self.bound.elapse(state, stalls, until);
     }
 
     fn step(&mut self, before: &RunState, event: &Event) {
-        match &event.what {
-            What::Client { event: ClientEvent::Lock { lock, event: LockEvent::Acquiring }, .. } => {
-                self.want(before, *lock);
+        match &event.kind {
+            EventKind::Client { event: ClientEvent::Lock { lock, event: LockEvent::Acquiring }, .. } => {
+                self.on_attempt(before, *lock);
             }
-            What::Client { event: ClientEvent::Entered { lock, .. }, .. } => self.patience.end(*lock),
-            What::End(why) if before.troubles.unreachable_since.is_some() => {
-                let stretches = self.patience.stretches().collect();
-                self.patience.conclude(before, stretches, *why);
+            EventKind::Client { event: ClientEvent::Entered { lock, .. }, .. } => self.bound.end(*lock),
+            EventKind::End(reason) if before.faults.unreachable_since.is_some() => {
+                let stalls = self.bound.stalls().collect();
+                self.bound.finish(before, stalls, *reason);
             }
             _ => {}
         }
     }
 
     fn status(&self) -> Status {
-        self.patience.status()
+        self.bound.status()
     }
 
     fn violations(&self) -> Vec<Violation> {
-        self.patience.violations()
+        self.bound.violations()
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        self.patience.hash_state(state, self.patience.stretches(), hasher);
+        self.bound.hash_state(state, self.bound.stalls(), hasher);
     }
 }
-//@ patience bound, want on_attempt, stretches stalls, why reason

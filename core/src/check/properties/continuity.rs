@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, GrantEvent, GrantId, Header, What};
+use crate::history::{ClientEvent, Event, EventKind, GrantEvent, GrantId, Header};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId};
 
@@ -33,13 +33,13 @@ struct Lapse {
     lock: LockId,
     grant: GrantId,
     at: Time,
-    another: bool,
+    granted_to_other: bool,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
-            applies: header.promises.exclusion,
+            applies: header.guarantees.exclusion,
             lapses: Vec::new(),
             tested: false,
             resurrections: 0,
@@ -52,40 +52,42 @@ impl Monitor {
         self.resurrections
     }
 
-    fn lapse(&mut self, state: &RunState, at: Time, lock: LockId, grant: GrantId) {
+    fn on_lease_end(&mut self, state: &RunState, at: Time, lock: LockId, grant: GrantId) {
         let ended = state.lock(lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == grant));
         let Some(client) = ended.map(|lease| lease.holder) else { return };
         if state.section(client, lock).is_some() {
             self.tested = true;
-            self.lapses.push(Lapse { client, lock, grant, at, another: false });
+            self.lapses.push(Lapse { client, lock, grant, at, granted_to_other: false });
         }
     }
 
-    fn granted(&mut self, state: &RunState, at: Time, lock: LockId, holder: ClientId) {
-        let again = self.lapses.iter().position(|lapse| lapse.client == holder && lapse.lock == lock);
-        let again = again.map(|place| self.lapses.remove(place));
-        if let Some(lapse) = again.filter(|lapse| lapse.another || at > lapse.at) {
+    fn on_grant(&mut self, state: &RunState, at: Time, lock: LockId, holder: ClientId) {
+        let resumed = self.lapses.iter().position(|lapse| lapse.client == holder && lapse.lock == lock);
+        let resumed = resumed.map(|index| self.lapses.remove(index));
+        if let Some(lapse) = resumed.filter(|lapse| lapse.granted_to_other || at > lapse.at) {
             self.resurrections += 1;
-            let violation = Violation::at(Property::Continuity, lapse.at, state.seen, vec![holder]);
-            self.evidence.add(Violation { until: at, ..violation.of_lock(lock).of_grant(Some(lapse.grant)) });
+            let violation = Violation::at(Property::Continuity, lapse.at, state.event_count, vec![holder]);
+            self.evidence.add(Violation { until: at, ..violation.with_lock(lock).with_grant(Some(lapse.grant)) });
         }
         for lapse in self.lapses.iter_mut().filter(|lapse| lapse.lock == lock) {
-            lapse.another = true;
+            lapse.granted_to_other = true;
         }
     }
 }
 
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
-        match &event.what {
-            What::Grant { lock, event: GrantEvent::Ended { grant, .. } } => self.lapse(before, event.at, *lock, *grant),
-            What::Grant { lock, event: GrantEvent::Granted { holder, .. } } => {
-                self.granted(before, event.at, *lock, *holder);
+        match &event.kind {
+            EventKind::Grant { lock, event: GrantEvent::Ended { grant, .. } } => {
+                self.on_lease_end(before, event.at, *lock, *grant)
             }
-            What::Client { client, event: ClientEvent::Left { lock, .. } } => {
+            EventKind::Grant { lock, event: GrantEvent::Granted { holder, .. } } => {
+                self.on_grant(before, event.at, *lock, *holder);
+            }
+            EventKind::Client { client, event: ClientEvent::Left { lock, .. } } => {
                 self.lapses.retain(|lapse| lapse.client != *client || lapse.lock != *lock);
             }
-            What::Client { client, event: ClientEvent::Finished { .. } } => {
+            EventKind::Client { client, event: ClientEvent::Finished { .. } } => {
                 self.lapses.retain(|lapse| lapse.client != *client);
             }
             _ => {}
@@ -103,8 +105,7 @@ impl PropertyMonitor for Monitor {
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         (self.resurrections > 0, self.tested).hash(hasher);
         for lapse in &self.lapses {
-            (lapse.client, lapse.lock, lapse.another || state.now > lapse.at).hash(hasher);
+            (lapse.client, lapse.lock, lapse.granted_to_other || state.now > lapse.at).hash(hasher);
         }
     }
 }
-//@ another granted_to_other, Monitor.lapse on_lease_end, granted on_grant, again resumed, place index

@@ -8,7 +8,9 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{CellId, ClientEvent, Effect, EndReason, Event, Header, Operation, Outcome, ResourceKind, What};
+use crate::history::{
+    CellId, ClientEvent, Effect, EndReason, Event, EventKind, Header, Operation, Outcome, ResourceKind,
+};
 
 /// Violated if the resource accepts a job run's effect twice, or if a job run that started has had no effect by the end
 /// of the history.
@@ -19,7 +21,7 @@ use crate::history::{CellId, ClientEvent, Effect, EndReason, Event, Header, Oper
 /// Exercised once a client starts. Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    job: bool,
+    is_job: bool,
     /// Each client's cell and current run number (0 before its first run).
     clients: Vec<(CellId, u32)>,
     jobs: LiteMap<(CellId, u32), Effects>,
@@ -43,7 +45,7 @@ impl Effects {
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
-            job: header.resource.kind == ResourceKind::Job,
+            is_job: header.resource.kind == ResourceKind::Job,
             clients: header.clients.iter().map(|client| (client.cell.unwrap_or_default(), 0)).collect(),
             jobs: LiteMap::new(),
             missed: 0,
@@ -61,7 +63,7 @@ impl Monitor {
         self.missed
     }
 
-    fn effect(&mut self, before: &RunState, event: &Event, effect: &Effect) {
+    fn on_effect(&mut self, before: &RunState, event: &Event, effect: &Effect) {
         let run = self.clients.get(usize::from(effect.client.0)).map_or(0, |client| client.1);
         let effects = self.jobs.entry((effect.cell, run.max(1))).or_default();
         if !matches!(effect.outcome, Outcome::Accepted(_)) {
@@ -73,27 +75,27 @@ impl Monitor {
             _ => effects.writes += 1,
         }
         if effects.count() > count.max(1) {
-            let violation = Violation::at(Property::ExactlyOnce, event.at, before.seen, vec![effect.client]);
-            self.evidence.add(violation.of_cell(effect.cell));
+            let violation = Violation::at(Property::ExactlyOnce, event.at, before.event_count, vec![effect.client]);
+            self.evidence.add(violation.with_cell(effect.cell));
         }
     }
 }
 
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
-        match &event.what {
-            _ if !self.job => {}
-            What::Client { client, event: ClientEvent::Started { run } } => {
+        match &event.kind {
+            _ if !self.is_job => {}
+            EventKind::Client { client, event: ClientEvent::Started { run } } => {
                 let Some(client) = self.clients.get_mut(usize::from(client.0)) else { return };
                 client.1 = *run;
                 self.jobs.entry((client.0, *run)).or_default();
             }
-            What::Effect(effect) if effect.operation != Operation::Read => self.effect(before, event, effect),
-            What::End(EndReason::Quiet | EndReason::Until) => {
+            EventKind::Effect(effect) if effect.operation != Operation::Read => self.on_effect(before, event, effect),
+            EventKind::End(EndReason::Idle | EndReason::TimeLimit) => {
                 for ((cell, _), _) in self.jobs.iter().filter(|(_, effects)| effects.count() == 0) {
                     self.missed += 1;
-                    let violation = Violation::at(Property::ExactlyOnce, event.at, before.seen, Vec::new());
-                    self.evidence.add(violation.of_cell(*cell));
+                    let violation = Violation::at(Property::ExactlyOnce, event.at, before.event_count, Vec::new());
+                    self.evidence.add(violation.with_cell(*cell));
                 }
             }
             _ => {}
@@ -101,8 +103,8 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        let twice = self.jobs.values().any(|effects| effects.count() > 1);
-        status(twice || self.missed > 0, !self.jobs.is_empty())
+        let duplicated = self.jobs.values().any(|effects| effects.count() > 1);
+        status(duplicated || self.missed > 0, !self.jobs.is_empty())
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -119,4 +121,3 @@ impl PropertyMonitor for Monitor {
         }
     }
 }
-//@ Monitor.job is_job, Monitor.effect on_effect, twice duplicated

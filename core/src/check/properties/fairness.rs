@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, Header, LockEvent, What};
+use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent};
 
 /// Violated if, during one wait, a client is overtaken by later arrivals more often than the lock's bound.
 ///
@@ -19,7 +19,7 @@ pub struct Monitor {
     bound: Option<u32>,
     /// The number of times each client has been overtaken in its current wait.
     overtaken: Vec<u32>,
-    worst: u32,
+    max_overtaken: u32,
     tested: bool,
     evidence: Evidence,
 }
@@ -27,41 +27,43 @@ pub struct Monitor {
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
-            bound: header.promises.overtaking,
+            bound: header.guarantees.max_overtakes,
             overtaken: vec![0; header.clients.len()],
-            worst: 0,
+            max_overtaken: 0,
             tested: false,
             evidence: Evidence::default(),
         }
     }
 
     /// Returns the maximum number of times a client was overtaken in one wait.
-    pub fn worst(&self) -> u32 {
-        self.worst
+    pub fn max_overtaken(&self) -> u32 {
+        self.max_overtaken
     }
 }
 
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
-        let What::Client { client, event: ClientEvent::Lock { lock, event: told } } = &event.what else { return };
-        match told {
+        let EventKind::Client { client, event: ClientEvent::Lock { lock, event: lock_event } } = &event.kind else {
+            return;
+        };
+        match lock_event {
             LockEvent::Acquiring => {
                 if let Some(overtaken) = self.overtaken.get_mut(usize::from(client.0)) {
                     *overtaken = 0;
                 }
             }
             LockEvent::Acquired { .. } => {
-                let Some(mine) = before.client(*client).and_then(|client| client.waiting) else { return };
+                let Some(winner) = before.client(*client).and_then(|client| client.waiting) else { return };
                 for (other, waiting) in before.waiters(*lock).filter(|(other, _)| other != client) {
                     self.tested = true;
-                    if waiting.since < mine.since {
+                    if waiting.since < winner.since {
                         let overtaken = &mut self.overtaken[usize::from(other.0)];
                         *overtaken += 1;
-                        self.worst = self.worst.max(*overtaken);
+                        self.max_overtaken = self.max_overtaken.max(*overtaken);
                         if self.bound.is_some_and(|bound| *overtaken > bound) {
                             let clients = vec![*client, other];
-                            let violation = Violation::at(Property::Fairness, event.at, before.seen, clients);
-                            self.evidence.add(violation.of_lock(*lock));
+                            let violation = Violation::at(Property::Fairness, event.at, before.event_count, clients);
+                            self.evidence.add(violation.with_lock(*lock));
                         }
                     }
                 }
@@ -71,8 +73,8 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        let broken = self.bound.is_some_and(|bound| self.worst > bound);
-        status(broken, self.bound.is_some() && self.tested)
+        let violated = self.bound.is_some_and(|bound| self.max_overtaken > bound);
+        status(violated, self.bound.is_some() && self.tested)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -81,7 +83,6 @@ impl PropertyMonitor for Monitor {
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         self.overtaken.hash(hasher);
-        (self.worst, self.tested).hash(hasher);
+        (self.max_overtaken, self.tested).hash(hasher);
     }
 }
-//@ worst max_overtaken, told lock_event, mine winner, broken violated

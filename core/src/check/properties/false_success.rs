@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, Header, LockEvent, What};
+use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent};
 
 /// Violated if an acquire, re-entry or renewal reports success while the client has no valid lease.
 ///
@@ -17,14 +17,14 @@ use crate::history::{ClientEvent, Event, Header, LockEvent, What};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     applies: bool,
-    told: bool,
+    tested: bool,
     count: u32,
     evidence: Evidence,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
-        Monitor { applies: header.promises.exclusion, told: false, count: 0, evidence: Evidence::default() }
+        Monitor { applies: header.guarantees.exclusion, tested: false, count: 0, evidence: Evidence::default() }
     }
 
     /// Returns the number of false successes.
@@ -35,21 +35,23 @@ impl Monitor {
 
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
-        let What::Client { client, event: ClientEvent::Lock { lock, event: told } } = &event.what else { return };
-        if !matches!(told, LockEvent::Acquired { .. } | LockEvent::Reentered { .. } | LockEvent::Extended { .. }) {
+        let EventKind::Client { client, event: ClientEvent::Lock { lock, event: lock_event } } = &event.kind else {
+            return;
+        };
+        if !matches!(lock_event, LockEvent::Acquired { .. } | LockEvent::Reentered { .. } | LockEvent::Renewed { .. }) {
             return;
         }
-        self.told = true;
-        if before.own_lease(*client, *lock).is_none() {
+        self.tested = true;
+        if before.valid_lease(*client, *lock).is_none() {
             self.count += 1;
-            let violation = Violation::at(Property::NoFalseSuccess, event.at, before.seen, vec![*client]);
+            let violation = Violation::at(Property::NoFalseSuccess, event.at, before.event_count, vec![*client]);
             let latest = before.lock(*lock).and_then(|lock| *lock.latest.get(usize::from(client.0))?);
-            self.evidence.add(violation.of_lock(*lock).of_grant(latest));
+            self.evidence.add(violation.with_lock(*lock).with_grant(latest));
         }
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.count > 0, self.applies && self.told)
+        status(self.applies && self.count > 0, self.applies && self.tested)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -57,7 +59,6 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
-        (self.count > 0, self.told).hash(hasher);
+        (self.count > 0, self.tested).hash(hasher);
     }
 }
-//@ Monitor.told tested, told lock_event

@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::{Lease, RunState};
 use crate::check::{Property, Violation};
-use crate::history::{Event, GrantEnd, GrantEvent, Header, Mode, Phase, What};
+use crate::history::{Event, EventKind, GrantEnd, GrantEvent, Header, Mode, Phase};
 use crate::wire::{ClientId, LockId};
 
 /// Violated if a release or renewal removes or changes another client's grant, or if an operator removes the grant of a
@@ -19,7 +19,7 @@ use crate::wire::{ClientId, LockId};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     applies: bool,
-    tried: bool,
+    tested: bool,
     releases: u32,
     renewals: u32,
     evidence: Evidence,
@@ -28,8 +28,8 @@ pub struct Monitor {
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
-            applies: header.promises.exclusion,
-            tried: false,
+            applies: header.guarantees.exclusion,
+            tested: false,
             releases: 0,
             renewals: 0,
             evidence: Evidence::default(),
@@ -46,20 +46,21 @@ impl Monitor {
         self.renewals
     }
 
-    fn found(&mut self, state: &RunState, event: &Event, lock: LockId, lease: &Lease, by: Option<ClientId>) {
+    fn record_violation(&mut self, state: &RunState, event: &Event, lock: LockId, lease: &Lease, by: Option<ClientId>) {
         let clients = by.into_iter().chain([lease.holder]).collect();
-        let violation = Violation::at(Property::NoForeignRelease, event.at, state.seen, clients);
-        self.evidence.add(violation.of_lock(lock).of_grant(Some(lease.grant)));
+        let violation = Violation::at(Property::NoForeignRelease, event.at, state.event_count, clients);
+        self.evidence.add(violation.with_lock(lock).with_grant(Some(lease.grant)));
     }
 }
 
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
-        if let What::Executed { client: Some(_), phase: Phase::Release | Phase::Renew, .. } = event.what {
-            self.tried = true;
+        if let EventKind::Executed { client: Some(_), phase: Phase::Release | Phase::Renew, .. } = event.kind {
+            self.tested = true;
         }
-        let What::Grant { lock, event: change } = &event.what else { return };
-        let (GrantEvent::Ended { grant, why: GrantEnd::Removed, by } | GrantEvent::Moved { grant, by, .. }) = change
+        let EventKind::Grant { lock, event: change } = &event.kind else { return };
+        let (GrantEvent::Ended { grant, reason: GrantEnd::Removed, by } | GrantEvent::ExpiryChanged { grant, by, .. }) =
+            change
         else {
             return;
         };
@@ -68,21 +69,21 @@ impl PropertyMonitor for Monitor {
         let removed = matches!(change, GrantEvent::Ended { .. });
         let foreign = match *by {
             None => removed && before.section(lease.holder, *lock).is_some(),
-            Some(by) => by != lease.holder && meddles(before, *lock, lease, by, removed),
+            Some(by) => by != lease.holder && is_unauthorized(before, *lock, lease, by, removed),
         };
         if foreign {
-            self.tried = true;
+            self.tested = true;
             if removed {
                 self.releases += 1;
             } else {
                 self.renewals += 1;
             }
-            self.found(before, event, *lock, lease, *by);
+            self.record_violation(before, event, *lock, lease, *by);
         }
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.releases + self.renewals > 0, self.applies && self.tried)
+        status(self.applies && self.releases + self.renewals > 0, self.applies && self.tested)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -90,19 +91,18 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
-        (self.releases + self.renewals > 0, self.tried).hash(hasher);
+        (self.releases + self.renewals > 0, self.tested).hash(hasher);
     }
 }
 
 /// Returns whether client `by`'s change to another client's lease counts as a violation.
-fn meddles(state: &RunState, lock: LockId, lease: &Lease, by: ClientId, removed: bool) -> bool {
+fn is_unauthorized(state: &RunState, lock: LockId, lease: &Lease, by: ClientId, removed: bool) -> bool {
     let phase = state.client(by).and_then(|client| client.phase);
     if phase == Some(Phase::Acquire) {
         return false;
     }
-    let both_read = lease.mode == Mode::Shared
-        && lease.holder_died.is_none()
-        && state.own_lease(by, lock).is_some_and(|own| own.mode == Mode::Shared);
-    removed || !both_read
+    let both_readers = lease.mode == Mode::Shared
+        && lease.holder_crashed_at.is_none()
+        && state.valid_lease(by, lock).is_some_and(|own| own.mode == Mode::Shared);
+    removed || !both_readers
 }
-//@ tried tested, found record_violation, meddles is_unauthorized, both_read both_readers

@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{CellId, Event, Header, Operation, Outcome, What, Written};
+use crate::history::{CellId, Event, EventKind, Header, Operation, Outcome, WriteId};
 use crate::time::Time;
 use crate::wire::ClientId;
 
@@ -26,7 +26,7 @@ pub struct Monitor {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Cell {
     cell: CellId,
-    asked: u32,
+    attempts: u32,
     /// The accepted updates. Index 0 produced version 1.
     updates: Vec<Update>,
 }
@@ -35,7 +35,7 @@ struct Cell {
 struct Update {
     base: u32,
     client: ClientId,
-    written: Option<Written>,
+    written: Option<WriteId>,
     at: Time,
     event: usize,
 }
@@ -51,14 +51,14 @@ impl Monitor {
     }
 
     fn cell(&mut self, cell: CellId) -> &mut Cell {
-        let place = match self.cells.iter().position(|known| known.cell == cell) {
-            Some(place) => place,
+        let index = match self.cells.iter().position(|known| known.cell == cell) {
+            Some(index) => index,
             None => {
-                self.cells.push(Cell { cell, asked: 0, updates: Vec::new() });
+                self.cells.push(Cell { cell, attempts: 0, updates: Vec::new() });
                 self.cells.len() - 1
             }
         };
-        &mut self.cells[place]
+        &mut self.cells[index]
     }
 }
 
@@ -68,7 +68,7 @@ impl Cell {
     }
 
     /// Returns `version` and its chain of base versions, newest first.
-    fn inside(&self, version: u32) -> impl Iterator<Item = u32> + '_ {
+    fn ancestry(&self, version: u32) -> impl Iterator<Item = u32> + '_ {
         // Terminates because a base is always older than its update.
         std::iter::successors(Some(version), |version| {
             Some(self.updates.get((*version as usize).checked_sub(1)?)?.base)
@@ -77,41 +77,41 @@ impl Cell {
     }
 
     fn lost(&self) -> u32 {
-        self.version() - self.inside(self.version()).count() as u32
+        self.version() - self.ancestry(self.version()).count() as u32
     }
 
     /// Returns one violation per lost update, attributed to the first write that omitted it.
     fn violations(&self) -> impl Iterator<Item = Violation> + '_ {
-        let kept: Vec<u32> = self.inside(self.version()).collect();
+        let kept: Vec<u32> = self.ancestry(self.version()).collect();
         let lost = (1..=self.version()).filter(move |version| !kept.contains(version));
         lost.filter_map(|version| {
-            let culprit = (version + 1..=self.version()).find(|later| !self.inside(*later).any(|v| v == version))?;
+            let culprit = (version + 1..=self.version()).find(|later| !self.ancestry(*later).any(|v| v == version))?;
             let (culprit, victim) = (self.updates[culprit as usize - 1], self.updates[version as usize - 1]);
             let clients = vec![culprit.client, victim.client];
-            Some(Violation::at(Property::NoLostUpdate, culprit.at, culprit.event, clients).of_cell(self.cell))
+            Some(Violation::at(Property::NoLostUpdate, culprit.at, culprit.event, clients).with_cell(self.cell))
         })
     }
 }
 
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
-        let What::Effect(effect) = &event.what else { return };
+        let EventKind::Effect(effect) = &event.kind else { return };
         if !matches!(effect.operation, Operation::Write | Operation::Atomic) {
             return;
         }
         let cell = self.cell(effect.cell);
-        cell.asked = (cell.asked + 1).min(2);
-        if let Outcome::Accepted(effected) = &effect.outcome {
-            let written = effect.written();
-            let is_again = |(_, update): &(u32, &Update)| written.is_some() && update.written == written;
-            let again = (1..).zip(&cell.updates).find(is_again).map(|(version, _)| version);
-            let base = again.unwrap_or(effected.base).min(cell.version());
-            cell.updates.push(Update { base, client: effect.client, written, at: event.at, event: before.seen });
+        cell.attempts = (cell.attempts + 1).min(2);
+        if let Outcome::Accepted(accepted) = &effect.outcome {
+            let written = effect.write_id();
+            let is_duplicate = |(_, update): &(u32, &Update)| written.is_some() && update.written == written;
+            let original = (1..).zip(&cell.updates).find(is_duplicate).map(|(version, _)| version);
+            let base = original.unwrap_or(accepted.base).min(cell.version());
+            cell.updates.push(Update { base, client: effect.client, written, at: event.at, event: before.event_count });
         }
     }
 
     fn status(&self) -> Status {
-        status(self.lost() > 0, self.cells.iter().any(|cell| cell.asked > 1))
+        status(self.lost() > 0, self.cells.iter().any(|cell| cell.attempts > 1))
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -122,11 +122,10 @@ impl PropertyMonitor for Monitor {
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         for cell in &self.cells {
-            (cell.cell, cell.asked, cell.lost()).hash(hasher);
+            (cell.cell, cell.attempts, cell.lost()).hash(hasher);
             for (version, update) in (1..).zip(&cell.updates) {
                 (version - update.base).hash(hasher);
             }
         }
     }
 }
-//@ asked attempts, inside ancestry, place index, is_again is_duplicate, again original, effected accepted

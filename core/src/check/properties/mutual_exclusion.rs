@@ -4,9 +4,9 @@ use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
-use crate::check::state::{Inside, RunState};
+use crate::check::state::{CriticalSection, RunState};
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, Header, LockEvent, Mode, What};
+use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent, Mode};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId};
 
@@ -19,23 +19,23 @@ use crate::wire::{ClientId, LockId};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     applies: bool,
-    locks: Vec<Contest>,
+    locks: Vec<Contention>,
     overlap: Span,
     evidence: Evidence,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-struct Contest {
+struct Contention {
     first: Option<ClientId>,
-    contested: bool,
+    contended: bool,
     entered: bool,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
-            applies: header.promises.exclusion,
-            locks: vec![Contest::default(); header.locks.len()],
+            applies: header.guarantees.exclusion,
+            locks: vec![Contention::default(); header.locks.len()],
             overlap: Span::ZERO,
             evidence: Evidence::default(),
         }
@@ -46,40 +46,44 @@ impl Monitor {
         self.overlap
     }
 
-    fn tried(&mut self, client: ClientId, lock: LockId, entered: bool) {
-        let Some(contest) = self.locks.get_mut(usize::from(lock.0)) else { return };
-        contest.contested |= *contest.first.get_or_insert(client) != client;
-        contest.entered |= entered;
+    fn on_attempt(&mut self, client: ClientId, lock: LockId, entered: bool) {
+        let Some(contention) = self.locks.get_mut(usize::from(lock.0)) else { return };
+        contention.contended |= *contention.first.get_or_insert(client) != client;
+        contention.entered |= entered;
     }
 }
 
 impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
-        for (first, left) in state.each_client() {
-            for (second, right) in state.each_client().skip(usize::from(first.0) + 1) {
-                let Some(inside) = left.inside.iter().find(|inside| excluded(inside, &right.inside)) else { continue };
+        for (first, left) in state.iter_clients() {
+            for (second, right) in state.iter_clients().skip(usize::from(first.0) + 1) {
+                let Some(section) = left.sections.iter().find(|section| conflicts(section, &right.sections)) else {
+                    continue;
+                };
                 self.overlap += until.since(state.now);
                 self.evidence.extend(Violation {
                     until,
-                    ..Violation::at(Property::MutualExclusion, state.now, state.seen - 1, vec![first, second])
-                        .of_lock(inside.lock)
+                    ..Violation::at(Property::MutualExclusion, state.now, state.event_count - 1, vec![first, second])
+                        .with_lock(section.lock)
                 });
             }
         }
     }
 
     fn step(&mut self, _: &RunState, event: &Event) {
-        match &event.what {
-            What::Client { client, event: ClientEvent::Entered { lock, .. } } => self.tried(*client, *lock, true),
-            What::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::Acquiring } } => {
-                self.tried(*client, *lock, false);
+        match &event.kind {
+            EventKind::Client { client, event: ClientEvent::Entered { lock, .. } } => {
+                self.on_attempt(*client, *lock, true)
+            }
+            EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::Acquiring } } => {
+                self.on_attempt(*client, *lock, false);
             }
             _ => {}
         }
     }
 
     fn status(&self) -> Status {
-        let tested = self.locks.iter().any(|contest| contest.contested && contest.entered);
+        let tested = self.locks.iter().any(|contention| contention.contended && contention.entered);
         status(self.applies && self.overlap > Span::ZERO, self.applies && tested)
     }
 
@@ -91,14 +95,13 @@ impl PropertyMonitor for Monitor {
         (self.overlap > Span::ZERO).hash(hasher);
         for lock in &self.locks {
             // Once the lock is contended, the first client no longer matters.
-            (lock.contested, lock.entered, lock.first.filter(|_| !lock.contested)).hash(hasher);
+            (lock.contended, lock.entered, lock.first.filter(|_| !lock.contended)).hash(hasher);
         }
     }
 }
 
 /// Returns whether `section` conflicts with any of `others`.
-fn excluded(inside: &Inside, others: &[Inside]) -> bool {
-    let shared = |other: &Inside| inside.mode == Mode::Shared && other.mode == Mode::Shared;
-    others.iter().any(|other| other.lock == inside.lock && !shared(other))
+fn conflicts(section: &CriticalSection, others: &[CriticalSection]) -> bool {
+    let shared = |other: &CriticalSection| section.mode == Mode::Shared && other.mode == Mode::Shared;
+    others.iter().any(|other| other.lock == section.lock && !shared(other))
 }
-//@ Contest Contention, contest contention, contested contended, tried on_attempt, inside section, excluded conflicts

@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::{Lease, RunState};
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, EndReason, Event, GrantEnd, GrantEvent, Header, LockEvent, What};
+use crate::history::{ClientEvent, EndReason, Event, EventKind, GrantEnd, GrantEvent, Header, LockEvent};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId};
 
@@ -22,103 +22,104 @@ use crate::wire::{ClientId, LockId};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     applies: bool,
-    tried: bool,
-    broken: bool,
+    tested: bool,
+    violated: bool,
     /// The intervals in which a client was waiting for an abandoned lock.
-    wanted: Evidence,
+    blocked: Evidence,
     evidence: Evidence,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
-        let applies = header.promises.exclusion;
-        let (wanted, evidence) = (Evidence::default(), Evidence::default());
-        Monitor { applies, tried: false, broken: false, wanted, evidence }
+        let applies = header.guarantees.exclusion;
+        let (blocked, evidence) = (Evidence::default(), Evidence::default());
+        Monitor { applies, tested: false, violated: false, blocked, evidence }
     }
 
-    fn found(&mut self, violation: Violation) {
-        self.broken = true;
+    fn record_violation(&mut self, violation: Violation) {
+        self.violated = true;
         self.evidence.add(violation);
     }
 
-    fn abandoned(&mut self, state: &RunState, lock: LockId, lease: &Lease, until: Time) {
-        if lease.ends.is_none() && owner_gone(state, lock, lease) {
+    fn check_abandoned(&mut self, state: &RunState, lock: LockId, lease: &Lease, until: Time) {
+        if lease.expires_at.is_none() && is_holder_gone(state, lock, lease) {
             // The violation starts when a client is first blocked, if any ever is.
-            let of_lease = |wanted: &Violation| (wanted.lock, wanted.grant) == (Some(lock), Some(lease.grant));
-            let wanted = self.wanted.sorted().into_iter().find(of_lease).map(|wanted| wanted.from);
-            let since = wanted.or(lease.holder_died).unwrap_or(lease.since);
-            let violation = Violation::at(Property::NoDeadlock, since, state.seen, vec![lease.holder]);
-            self.found(Violation { until, ..violation.of_lock(lock).of_grant(Some(lease.grant)) });
+            let matches_lease = |blocked: &Violation| (blocked.lock, blocked.grant) == (Some(lock), Some(lease.grant));
+            let blocked = self.blocked.sorted().into_iter().find(matches_lease).map(|blocked| blocked.from);
+            let since = blocked.or(lease.holder_crashed_at).unwrap_or(lease.since);
+            let violation = Violation::at(Property::NoDeadlock, since, state.event_count, vec![lease.holder]);
+            self.record_violation(Violation { until, ..violation.with_lock(lock).with_grant(Some(lease.grant)) });
         }
     }
 
-    fn circles(&mut self, state: &RunState, until: Time, broken_by: Option<ClientId>) {
-        let mut told: Vec<ClientId> = Vec::new();
-        for (client, _) in state.each_client() {
-            if told.contains(&client) {
+    fn check_cycles(&mut self, state: &RunState, until: Time, resolved_by: Option<ClientId>) {
+        let mut visited: Vec<ClientId> = Vec::new();
+        for (client, _) in state.iter_clients() {
+            if visited.contains(&client) {
                 continue;
             }
-            let Some(circle) = circle_from(state, client) else { continue };
-            told.extend(&circle);
-            if broken_by.is_some_and(|by| !circle.contains(&by)) {
+            let Some(cycle) = find_cycle(state, client) else { continue };
+            visited.extend(&cycle);
+            if resolved_by.is_some_and(|by| !cycle.contains(&by)) {
                 continue;
             }
-            let waits = circle.iter().filter_map(|client| state.client(*client)?.waiting);
+            let waits = cycle.iter().filter_map(|client| state.client(*client)?.waiting);
             let since = waits.clone().map(|waiting| waiting.since).max().unwrap_or(state.now);
             let lock = waits.map(|waiting| waiting.lock).next().unwrap_or_default();
-            let violation = Violation::at(Property::NoDeadlock, since, state.seen, circle);
-            self.found(Violation { until, ..violation.of_lock(lock) });
+            let violation = Violation::at(Property::NoDeadlock, since, state.event_count, cycle);
+            self.record_violation(Violation { until, ..violation.with_lock(lock) });
         }
     }
 }
 
 impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
-        for (id, lock) in state.each_lock() {
-            let is_left = |lease: &&Lease| lease.ends.is_none() && owner_gone(state, id, lease);
-            for lease in lock.leases.iter().filter(is_left) {
+        for (id, lock) in state.iter_locks() {
+            let is_abandoned = |lease: &&Lease| lease.expires_at.is_none() && is_holder_gone(state, id, lease);
+            for lease in lock.leases.iter().filter(is_abandoned) {
                 if state.waiters(id).any(|(client, _)| client != lease.holder) {
-                    let wanted = Violation::at(Property::NoDeadlock, state.now, state.seen - 1, vec![lease.holder]);
-                    self.wanted.extend(Violation { until, ..wanted.of_lock(id).of_grant(Some(lease.grant)) });
+                    let blocked =
+                        Violation::at(Property::NoDeadlock, state.now, state.event_count - 1, vec![lease.holder]);
+                    self.blocked.extend(Violation { until, ..blocked.with_lock(id).with_grant(Some(lease.grant)) });
                 }
             }
         }
     }
 
     fn step(&mut self, before: &RunState, event: &Event) {
-        match &event.what {
-            What::Client { event: ClientEvent::Lock { event: LockEvent::Acquiring, .. }, .. }
-            | What::Client { event: ClientEvent::Entered { .. }, .. } => self.tried = true,
-            What::Grant { lock, event: GrantEvent::Ended { grant, why: GrantEnd::Removed, by: None } } => {
+        match &event.kind {
+            EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquiring, .. }, .. }
+            | EventKind::Client { event: ClientEvent::Entered { .. }, .. } => self.tested = true,
+            EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason: GrantEnd::Removed, by: None } } => {
                 let lease = before.lock(*lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == *grant));
                 if let Some(lease) = lease {
-                    self.abandoned(before, *lock, lease, event.at);
+                    self.check_abandoned(before, *lock, lease, event.at);
                 }
             }
-            What::Grant {
+            EventKind::Grant {
                 lock,
-                event: GrantEvent::Ended { grant, why: GrantEnd::Expired | GrantEnd::Vanished, .. },
+                event: GrantEvent::Ended { grant, reason: GrantEnd::Expired | GrantEnd::Lost, .. },
             } => {
                 let lease = before.lock(*lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == *grant));
                 // A client that is awaiting its acquire reply is not waiting for itself.
-                if let Some(lease) = lease.filter(|lease| !before.is_unheard(*lock, lease)) {
-                    self.circles(before, event.at, Some(lease.holder));
+                if let Some(lease) = lease.filter(|lease| !before.is_reply_pending(*lock, lease)) {
+                    self.check_cycles(before, event.at, Some(lease.holder));
                 }
             }
-            What::End(EndReason::Quiet | EndReason::Until) => {
-                for (id, lock) in before.each_lock() {
+            EventKind::End(EndReason::Idle | EndReason::TimeLimit) => {
+                for (id, lock) in before.iter_locks() {
                     for lease in &lock.leases {
-                        self.abandoned(before, id, lease, Time::NEVER);
+                        self.check_abandoned(before, id, lease, Time::NEVER);
                     }
                 }
-                self.circles(before, Time::NEVER, None);
+                self.check_cycles(before, Time::NEVER, None);
             }
             _ => {}
         }
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.broken, self.applies && self.tried)
+        status(self.applies && self.violated, self.applies && self.tested)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -126,14 +127,14 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
-        (self.broken, self.tried).hash(hasher);
+        (self.violated, self.tested).hash(hasher);
     }
 }
 
-fn owner_gone(state: &RunState, lock: LockId, lease: &Lease) -> bool {
+fn is_holder_gone(state: &RunState, lock: LockId, lease: &Lease) -> bool {
     let Some(owner) = state.client(lease.holder) else { return true };
-    let coming = owner.waiting.is_some_and(|waiting| waiting.lock == lock);
-    lease.holder_died.is_some() || (state.section(lease.holder, lock).is_none() && !coming)
+    let acquiring = owner.waiting.is_some_and(|waiting| waiting.lock == lock);
+    lease.holder_crashed_at.is_some() || (state.section(lease.holder, lock).is_none() && !acquiring)
 }
 
 /// Returns the clients that block `client`. An unused lease that will expire does not count.
@@ -141,13 +142,14 @@ fn waits_for(state: &RunState, client: ClientId) -> Vec<ClientId> {
     let Some(waiting) = state.client(client).and_then(|client| client.waiting) else { return Vec::new() };
     let leases = state.lock(waiting.lock).map_or(&[][..], |lock| &lock.leases);
     let blocks = |lease: &&Lease| {
-        lease.holder_died.is_none() && (lease.ends.is_none() || state.section(lease.holder, waiting.lock).is_some())
+        lease.holder_crashed_at.is_none()
+            && (lease.expires_at.is_none() || state.section(lease.holder, waiting.lock).is_some())
     };
     leases.iter().filter(blocks).map(|lease| lease.holder).collect()
 }
 
 /// Returns the shortest wait-for cycle through `client`.
-fn circle_from(state: &RunState, client: ClientId) -> Option<Vec<ClientId>> {
+fn find_cycle(state: &RunState, client: ClientId) -> Option<Vec<ClientId>> {
     let mut paths = vec![vec![client]];
     for _ in 0..state.clients.len() {
         let mut longer = Vec::new();
@@ -168,4 +170,3 @@ fn circle_from(state: &RunState, client: ClientId) -> Option<Vec<ClientId>> {
     }
     None
 }
-//@ tried tested, broken violated, wanted blocked, found record_violation, abandoned check_abandoned, of_lease matches_lease, circles check_cycles, circle cycle, circle_from find_cycle, told visited, broken_by resolved_by, is_left is_abandoned, coming acquiring, owner_gone is_holder_gone

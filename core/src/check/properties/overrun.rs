@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, Header, What};
+use crate::history::{ClientEvent, Event, EventKind, Header};
 use crate::time::{Span, Time};
 
 /// Violated if a client spends a nonzero time in the critical section without a lease, whether or not it notices.
@@ -26,7 +26,7 @@ pub struct Monitor {
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
-            applies: header.promises.exclusion,
+            applies: header.guarantees.exclusion,
             entered: false,
             overrun: Span::ZERO,
             evidence: Evidence::default(),
@@ -41,26 +41,27 @@ impl Monitor {
 
 impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
-        for (client, inside) in state.each_client().flat_map(|(id, client)| client.inside.iter().map(move |i| (id, i)))
+        for (client, section) in
+            state.iter_clients().flat_map(|(id, client)| client.sections.iter().map(move |i| (id, i)))
         {
-            let from = match state.own_lease(client, inside.lock) {
-                Some(lease) => lease.ends.unwrap_or(Time::NEVER),
+            let from = match state.valid_lease(client, section.lock) {
+                Some(lease) => lease.expires_at.unwrap_or(Time::NEVER),
                 None => state.now,
             };
             if from < until {
                 self.overrun += until.since(from);
                 self.evidence.extend(Violation {
                     until,
-                    ..Violation::at(Property::NoOverrun, from, state.seen - 1, vec![client])
-                        .of_lock(inside.lock)
-                        .of_grant(inside.grant)
+                    ..Violation::at(Property::NoOverrun, from, state.event_count - 1, vec![client])
+                        .with_lock(section.lock)
+                        .with_grant(section.grant)
                 });
             }
         }
     }
 
     fn step(&mut self, _: &RunState, event: &Event) {
-        self.entered |= matches!(event.what, What::Client { event: ClientEvent::Entered { .. }, .. });
+        self.entered |= matches!(event.kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
     }
 
     fn status(&self) -> Status {
@@ -75,4 +76,3 @@ impl PropertyMonitor for Monitor {
         (self.overrun > Span::ZERO, self.entered).hash(hasher);
     }
 }
-//@ inside section

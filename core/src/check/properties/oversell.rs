@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{CellId, Event, Header, Operation, Outcome, ResourceKind, What, Written};
+use crate::history::{CellId, Event, EventKind, Header, Operation, Outcome, ResourceKind, WriteId};
 
 /// Violated if the resource accepts more sales than the initial stock.
 ///
@@ -20,7 +20,7 @@ pub struct Monitor {
     stock: Option<i64>,
     sold: Vec<(CellId, i64)>,
     /// The accepted writes, for detecting duplicates.
-    written: Vec<Written>,
+    written: Vec<WriteId>,
     evidence: Evidence,
 }
 
@@ -39,25 +39,25 @@ impl Monitor {
 
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
-        let (What::Effect(effect), Some(stock)) = (&event.what, self.stock) else { return };
+        let (EventKind::Effect(effect), Some(stock)) = (&event.kind, self.stock) else { return };
         if !matches!(effect.operation, Operation::Write | Operation::Atomic) {
             return;
         }
-        let place = match self.sold.iter().position(|(cell, _)| *cell == effect.cell) {
-            Some(place) => place,
+        let index = match self.sold.iter().position(|(cell, _)| *cell == effect.cell) {
+            Some(index) => index,
             None => {
                 self.sold.push((effect.cell, 0));
                 self.sold.len() - 1
             }
         };
-        let written = effect.written();
-        let is_again = written.is_some_and(|written| self.written.contains(&written));
-        if matches!(effect.outcome, Outcome::Accepted(_)) && !is_again {
+        let written = effect.write_id();
+        let is_duplicate = written.is_some_and(|written| self.written.contains(&written));
+        if matches!(effect.outcome, Outcome::Accepted(_)) && !is_duplicate {
             self.written.extend(written);
-            self.sold[place].1 += 1;
-            if self.sold[place].1 > stock {
-                let violation = Violation::at(Property::NoOversell, event.at, before.seen, vec![effect.client]);
-                self.evidence.add(violation.of_cell(effect.cell));
+            self.sold[index].1 += 1;
+            if self.sold[index].1 > stock {
+                let violation = Violation::at(Property::NoOversell, event.at, before.event_count, vec![effect.client]);
+                self.evidence.add(violation.with_cell(effect.cell));
             }
         }
     }
@@ -74,4 +74,3 @@ impl PropertyMonitor for Monitor {
         self.sold.hash(hasher);
     }
 }
-//@ place index, is_again is_duplicate

@@ -4,9 +4,9 @@ use std::hash::Hasher;
 
 use crate::check::monitor::{PropertyMonitor, Status};
 use crate::check::state::RunState;
-use crate::check::wait_bound::{Patience, Stretch};
+use crate::check::wait_bound::{Stall, WaitBound};
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, EndReason, Event, Header, What};
+use crate::history::{ClientEvent, EndReason, Event, EventKind, Header};
 use crate::time::Time;
 
 /// Violated if, with no fault active, a lock is continuously idle for the header's time limit.
@@ -19,31 +19,31 @@ use crate::time::Time;
 /// Exercised once a client waits while no fault is active.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    patience: Patience,
+    bound: WaitBound,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
-        Monitor { patience: Patience::new(Property::Progress, header) }
+        Monitor { bound: WaitBound::new(Property::Progress, header) }
     }
 
     /// Returns the stalls, measured from no earlier than the last fault event. Empty while a fault is active.
-    fn counted(&self, state: &RunState) -> impl Iterator<Item = Stretch> {
-        let last_change = state.troubles.last_change.unwrap_or(Time::START);
-        let counts = state.troubles.all_lifted();
-        self.patience.stretches().filter(move |_| counts).map(move |(lock, since)| (lock, since.max(last_change)))
+    fn fault_free_stalls(&self, state: &RunState) -> impl Iterator<Item = Stall> {
+        let last_change = state.faults.last_change.unwrap_or(Time::START);
+        let is_fault_free = state.faults.is_empty();
+        self.bound.stalls().filter(move |_| is_fault_free).map(move |(lock, since)| (lock, since.max(last_change)))
     }
 
     /// Starts and ends stalls to match the current state.
-    fn look(&mut self, state: &RunState) {
-        for (lock, _) in state.each_lock() {
-            if state.is_wanted(lock) {
-                self.patience.begin(lock, state.now);
+    fn update_stalls(&mut self, state: &RunState) {
+        for (lock, _) in state.iter_locks() {
+            if state.is_vacant_with_waiters(lock) {
+                self.bound.begin(lock, state.now);
             } else {
-                self.patience.end(lock);
+                self.bound.end(lock);
             }
-            if state.troubles.all_lifted() && state.waiters(lock).next().is_some() {
-                self.patience.test();
+            if state.faults.is_empty() && state.waiters(lock).next().is_some() {
+                self.bound.mark_tested();
             }
         }
     }
@@ -51,36 +51,35 @@ impl Monitor {
 
 impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
-        self.look(state);
-        let stretches = self.counted(state).filter(|(lock, _)| state.idle(*lock)).collect();
-        self.patience.elapse(state, stretches, until);
+        self.update_stalls(state);
+        let stalls = self.fault_free_stalls(state).filter(|(lock, _)| state.is_idle(*lock)).collect();
+        self.bound.elapse(state, stalls, until);
     }
 
     fn step(&mut self, before: &RunState, event: &Event) {
-        match &event.what {
-            What::Client { event: ClientEvent::Entered { lock, .. }, .. } => self.patience.end(*lock),
-            What::End(why) => {
+        match &event.kind {
+            EventKind::Client { event: ClientEvent::Entered { lock, .. }, .. } => self.bound.end(*lock),
+            EventKind::End(reason) => {
                 // The lock may have become free in the last instant, with no waiter left to retry.
-                if *why == EndReason::Quiet {
-                    self.look(before);
+                if *reason == EndReason::Idle {
+                    self.update_stalls(before);
                 }
-                let idle = self.counted(before).filter(|(lock, _)| before.idle(*lock)).collect();
-                self.patience.conclude(before, idle, *why);
+                let idle = self.fault_free_stalls(before).filter(|(lock, _)| before.is_idle(*lock)).collect();
+                self.bound.finish(before, idle, *reason);
             }
             _ => {}
         }
     }
 
     fn status(&self) -> Status {
-        self.patience.status()
+        self.bound.status()
     }
 
     fn violations(&self) -> Vec<Violation> {
-        self.patience.violations()
+        self.bound.violations()
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        self.patience.hash_state(state, self.counted(state), hasher);
+        self.bound.hash_state(state, self.fault_free_stalls(state), hasher);
     }
 }
-//@ patience bound, counted fault_free_stalls, counts is_fault_free, look update_stalls, stretches stalls, why reason

@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{CellId, Effect, Event, GrantId, Header, Operation, Outcome, What};
+use crate::history::{CellId, Effect, Event, EventKind, GrantId, Header, Operation, Outcome};
 use crate::wire::{ClientId, LockId};
 
 /// Violated if a cell accepts a write, atomic update or call under one grant after accepting any request, including a
@@ -19,86 +19,93 @@ use crate::wire::{ClientId, LockId};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     applies: bool,
-    cells: Vec<Seen>,
-    rivals: bool,
-    stale: u32,
+    cells: Vec<Accesses>,
+    tested: bool,
+    stale_writes: u32,
     evidence: Evidence,
 }
 
 /// The requests that one cell has received under one lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Seen {
+struct Accesses {
     cell: CellId,
     lock: LockId,
     /// The newest grant with an accepted request, and its holder.
     newest: Option<(GrantId, ClientId)>,
     first: GrantId,
-    several: bool,
-    changed: bool,
+    multiple_grants: bool,
+    has_write: bool,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
-            applies: header.promises.exclusion,
+            applies: header.guarantees.exclusion,
             cells: Vec::new(),
-            rivals: false,
-            stale: 0,
+            tested: false,
+            stale_writes: 0,
             evidence: Evidence::default(),
         }
     }
 
     /// Returns the number of stale writes accepted.
-    pub fn stale(&self) -> u32 {
-        self.stale
+    pub fn stale_writes(&self) -> u32 {
+        self.stale_writes
     }
 
-    fn effect(&mut self, state: &RunState, event: &Event, effect: &Effect) {
+    fn on_effect(&mut self, state: &RunState, event: &Event, effect: &Effect) {
         let Some((lock, grant)) = state.hold(effect.client, effect.hold) else { return };
         let grant = grant.unwrap_or_default();
-        let change = effect.operation != Operation::Read;
-        let seen = self.seen(effect.cell, lock, grant);
-        seen.several |= seen.first != grant;
-        seen.changed |= change;
-        let tested = seen.several && seen.changed;
-        let newest = seen.newest;
+        let is_write = effect.operation != Operation::Read;
+        let accesses = self.accesses(effect.cell, lock, grant);
+        accesses.multiple_grants |= accesses.first != grant;
+        accesses.has_write |= is_write;
+        let tested = accesses.multiple_grants && accesses.has_write;
+        let newest = accesses.newest;
         if matches!(effect.outcome, Outcome::Accepted(_)) {
             match newest {
-                Some((newest, whose)) if newest > grant => {
-                    if change {
-                        self.stale += 1;
-                        let clients = vec![effect.client, whose];
-                        let violation = Violation::at(Property::NoStaleWrite, event.at, state.seen, clients);
-                        self.evidence.add(violation.of_lock(lock).of_grant(Some(newest)).of_cell(effect.cell));
+                Some((newest, newer_holder)) if newest > grant => {
+                    if is_write {
+                        self.stale_writes += 1;
+                        let clients = vec![effect.client, newer_holder];
+                        let violation = Violation::at(Property::NoStaleWrite, event.at, state.event_count, clients);
+                        self.evidence.add(violation.with_lock(lock).with_grant(Some(newest)).with_cell(effect.cell));
                     }
                 }
-                _ => seen.newest = Some((grant, effect.client)),
+                _ => accesses.newest = Some((grant, effect.client)),
             }
         }
-        self.rivals |= tested;
+        self.tested |= tested;
     }
 
-    fn seen(&mut self, cell: CellId, lock: LockId, grant: GrantId) -> &mut Seen {
-        let place = match self.cells.iter().position(|seen| seen.cell == cell && seen.lock == lock) {
-            Some(place) => place,
+    fn accesses(&mut self, cell: CellId, lock: LockId, grant: GrantId) -> &mut Accesses {
+        let index = match self.cells.iter().position(|accesses| accesses.cell == cell && accesses.lock == lock) {
+            Some(index) => index,
             None => {
-                self.cells.push(Seen { cell, lock, newest: None, first: grant, several: false, changed: false });
+                self.cells.push(Accesses {
+                    cell,
+                    lock,
+                    newest: None,
+                    first: grant,
+                    multiple_grants: false,
+                    has_write: false,
+                });
                 self.cells.len() - 1
             }
         };
-        &mut self.cells[place]
+        &mut self.cells[index]
     }
 }
 
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
-        if let What::Effect(effect) = &event.what {
-            self.effect(before, event, effect);
+        if let EventKind::Effect(effect) = &event.kind {
+            self.on_effect(before, event, effect);
         }
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.stale > 0, self.applies && self.rivals)
+        status(self.applies && self.stale_writes > 0, self.applies && self.tested)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -106,11 +113,18 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.stale > 0, self.rivals).hash(hasher);
-        for seen in &self.cells {
-            let newest = seen.newest.map(|(grant, _)| state.age(seen.lock, grant));
-            (seen.cell, seen.lock, newest, state.age(seen.lock, seen.first), seen.several, seen.changed).hash(hasher);
+        (self.stale_writes > 0, self.tested).hash(hasher);
+        for accesses in &self.cells {
+            let newest = accesses.newest.map(|(grant, _)| state.age(accesses.lock, grant));
+            (
+                accesses.cell,
+                accesses.lock,
+                newest,
+                state.age(accesses.lock, accesses.first),
+                accesses.multiple_grants,
+                accesses.has_write,
+            )
+                .hash(hasher);
         }
     }
 }
-//@ Seen Accesses, Monitor.seen accesses, seen accesses, rivals tested, several multiple_grants, changed has_write, change is_write, whose newer_holder, place index, Monitor.effect on_effect, stale stale_writes

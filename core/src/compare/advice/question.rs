@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use crate::check::UnknownName;
 use crate::i18n::Text;
-use crate::locks::Needs;
+use crate::locks::ServerRequirement;
 use crate::time::Span;
 use crate::tr;
 
@@ -124,15 +124,15 @@ question! {
 
 impl Server {
     /// Returns whether this server meets a lock's needs.
-    pub(super) fn hosts(self, needs: Needs) -> bool {
+    pub(super) fn hosts(self, needs: ServerRequirement) -> bool {
         let host = match needs {
-            Needs::Redis => Server::Redis,
-            Needs::IndependentRedis { .. } => Server::Redlock,
-            Needs::ZooKeeper => Server::ZooKeeper,
-            Needs::Etcd => Server::Etcd,
-            Needs::Kubernetes => Server::Kubernetes,
-            Needs::Consul => Server::Consul,
-            Needs::Database => Server::Database,
+            ServerRequirement::Redis => Server::Redis,
+            ServerRequirement::IndependentRedis { .. } => Server::Redlock,
+            ServerRequirement::ZooKeeper => Server::ZooKeeper,
+            ServerRequirement::Etcd => Server::Etcd,
+            ServerRequirement::Kubernetes => Server::Kubernetes,
+            ServerRequirement::Consul => Server::Consul,
+            ServerRequirement::Database => Server::Database,
         };
         self == host
     }

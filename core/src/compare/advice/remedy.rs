@@ -1,7 +1,7 @@
 //! Mitigations for the failure modes that a mechanism does not tolerate.
 
-use super::{Check, Reason};
-use crate::compare::{Answer, Means, Threat};
+use super::{Check, Evidence};
+use crate::compare::{CellVerdict, FailureMode, Protection};
 
 /// A mitigation for a remaining risk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,25 +32,25 @@ pub enum Remedy {
     AddSecondGuard,
 }
 
-impl Reason {
+impl Evidence {
     /// Returns the mitigation for this failure, given the checks that the resource supports.
     pub fn remedy(&self, check: Check) -> Remedy {
-        if self.found.answer == Answer::Unavailable {
-            return match self.cell.threat {
-                Threat::ReEntry => Remedy::AvoidReentry,
-                Threat::CrashHolding | Threat::CrashBetween => Remedy::SetTtl,
+        if self.result.verdict == CellVerdict::Unavailable {
+            return match self.cell.failure_mode {
+                FailureMode::ReEntry => Remedy::AvoidReentry,
+                FailureMode::CrashHolding | FailureMode::CrashBetween => Remedy::SetTtl,
                 _ => Remedy::PlanForOutage,
             };
         }
-        match (self.cell.threat, self.cell.mechanism.means) {
-            (Threat::Duplicate, _) if check == Check::Nothing => Remedy::IdempotencyTable,
-            (Threat::Duplicate, _) => Remedy::IdempotencyKey,
-            (Threat::Failover | Threat::RestartEmpty, Means::Script) => Remedy::DurableCounter,
-            (Threat::Failover | Threat::RestartEmpty, Means::Fencing) => Remedy::DurableTokens,
-            (Threat::Eviction, _) => Remedy::DisableEviction,
-            (Threat::ForeignDelete, _) => Remedy::ForbidManualDeletes,
-            (_, Means::Nothing) if check == Check::Nothing => Remedy::AddValidationLayer,
-            (_, Means::Nothing) => Remedy::AddGuard,
+        match (self.cell.failure_mode, self.cell.mechanism.protection) {
+            (FailureMode::Duplicate, _) if check == Check::Nothing => Remedy::IdempotencyTable,
+            (FailureMode::Duplicate, _) => Remedy::IdempotencyKey,
+            (FailureMode::Failover | FailureMode::RestartEmpty, Protection::Script) => Remedy::DurableCounter,
+            (FailureMode::Failover | FailureMode::RestartEmpty, Protection::Fencing) => Remedy::DurableTokens,
+            (FailureMode::Eviction, _) => Remedy::DisableEviction,
+            (FailureMode::ForeignDelete, _) => Remedy::ForbidManualDeletes,
+            (_, Protection::Nothing) if check == Check::Nothing => Remedy::AddValidationLayer,
+            (_, Protection::Nothing) => Remedy::AddGuard,
             _ => Remedy::AddSecondGuard,
         }
     }

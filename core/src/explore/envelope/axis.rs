@@ -37,7 +37,7 @@ pub struct AxisError {
     pub hint: Text,
 }
 
-const MOST_DRIFT: u64 = 200_000;
+const MAX_DRIFT_PPM: u64 = 200_000;
 
 impl Axis {
     /// All axes with their names.
@@ -66,7 +66,7 @@ impl Axis {
     }
 
     /// Returns the fault class whose duration or size this axis varies, if any.
-    pub fn class(self) -> Option<FaultClass> {
+    pub fn fault_class(self) -> Option<FaultClass> {
         match self {
             Axis::Pause => Some(FaultClass::Pause),
             Axis::ClockStep => Some(FaultClass::ClockStep),
@@ -80,21 +80,21 @@ impl Axis {
     }
 
     /// Returns the precision of thresholds: 1 ms or 1 ppm.
-    pub fn unit(self) -> u64 {
+    pub fn resolution(self) -> u64 {
         if self.is_time() { 1_000 } else { 1 }
     }
 
     /// Returns the resolution for a scenario, which is 1 s for the TTL of a lock that accepts only whole seconds.
     ///
     /// `is_valid` checks whether the scenario accepts a value.
-    pub fn unit_in(self, scenario: &Scenario, is_possible: impl FnOnce(u64) -> bool) -> u64 {
+    pub fn resolution_for(self, scenario: &Scenario, is_valid: impl FnOnce(u64) -> bool) -> u64 {
         const SECOND: u64 = 1_000_000;
-        let broken_second = scenario.lock.ttl.0 / SECOND * SECOND + self.unit();
-        if self == Axis::Ttl && !is_possible(broken_second) { SECOND } else { self.unit() }
+        let fractional_ttl = scenario.lock.ttl.0 / SECOND * SECOND + self.resolution();
+        if self == Axis::Ttl && !is_valid(fractional_ttl) { SECOND } else { self.resolution() }
     }
 
     /// Returns the scenario's value for this parameter, if it has exactly one.
-    pub fn own_value(self, scenario: &Scenario) -> Option<u64> {
+    pub fn scenario_value(self, scenario: &Scenario) -> Option<u64> {
         match self {
             Axis::Ttl => Some(scenario.lock.ttl.0),
             Axis::Latency => Some(scenario.network.default.latency.0),
@@ -103,19 +103,19 @@ impl Axis {
     }
 
     /// Returns the default inclusive range.
-    pub fn usual_range(self, plan: &Plan) -> (u64, u64) {
+    pub fn default_range(self, plan: &Plan) -> (u64, u64) {
         let ttl = plan.params.iter().map(|params| params.ttl.0).max().unwrap_or(0);
         match self {
-            Axis::Pause | Axis::ClockStep | Axis::Lag => (self.unit(), ttl.saturating_mul(2)),
+            Axis::Pause | Axis::ClockStep | Axis::Lag => (self.resolution(), ttl.saturating_mul(2)),
             Axis::Ttl => (ttl / 10, ttl.saturating_mul(3)),
             // Above this value, a round trip takes longer than the lease.
             Axis::Latency => (0, ttl / 2),
-            Axis::Drift => (0, MOST_DRIFT),
+            Axis::Drift => (0, MAX_DRIFT_PPM),
         }
     }
 
     /// Formats a value in the syntax of [`Axis::parse_value`], such as `12s` or `200ppm`.
-    pub fn show(self, value: u64) -> String {
+    pub fn format_value(self, value: u64) -> String {
         if self.is_time() { Span(value).to_string() } else { format!("{value}ppm") }
     }
 
@@ -124,11 +124,11 @@ impl Axis {
     /// # Errors
     ///
     /// Fails unless the text is a duration or, for drift, a whole number of ppm up to 200,000.
-    pub fn read(self, text: &str) -> Result<u64, AxisError> {
+    pub fn parse_value(self, text: &str) -> Result<u64, AxisError> {
         let value = if self.is_time() {
             text.parse::<Span>().ok().map(Span::micros)
         } else {
-            text.strip_suffix("ppm").and_then(|number| number.trim().parse().ok()).filter(|ppm| *ppm <= MOST_DRIFT)
+            text.strip_suffix("ppm").and_then(|number| number.trim().parse().ok()).filter(|ppm| *ppm <= MAX_DRIFT_PPM)
         };
         value.ok_or_else(|| messages::invalid_value(self, text))
     }
@@ -138,18 +138,18 @@ impl Axis {
     /// # Errors
     ///
     /// Fails if the axis is replication lag and the scenario has no replicas.
-    pub fn settings(self, value: u64, scenario: &Scenario, plan: &Plan) -> Result<Vec<(String, String)>, AxisError> {
-        let shown = self.show(value);
+    pub fn overrides(self, value: u64, scenario: &Scenario, plan: &Plan) -> Result<Vec<(String, String)>, AxisError> {
+        let formatted = self.format_value(value);
         Ok(match self {
             Axis::Pause | Axis::ClockStep => Vec::new(),
-            Axis::Ttl => vec![("lock.ttl".into(), shown)],
-            Axis::Latency => vec![("network.latency".into(), shown)],
+            Axis::Ttl => vec![("lock.ttl".into(), formatted)],
+            Axis::Latency => vec![("network.latency".into(), formatted)],
             Axis::Drift => {
-                plan.header.nodes.iter().map(|node| (format!("clocks.{}", node.name), shown.clone())).collect()
+                plan.header.nodes.iter().map(|node| (format!("clocks.{}", node.name), formatted.clone())).collect()
             }
             Axis::Lag => match &scenario.servers.topology {
                 Some(Topology::Replicated { lags }) => {
-                    vec![("servers.replicas".into(), lags.len().to_string()), ("servers.lag".into(), shown)]
+                    vec![("servers.replicas".into(), lags.len().to_string()), ("servers.lag".into(), formatted)]
                 }
                 _ => return Err(messages::no_replicas()),
             },
@@ -161,31 +161,32 @@ impl Axis {
     /// # Errors
     ///
     /// Fails if the scenario has no matching fault.
-    pub fn own_settings(self, value: u64, text: &str) -> Result<Vec<(String, String)>, AxisError> {
+    pub fn scripted_fault_overrides(self, value: u64, text: &str) -> Result<Vec<(String, String)>, AxisError> {
         let document: Option<DocumentMut> = text.parse().ok();
         let faults = document.as_ref().and_then(|document| document.get("fault")).and_then(Item::as_array_of_tables);
-        let shown = self.show(value);
-        let settings: Vec<(String, String)> = faults
+        let formatted = self.format_value(value);
+        let overrides: Vec<(String, String)> = faults
             .into_iter()
             .flatten()
             .enumerate()
             .filter_map(|(index, fault)| {
                 let number = index + 1;
                 match self {
-                    Axis::Pause if fault.contains_key("pause") => Some((format!("fault.{number}.for"), shown.clone())),
+                    Axis::Pause if fault.contains_key("pause") => {
+                        Some((format!("fault.{number}.for"), formatted.clone()))
+                    }
                     Axis::ClockStep => {
                         let step = fault.get("step").and_then(Item::as_str)?;
                         let sign = if step.trim_start().starts_with('-') { '-' } else { '+' };
-                        Some((format!("fault.{number}.step"), format!("{sign}{shown}")))
+                        Some((format!("fault.{number}.step"), format!("{sign}{formatted}")))
                     }
                     _ => None,
                 }
             })
             .collect();
-        if settings.is_empty() && self.class().is_some() {
+        if overrides.is_empty() && self.fault_class().is_some() {
             return Err(messages::no_scripted_fault(self.name()));
         }
-        Ok(settings)
+        Ok(overrides)
     }
 }
-//@ MOST_DRIFT MAX_DRIFT_PPM, class fault_class, unit resolution, unit_in resolution_for, is_possible is_valid, broken_second fractional_ttl, own_value scenario_value, usual_range default_range, show format_value, read parse_value, settings overrides, own_settings scripted_fault_overrides, shown formatted

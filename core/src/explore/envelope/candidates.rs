@@ -4,72 +4,73 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::choices::Choices;
-use crate::history::{ClientEvent, Event, GrantEvent, LockEvent, What};
-use crate::sim::{Lengths, Model, Plan, Recorder, World};
+use crate::history::{ClientEvent, Event, EventKind, GrantEvent, LockEvent};
+use crate::sim::{FaultDurations, Model, Plan, Recorder, World};
 use crate::time::Time;
 
 /// The number of steps of the fault-free run that are inspected.
-const STEPS: u64 = 2_000;
+const MAX_STEPS: u64 = 2_000;
 
 /// Larger sets of gaps are subsampled evenly.
-const MOST: usize = 24;
+const MAX_GAPS: usize = 24;
 
 /// Returns likely thresholds in microseconds, in increasing order.
 ///
 /// These are the TTL, retry interval and timeout of each client, and the gaps between key events of the fault-free run.
 /// Each gap is also shifted by the fixed fault `durations`.
-pub fn critical(plan: &Plan, lengths: Lengths) -> Vec<u64> {
-    let instants: Vec<Time> = instants(plan).into_iter().collect();
-    let mut found = BTreeSet::new();
+pub fn candidate_thresholds(plan: &Plan, durations: FaultDurations) -> Vec<u64> {
+    let key_times: Vec<Time> = key_times(plan).into_iter().collect();
+    let mut candidates = BTreeSet::new();
     for params in &plan.params {
-        found.extend([params.ttl.0, params.ttl.0 * 2, params.retry.0]);
-        found.extend(params.timeout.map(|timeout| timeout.0));
+        candidates.extend([params.ttl.0, params.ttl.0 * 2, params.retry.0]);
+        candidates.extend(params.timeout.map(|timeout| timeout.0));
     }
-    let mut distances = BTreeSet::new();
-    for (place, later) in instants.iter().enumerate() {
-        distances.extend(instants[..place].iter().map(|earlier| later.since(*earlier).0));
+    let mut gaps = BTreeSet::new();
+    for (index, later) in key_times.iter().enumerate() {
+        gaps.extend(key_times[..index].iter().map(|earlier| later.since(*earlier).0));
     }
-    let own: Vec<u64> = lengths.each().map(|(_, length)| length.0).collect();
-    found.extend(thinned(distances).into_iter().flat_map(|distance| {
-        let shifted = own.iter().flat_map(move |own| [distance.saturating_add(*own), distance.abs_diff(*own)]);
-        std::iter::once(distance).chain(shifted)
+    let fixed: Vec<u64> = durations.iter().map(|(_, duration)| duration.0).collect();
+    candidates.extend(subsample(gaps).into_iter().flat_map(|gap| {
+        let shifted = fixed.iter().flat_map(move |fixed| [gap.saturating_add(*fixed), gap.abs_diff(*fixed)]);
+        std::iter::once(gap).chain(shifted)
     }));
-    found.remove(&0);
-    found.into_iter().collect()
+    candidates.remove(&0);
+    candidates.into_iter().collect()
 }
 
 /// Returns the times of client starts and steps, critical section boundaries, resource accesses, grants and expiries.
-fn instants(plan: &Plan) -> BTreeSet<Time> {
+fn key_times(plan: &Plan) -> BTreeSet<Time> {
     let plan = Arc::new(Plan { faults: Vec::new(), ..plan.clone() });
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), Recorder::default(), Choices::scripted());
-    let Ok(_) = world.play(STEPS);
-    let mut instants: BTreeSet<Time> = plan.clients.iter().map(|client| client.starts).collect();
-    for Event { at, what } in world.into_sink().events {
-        match what {
-            What::Grant { event: GrantEvent::Granted { ends, .. }, .. } => {
-                instants.insert(at);
-                instants.extend(ends);
+    let Ok(_) = world.run_to_end(MAX_STEPS);
+    let mut key_times: BTreeSet<Time> = plan.clients.iter().map(|client| client.starts).collect();
+    for Event { at, kind } in world.into_sink().events {
+        match kind {
+            EventKind::Grant { event: GrantEvent::Granted { expires_at: expiry, .. }, .. } => {
+                key_times.insert(at);
+                key_times.extend(expiry);
             }
-            What::Grant { .. } | What::Effect(_) => {
-                instants.insert(at);
+            EventKind::Grant { .. } | EventKind::Effect(_) => {
+                key_times.insert(at);
             }
-            What::Client { event: ClientEvent::Lock { event: LockEvent::Acquired { valid_for, .. }, .. }, .. } => {
-                instants.extend(valid_for.map(|valid| at + valid));
+            EventKind::Client {
+                event: ClientEvent::Lock { event: LockEvent::Acquired { valid_for, .. }, .. }, ..
+            } => {
+                key_times.extend(valid_for.map(|valid| at + valid));
             }
-            What::Client {
+            EventKind::Client {
                 event: ClientEvent::Entered { .. } | ClientEvent::Left { .. } | ClientEvent::Step { .. },
                 ..
             } => {
-                instants.insert(at);
+                key_times.insert(at);
             }
             _ => {}
         }
     }
-    instants
+    key_times
 }
 
-fn thinned(values: BTreeSet<u64>) -> Vec<u64> {
-    let every = values.len().div_ceil(MOST).max(1);
-    values.into_iter().step_by(every).collect()
+fn subsample(values: BTreeSet<u64>) -> Vec<u64> {
+    let stride = values.len().div_ceil(MAX_GAPS).max(1);
+    values.into_iter().step_by(stride).collect()
 }
-//@ STEPS MAX_STEPS, MOST MAX_GAPS, critical candidate_thresholds, lengths durations, length duration, instants key_times, found candidates, distances gaps, distance gap, place index, own fixed, thinned subsample, every stride, ends expiry, what kind

@@ -1,7 +1,7 @@
 //! User-visible text for axes and intervals.
 
-use super::{Axis, AxisError, Outcome, Stretch};
-use crate::i18n::{Language, Localize, Text, nearest_or_all};
+use super::{Axis, AxisError, Interval, Outcome};
+use crate::i18n::{Language, Localize, Text, suggest_or_list};
 use crate::time::Span;
 use crate::tr;
 
@@ -19,11 +19,11 @@ impl Axis {
     }
 
     /// Describes intervals, such as "holds from 1ms to 8s, violated from 8.001s to 20s".
-    pub fn tell(self, intervals: &[Stretch]) -> Text {
-        Text::joined(intervals.iter().map(|interval| {
+    pub fn describe_intervals(self, intervals: &[Interval]) -> Text {
+        Text::join_clauses(intervals.iter().map(|interval| {
             let verdict = match interval.outcome {
-                Outcome::Held => tr!("holds", "成立"),
-                Outcome::Broken => tr!("violated", "违反"),
+                Outcome::Holds => tr!("holds", "成立"),
+                Outcome::Violated => tr!("violated", "违反"),
                 Outcome::Unknown => tr!("unknown", "无法判定"),
             };
             let (from, to) = (self.localize_value(interval.from), self.localize_value(interval.to));
@@ -32,14 +32,14 @@ impl Axis {
     }
 
     /// Formats the parameter with a value, such as "latency 2s".
-    pub fn at(self, value: u64) -> Text {
+    pub fn label(self, value: u64) -> Text {
         let name = Text::new(self.name(), self.title().in_language(Language::Chinese));
         let value = self.localize_value(value);
         Text::from_fn(|language| format!("{} {}", name.in_language(language), value.in_language(language).trim_end()))
     }
 
     fn localize_value(self, value: u64) -> Text {
-        let english = self.show(value);
+        let english = self.format_value(value);
         let chinese = if self.is_time() { Span(value).localize(Language::Chinese) } else { format!("{english} ") };
         Text::new(english, chinese)
     }
@@ -48,7 +48,7 @@ impl Axis {
 pub(super) fn unknown_axis(name: &str) -> AxisError {
     AxisError {
         message: tr!("cannot vary \"{name}\"", "无法扫描参数 \"{name}\"", name),
-        hint: nearest_or_all(name, &Axis::ALL.map(|(known, _)| known)),
+        hint: suggest_or_list(name, &Axis::ALL.map(|(known, _)| known)),
     }
 }
 
@@ -79,4 +79,3 @@ pub(super) fn no_scripted_fault(name: &str) -> AxisError {
         hint: tr!("omit --scripted-faults to let the search inject one", "去掉 --scripted-faults，即可由搜索注入"),
     }
 }
-//@ tell describe_intervals, at label

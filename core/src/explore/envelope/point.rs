@@ -1,7 +1,7 @@
 //! Configures the search at one point of an envelope.
 
 use super::{Axis, AxisError};
-use crate::explore::Adversity;
+use crate::explore::FaultModel;
 use crate::scenario::Scenario;
 use crate::sim::Plan;
 use crate::time::Span;
@@ -14,24 +14,23 @@ use crate::time::Span;
 /// # Errors
 ///
 /// Fails if a parameter does not apply to the scenario.
-pub fn point(
-    settings: &[(Axis, u64)],
-    faults: Adversity,
+pub fn configure_point(
+    values: &[(Axis, u64)],
+    faults: FaultModel,
     scenario: &Scenario,
     text: &str,
     plan: &Plan,
-) -> Result<(Adversity, Vec<(String, String)>), AxisError> {
-    let (mut faults, mut changes) = (faults, Vec::new());
-    for (axis, value) in settings {
-        match (axis.class(), &mut faults) {
-            (Some(class), Adversity::Placed(allowance, lengths)) => {
-                *allowance = allowance.with(class, allowance.of(class).max(1));
-                *lengths = lengths.with(class, Span(*value));
+) -> Result<(FaultModel, Vec<(String, String)>), AxisError> {
+    let (mut faults, mut overrides) = (faults, Vec::new());
+    for (axis, value) in values {
+        match (axis.fault_class(), &mut faults) {
+            (Some(class), FaultModel::Searched(budget, durations)) => {
+                *budget = budget.with(class, budget.count(class).max(1));
+                *durations = durations.with(class, Span(*value));
             }
-            (Some(_), Adversity::Own) => changes.extend(axis.own_settings(*value, text)?),
-            (None, _) => changes.extend(axis.settings(*value, scenario, plan)?),
+            (Some(_), FaultModel::Scripted) => overrides.extend(axis.scripted_fault_overrides(*value, text)?),
+            (None, _) => overrides.extend(axis.overrides(*value, scenario, plan)?),
         }
     }
-    Ok((faults, changes))
+    Ok((faults, overrides))
 }
-//@ point configure_point, settings values, changes overrides, allowance budget, lengths durations

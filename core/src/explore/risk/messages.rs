@@ -1,82 +1,83 @@
 //! User-visible text for estimates, strata and sampler errors.
 
-use super::{Estimate, Kind, NoRisk, Strike};
+use super::{Estimate, FaultSource, RiskError, StratumKind};
 use crate::i18n::Text;
 use crate::time::Span;
 use crate::tr;
 
 impl Estimate {
     /// Describes the estimate, its confidence interval and any significant unobserved risk.
-    pub fn words(self) -> Text {
-        let (low, high, unseen) = (shown(self.low), shown(self.high), shown(self.unseen));
+    pub fn description(self) -> Text {
+        let (low, high, unobserved) =
+            (format_number(self.low), format_number(self.high), format_number(self.unobserved));
         let Some(probability) = self.probability else {
             return tr!(
-                "not observed; at most {unseen} (95% confidence)",
-                "未观察到；至多 {unseen}（95% 置信度）",
-                unseen
+                "not observed; at most {unobserved} (95% confidence)",
+                "未观察到；至多 {unobserved}（95% 置信度）",
+                unobserved
             );
         };
-        if self.is_vague() {
+        if self.is_imprecise() {
             return tr!(
-                "between {low} and {most} (too few runs; observed {value})",
-                "{low} 到 {most} 之间（运行次数不足；观测值 {value}）",
+                "between {low} and {upper} (too few runs; observed {value})",
+                "{low} 到 {upper} 之间（运行次数不足；观测值 {value}）",
                 low,
-                most = shown(self.most()),
-                value = shown(probability)
+                upper = format_number(self.upper_bound()),
+                value = format_number(probability)
             );
         }
-        let seen = tr!(
+        let observed = tr!(
             "{value} (95% CI: {low} to {high})",
             "{value}（95% 置信区间：{low} 到 {high}）",
-            value = shown(probability),
+            value = format_number(probability),
             low,
             high
         );
-        if self.unseen < self.high - probability {
-            return seen;
+        if self.unobserved < self.high - probability {
+            return observed;
         }
         tr!(
-            "{seen}, plus at most {unseen} from kinds of run with no observed violation",
-            "{seen}；未观察到违例的各类运行至多再增加 {unseen}",
-            seen,
-            unseen
+            "{observed}, plus at most {unobserved} from kinds of run with no observed violation",
+            "{observed}；未观察到违例的各类运行至多再增加 {unobserved}",
+            observed,
+            unobserved
         )
     }
 
     /// Formats the point estimate, or `< bound` if it is missing or imprecise.
-    pub fn in_one_number(self) -> String {
-        let known = self.probability.filter(|_| !self.is_vague());
-        known.map_or_else(|| format!("< {}", shown(self.most())), shown)
+    pub fn short_label(self) -> String {
+        let precise = self.probability.filter(|_| !self.is_imprecise());
+        precise.map_or_else(|| format!("< {}", format_number(self.upper_bound())), format_number)
     }
 }
 
-impl Kind {
+impl StratumKind {
     /// Describes the faults in the stratum's runs.
     pub fn title(&self) -> Text {
         match self {
-            Kind::Nothing => tr!("no faults", "无故障"),
-            Kind::One(Strike::Pause(band)) if band.least == band.most => {
-                tr!("one pause of {max}", "一次 {max}的暂停", max = band.most)
+            StratumKind::FaultFree => tr!("no faults", "无故障"),
+            StratumKind::One(FaultSource::Pause(band)) if band.min == band.max => {
+                tr!("one pause of {max}", "一次 {max}的暂停", max = band.max)
             }
-            Kind::One(Strike::Pause(band)) => {
-                tr!("one pause of {min} to {max}", "一次 {min}到 {max}的暂停", min = band.least, max = band.most)
+            StratumKind::One(FaultSource::Pause(band)) => {
+                tr!("one pause of {min} to {max}", "一次 {min}到 {max}的暂停", min = band.min, max = band.max)
             }
-            Kind::One(Strike::Failover(_)) => tr!("one failover", "一次故障转移"),
-            Kind::One(Strike::Restart(..)) => tr!("one server restart", "一次服务器重启"),
-            Kind::Several(_) => tr!("two or more faults", "两次及以上故障"),
+            StratumKind::One(FaultSource::Failover(_)) => tr!("one failover", "一次故障转移"),
+            StratumKind::One(FaultSource::Restart(..)) => tr!("one server restart", "一次服务器重启"),
+            StratumKind::Several(_) => tr!("two or more faults", "两次及以上故障"),
         }
     }
 }
 
-pub(super) fn no_acquisition() -> NoRisk {
-    NoRisk {
-        why: tr!("no client acquires the lock in the fault-free run", "无故障运行中没有客户端获取到锁")
+pub(super) fn no_acquisition() -> RiskError {
+    RiskError {
+        reason: tr!("no client acquires the lock in the fault-free run", "无故障运行中没有客户端获取到锁")
     }
 }
 
-pub(super) fn too_many_faults(max: u64, window: Span) -> NoRisk {
-    NoRisk {
-        why: tr!(
+pub(super) fn too_many_faults(max: u64, window: Span) -> RiskError {
+    RiskError {
+        reason: tr!(
             "the model predicts more than {max} faults in a {window} run",
             "按此模型，一次 {window}的运行中故障超过 {max} 次",
             max,
@@ -85,7 +86,7 @@ pub(super) fn too_many_faults(max: u64, window: Span) -> NoRisk {
     }
 }
 /// Formats a number with about three significant digits.
-pub fn shown(value: f64) -> String {
+pub fn format_number(value: f64) -> String {
     match value {
         0.0 => "0".to_owned(),
         1e-3..1.0 => format!("{value:.4}"),
@@ -101,11 +102,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_seen_does_not_lead_where_most_may_be_unseen() {
-        let told = |unseen| Estimate { probability: Some(0.02), low: 0.01, high: 0.04, unseen }.words().en;
-        assert_eq!(told(0.0), "0.0200 (95% CI: 0.0100 to 0.0400)");
-        assert!(told(0.03).starts_with("0.0200 (95% CI: 0.0100 to 0.0400), plus at most 0.0300"));
-        assert_eq!(told(600.0), "between 0.0100 and 600 (too few runs; observed 0.0200)");
+    fn imprecise_estimates_lead_with_the_range() {
+        let describe = |unobserved| {
+            Estimate { probability: Some(0.02), low: 0.01, high: 0.04, unobserved }.description().english()
+        };
+        assert_eq!(describe(0.0), "0.0200 (95% CI: 0.0100 to 0.0400)");
+        assert!(describe(0.03).starts_with("0.0200 (95% CI: 0.0100 to 0.0400), plus at most 0.0300"));
+        assert_eq!(describe(600.0), "between 0.0100 and 600 (too few runs; observed 0.0200)");
     }
 }
-//@ words description, unseen unobserved, seen observed, most upper, in_one_number short_label, known precise, shown format_number, told describe, what_was_seen_does_not_lead_where_most_may_be_unseen imprecise_estimates_lead_with_the_range

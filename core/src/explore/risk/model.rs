@@ -2,16 +2,18 @@
 
 use toml::de::{DeTable, DeValue};
 
-use super::quantiles::{Quantiles, WHOLE, pauses_of_log};
-use crate::config::{Fields, FileErrors, Problems, Value, YEAR, not_toml, short, span_value, table, wrong_type};
+use super::quantiles::{BILLION, Quantiles, parse_pause_log};
+use crate::config::{
+    Diagnostics, Fields, FileErrors, Value, YEAR, excerpt, report_syntax_errors, span_value, table, wrong_type,
+};
 use crate::i18n::Text;
-use crate::scenario::SLOWEST;
+use crate::scenario::MAX_LATENCY;
 use crate::time::Span;
 use crate::tr;
 
 /// The fault rates, latency and load of a deployment.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Model {
+pub struct RiskModel {
     /// The name of the deployment.
     pub title: String,
     /// The origin of the data.
@@ -25,20 +27,20 @@ pub struct Model {
     /// The restarts per second of each server, the downtime, and whether data survives.
     pub restarts: Option<(f64, Span, bool)>,
     /// The acquisitions per second over the whole deployment.
-    pub acquisitions: f64,
+    pub acquisitions_per_second: f64,
     /// The fraction of acquisitions that are contended, from 0 to 1.
     pub contended: f64,
 }
 
-const MONTH: f64 = SECONDS_OF_A_YEAR / 12.0;
+const SECONDS_PER_MONTH: f64 = SECONDS_PER_YEAR / 12.0;
 
 /// The number of seconds in 365.25 days.
-pub const SECONDS_OF_A_YEAR: f64 = 31_557_600.0;
+pub const SECONDS_PER_YEAR: f64 = 31_557_600.0;
 
 /// The maximum of any rate, in the unit of its key.
-const OFTEN: f64 = 1e9;
+const MAX_RATE: f64 = 1e9;
 
-impl Model {
+impl RiskModel {
     /// Parses a model. `name` labels the diagnostics, and `read_log` loads a pause log by path.
     ///
     /// # Errors
@@ -47,91 +49,93 @@ impl Model {
     pub fn parse(
         name: &str,
         text: &str,
-        mut log: impl FnMut(&str) -> Result<String, Text>,
-    ) -> Result<Model, FileErrors> {
-        let mut problems = Problems::in_text(text);
+        mut read_log: impl FnMut(&str) -> Result<String, Text>,
+    ) -> Result<RiskModel, FileErrors> {
+        let mut diagnostics = Diagnostics::new(text);
         let (document, errors) = DeTable::parse_recoverable(text);
-        not_toml(&errors, &mut problems);
-        let model = problems.is_empty().then(|| model(document.get_ref(), &mut log, &mut problems)).flatten();
-        model.filter(|_| problems.is_empty()).ok_or_else(|| problems.into_errors(name))
+        report_syntax_errors(&errors, &mut diagnostics);
+        let model =
+            diagnostics.is_empty().then(|| model(document.get_ref(), &mut read_log, &mut diagnostics)).flatten();
+        model.filter(|_| diagnostics.is_empty()).ok_or_else(|| diagnostics.into_errors(name))
     }
 }
 
 fn model(
     document: &DeTable,
-    log: &mut impl FnMut(&str) -> Result<String, Text>,
-    problems: &mut Problems,
-) -> Option<Model> {
+    read_log: &mut impl FnMut(&str) -> Result<String, Text>,
+    diagnostics: &mut Diagnostics,
+) -> Option<RiskModel> {
     let keys = ["title", "source", "pause", "network", "failover", "restart", "load"];
-    let root = Fields::open(document, 0..0, "", &keys, problems);
-    let mut section = |key: &str, keys: &[&str]| root.section(key, keys, problems);
+    let root = Fields::new(document, 0..0, "", &keys, diagnostics);
+    let mut section = |key: &str, keys: &[&str]| root.section(key, keys, diagnostics);
     let pause = section("pause", &["per_minute", "percentiles", "log", "log_covers"]);
     let network = section("network", &["percentiles"]);
     let failover = section("failover", &["per_month", "takes"]);
     let restart = section("restart", &["per_month", "takes", "data"]);
     let load = section("load", &["acquisitions_per_second", "contended_percent"]);
     if root.value("load").is_none() {
-        root.missing("[load]", "[load] acquisitions_per_second = 20", problems);
+        root.report_missing("[load]", "[load] acquisitions_per_second = 20", diagnostics);
     }
-    let mut words = |key: &str| root.word(key, problems).map(|word| word.text.to_owned()).unwrap_or_default();
-    let (title, source) = (words("title"), words("source"));
-    let pauses = pause.and_then(|pause| pauses(&pause, log, problems));
-    let latency = network.and_then(|network| percentiles(&network, SLOWEST, problems));
-    let failovers = failover.and_then(|failover| strikes(&failover, problems));
+    let mut string_field =
+        |key: &str| root.string(key, diagnostics).map(|word| word.text.to_owned()).unwrap_or_default();
+    let (title, source) = (string_field("title"), string_field("source"));
+    let pauses = pause.and_then(|pause| pauses(&pause, read_log, diagnostics));
+    let latency = network.and_then(|network| percentiles(&network, MAX_LATENCY, diagnostics));
+    let failovers = failover.and_then(|failover| server_failure(&failover, diagnostics));
     let restarts = restart.and_then(|restart| {
-        restart.needed("data", "data = \"kept\"", problems);
-        let kept = restart.one_of("data", &[("kept", true), ("lost", false)], problems);
-        let (rate, takes) = strikes(&restart, problems)?;
-        Some((rate, takes, kept?))
+        restart.required("data", "data = \"kept\"", diagnostics);
+        let keeps_data = restart.one_of("data", &[("kept", true), ("lost", false)], diagnostics);
+        let (rate, duration) = server_failure(&restart, diagnostics)?;
+        Some((rate, duration, keeps_data?))
     });
     let load = load?;
     let contended = match load.value("contended_percent") {
-        Some(value) => real(value, 100.0, problems)?,
+        Some(value) => parse_number(value, 100.0, diagnostics)?,
         None => 100.0,
     };
-    Some(Model {
+    Some(RiskModel {
         title,
         source,
         pauses,
         latency,
         failovers,
         restarts,
-        acquisitions: rate(&load, "acquisitions_per_second", 1.0, problems)?,
+        acquisitions_per_second: rate(&load, "acquisitions_per_second", 1.0, diagnostics)?,
         contended: contended / 100.0,
     })
 }
 
 /// Parses a count per `seconds` seconds and returns the rate per second.
-fn rate(fields: &Fields, key: &str, seconds: f64, problems: &mut Problems) -> Option<f64> {
-    let value = fields.needed(key, &format!("{key} = 0.5"), problems)?;
-    Some(real(value, OFTEN, problems)? / seconds)
+fn rate(fields: &Fields, key: &str, seconds: f64, diagnostics: &mut Diagnostics) -> Option<f64> {
+    let value = fields.required(key, &format!("{key} = 0.5"), diagnostics)?;
+    Some(parse_number(value, MAX_RATE, diagnostics)? / seconds)
 }
 
 /// Parses the rate per second and the duration of a server failure.
-fn strikes(fields: &Fields, problems: &mut Problems) -> Option<(f64, Span)> {
-    let rate = rate(fields, "per_month", MONTH, problems);
-    let takes = fields.needed("takes", "takes = \"10s\"", problems);
-    let takes = takes.and_then(|takes| span_value(takes, Span::ZERO..=YEAR, problems));
-    Some((rate?, takes?))
+fn server_failure(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<(f64, Span)> {
+    let rate = rate(fields, "per_month", SECONDS_PER_MONTH, diagnostics);
+    let duration = fields.required("takes", "takes = \"10s\"", diagnostics);
+    let duration = duration.and_then(|duration| span_value(duration, Span::ZERO..=YEAR, diagnostics));
+    Some((rate?, duration?))
 }
 
 /// Parses a table such as `{ p50 = "9ms", p999 = "1.1s", max = "14s" }`.
-fn percentiles(fields: &Fields, most: Span, problems: &mut Problems) -> Option<Quantiles> {
+fn percentiles(fields: &Fields, max: Span, diagnostics: &mut Diagnostics) -> Option<Quantiles> {
     let example = "percentiles = { p50 = \"9ms\", p99 = \"120ms\", max = \"4s\" }";
-    let value = fields.needed("percentiles", example, problems)?;
-    let before = problems.count();
+    let value = fields.required("percentiles", example, diagnostics)?;
+    let before = diagnostics.count();
     let mut knots = Vec::new();
-    for (name, value) in table(value, problems)? {
-        let span = span_value(value, Span::ZERO..=most, problems);
-        match (share(name.get_ref()), span) {
-            (Some(share), Some(span)) => knots.push((share, span, value.span())),
-            (None, _) => not_a_percentile(name.span(), name.get_ref(), problems),
+    for (name, value) in table(value, diagnostics)? {
+        let span = span_value(value, Span::ZERO..=max, diagnostics);
+        match (quantile(name.get_ref()), span) {
+            (Some(quantile), Some(span)) => knots.push((quantile, span, value.span())),
+            (None, _) => report_invalid_percentile(name.span(), name.get_ref(), diagnostics),
             (Some(_), None) => {}
         }
     }
-    knots.sort_unstable_by_key(|(share, ..)| *share);
+    knots.sort_unstable_by_key(|(quantile, ..)| *quantile);
     for pair in knots.windows(2).filter(|pair| pair[1].0 == pair[0].0) {
-        problems.add(pair[1].2.clone(), tr!("duplicate percentile", "百分位重复"));
+        diagnostics.add(pair[1].2.clone(), tr!("duplicate percentile", "百分位重复"));
     }
     for pair in knots.windows(2).filter(|pair| pair[1].1 < pair[0].1) {
         let (shorter, longer) = (pair[1].1.to_string(), pair[0].1.to_string());
@@ -141,83 +145,84 @@ fn percentiles(fields: &Fields, most: Span, problems: &mut Problems) -> Option<Q
             shorter,
             longer
         );
-        problems.add(pair[1].2.clone(), message);
+        diagnostics.add(pair[1].2.clone(), message);
     }
-    if problems.count() == before && knots.last().is_none_or(|(share, ..)| *share < WHOLE) {
-        problems.add(value.span(), tr!("missing `max`", "缺少 `max`")).hint(tr!(
+    if diagnostics.count() == before && knots.last().is_none_or(|(quantile, ..)| *quantile < BILLION) {
+        diagnostics.add(value.span(), tr!("missing `max`", "缺少 `max`")).hint(tr!(
             "the risk depends on the tail, so specify the longest possible duration",
             "风险取决于分布的尾部，请指定可能的最长时长"
         ));
     }
-    if problems.count() > before {
+    if diagnostics.count() > before {
         return None;
     }
-    let mut knots: Vec<(u64, Span)> = knots.into_iter().map(|(share, span, _)| (share, span)).collect();
-    if knots.first().is_some_and(|(share, _)| *share > 0) {
+    let mut knots: Vec<(u64, Span)> = knots.into_iter().map(|(quantile, span, _)| (quantile, span)).collect();
+    if knots.first().is_some_and(|(quantile, _)| *quantile > 0) {
         knots.insert(0, (0, Span::ZERO));
     }
-    Quantiles::by_percentiles(knots)
+    Quantiles::from_percentiles(knots)
 }
 
 /// Parses the pause rate per second and the duration distribution, from percentiles or a log.
 fn pauses(
     pause: &Fields,
-    log: &mut impl FnMut(&str) -> Result<String, Text>,
-    problems: &mut Problems,
+    read_log: &mut impl FnMut(&str) -> Result<String, Text>,
+    diagnostics: &mut Diagnostics,
 ) -> Option<(f64, Quantiles)> {
-    for (one, other) in [("log", "percentiles"), ("log_covers", "per_minute")] {
-        if pause.value(one).is_some() && pause.value(other).is_some() {
-            let message = tr!("`{one}` conflicts with `{other}`", "`{one}` 与 `{other}` 冲突", one, other);
-            problems.add(pause.key_at(other), message).hint(tr!("remove one of them", "请去掉其中一个"));
+    for (key, other) in [("log", "percentiles"), ("log_covers", "per_minute")] {
+        if pause.value(key).is_some() && pause.value(other).is_some() {
+            let message = tr!("`{key}` conflicts with `{other}`", "`{key}` 与 `{other}` 冲突", key, other);
+            diagnostics.add(pause.key_range(other), message).hint(tr!("remove one of them", "请去掉其中一个"));
         }
     }
-    let Some(path) = pause.word("log", problems) else {
-        let (often, quantiles) = (rate(pause, "per_minute", 60.0, problems), percentiles(pause, YEAR, problems));
-        return Some((often?, quantiles?));
+    let Some(path) = pause.string("log", diagnostics) else {
+        let (per_second, quantiles) =
+            (rate(pause, "per_minute", 60.0, diagnostics), percentiles(pause, YEAR, diagnostics));
+        return Some((per_second?, quantiles?));
     };
-    let text = match log(path.text) {
+    let text = match read_log(path.text) {
         Ok(text) => text,
-        Err(why) => {
-            problems
-                .add(path.at, why)
+        Err(reason) => {
+            diagnostics
+                .add(path.at, reason)
                 .hint(tr!("the path is relative to the model's directory", "日志路径相对于模型文件所在的文件夹"));
             return None;
         }
     };
-    let pauses = pauses_of_log(&text);
+    let pauses = parse_pause_log(&text);
     let count = pauses.len() as f64;
-    let Some(quantiles) = Quantiles::of_sample(pauses).filter(|quantiles| quantiles.at(WHOLE) <= YEAR) else {
+    let Some(quantiles) = Quantiles::from_sample(pauses).filter(|quantiles| quantiles.at(BILLION) <= YEAR) else {
         let message =
             tr!("this log has no pauses, or has one longer than a year", "日志中没有暂停记录，或有超过一年的暂停");
-        problems.add(path.at, message).hint(tr!(
+        diagnostics.add(path.at, message).hint(tr!(
             "each line must be a duration such as 12.3ms, or contain \"Pause\" and end with a duration",
             "每行一个时长（如 12.3ms），或含 Pause 字样并以时长结尾"
         ));
         return None;
     };
-    let often = match pause.value("log_covers") {
-        Some(covers) => count * 1_000_000.0 / span_value(covers, Span(1)..=YEAR, problems)?.0 as f64,
-        None => rate(pause, "per_minute", 60.0, problems)?,
+    let per_second = match pause.value("log_covers") {
+        Some(covers) => count * 1_000_000.0 / span_value(covers, Span(1)..=YEAR, diagnostics)?.0 as f64,
+        None => rate(pause, "per_minute", 60.0, diagnostics)?,
     };
-    Some((often, quantiles))
+    Some((per_second, quantiles))
 }
 
 /// Parses a percentile name into parts per billion: `p05` is 5%, `p50` is 50% and `p999` is 99.9%.
-fn share(name: &str) -> Option<u64> {
+fn quantile(name: &str) -> Option<u64> {
     let digits = match name {
         "min" => return Some(0),
-        "max" => return Some(WHOLE),
+        "max" => return Some(BILLION),
         name => name.strip_prefix('p')?,
     };
     // Reject `p100`, which would otherwise mean 10.0%.
-    let is_one = digits.len() == 2 || ((3..=9).contains(&digits.len()) && digits.starts_with('9'));
-    let number: u64 = digits.parse().ok().filter(|_| is_one && digits.bytes().all(|byte| byte.is_ascii_digit()))?;
+    let is_valid = digits.len() == 2 || ((3..=9).contains(&digits.len()) && digits.starts_with('9'));
+    let number: u64 = digits.parse().ok().filter(|_| is_valid && digits.bytes().all(|byte| byte.is_ascii_digit()))?;
     Some(number * 10_u64.pow(9 - digits.len() as u32))
 }
 
-fn not_a_percentile(at: std::ops::Range<usize>, name: &str, problems: &mut Problems) {
-    let given = short(name);
-    problems
+fn report_invalid_percentile(at: std::ops::Range<usize>, name: &str, diagnostics: &mut Diagnostics) {
+    let given = excerpt(name);
+    diagnostics
         .add(at, tr!("invalid percentile `{given}`", "`{given}` 不是百分位", given))
         .names(&given, ["min", "p50", "p90", "p99", "p999", "max"])
         .allowed(tr!(
@@ -227,21 +232,23 @@ fn not_a_percentile(at: std::ops::Range<usize>, name: &str, problems: &mut Probl
 }
 
 /// Parses a number in `0..=max`.
-fn real(value: &Value, most: f64, problems: &mut Problems) -> Option<f64> {
+fn parse_number(value: &Value, max: f64, diagnostics: &mut Diagnostics) -> Option<f64> {
     let number = match value.get_ref() {
         DeValue::Float(number) => number.as_str().replace('_', "").parse().ok(),
-        DeValue::Integer(whole) => i64::from_str_radix(whole.as_str(), whole.radix()).ok().map(|whole| whole as f64),
+        DeValue::Integer(integer) => {
+            i64::from_str_radix(integer.as_str(), integer.radix()).ok().map(|integer| integer as f64)
+        }
         other => {
-            wrong_type(value.span(), ("a number", "数字"), other, problems);
+            wrong_type(value.span(), ("a number", "数字"), other, diagnostics);
             return None;
         }
     };
-    let number = number.filter(|number| (0.0..=most).contains(number));
+    let number = number.filter(|number| (0.0..=max).contains(number));
     if number.is_none() {
-        problems.add(value.span(), tr!("value out of range", "超出范围")).allowed(tr!(
-            "0 to {most}",
-            "0 到 {most}",
-            most = most as u64
+        diagnostics.add(value.span(), tr!("value out of range", "超出范围")).allowed(tr!(
+            "0 to {max}",
+            "0 到 {max}",
+            max = max as u64
         ));
     }
     number
@@ -251,7 +258,7 @@ fn real(value: &Value, most: f64, problems: &mut Problems) -> Option<f64> {
 mod tests {
     use super::*;
 
-    const WHOLE_MODEL: &str = r#"
+    const FULL_MODEL: &str = r#"
 title = "a service"
 source = "its own monitoring"
 [pause]
@@ -273,34 +280,39 @@ contended_percent = 50
 
     /// Returns the diagnostics for the full model with one substitution.
     fn error(from: &str, to: &str) -> String {
-        let text = WHOLE_MODEL.replacen(from, to, 1);
-        let errors = Model::parse("our.toml", &text, |_| Ok("5ms\n7ms\n".into())).expect_err("invalid model");
+        let text = FULL_MODEL.replacen(from, to, 1);
+        let errors = RiskModel::parse("our.toml", &text, |_| Ok("5ms\n7ms\n".into())).expect_err("invalid model");
         errors.to_string()
     }
 
     #[test]
-    fn a_model_is_read_with_its_units() {
+    fn converts_rates_to_seconds() {
         let model =
-            Model::parse("our.toml", WHOLE_MODEL, |_| unreachable!("the model has no log")).expect("valid input");
+            RiskModel::parse("our.toml", FULL_MODEL, |_| unreachable!("the model has no log")).expect("valid input");
         let (rate, pauses) = model.pauses.expect("a pause distribution");
-        assert_eq!((rate, pauses.at(WHOLE / 1_000 * 999), pauses.at(0)), (0.1, Span::from_millis(1_100), Span::ZERO));
+        assert_eq!((rate, pauses.at(BILLION / 1_000 * 999), pauses.at(0)), (0.1, Span::from_millis(1_100), Span::ZERO));
         assert_eq!(
-            (model.acquisitions, model.contended, model.restarts.map(|(_, takes, kept)| (takes, kept))),
+            (
+                model.acquisitions_per_second,
+                model.contended,
+                model.restarts.map(|(_, duration, keeps_data)| (duration, keeps_data))
+            ),
             (20.0, 0.5, Some((Span::from_secs(3), false)))
         );
     }
 
     #[test]
-    fn a_log_gives_the_pauses_and_how_often_they_come() {
+    fn derives_pause_rate_and_durations_from_a_log() {
         let text = "[pause]\nlog = \"gc.log\"\nlog_covers = \"10s\"\n[load]\nacquisitions_per_second = 1";
-        let model = Model::parse("our.toml", text, |path| Ok(format!("{}ms\n7ms\n", path.len()))).expect("valid input");
+        let model =
+            RiskModel::parse("our.toml", text, |path| Ok(format!("{}ms\n7ms\n", path.len()))).expect("valid input");
         let (rate, pauses) = model.pauses.expect("a pause distribution");
         assert_eq!((rate, pauses.at(0)), (0.2, Span::from_millis(6)));
     }
 
     #[test]
-    fn what_is_wrong_is_told_at_its_place() {
-        let told = [
+    fn reports_errors_with_their_locations() {
+        let rendered = [
             ("acquisitions_per_second = 20", "acquisitions_per_second = -1"),
             ("contended_percent = 50", "contended_percent = 101"),
             ("contended_percent = 50", "contended_percent = nan"),
@@ -445,7 +457,6 @@ contended_percent = 50
               |
             2 | title = "a service
               |                   ^"#]]
-        .assert_eq(&told);
+        .assert_eq(&rendered);
     }
 }
-//@ Model RiskModel, acquisitions acquisitions_per_second, MONTH SECONDS_PER_MONTH, SECONDS_OF_A_YEAR SECONDS_PER_YEAR, OFTEN MAX_RATE, log read_log, problems diagnostics, words string_field, takes duration, kept keeps_data, strikes server_failure, most max, often per_second, one key, why reason, is_one is_valid, not_a_percentile report_invalid_percentile, real parse_number, whole integer, share quantile, WHOLE_MODEL FULL_MODEL, told rendered, a_model_is_read_with_its_units converts_rates_to_seconds, a_log_gives_the_pauses_and_how_often_they_come derives_pause_rate_and_durations_from_a_log, what_is_wrong_is_told_at_its_place reports_errors_with_their_locations

@@ -6,7 +6,7 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 use crate::time::Span;
 
 /// A probability of 1. Quantiles are integers in parts per billion.
-pub const WHOLE: u64 = 1_000_000_000;
+pub const BILLION: u64 = 1_000_000_000;
 
 /// A piecewise-uniform distribution of durations.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub struct Quantiles {
     /// Pairs of quantile and duration in increasing order, from quantile 0 to [`BILLION`].
     knots: Vec<(u64, Span)>,
     /// The quantiles that delimit the bands, from 0 to [`BILLION`].
-    cuts: Vec<u64>,
+    boundaries: Vec<u64>,
 }
 
 /// The part of a distribution between two quantiles.
@@ -25,74 +25,74 @@ pub struct Band {
     /// The upper quantile, in parts per billion.
     pub to: u64,
     /// The shortest duration.
-    pub least: Span,
+    pub min: Span,
     /// The longest duration.
-    pub most: Span,
+    pub max: Span,
 }
 
 /// The band boundaries for a sample: min, p50, p90, p99, p99.9, p99.99 and max.
-const CUTS: [u64; 7] =
-    [0, WHOLE / 2, WHOLE / 10 * 9, WHOLE / 100 * 99, WHOLE / 1_000 * 999, WHOLE / 10_000 * 9_999, WHOLE];
+const SAMPLE_BOUNDARIES: [u64; 7] =
+    [0, BILLION / 2, BILLION / 10 * 9, BILLION / 100 * 99, BILLION / 1_000 * 999, BILLION / 10_000 * 9_999, BILLION];
 
 impl Quantiles {
     /// Creates a distribution with one band between each pair of adjacent knots.
     ///
     /// Returns `None` unless the quantiles increase from 0 to 10⁹ and the durations never decrease.
-    pub fn by_percentiles(knots: Vec<(u64, Span)>) -> Option<Quantiles> {
-        let rises = knots.windows(2).all(|pair| pair[0].0 < pair[1].0 && pair[0].1 <= pair[1].1);
-        let is_whole =
-            knots.first().is_some_and(|knot| knot.0 == 0) && knots.last().is_some_and(|knot| knot.0 == WHOLE);
-        let cuts = knots.iter().map(|knot| knot.0).collect();
-        (rises && is_whole && knots.len() > 1).then_some(Quantiles { knots, cuts })
+    pub fn from_percentiles(knots: Vec<(u64, Span)>) -> Option<Quantiles> {
+        let is_increasing = knots.windows(2).all(|pair| pair[0].0 < pair[1].0 && pair[0].1 <= pair[1].1);
+        let is_complete =
+            knots.first().is_some_and(|knot| knot.0 == 0) && knots.last().is_some_and(|knot| knot.0 == BILLION);
+        let boundaries = knots.iter().map(|knot| knot.0).collect();
+        (is_increasing && is_complete && knots.len() > 1).then_some(Quantiles { knots, boundaries })
     }
 
     /// Creates the empirical distribution of a sample, or returns `None` if the sample is empty.
-    pub fn of_sample(mut sample: Vec<Span>) -> Option<Quantiles> {
+    pub fn from_sample(mut sample: Vec<Span>) -> Option<Quantiles> {
         sample.sort_unstable();
         let (first, last) = (*sample.first()?, *sample.last()?);
-        let share = |index: usize| (index as u64 + 1) * WHOLE / (sample.len() as u64 + 1);
+        let quantile = |index: usize| (index as u64 + 1) * BILLION / (sample.len() as u64 + 1);
         let mut knots = vec![(0, first)];
-        knots.extend(sample.iter().enumerate().map(|(index, span)| (share(index), *span)));
-        knots.push((WHOLE, last));
+        knots.extend(sample.iter().enumerate().map(|(index, span)| (quantile(index), *span)));
+        knots.push((BILLION, last));
         knots.dedup_by_key(|knot| knot.0);
-        Some(Quantiles { knots, cuts: CUTS.to_vec() })
+        Some(Quantiles { knots, boundaries: SAMPLE_BOUNDARIES.to_vec() })
     }
 
     /// Returns the bands in increasing order.
     pub fn bands(&self) -> impl Iterator<Item = Band> + '_ {
-        self.cuts.windows(2).map(|pair| Band {
+        self.boundaries.windows(2).map(|pair| Band {
             from: pair[0],
             to: pair[1],
-            least: self.at(pair[0]),
-            most: self.at(pair[1]),
+            min: self.at(pair[0]),
+            max: self.at(pair[1]),
         })
     }
 
     /// Returns a single band that covers the distribution.
-    pub fn whole(&self) -> Band {
-        Band { from: 0, to: WHOLE, least: self.at(0), most: self.at(WHOLE) }
+    pub fn full_range(&self) -> Band {
+        Band { from: 0, to: BILLION, min: self.at(0), max: self.at(BILLION) }
     }
 
     /// Returns the duration at a quantile, given in parts per billion.
-    pub fn at(&self, share: u64) -> Span {
-        let above = self.knots.partition_point(|knot| knot.0 <= share);
+    pub fn at(&self, quantile: u64) -> Span {
+        let above = self.knots.partition_point(|knot| knot.0 <= quantile);
         let Some((from, low)) = above.checked_sub(1).map(|index| self.knots[index]) else { return self.knots[0].1 };
         let Some((to, high)) = self.knots.get(above).copied() else { return low };
-        let part = u128::from(share - from) * u128::from((high - low).0) / u128::from(to - from);
-        low + Span(part as u64)
+        let offset = u128::from(quantile - from) * u128::from((high - low).0) / u128::from(to - from);
+        low + Span(offset as u64)
     }
 
     /// Samples a duration from a band.
-    pub fn draw(&self, band: Band, generator: &mut Xoshiro256PlusPlus) -> Span {
-        self.at(generator.random_range(band.from..band.to))
+    pub fn sample(&self, band: Band, rng: &mut Xoshiro256PlusPlus) -> Span {
+        self.at(rng.random_range(band.from..band.to))
     }
 
     /// Returns the knots for `Choices::sampled`: quantiles in units of 2⁻³², and microseconds above the minimum.
     pub fn table(&self) -> Vec<(u32, u32)> {
-        let least = self.at(0);
-        let scaled = |(share, span): &(u64, Span)| {
-            let share = (u128::from(*share) << 32) / u128::from(WHOLE);
-            (u32::try_from(share).unwrap_or(u32::MAX), u32::try_from((*span - least).0).unwrap_or(u32::MAX))
+        let min = self.at(0);
+        let scaled = |(quantile, span): &(u64, Span)| {
+            let quantile = (u128::from(*quantile) << 32) / u128::from(BILLION);
+            (u32::try_from(quantile).unwrap_or(u32::MAX), u32::try_from((*span - min).0).unwrap_or(u32::MAX))
         };
         self.knots.iter().map(scaled).collect()
     }
@@ -102,11 +102,11 @@ impl Quantiles {
 ///
 /// This covers plain lists, Java's `[gc] GC(3) Pause Young (Normal) 24M->4M(256M) 3.456ms` and Java 8's `[GC pause
 /// (young), 0.0035 secs]`.
-pub fn pauses_of_log(log: &str) -> Vec<Span> {
-    log.lines().filter_map(|line| line_of_log(line.trim())).collect()
+pub fn parse_pause_log(log: &str) -> Vec<Span> {
+    log.lines().filter_map(|line| parse_log_line(line.trim())).collect()
 }
 
-fn line_of_log(line: &str) -> Option<Span> {
+fn parse_log_line(line: &str) -> Option<Span> {
     let line = line.trim_start_matches('\u{feff}').trim_end_matches(']');
     let last = line.rsplit(|char: char| char.is_whitespace()).next()?;
     let before = line[..line.len() - last.len()].trim_end();
@@ -117,27 +117,27 @@ fn line_of_log(line: &str) -> Option<Span> {
         // A space separates the number from its unit.
         "secs" | "sec" | "s" | "ms" | "us" => {
             let number = before.rsplit(|char: char| char.is_whitespace()).next()?;
-            finely(&format!("{number}{}", if last.starts_with('s') { "s" } else { last }))
+            parse_truncated(&format!("{number}{}", if last.starts_with('s') { "s" } else { last }))
         }
-        last => finely(last),
+        last => parse_truncated(last),
     }
 }
 
 /// Parses a duration, truncating it to whole microseconds.
-fn finely(text: &str) -> Option<Span> {
+fn parse_truncated(text: &str) -> Option<Span> {
     let unit = text.find(|char: char| char.is_ascii_alphabetic())?;
     let (number, unit) = text.split_at(unit);
-    let kept = match unit {
+    let decimals = match unit {
         "us" => 0,
         "ms" => 3,
         _ => 6,
     };
     let number = match number.split_once('.') {
-        Some((whole, part)) if part.len() > kept && part.bytes().all(|byte| byte.is_ascii_digit()) => {
-            if kept == 0 {
+        Some((whole, fraction)) if fraction.len() > decimals && fraction.bytes().all(|byte| byte.is_ascii_digit()) => {
+            if decimals == 0 {
                 whole.to_owned()
             } else {
-                format!("{whole}.{}", &part[..kept])
+                format!("{whole}.{}", &fraction[..decimals])
             }
         }
         _ => number.to_owned(),
@@ -150,33 +150,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn between_two_percentiles_it_is_even() {
-        let knots = vec![(0, Span(0)), (WHOLE / 2, Span(100)), (WHOLE, Span(1_100))];
-        let quantiles = Quantiles::by_percentiles(knots).expect("increasing knots");
+    fn interpolates_linearly_between_percentiles() {
+        let knots = vec![(0, Span(0)), (BILLION / 2, Span(100)), (BILLION, Span(1_100))];
+        let quantiles = Quantiles::from_percentiles(knots).expect("increasing knots");
         assert_eq!(
-            [WHOLE / 4, WHOLE / 2, WHOLE / 4 * 3, WHOLE].map(|share| quantiles.at(share).0),
+            [BILLION / 4, BILLION / 2, BILLION / 4 * 3, BILLION].map(|quantile| quantiles.at(quantile).0),
             [50, 100, 600, 1_100]
         );
         assert_eq!(
-            quantiles.bands().map(|band| (band.least.0, band.most.0)).collect::<Vec<_>>(),
+            quantiles.bands().map(|band| (band.min.0, band.max.0)).collect::<Vec<_>>(),
             [(0, 100), (100, 1_100)]
         );
-        assert_eq!(Quantiles::by_percentiles(vec![(0, Span(5)), (WHOLE, Span(4))]), None);
+        assert_eq!(Quantiles::from_percentiles(vec![(0, Span(5)), (BILLION, Span(4))]), None);
     }
 
     #[test]
-    fn a_log_of_java_or_a_plain_list_is_read() {
+    fn parses_java_gc_logs_and_plain_lists() {
         let log = "[0.5s][info][gc] Using G1\n[2.345s][info][gc] GC(12) Pause Young (Normal) (G1 Evacuation Pause) 24M->4M(256M) 3.4567ms\n\
                    [9s][info][gc] GC(13) Concurrent Mark 12ms\n12ms\n1.5s\nnonsense\n";
-        assert_eq!(pauses_of_log(log), [Span(3_456), Span(12_000), Span(1_500_000)]);
+        assert_eq!(parse_pause_log(log), [Span(3_456), Span(12_000), Span(1_500_000)]);
         let older = "\u{feff}14s\n1.2: [GC pause (G1 Evacuation Pause) (young), 0.0035 secs]\nPause Full 2.5 s\n5 s\n";
-        assert_eq!(pauses_of_log(older), [Span(14_000_000), Span(3_500), Span(2_500_000)]);
-        let quantiles = Quantiles::of_sample(pauses_of_log(log)).expect("three pauses");
+        assert_eq!(parse_pause_log(older), [Span(14_000_000), Span(3_500), Span(2_500_000)]);
+        let quantiles = Quantiles::from_sample(parse_pause_log(log)).expect("three pauses");
         assert_eq!(
-            (quantiles.at(0), quantiles.at(WHOLE / 2), quantiles.at(WHOLE)),
+            (quantiles.at(0), quantiles.at(BILLION / 2), quantiles.at(BILLION)),
             (Span(3_456), Span(12_000), Span(1_500_000))
         );
-        assert_eq!(Quantiles::of_sample(Vec::new()), None);
+        assert_eq!(Quantiles::from_sample(Vec::new()), None);
     }
 }
-//@ WHOLE BILLION, cuts boundaries, CUTS SAMPLE_BOUNDARIES, least min, most max, by_percentiles from_percentiles, rises is_increasing, is_whole is_complete, of_sample from_sample, share quantile, Quantiles.whole full_range, draw sample, generator rng, pauses_of_log parse_pause_log, line_of_log parse_log_line, finely parse_truncated, kept decimals, finely.part fraction, at.part offset, between_two_percentiles_it_is_even interpolates_linearly_between_percentiles, a_log_of_java_or_a_plain_list_is_read parses_java_gc_logs_and_plain_lists

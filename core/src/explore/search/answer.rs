@@ -1,22 +1,22 @@
 //! Tracks the result for each property during a search.
 
-use super::replayer::Judged;
+use super::replayer::CheckedWorld;
 use crate::check::Property;
 use crate::explore::counterexample::Unconfirmed;
-use crate::explore::{Attack, Cost};
+use crate::explore::{Cost, Counterexample};
 use crate::history::EndReason;
 use serde::{Deserialize, Serialize};
 
 /// The search's knowledge about one property.
 #[derive(Clone, Debug)]
-pub(super) struct Question {
+pub(super) struct PropertyState {
     pub property: Property,
     /// Whether any run has exercised the property.
     pub tested: bool,
     /// The cheapest counterexample so far.
-    pub attack: Option<Box<Attack>>,
+    pub counterexample: Option<Box<Counterexample>>,
     /// Whether the search has stopped looking for a cheaper counterexample.
-    pub is_settled: bool,
+    pub is_final: bool,
     /// The number of violations that a replay did not confirm.
     pub unconfirmed: u32,
 }
@@ -24,10 +24,10 @@ pub(super) struct Question {
 /// The result of a search for one property. `C` is the representation of a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Answer<C = Attack> {
+pub enum Answer<C = Counterexample> {
     /// The property is violated. Contains the cheapest counterexample found.
     #[serde(rename = "broken")]
-    Broken(Box<C>),
+    Violated(Box<C>),
     /// The property holds in every state within the bounds.
     Holds,
     /// No run exercised the property.
@@ -37,18 +37,18 @@ pub enum Answer<C = Attack> {
 }
 
 /// The search stops replaying violations of a property after this many failed confirmations.
-const MOST_UNCONFIRMED: u32 = 20;
+const MAX_UNCONFIRMED: u32 = 20;
 
-impl Question {
-    pub fn new(property: Property) -> Question {
-        Question { property, tested: false, attack: None, is_settled: false, unconfirmed: 0 }
+impl PropertyState {
+    pub fn new(property: Property) -> PropertyState {
+        PropertyState { property, tested: false, counterexample: None, is_final: false, unconfirmed: 0 }
     }
 
     /// Returns the current answer. `is_complete` means that the frontier is empty.
-    pub fn answer(&self, is_over: bool) -> Answer {
-        let attack = self.attack.as_ref().filter(|_| self.is_settled);
-        match (attack, is_over && self.unconfirmed == 0, self.tested) {
-            (Some(attack), ..) => Answer::Broken(attack.clone()),
+    pub fn answer(&self, is_complete: bool) -> Answer {
+        let counterexample = self.counterexample.as_ref().filter(|_| self.is_final);
+        match (counterexample, is_complete && self.unconfirmed == 0, self.tested) {
+            (Some(counterexample), ..) => Answer::Violated(counterexample.clone()),
             (None, true, true) => Answer::Holds,
             (None, true, false) => Answer::NotApplicable,
             (None, false, _) => Answer::Unknown,
@@ -56,31 +56,30 @@ impl Question {
     }
 
     /// Records the result of replaying a violation.
-    pub fn take(&mut self, attack: Result<Attack, Unconfirmed>) {
-        match attack {
-            Ok(attack) if self.is_answered_by(attack.cost) => {}
-            Ok(attack) => (self.attack, self.unconfirmed) = (Some(Box::new(attack)), 0),
-            Err(_) if self.attack.is_some() => {}
-            Err(Unconfirmed::Absent) => self.unconfirmed += 1,
+    pub fn record(&mut self, counterexample: Result<Counterexample, Unconfirmed>) {
+        match counterexample {
+            Ok(counterexample) if self.has_counterexample_within(counterexample.cost) => {}
+            Ok(counterexample) => (self.counterexample, self.unconfirmed) = (Some(Box::new(counterexample)), 0),
+            Err(_) if self.counterexample.is_some() => {}
+            Err(Unconfirmed::NotReproduced) => self.unconfirmed += 1,
             // Repeating such a long replay would take more time than the search itself.
-            Err(Unconfirmed::TooLate) => self.unconfirmed = MOST_UNCONFIRMED,
+            Err(Unconfirmed::StepLimit) => self.unconfirmed = MAX_UNCONFIRMED,
         }
     }
 
     /// Returns whether too many violations were unconfirmed to try any more.
-    pub fn is_given_up(&self) -> bool {
-        self.unconfirmed >= MOST_UNCONFIRMED
+    pub fn is_abandoned(&self) -> bool {
+        self.unconfirmed >= MAX_UNCONFIRMED
     }
 
     /// Returns whether a counterexample of at most this cost is known.
-    pub fn is_answered_by(&self, cost: Cost) -> bool {
-        self.attack.as_ref().is_some_and(|attack| attack.cost <= cost)
+    pub fn has_counterexample_within(&self, cost: Cost) -> bool {
+        self.counterexample.as_ref().is_some_and(|counterexample| counterexample.cost <= cost)
     }
 
     /// Returns whether ending the run now would give a cheaper counterexample than the best one.
-    pub fn would_break(&self, world: &Judged, layer: Cost) -> bool {
-        let began = world.sink().judge.began(self.property, EndReason::Until);
-        began.is_some_and(|began| !self.is_answered_by(layer.lasting(began)))
+    pub fn would_improve_at_end(&self, world: &CheckedWorld, layer: Cost) -> bool {
+        let start = world.sink().checker.first_violation_time(self.property, EndReason::TimeLimit);
+        start.is_some_and(|start| !self.has_counterexample_within(layer.with_time(start)))
     }
 }
-//@ Question PropertyState, attack counterexample, is_settled is_final, Broken Violated, MOST_UNCONFIRMED MAX_UNCONFIRMED, is_over is_complete, take record, is_given_up is_abandoned, is_answered_by has_counterexample_within, would_break would_improve_at_end, began start

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::Adversity;
+use super::FaultModel;
 use crate::choices::Choices;
 use crate::explore::envelope::Axis;
-use crate::history::{Event, Phase, What};
+use crate::history::{Event, EventKind, Phase};
 use crate::locks::RENEW_EVERY;
-use crate::sim::{Allowance, FaultClass, Lengths, Plan, ProfileTruncation, simulate};
+use crate::sim::{FaultBudget, FaultClass, FaultDurations, Plan, ProfileTruncation, simulate};
 use crate::time::Span;
 
 /// The number of steps of the fault-free run that are scanned for a renewal.
@@ -28,7 +28,7 @@ pub enum Bound {
     /// No fault is injected.
     NoFaults,
     /// Each run has at most these faults.
-    Faults(Allowance),
+    Faults(FaultBudget),
     /// Faults start next to events.
     FaultStarts,
     /// Faults end, and delayed messages arrive, at a finite set of candidate times.
@@ -71,12 +71,12 @@ pub enum Bound {
 }
 
 /// Lists the bounds of a search, with the warnings last.
-pub(super) fn bounds(plan: &Plan, faults: Adversity, truncation: ProfileTruncation) -> Vec<Bound> {
+pub(super) fn bounds(plan: &Plan, faults: FaultModel, truncation: ProfileTruncation) -> Vec<Bound> {
     let mut bounds = vec![Bound::Clients(plan.names.iter().map(ToString::to_string).collect()), Bound::EventOrder];
     match faults {
-        Adversity::Own => bounds.push(Bound::ScriptedFaults),
-        Adversity::Placed(budget, _) if budget.is_spent() => bounds.push(Bound::NoFaults),
-        Adversity::Placed(budget, durations) => bounds.extend(fault_bounds(plan, budget, durations)),
+        FaultModel::Scripted => bounds.push(Bound::ScriptedFaults),
+        FaultModel::Searched(budget, _) if budget.is_empty() => bounds.push(Bound::NoFaults),
+        FaultModel::Searched(budget, durations) => bounds.extend(fault_bounds(plan, budget, durations)),
     }
     let mut links = std::iter::once(&plan.network.default).chain(plan.network.links.iter().map(|(_, _, link)| link));
     if links.any(|link| link.latency_max > link.latency) {
@@ -94,10 +94,10 @@ pub(super) fn bounds(plan: &Plan, faults: Adversity, truncation: ProfileTruncati
     bounds
 }
 
-fn fault_bounds(plan: &Plan, budget: Allowance, durations: Lengths) -> Vec<Bound> {
+fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> Vec<Bound> {
     use FaultClass::{ClockStep, Crash, Delay, Failover, Partition, Pause, Restart, RestartEmpty};
-    let allows = |class| budget.of(class) > 0;
-    let varies = |class| allows(class) && durations.of(class).is_none();
+    let allows = |class| budget.count(class) > 0;
+    let varies = |class| allows(class) && durations.bounds(class).is_none();
     let end_varies = [Pause, Failover, Restart, RestartEmpty, Partition].into_iter().any(varies);
     let general = [
         Some(Bound::Faults(budget)),
@@ -110,7 +110,7 @@ fn fault_bounds(plan: &Plan, budget: Allowance, durations: Lengths) -> Vec<Bound
         varies(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),
         varies(Delay).then_some(Bound::MaxDelay(plan.max_delay_and_clock_step())),
     ];
-    let fixed = durations.each().filter(|(class, _)| allows(*class));
+    let fixed = durations.iter().filter(|(class, _)| allows(*class));
     general.into_iter().flatten().chain(fixed.map(|(class, duration)| Bound::FixedDuration(class, duration))).collect()
 }
 
@@ -123,10 +123,10 @@ fn short_waits(plan: &Plan) -> impl Iterator<Item = Bound> {
 }
 
 fn is_renewal_unused(plan: &Plan) -> bool {
-    let has = |name: &str| plan.kind.parameters.iter().any(|parameter| parameter.name == name);
+    let has = |name: &str| plan.lock.parameters.iter().any(|parameter| parameter.name == name);
     // Redisson starts its watchdog only if the caller passes no lease time.
     let renews = has(RENEW_EVERY) || has("lease") && plan.params.iter().all(|params| params.span("lease").is_none());
-    let is_renewal = |event: &Event| matches!(event.what, What::Sent { phase: Phase::Renew, .. });
+    let is_renewal = |event: &Event| matches!(event.kind, EventKind::Sent { phase: Phase::Renew, .. });
     renews
         && !simulate(Arc::new(plan.clone()), Choices::scripted(), RENEWAL_SCAN_STEPS)
             .is_ok_and(|run| run.history.events.iter().any(is_renewal))
@@ -144,7 +144,7 @@ mod tests {
     }
 
     fn search_bounds(scenario: &Scenario, lock: &str) -> Vec<Bound> {
-        let budget = Allowance::default().with(FaultClass::Pause, 1);
+        let budget = FaultBudget::default().with(FaultClass::Pause, 1);
         Search::new(scenario, crate::locks::find(lock).unwrap(), budget, &[]).unwrap().bounds()
     }
 

@@ -35,39 +35,40 @@ pub use summary::{PARTS, Summary};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{Attack, Cost};
-use crate::check::{Judge, Property};
-use crate::choices::{Asked, ChoiceLabel, Choices};
-use crate::explore::sink::Onlooker;
-use crate::history::{EndReason, Event, What};
-use crate::locks::Kind;
+use super::{Cost, Counterexample};
+use crate::check::{Checker, Property};
+use crate::choices::{ChoiceKind, ChoicePoint, Choices};
+use crate::explore::sink::{CheckerSink};
+use crate::history::{EndReason, Event, EventKind};
+use crate::locks::LockSpec;
 use crate::scenario::Scenario;
 use crate::sim::{
-    Allowance, Habits, Lengths, Model, NotApplicable, Plan, ProfileTruncation, Progress as StepStatus, World, patience,
+    FaultBudget, FaultDurations, Model, NotApplicable, Plan, ProfileTruncation, Progress as StepStatus, TimingProfile,
+    World, idle_limit,
 };
-use answer::Question;
-use frontier::{Frontier, Stretch, Trail, Turn};
-use replayer::{Judged, Place, Run, Runs, Walker, step};
-use state::State;
+use answer::PropertyState;
+use frontier::{BranchKind, BranchPoints, Frontier, PathSuffix};
+use replayer::{CheckedWorld, Position, Replayer, RunId, RunTree, step};
+use state::StateHash;
 use visited::Visited;
 
 /// A resumable, exhaustive search over event orders and fault timings, within [`Search::bounds`].
 #[derive(Clone, Debug)]
 pub struct Search {
     plan: Arc<Plan>,
-    adversity: Adversity,
+    fault_model: FaultModel,
     reductions: Reductions,
     truncation: ProfileTruncation,
-    runs: Runs,
-    walker: Walker,
+    runs: RunTree,
+    replayer: Replayer,
     frontier: Frontier,
-    taken: u64,
+    expanded: u64,
     visited: Visited,
     /// Caches, by fingerprint, whether a state runs forever under default choices.
-    futures: BTreeMap<u64, bool>,
+    endless_cache: BTreeMap<u64, bool>,
     /// Whether a client acquired the lock in any run.
-    is_ever_got: bool,
-    questions: Vec<Question>,
+    lock_acquired: bool,
+    properties: Vec<PropertyState>,
 }
 
 /// Whether to reduce the state space.
@@ -85,30 +86,30 @@ pub enum Reductions {
 /// The faults that a search considers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "there is only one value per search")]
-pub enum Adversity {
+pub enum FaultModel {
     /// The search injects faults up to a budget, and chooses every duration that is not fixed.
-    Placed(Allowance, Lengths),
+    Searched(FaultBudget, FaultDurations),
     /// The scenario's faults occur at their scripted times.
-    Own,
+    Scripted,
 }
 
 /// The status of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
     /// Unexplored states remain.
-    Going,
+    Running,
     /// The frontier is empty, or every property has a minimal counterexample.
-    Over,
+    Done,
 }
 
 /// A run yields to the rest of its layer after this many steps, and again at each power of two.
-const LONGEST_RUN: u32 = 256;
+const FIRST_YIELD_STEP: u32 = 256;
 
 /// A run also yields at each multiple of this many steps, to keep cancellation prompt.
-const LONGEST_PIECE: u32 = 4_096;
+const YIELD_INTERVAL: u32 = 4_096;
 
 /// A run that is known to be endless is abandoned at this step. Nearly all such runs revisit a state earlier.
-const LONGEST_WAIT: u32 = 4_096;
+const MAX_ENDLESS_STEPS: u32 = 4_096;
 
 impl Search {
     /// Creates a search with a fault budget. The scenario's faults and `until` are ignored.
@@ -118,11 +119,11 @@ impl Search {
     /// Fails if the lock or the faults are incompatible with the scenario.
     pub fn new(
         scenario: &Scenario,
-        lock: &Kind,
-        allowance: Allowance,
+        lock: &LockSpec,
+        budget: FaultBudget,
         properties: &[Property],
     ) -> Result<Search, NotApplicable> {
-        Search::against(scenario, lock, Adversity::Placed(allowance, Lengths::default()), properties)
+        Search::with_fault_model(scenario, lock, FaultModel::Searched(budget, FaultDurations::default()), properties)
     }
 
     /// Creates a search with any fault model. The scenario's `until` is ignored.
@@ -130,13 +131,13 @@ impl Search {
     /// # Errors
     ///
     /// Fails if the lock or the faults are incompatible with the scenario.
-    pub fn against(
+    pub fn with_fault_model(
         scenario: &Scenario,
-        lock: &Kind,
-        adversity: Adversity,
+        lock: &LockSpec,
+        fault_model: FaultModel,
         properties: &[Property],
     ) -> Result<Search, NotApplicable> {
-        Search::with(scenario, lock, adversity, properties, Reductions::On)
+        Search::with_reductions(scenario, lock, fault_model, properties, Reductions::On)
     }
 
     /// Creates a search with or without reductions, which do not affect the answers.
@@ -144,45 +145,49 @@ impl Search {
     /// # Errors
     ///
     /// Fails if the lock or the faults are incompatible with the scenario.
-    pub fn with(
+    pub fn with_reductions(
         scenario: &Scenario,
-        lock: &Kind,
-        adversity: Adversity,
+        lock: &LockSpec,
+        fault_model: FaultModel,
         properties: &[Property],
         reductions: Reductions,
     ) -> Result<Search, NotApplicable> {
         let mut scenario = Scenario { until: None, ..scenario.clone() };
-        if let Adversity::Placed(..) = adversity {
+        if let FaultModel::Searched(..) = fault_model {
             scenario.faults.clear();
         }
         let plan = Arc::new(Plan { order_is_chosen: true, ..Plan::new(&scenario, lock)? });
-        if let Adversity::Placed(allowance, _) = adversity {
-            plan.admit(allowance)?;
+        if let FaultModel::Searched(budget, _) = fault_model {
+            plan.check_budget(budget)?;
         }
-        let judge = Judge::start(&plan.header, properties.iter().copied());
+        let checker = Checker::new(&plan.header, properties.iter().copied());
         let Ok(mut world) =
-            World::new(plan.clone(), Model::new(plan.clone()), Onlooker::new(judge), Choices::enumerated());
-        let habits = Habits::of(&plan)?;
-        let truncation = habits.truncation();
-        if let Adversity::Placed(allowance, lengths) = adversity {
-            world.beset(allowance, lengths, if reductions == Reductions::On { habits } else { habits.patient() });
+            World::new(plan.clone(), Model::new(plan.clone()), CheckerSink::new(checker), Choices::enumerated());
+        let profile = TimingProfile::measure(&plan)?;
+        let truncation = profile.truncation();
+        if let FaultModel::Searched(budget, durations) = fault_model {
+            world.set_adversary(
+                budget,
+                durations,
+                if reductions == Reductions::On { profile } else { profile.without_polling_reduction() },
+            );
         }
         let mut world = Box::new(world);
         let mut search = Search {
             plan,
-            adversity,
+            fault_model,
             reductions,
             truncation,
-            runs: Runs::default(),
-            walker: Walker::new(world.clone()),
+            runs: RunTree::default(),
+            replayer: Replayer::new(world.clone()),
             frontier: Frontier::new(),
-            taken: 0,
+            expanded: 0,
             visited: Visited::new(),
-            futures: BTreeMap::new(),
-            is_ever_got: false,
-            questions: properties.iter().copied().map(Question::new).collect(),
+            endless_cache: BTreeMap::new(),
+            lock_acquired: false,
+            properties: properties.iter().copied().map(PropertyState::new).collect(),
         };
-        search.follow(&mut world, StepStatus::Going, Trail::new(Place { run: Run::DEFAULT, step: 0 }), false);
+        search.follow(&mut world, StepStatus::Running, PathSuffix::new(Position { run: RunId::ROOT, step: 0 }), false);
         Ok(search)
     }
 
@@ -190,23 +195,23 @@ impl Search {
     ///
     /// The search pauses only between frontier entries, so the size of the increments does not affect the result.
     pub fn advance(&mut self, states: usize) -> Progress {
-        let enough = self.taken + states as u64;
+        let target = self.expanded + states as u64;
         for _ in 0..states {
-            self.settle();
-            if self.taken >= enough {
+            self.finalize_minimal();
+            if self.expanded >= target {
                 break;
             }
-            let Some(stretch) = self.frontier.take() else { break };
-            self.turn_off(stretch);
+            let Some(branches) = self.frontier.pop() else { break };
+            self.expand(branches);
         }
-        self.settle();
-        if self.waiting() == 0 { Progress::Over } else { Progress::Going }
+        self.finalize_minimal();
+        if self.frontier_len() == 0 { Progress::Done } else { Progress::Running }
     }
 
     /// Accepts the counterexamples found so far, even though cheaper ones may exist.
-    pub fn give_up(&mut self) {
-        for question in &mut self.questions {
-            question.is_settled = question.attack.is_some();
+    pub fn accept_best(&mut self) {
+        for tracked in &mut self.properties {
+            tracked.is_final = tracked.counterexample.is_some();
         }
     }
 
@@ -216,22 +221,22 @@ impl Search {
     }
 
     /// Returns the number of state expansions, which is the unit of [`Search::advance`].
-    pub fn taken(&self) -> u64 {
-        self.taken
+    pub fn expanded(&self) -> u64 {
+        self.expanded
     }
 
     /// Returns part `index` of `count` independent searches that together cover the frontier.
     ///
     /// Each part starts with a copy of the visited set. The split is deterministic.
-    pub fn part(&self, index: u32, of: u32) -> Search {
+    pub fn part(&self, index: u32, count: u32) -> Search {
         Search {
             plan: self.plan.clone(),
             runs: self.runs.clone(),
-            walker: self.walker.anew(),
-            frontier: self.frontier.part(index, of),
+            replayer: self.replayer.without_snapshots(),
+            frontier: self.frontier.part(index, count),
             visited: self.visited.clone(),
-            futures: self.futures.clone(),
-            questions: self.questions.clone(),
+            endless_cache: self.endless_cache.clone(),
+            properties: self.properties.clone(),
             ..*self
         }
     }
@@ -241,15 +246,15 @@ impl Search {
         Summary {
             answers: self.answers().collect(),
             states: self.states() as u64,
-            waiting: self.waiting() as u64,
+            frontier_len: self.frontier_len() as u64,
             reached: self.reached(),
-            is_ever_got: self.is_ever_got,
+            lock_acquired: self.lock_acquired,
         }
     }
 
     /// Returns the number of frontier entries. Each stands for one or more unexplored branches.
-    pub fn waiting(&self) -> usize {
-        self.frontier.waiting()
+    pub fn frontier_len(&self) -> usize {
+        self.frontier.len()
     }
 
     /// Returns the current cost layer. All cheaper layers have been explored.
@@ -260,25 +265,25 @@ impl Search {
     /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         /// The unshared size of a world, rounded up from 7,100 bytes measured with two clients and one Redis.
-        const WORLD: usize = 8 * 1_024;
+        const WORLD_BYTES: usize = 8 * 1_024;
         /// Includes the B-tree overhead.
-        const FUTURE: usize = 16;
+        const CACHE_ENTRY_BYTES: usize = 16;
         self.visited.bytes()
-            + self.futures.len() * FUTURE
+            + self.endless_cache.len() * CACHE_ENTRY_BYTES
             + self.runs.bytes()
             + self.frontier.bytes()
-            + self.walker.worlds() * WORLD
+            + self.replayer.world_count() * WORLD_BYTES
     }
 
     /// Returns the current answers, in the order in which the properties were given.
     pub fn answers(&self) -> impl Iterator<Item = (Property, Answer)> + '_ {
-        let is_over = self.waiting() == 0;
-        self.questions.iter().map(move |question| (question.property, question.answer(is_over)))
+        let is_finished = self.frontier_len() == 0;
+        self.properties.iter().map(move |tracked| (tracked.property, tracked.answer(is_finished)))
     }
 
     /// Returns the fault model.
-    pub fn adversity(&self) -> Adversity {
-        self.adversity
+    pub fn fault_model(&self) -> FaultModel {
+        self.fault_model
     }
 
     /// Returns the plan on which a [`Counterexample`] can be replayed.
@@ -288,276 +293,310 @@ impl Search {
 
     /// Returns the bounds. [`Answer::Holds`] covers only runs within them.
     pub fn bounds(&self) -> Vec<Bound> {
-        bounds::bounds(&self.plan, self.adversity, self.truncation)
+        bounds::bounds(&self.plan, self.fault_model, self.truncation)
     }
 
     /// Finalizes the counterexamples that no remaining branch can beat. Ends the search if every property has one.
-    fn settle(&mut self) {
-        let least = self.frontier.least();
-        for question in &mut self.questions {
-            let is_final = |attack: &Attack| least.is_none_or(|least| attack.cost <= least);
-            question.is_settled |= question.attack.as_deref().is_some_and(is_final);
+    fn finalize_minimal(&mut self) {
+        let min_cost = self.frontier.min_cost();
+        for tracked in &mut self.properties {
+            let is_final =
+                |counterexample: &Counterexample| min_cost.is_none_or(|min_cost| counterexample.cost <= min_cost);
+            tracked.is_final |= tracked.counterexample.as_deref().is_some_and(is_final);
         }
-        if self.questions.iter().all(|question| question.is_settled) {
+        if self.properties.iter().all(|tracked| tracked.is_final) {
             self.frontier.clear();
         }
     }
 
     /// Returns the cost of the current run so far.
-    fn cost(&self, world: &Judged) -> Cost {
-        self.frontier.layer().lasting(world.now())
+    fn cost(&self, world: &CheckedWorld) -> Cost {
+        self.frontier.layer().with_time(world.now())
     }
 
     /// Returns the cost for one property. A violation counts from its start, which can be long before it is detected.
-    fn cost_of(&self, question: &Question, world: &Judged) -> Cost {
-        let began = world.sink().judge.began(question.property, EndReason::Quiet);
-        self.frontier.layer().lasting(began.unwrap_or(world.now()))
+    fn property_cost(&self, tracked: &PropertyState, world: &CheckedWorld) -> Cost {
+        let start = world.sink().checker.first_violation_time(tracked.property, EndReason::Idle);
+        self.frontier.layer().with_time(start.unwrap_or(world.now()))
     }
 
     /// Returns whether this run can no longer give a cheaper counterexample for a property.
-    fn is_too_dear_for(&self, question: &Question, world: &Judged) -> bool {
-        question.is_answered_by(self.cost(world)) && question.is_answered_by(self.cost_of(question, world))
+    fn exceeds_best_cost_for(&self, tracked: &PropertyState, world: &CheckedWorld) -> bool {
+        tracked.has_counterexample_within(self.cost(world))
+            && tracked.has_counterexample_within(self.property_cost(tracked, world))
     }
 
     /// Returns whether this run can no longer improve the result for any property.
-    fn is_too_dear(&self, world: &Judged) -> bool {
-        self.questions.iter().all(|question| self.is_too_dear_for(question, world))
+    fn exceeds_best_cost(&self, world: &CheckedWorld) -> bool {
+        self.properties.iter().all(|tracked| self.exceeds_best_cost_for(tracked, world))
     }
 
     /// Explores all alternatives at the first of the given branch points.
-    fn turn_off(&mut self, stretch: Stretch) {
-        let place = stretch.first();
-        let base = self.walker.world(&self.runs, place);
-        if self.is_too_dear(&base) {
+    fn expand(&mut self, branches: BranchPoints) {
+        let position = branches.first();
+        let base = self.replayer.world_at(&self.runs, position);
+        if self.exceeds_best_cost(&base) {
             return;
         }
-        match stretch.turn {
-            Turn::None => return self.go_on(base, place),
-            Turn::Again => return self.deviate(base, place, Turn::Again, self.runs.again(place.run)),
-            Turn::Free | Turn::Choice | Turn::Fault => {}
+        match branches.kind {
+            BranchKind::Continue => return self.resume(base, position),
+            BranchKind::SameClient => {
+                return self.take_branch(
+                    base,
+                    position,
+                    BranchKind::SameClient,
+                    self.runs.same_client_choice(position.run),
+                );
+            }
+            BranchKind::Free | BranchKind::Choice | BranchKind::Fault => {}
         }
-        let mut ahead = self.walker.copy(&base);
-        let turns = self.turns(&mut ahead, place, stretch.turn);
-        match stretch.rest() {
+        let mut ahead = self.replayer.copy(&base);
+        let options = self.list_branches(&mut ahead, position, branches.kind);
+        match branches.rest() {
             Some(rest) => {
                 self.frontier.put_back(rest);
-                self.walker.keep(place.next(), ahead);
+                self.replayer.save(position.next(), ahead);
             }
-            None => self.walker.leave(place.next(), ahead),
+            None => self.replayer.set_last_used(position.next(), ahead),
         }
         // The first counterexample wins a tie. Reverse order prefers a fault triggered by an event, which is easier to
         // read than one at a fixed time.
-        let Some((first, others)) = turns.split_first() else { return };
+        let Some((first, others)) = options.split_first() else { return };
         for other in others.iter().rev() {
-            let base = self.walker.copy(&base);
-            self.deviate(base, place, stretch.turn, *other);
+            let base = self.replayer.copy(&base);
+            self.take_branch(base, position, branches.kind, *other);
         }
-        self.deviate(base, place, stretch.turn, *first);
+        self.take_branch(base, position, branches.kind, *first);
     }
 
     /// Advances the world by one step and returns its branches of one kind as `(choice point, alternative)`.
-    fn turns(&self, world: &mut Judged, place: Place, turn: Turn) -> Vec<(u32, u32)> {
-        let given = self.runs.answers(place);
+    fn list_branches(&self, world: &mut CheckedWorld, position: Position, kind: BranchKind) -> Vec<(u32, u32)> {
+        let given = self.runs.choices(position);
         step(world, &given);
-        let points = world.choices().asked().iter().zip(0..).skip(given.len());
-        let points = points.filter(|(point, _)| Turn::of(point) == turn);
+        let points = world.choices().choice_points().iter().zip(0..).skip(given.len());
+        let points = points.filter(|(point, _)| BranchKind::for_choice(point) == kind);
         points.flat_map(|(point, index)| alternatives(*point).map(move |alternative| (index, alternative))).collect()
     }
 
     /// Takes one alternative and follows the resulting run.
-    fn deviate(&mut self, mut world: Judged, at: Place, turn: Turn, (choice_point, alternative): (u32, u32)) {
-        for question in self.questions.iter().filter(|question| question.is_settled) {
-            world.sink_mut().judge.forget(question.property);
+    fn take_branch(
+        &mut self,
+        mut world: CheckedWorld,
+        at: Position,
+        kind: BranchKind,
+        (choice_point, alternative): (u32, u32),
+    ) {
+        for tracked in self.properties.iter().filter(|tracked| tracked.is_final) {
+            world.sink_mut().checker.remove_property(tracked.property);
         }
-        let waiting = self.waiting();
-        let start = Place { run: self.runs.turn(at, choice_point, alternative), step: 0 };
-        let answers = self.runs.answers(start);
-        let progress = step(&mut world, &answers);
-        let mut trail = Trail::new(start);
-        trail.step(self.open(&world, answers.len()));
-        if matches!(turn, Turn::Choice | Turn::Again) && self.reductions == Reductions::On && world.is_private() {
-            self.put_forward(world, &trail);
+        let frontier_len = self.frontier_len();
+        let start = Position { run: self.runs.push(at, choice_point, alternative), step: 0 };
+        let choices = self.runs.choices(start);
+        let progress = step(&mut world, &choices);
+        let mut suffix = PathSuffix::new(start);
+        suffix.push(self.open_choice_points(&world, choices.len()));
+        if matches!(kind, BranchKind::Choice | BranchKind::SameClient)
+            && self.reductions == Reductions::On
+            && world.last_step_was_local()
+        {
+            self.defer_local_step(world, &suffix);
         } else {
-            self.follow(&mut world, progress, trail, false);
-            self.walker.give_up(world);
+            self.follow(&mut world, progress, suffix, false);
+            self.replayer.recycle(world);
         }
-        if self.waiting() == waiting {
-            self.runs.forget_latest();
+        if self.frontier_len() == frontier_len {
+            self.runs.pop();
         }
     }
 
     /// Handles a step that was moved earlier but is local to one client.
     ///
     /// The reordering matters only if the client goes on to a visible step, so the run continues only with that client.
-    fn put_forward(&mut self, world: Judged, trail: &Trail) {
-        if world.has_more_of_the_same() {
-            self.frontier.add(trail);
-            self.frontier.put_off(trail.place(), Turn::Again);
-            if self.walker.has_room() {
-                self.walker.keep(trail.place(), world);
+    fn defer_local_step(&mut self, world: CheckedWorld, suffix: &PathSuffix) {
+        if world.local_client_has_next_event() {
+            self.frontier.add(suffix);
+            self.frontier.defer(suffix.end(), BranchKind::SameClient);
+            if self.replayer.has_room() {
+                self.replayer.save(suffix.end(), world);
             }
         }
     }
 
     /// Resumes a long run that yielded to the rest of its layer.
-    fn go_on(&mut self, mut world: Judged, place: Place) {
-        let mut trail = Trail::new(place);
+    fn resume(&mut self, mut world: CheckedWorld, position: Position) {
+        let mut suffix = PathSuffix::new(position);
         let progress = step(&mut world, &[]);
-        trail.step(self.open(&world, 0));
-        self.follow(&mut world, progress, trail, true);
-        self.walker.give_up(world);
+        suffix.push(self.open_choice_points(&world, 0));
+        self.follow(&mut world, progress, suffix, true);
+        self.replayer.recycle(world);
     }
 
     /// Follows a run with default choices until it ends or reaches a visited state.
-    fn follow(&mut self, world: &mut Judged, mut progress: StepStatus, mut trail: Trail, mut by_default: bool) {
-        let mut looked_at = None;
-        let mut is_kept = false;
-        let mut rested = None;
+    fn follow(
+        &mut self,
+        world: &mut CheckedWorld,
+        mut progress: StepStatus,
+        mut suffix: PathSuffix,
+        mut by_default: bool,
+    ) {
+        let mut fingerprinted_at = None;
+        let mut has_snapshot = false;
+        let mut late_snapshot = None;
         let mut is_endless = None;
         loop {
             let cost = self.cost(world);
-            if let StepStatus::Over(_) = progress {
-                self.frontier.add(&trail);
-                return self.end(world, EndReason::Quiet);
+            if let StepStatus::Finished(_) = progress {
+                self.frontier.add(&suffix);
+                return self.check_end(world, EndReason::Idle);
             }
             // Skip fingerprinting after a forced step: nothing branches there, and runs that converge will still match
             // at the next instant. Clock jumps are the exception, because they create enough similar runs to justify
             // the check.
-            let was_forced = self.open(world, 0).next().is_none() && !world.follows_clock_step();
-            if self.reductions == Reductions::Off || !was_forced || looked_at != Some(world.now()) {
-                looked_at = world.has_begun_instant().then_some(world.now());
-                let state = State::of(world, false);
+            let was_forced = self.open_choice_points(world, 0).next().is_none() && !world.follows_clock_step();
+            if self.reductions == Reductions::Off || !was_forced || fingerprinted_at != Some(world.now()) {
+                fingerprinted_at = world.has_dispatched_now().then_some(world.now());
+                let state = StateHash::new(world, false);
                 if self.is_dominated(state, world) {
-                    return self.frontier.add(&trail);
+                    return self.frontier.add(&suffix);
                 }
                 let fingerprint = state.fingerprint(world);
-                if !self.visited.meet(fingerprint, cost) {
-                    self.frontier.add(&trail);
-                    let would_break = |question: &Question| question.would_break(world, self.frontier.layer());
-                    if by_default && self.questions.iter().any(would_break) {
+                if !self.visited.insert(fingerprint, cost) {
+                    self.frontier.add(&suffix);
+                    let would_improve =
+                        |tracked: &PropertyState| tracked.would_improve_at_end(world, self.frontier.layer());
+                    if by_default && self.properties.iter().any(would_improve) {
                         match self.is_endless(world, fingerprint) {
                             // The run repeats forever, so end-of-run properties can be checked now.
-                            Some(true) => self.end(world, EndReason::Until),
+                            Some(true) => self.check_end(world, EndReason::TimeLimit),
                             Some(false) => {}
-                            None => self.leave_open(world),
+                            None => self.mark_undecided(world),
                         }
                     }
                     return;
                 }
             }
-            self.judge(world, false);
-            if self.is_too_dear(world) {
-                return self.frontier.add(&trail);
+            self.check_state(world, false);
+            if self.exceeds_best_cost(world) {
+                return self.frontier.add(&suffix);
             }
-            let place = trail.place();
+            let position = suffix.end();
             // A cycle can be very long, so look ahead as soon as the run appears idle.
-            if is_endless.is_none() && world.now().since(world.sink().news) > patience(self.plan.header.within) {
-                let state = State::of(world, false).fingerprint(world);
+            if is_endless.is_none()
+                && world.now().since(world.sink().last_activity) > idle_limit(self.plan.header.within)
+            {
+                let state = StateHash::new(world, false).fingerprint(world);
                 is_endless = Some(self.is_endless(world, state) == Some(true));
                 if is_endless == Some(true) {
-                    self.end(&mut world.clone(), EndReason::Until);
+                    self.check_end(&mut world.clone(), EndReason::TimeLimit);
                 }
             }
-            if is_endless == Some(true) && place.step >= LONGEST_WAIT {
-                return self.frontier.add(&trail);
+            if is_endless == Some(true) && position.step >= MAX_ENDLESS_STEPS {
+                return self.frontier.add(&suffix);
             }
-            let is_piece = place.step.is_power_of_two() || place.step.is_multiple_of(LONGEST_PIECE);
-            if place.step >= LONGEST_RUN && is_piece {
+            let should_yield = position.step.is_power_of_two() || position.step.is_multiple_of(YIELD_INTERVAL);
+            if position.step >= FIRST_YIELD_STEP && should_yield {
                 // Yield, because the run might neither end nor revisit a state.
-                self.frontier.add(&trail);
-                self.walker.keep(place, world.clone());
-                return self.frontier.put_off(place, Turn::None);
+                self.frontier.add(&suffix);
+                self.replayer.save(position, world.clone());
+                return self.frontier.defer(position, BranchKind::Continue);
             }
-            if trail.is_full() {
+            if suffix.is_full() {
                 // Take a snapshot to avoid replaying a long sequence of steps without branches.
-                rested = (is_kept && !trail.turns_soon()).then(|| (place, self.walker.copy(world)));
-                self.frontier.add(&trail);
-                trail = Trail::new(place);
+                late_snapshot =
+                    (has_snapshot && !suffix.has_cheap_branch()).then(|| (position, self.replayer.copy(world)));
+                self.frontier.add(&suffix);
+                suffix = PathSuffix::new(position);
             }
             // A snapshot is worth its memory only at the first branch point that will be explored soon.
-            let keeps = !is_kept && (world.has_lasting_fault() || (world.is_at_a_fork() && self.walker.has_room()));
-            let before = keeps.then(|| self.walker.copy(world));
+            let wants_snapshot =
+                !has_snapshot && (world.has_active_fault() || (world.has_order_choice() && self.replayer.has_room()));
+            let before = wants_snapshot.then(|| self.replayer.copy(world));
             progress = step(world, &[]);
-            let turns = trail.step(self.open(world, 0));
+            let has_branch = suffix.push(self.open_choice_points(world, 0));
             if let Some(before) = before {
-                if turns {
-                    self.walker.keep(place, before);
-                    is_kept = true;
+                if has_branch {
+                    self.replayer.save(position, before);
+                    has_snapshot = true;
                 } else {
-                    self.walker.give_up(before);
+                    self.replayer.recycle(before);
                 }
             }
-            if let Some((place, world)) = rested.take_if(|_| turns) {
-                self.walker.keep(place, world);
+            if let Some((position, world)) = late_snapshot.take_if(|_| has_branch) {
+                self.replayer.save(position, world);
             }
             by_default = true;
         }
     }
 
     /// Checks the end-of-run properties of a run that has terminated or repeats forever.
-    fn end(&mut self, world: &mut Judged, why: EndReason) {
+    fn check_end(&mut self, world: &mut CheckedWorld, reason: EndReason) {
         let at = world.now();
-        world.sink_mut().judge.step(&Event { at, what: What::End(why) });
-        let state = State::of(world, true);
-        let cost = self.questions.iter().map(|question| self.cost_of(question, world)).min().unwrap_or_default();
-        if !self.is_dominated(state, world) && self.visited.meet(state.fingerprint(world), cost) {
-            self.judge(world, true);
+        world.sink_mut().checker.step(&Event { at, kind: EventKind::End(reason) });
+        let state = StateHash::new(world, true);
+        let cost = self.properties.iter().map(|tracked| self.property_cost(tracked, world)).min().unwrap_or_default();
+        if !self.is_dominated(state, world) && self.visited.insert(state.fingerprint(world), cost) {
+            self.check_state(world, true);
         }
     }
 
     /// Records the properties that this state exercises or violates.
-    fn judge(&mut self, world: &mut Judged, is_over: bool) {
-        self.taken += 1;
+    fn check_state(&mut self, world: &mut CheckedWorld, is_finished: bool) {
+        self.expanded += 1;
         // A lock is not exercised until a client acquires it. A scenario without locking tests only the resource.
-        let is_got = world.sink().judge.has_been_got() || !self.plan.wants_lock();
-        self.is_ever_got |= is_got;
-        for index in 0..self.questions.len() {
-            let question = &self.questions[index];
-            let (is_tested, is_broken) = world.sink().judge.found(question.property);
+        let is_acquired = world.sink().checker.was_ever_acquired() || !self.plan.uses_lock();
+        self.lock_acquired |= is_acquired;
+        for index in 0..self.properties.len() {
+            let tracked = &self.properties[index];
+            let (is_tested, is_violated) = world.sink().checker.status(tracked.property);
             // A later write can restore a lost update, so that property is decided at the end.
-            let is_final = is_over || question.property != Property::NoLostUpdate;
-            let is_simpler = || !question.is_answered_by(self.cost_of(question, world));
-            let found = (is_broken && is_final && !question.is_given_up() && is_simpler())
-                .then(|| Attack::new(&self.plan, question.property, self.frontier.layer(), world));
-            let question = &mut self.questions[index];
-            question.tested |= is_tested && is_got;
-            if let Some(attack) = found {
-                question.take(attack);
+            let is_final = is_finished || tracked.property != Property::NoLostUpdate;
+            let is_cheaper = || !tracked.has_counterexample_within(self.property_cost(tracked, world));
+            let found = (is_violated && is_final && !tracked.is_abandoned() && is_cheaper())
+                .then(|| Counterexample::new(&self.plan, tracked.property, self.frontier.layer(), world));
+            let tracked = &mut self.properties[index];
+            tracked.tested |= is_tested && is_acquired;
+            if let Some(counterexample) = found {
+                tracked.record(counterexample);
             }
         }
         // Stop tracking properties for which the rest of this run cannot give a cheaper counterexample.
-        for question in self.questions.iter().filter(|question| question.attack.is_some()) {
-            if self.is_too_dear_for(question, world) {
-                world.sink_mut().judge.forget(question.property);
+        for tracked in self.properties.iter().filter(|tracked| tracked.counterexample.is_some()) {
+            if self.exceeds_best_cost_for(tracked, world) {
+                world.sink_mut().checker.remove_property(tracked.property);
             }
         }
     }
 
     /// Returns the choice points of the last step that need exploring, skipping the first `given`.
-    fn open<'a>(&self, world: &'a Judged, given: usize) -> impl Iterator<Item = &'a Asked> + use<'a> {
-        let any_order = self.reductions == Reductions::On && world.is_private();
-        let asked = world.choices().asked().iter().skip(given);
-        asked.filter(move |asked| !(any_order && asked.label == ChoiceLabel::Order))
+    fn open_choice_points<'a>(
+        &self,
+        world: &'a CheckedWorld,
+        given: usize,
+    ) -> impl Iterator<Item = &'a ChoicePoint> + use<'a> {
+        let any_order = self.reductions == Reductions::On && world.last_step_was_local();
+        let points = world.choices().choice_points().iter().skip(given);
+        points.filter(move |points| !(any_order && points.kind == ChoiceKind::Order))
     }
 
-    fn is_dominated(&self, state: State, world: &Judged) -> bool {
-        match self.adversity {
-            Adversity::Placed(allowed, _) if self.reductions == Reductions::On => {
-                state.is_dominated(world, allowed, &self.visited)
+    fn is_dominated(&self, state: StateHash, world: &CheckedWorld) -> bool {
+        match self.fault_model {
+            FaultModel::Searched(budget, _) if self.reductions == Reductions::On => {
+                state.is_dominated(world, budget, &self.visited)
             }
-            Adversity::Placed(..) | Adversity::Own => false,
+            FaultModel::Searched(..) | FaultModel::Scripted => false,
         }
     }
+
+
 }
 
 /// Returns the non-default alternatives that the search tries at a choice point.
-fn alternatives(asked: Asked) -> std::ops::Range<u32> {
-    match asked.label {
-        ChoiceLabel::Order | ChoiceLabel::NodeOrder | ChoiceLabel::Fault | ChoiceLabel::Length => 1..asked.count,
+fn alternatives(point: ChoicePoint) -> std::ops::Range<u32> {
+    match point.kind {
+        ChoiceKind::Order | ChoiceKind::NodeOrder | ChoiceKind::Fault | ChoiceKind::Duration => 1..point.count,
         // For ranges and probabilities, only the opposite extreme is tried.
-        ChoiceLabel::Delay | ChoiceLabel::Jitter | ChoiceLabel::Loss | ChoiceLabel::Duplicate => {
-            asked.count - 1..asked.count
+        ChoiceKind::Delay | ChoiceKind::Jitter | ChoiceKind::Loss | ChoiceKind::Duplicate => {
+            point.count - 1..point.count
         }
     }
 }
-//@ adversity fault_model, Adversity FaultModel, Placed Searched, Own Scripted, walker replayer, taken expanded, futures endless_cache, is_ever_got lock_acquired, is_got is_acquired, questions properties, question tracked, Going Running, Over Done, LONGEST_RUN FIRST_YIELD_STEP, LONGEST_PIECE YIELD_INTERVAL, LONGEST_WAIT MAX_ENDLESS_STEPS, allowance budget, allowed budget, lengths durations, habits profile, against with_fault_model, with with_reductions, with.judge checker, Search.judge check_state, enough target, stretch branches, give_up accept_best, of count, waiting frontier_len, WORLD WORLD_BYTES, FUTURE CACHE_ENTRY_BYTES, settle finalize_minimal, least min_cost, attack counterexample, cost_of property_cost, began start, is_too_dear_for exceeds_best_cost_for, is_too_dear exceeds_best_cost, turn_off expand, place position, Search.turns list_branches, turn_off.turns options, follow.turns has_branch, turn kind, deviate take_branch, deviate.answers choices, trail suffix, put_forward defer_local_step, go_on resume, looked_at fingerprinted_at, is_kept has_snapshot, rested late_snapshot, would_break would_improve, is_piece should_yield, keeps wants_snapshot, Search.end check_end, why reason, is_over is_finished, is_broken is_violated, is_simpler is_cheaper, Search.open open_choice_points, open.asked points, alternatives.asked point

@@ -7,20 +7,20 @@
 
 use std::collections::BTreeMap;
 
-use crate::explore::sink::Onlooker;
+use crate::explore::sink::CheckerSink;
 use crate::sim::{Model, Progress, World};
 
 /// A world with a checker. Boxed because it is large and moved often.
-pub(super) type Judged = Box<World<Model, Onlooker>>;
+pub(super) type CheckedWorld = Box<World<Model, CheckerSink>>;
 
 /// The index of a run in the [`RunTree`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Run(u32);
+pub(super) struct RunId(u32);
 
 /// A step of a run. Step 0 is the step in which the run branches from its parent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Place {
-    pub run: Run,
+pub(super) struct Position {
+    pub run: RunId,
     pub step: u32,
 }
 
@@ -28,189 +28,195 @@ pub(super) struct Place {
 ///
 /// Earlier choice points of that step are resolved as in the parent.
 #[derive(Clone, Copy, Debug)]
-struct Turned {
-    at: Place,
-    question: u32,
-    answer: u32,
+struct Branch {
+    at: Position,
+    choice_point: u32,
+    alternative: u32,
 }
 
 /// The branch that created each run, except for the root.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Runs(Vec<Turned>);
+pub(super) struct RunTree(Vec<Branch>);
 
 /// Reconstructs the world at any position.
 #[derive(Clone, Debug)]
-pub(super) struct Walker {
+pub(super) struct Replayer {
     /// The initial state.
-    origin: Judged,
+    initial: CheckedWorld,
     /// One snapshot for each ancestor of the last replayed run, taken just before its child branches off.
-    way: Vec<(Place, Judged)>,
+    path: Vec<(Position, CheckedWorld)>,
     /// Single-use snapshots near pending branch points.
-    kept: BTreeMap<Place, Judged>,
+    snapshots: BTreeMap<Position, CheckedWorld>,
     /// The most recently used world.
-    left: Option<(Place, Judged)>,
+    last_used: Option<(Position, CheckedWorld)>,
     /// Unused worlds whose allocations can be reused.
-    spare: Vec<Judged>,
+    pool: Vec<CheckedWorld>,
 }
 
 /// The maximum number of optional snapshots, about 16 MB.
-const ROOM: usize = 2_048;
+const MAX_SNAPSHOTS: usize = 2_048;
 
 /// A few copies are made before any is recycled, so the pool needs more than one world.
-const SPARE: usize = 4;
+const POOL_SIZE: usize = 4;
 
-impl Run {
+impl RunId {
     /// The run that makes only default choices.
-    pub const DEFAULT: Run = Run(0);
+    pub const ROOT: RunId = RunId(0);
 }
 
-impl Place {
-    pub fn next(self) -> Place {
-        Place { step: self.step + 1, ..self }
+impl Position {
+    pub fn next(self) -> Position {
+        Position { step: self.step + 1, ..self }
     }
 }
 
-impl Runs {
+impl RunTree {
     /// Adds a run that takes `alternative` at a choice point of step `at`.
-    pub fn turn(&mut self, at: Place, question: u32, answer: u32) -> Run {
-        self.0.push(Turned { at, question, answer });
-        Run(self.0.len() as u32)
+    pub fn push(&mut self, at: Position, choice_point: u32, alternative: u32) -> RunId {
+        self.0.push(Branch { at, choice_point, alternative });
+        RunId(self.0.len() as u32)
     }
 
     /// Removes the most recently added run.
-    pub fn forget_latest(&mut self) {
+    pub fn pop(&mut self) {
         self.0.pop();
     }
 
     /// Returns the explicit choices of a step. Any further choice points take the default.
-    pub fn answers(&self, place: Place) -> Vec<u32> {
-        let Some(turned) = self.turned(place.run).filter(|_| place.step == 0) else { return Vec::new() };
-        let mut answers = self.answers(turned.at);
-        answers.resize(turned.question as usize, 0);
-        answers.push(turned.answer);
-        answers
+    pub fn choices(&self, position: Position) -> Vec<u32> {
+        let Some(branch) = self.branch(position.run).filter(|_| position.step == 0) else { return Vec::new() };
+        let mut choices = self.choices(branch.at);
+        choices.resize(branch.choice_point as usize, 0);
+        choices.push(branch.alternative);
+        choices
     }
 
     /// Returns the choice point and alternative that schedule the same client first as when `run` branched.
-    pub fn again(&self, run: Run) -> (u32, u32) {
-        (0, self.turned(run).map_or(0, |turned| turned.answer))
+    pub fn same_client_choice(&self, run: RunId) -> (u32, u32) {
+        (0, self.branch(run).map_or(0, |branch| branch.alternative))
     }
 
     /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
-        self.0.capacity() * size_of::<Turned>()
+        self.0.capacity() * size_of::<Branch>()
     }
 
-    fn turned(&self, run: Run) -> Option<Turned> {
+    fn branch(&self, run: RunId) -> Option<Branch> {
         (run.0 as usize).checked_sub(1).map(|index| self.0[index])
     }
 
     /// Returns the branch positions from the root to `to`, followed by `to`.
-    fn way(&self, to: Place) -> Vec<Place> {
-        let mut way: Vec<Place> =
-            std::iter::successors(Some(to), |place| self.turned(place.run).map(|turned| turned.at)).collect();
-        way.reverse();
-        way
+    fn path(&self, to: Position) -> Vec<Position> {
+        let mut path: Vec<Position> =
+            std::iter::successors(Some(to), |position| self.branch(position.run).map(|branch| branch.at)).collect();
+        path.reverse();
+        path
     }
 }
 
-impl Walker {
-    pub fn new(origin: Judged) -> Walker {
-        Walker { origin, way: Vec::new(), kept: BTreeMap::new(), left: None, spare: Vec::new() }
+impl Replayer {
+    pub fn new(initial: CheckedWorld) -> Replayer {
+        Replayer { initial, path: Vec::new(), snapshots: BTreeMap::new(), last_used: None, pool: Vec::new() }
     }
 
     /// Returns a replayer with the same initial state and no snapshots.
-    pub fn anew(&self) -> Walker {
-        Walker::new(self.origin.clone())
+    pub fn without_snapshots(&self) -> Replayer {
+        Replayer::new(self.initial.clone())
     }
 
     /// Returns the world just before the step at `position`.
-    pub fn world(&mut self, runs: &Runs, place: Place) -> Judged {
-        let Some((mut have, mut world)) = self.nearest(place) else { return self.walk(runs, place) };
-        while have < place {
-            step(&mut world, &runs.answers(have));
-            have = have.next();
+    pub fn world_at(&mut self, runs: &RunTree, position: Position) -> CheckedWorld {
+        let Some((mut current, mut world)) = self.take_nearest(position) else {
+            return self.replay_path(runs, position);
+        };
+        while current < position {
+            step(&mut world, &runs.choices(current));
+            current = current.next();
         }
         world
     }
 
     /// Clones a world, reusing pooled allocations if possible.
-    pub fn copy(&mut self, world: &Judged) -> Judged {
-        let Some(mut copy) = self.spare.pop() else { return world.clone() };
+    pub fn copy(&mut self, world: &CheckedWorld) -> CheckedWorld {
+        let Some(mut copy) = self.pool.pop() else { return world.clone() };
         copy.clone_from(world);
         copy
     }
 
     /// Returns a world to the pool.
-    pub fn give_up(&mut self, world: Judged) {
-        if self.spare.len() < SPARE {
-            self.spare.push(world);
+    pub fn recycle(&mut self, world: CheckedWorld) {
+        if self.pool.len() < POOL_SIZE {
+            self.pool.push(world);
         }
     }
 
     /// Saves a snapshot for reaching this or a later step of the same run.
-    pub fn keep(&mut self, place: Place, world: Judged) {
-        self.kept.insert(place, world);
+    pub fn save(&mut self, position: Position, world: CheckedWorld) {
+        self.snapshots.insert(position, world);
     }
 
     /// Returns whether another optional snapshot fits.
     pub fn has_room(&self) -> bool {
-        self.kept.len() < ROOM
+        self.snapshots.len() < MAX_SNAPSHOTS
     }
 
     /// Replaces the most recently used world. The next request is often for a slightly later step.
-    pub fn leave(&mut self, place: Place, world: Judged) {
-        self.kept.remove(&place);
-        self.left = Some((place, world));
+    pub fn set_last_used(&mut self, position: Position, world: CheckedWorld) {
+        self.snapshots.remove(&position);
+        self.last_used = Some((position, world));
     }
 
     /// Takes the latest snapshot of the run at or before `position`.
     ///
     /// Earlier snapshots are dropped, because a run's branch points are visited in order.
-    fn nearest(&mut self, place: Place) -> Option<(Place, Judged)> {
-        let run = Place { step: 0, ..place }..=place;
-        let mut kept = None;
-        while let Some((&next, _)) = self.kept.range(run.clone()).next() {
-            kept = self.kept.remove_entry(&next);
+    fn take_nearest(&mut self, position: Position) -> Option<(Position, CheckedWorld)> {
+        let run = Position { step: 0, ..position }..=position;
+        let mut snapshot = None;
+        while let Some((&next, _)) = self.snapshots.range(run.clone()).next() {
+            snapshot = self.snapshots.remove_entry(&next);
         }
-        let is_behind = |left: Place| kept.as_ref().is_none_or(|(kept, _)| left >= *kept);
-        self.left.take_if(|(left, _)| run.contains(left) && is_behind(*left)).or(kept)
+        let is_later = |last_used: Position| snapshot.as_ref().is_none_or(|(snapshot, _)| last_used >= *snapshot);
+        self.last_used.take_if(|(last_used, _)| run.contains(last_used) && is_later(*last_used)).or(snapshot)
     }
 
-    fn walk(&mut self, runs: &Runs, place: Place) -> Judged {
-        let wanted = runs.way(place);
-        let is_passed = |((have, _), want): (&(Place, Judged), &Place)| have.run == want.run && have.step == want.step;
-        let common = self.way.iter().zip(&wanted).take_while(|pair| is_passed(*pair)).count();
+    fn replay_path(&mut self, runs: &RunTree, position: Position) -> CheckedWorld {
+        let targets = runs.path(position);
+        let is_same = |((current, _), target): (&(Position, CheckedWorld), &Position)| {
+            current.run == target.run && current.step == target.step
+        };
+        let common = self.path.iter().zip(&targets).take_while(|pair| is_same(*pair)).count();
         // The first mismatching snapshot is still usable if it is an earlier step of the right run.
-        let is_before = |have: Place, want: Place| have.run == want.run && have.step < want.step;
-        let is_on_run =
-            self.way.get(common).zip(wanted.get(common)).is_some_and(|((have, _), want)| is_before(*have, *want));
-        self.way.truncate(common + usize::from(is_on_run));
-        for (turns, want) in wanted.iter().enumerate().skip(common) {
-            if turns == self.way.len() {
-                let start = self.way.last().map_or(&self.origin, |(_, world)| world).clone();
-                self.way.push((Place { step: 0, ..*want }, start));
+        let is_before = |current: Position, target: Position| current.run == target.run && current.step < target.step;
+        let can_reuse = self
+            .path
+            .get(common)
+            .zip(targets.get(common))
+            .is_some_and(|((current, _), target)| is_before(*current, *target));
+        self.path.truncate(common + usize::from(can_reuse));
+        for (depth, target) in targets.iter().enumerate().skip(common) {
+            if depth == self.path.len() {
+                let start = self.path.last().map_or(&self.initial, |(_, world)| world).clone();
+                self.path.push((Position { step: 0, ..*target }, start));
             }
-            let (have, world) = &mut self.way[turns];
-            while have.step < want.step {
-                step(world, &runs.answers(*have));
-                *have = have.next();
+            let (current, world) = &mut self.path[depth];
+            while current.step < target.step {
+                step(world, &runs.choices(*current));
+                *current = current.next();
             }
         }
         // The caller advances the last world, and no other replay starts from it, so it need not be cloned.
-        self.way.pop().map_or_else(|| self.origin.clone(), |(_, world)| world)
+        self.path.pop().map_or_else(|| self.initial.clone(), |(_, world)| world)
     }
 
     /// Returns the number of worlds held in memory.
-    pub fn worlds(&self) -> usize {
-        self.way.len() + self.kept.len() + self.spare.len() + usize::from(self.left.is_some()) + 1
+    pub fn world_count(&self) -> usize {
+        self.path.len() + self.snapshots.len() + self.pool.len() + usize::from(self.last_used.is_some()) + 1
     }
 }
 
 /// Advances a world by one step with the given explicit choices.
-pub(super) fn step(world: &mut Judged, answers: &[u32]) -> Progress {
-    world.choices_mut().prepare(answers);
-    let Ok(progress) = world.stride();
+pub(super) fn step(world: &mut CheckedWorld, choices: &[u32]) -> Progress {
+    world.choices_mut().prepare(choices);
+    let Ok(progress) = world.search_step();
     progress
 }
-//@ Judged CheckedWorld, Run RunId, DEFAULT ROOT, Place Position, place position, Turned Branch, turned branch, question choice_point, answer alternative, answers choices, Runs RunTree, Walker Replayer, origin initial, way path, Walker.kept snapshots, nearest.kept snapshot, left last_used, spare pool, ROOM MAX_SNAPSHOTS, SPARE POOL_SIZE, turn push, forget_latest pop, again same_client_choice, anew without_snapshots, Walker.world world_at, have current, want target, wanted targets, give_up recycle, keep save, leave set_last_used, nearest take_nearest, is_behind is_later, walk replay_path, is_passed is_same, is_on_run can_reuse, turns depth, worlds world_count

@@ -7,41 +7,40 @@
 use std::hash::{Hash, Hasher};
 
 use super::fingerprint::Fingerprint;
-use super::replayer::Judged;
+use super::replayer::CheckedWorld;
 use super::visited::Visited;
-use crate::sim::Allowance;
+use crate::sim::FaultBudget;
 
 /// The hash of a world and its checker, excluding the remaining fault budget.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct State(Fingerprint);
+pub(super) struct StateHash(Fingerprint);
 
-impl State {
+impl StateHash {
     /// Hashes a world. `is_finished` distinguishes the final state of a run.
-    pub fn of(world: &mut Judged, is_over: bool) -> State {
+    pub fn new(world: &mut CheckedWorld, is_finished: bool) -> StateHash {
         let now = world.now();
-        world.sink_mut().judge.advance(now);
+        world.sink_mut().checker.advance(now);
         let mut hasher = Fingerprint::new();
-        is_over.hash(&mut hasher);
-        world.remember_all_but_allowance(&mut hasher);
-        world.sink().judge.remember(&mut hasher);
-        State(hasher)
+        is_finished.hash(&mut hasher);
+        world.hash_state_without_budget(&mut hasher);
+        world.sink().checker.hash_state(&mut hasher);
+        StateHash(hasher)
     }
 
     /// Returns the fingerprint, including the remaining fault budget.
-    pub fn fingerprint(self, world: &Judged) -> u64 {
-        self.with(world, world.allowance_left().unwrap_or_default())
+    pub fn fingerprint(self, world: &CheckedWorld) -> u64 {
+        self.with_budget(world, world.remaining_budget().unwrap_or_default())
     }
 
     /// Returns whether this state was visited with more of the `initial` budget remaining.
-    pub fn is_dominated(self, world: &Judged, allowed: Allowance, visited: &Visited) -> bool {
-        let left = world.allowance_left().unwrap_or(allowed);
-        left.richer(allowed).any(|richer| visited.has(self.with(world, richer)))
+    pub fn is_dominated(self, world: &CheckedWorld, initial: FaultBudget, visited: &Visited) -> bool {
+        let remaining = world.remaining_budget().unwrap_or(initial);
+        remaining.supersets(initial).any(|larger| visited.contains(self.with_budget(world, larger)))
     }
 
-    fn with(self, world: &Judged, left: Allowance) -> u64 {
+    fn with_budget(self, world: &CheckedWorld, remaining: FaultBudget) -> u64 {
         let mut hasher = self.0;
-        world.remember_allowance(left, &mut hasher);
+        world.hash_budget(remaining, &mut hasher);
         hasher.finish()
     }
 }
-//@ State StateHash, of new, is_over is_finished, allowed initial, left remaining, richer larger, with with_budget

@@ -1,7 +1,7 @@
 //! Search results, and merging the results of a split search.
 
 use crate::check::Property;
-use crate::explore::{Answer, Attack, Cost};
+use crate::explore::{Answer, Cost, Counterexample};
 use serde::{Deserialize, Serialize};
 
 /// The number of parts of a split search. It is fixed so that results do not depend on the number of threads or
@@ -10,17 +10,17 @@ pub const PARTS: u32 = 16;
 
 /// The result of a search or of one part. `C` is the representation of a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Summary<C = Attack> {
+pub struct Summary<C = Counterexample> {
     /// The answers, in the order in which the properties were given.
     pub answers: Vec<(Property, Answer<C>)>,
     /// The number of states visited, including those before the split.
     pub states: u64,
     /// The number of unexplored frontier entries.
-    pub waiting: u64,
+    pub frontier_len: u64,
     /// The last cost layer. All cheaper layers have been explored.
     pub reached: Cost,
     /// Whether a client acquired the lock in any run.
-    pub is_ever_got: bool,
+    pub lock_acquired: bool,
 }
 
 impl<C: Clone + AsRef<Cost>> Summary<C> {
@@ -28,48 +28,47 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
     ///
     /// The cheapest counterexample wins, and ties go to the earlier part. A property without a counterexample is
     /// unknown if it is unknown in any part.
-    pub fn joined(self, parts: &[Self]) -> Self {
-        let before = self.states;
-        let whole = parts.iter().cloned().reduce(|one, other| Summary {
-            answers: one
+    pub fn merge(self, parts: &[Self]) -> Self {
+        let shared_states = self.states;
+        let merged = parts.iter().cloned().reduce(|left, right| Summary {
+            answers: left
                 .answers
                 .into_iter()
-                .zip(other.answers)
-                .map(|((of, one), (_, other))| (of, one.or(other)))
+                .zip(right.answers)
+                .map(|((property, left), (_, right))| (property, left.merge(right)))
                 .collect(),
-            states: one.states.saturating_add(other.states.saturating_sub(before)),
-            waiting: one.waiting.saturating_add(other.waiting),
-            reached: one.reached.min(other.reached),
-            is_ever_got: one.is_ever_got || other.is_ever_got,
+            states: left.states.saturating_add(right.states.saturating_sub(shared_states)),
+            frontier_len: left.frontier_len.saturating_add(right.frontier_len),
+            reached: left.reached.min(right.reached),
+            lock_acquired: left.lock_acquired || right.lock_acquired,
         });
-        whole.unwrap_or(self)
+        merged.unwrap_or(self)
     }
 
     /// Converts each counterexample to another representation.
     pub fn map<D>(self, convert: impl Fn(C) -> D) -> Summary<D> {
-        let Summary { answers, states, waiting, reached, is_ever_got } = self;
+        let Summary { answers, states, frontier_len, reached, lock_acquired } = self;
         let map_answer = |answer: Answer<C>| match answer {
-            Answer::Broken(counterexample) => Answer::Broken(Box::new(convert(*counterexample))),
+            Answer::Violated(counterexample) => Answer::Violated(Box::new(convert(*counterexample))),
             Answer::Holds => Answer::Holds,
             Answer::NotApplicable => Answer::NotApplicable,
             Answer::Unknown => Answer::Unknown,
         };
         let answers = answers.into_iter().map(|(property, answer)| (property, map_answer(answer))).collect();
-        Summary { answers, states, waiting, reached, is_ever_got }
+        Summary { answers, states, frontier_len, reached, lock_acquired }
     }
 }
 
 impl<C: AsRef<Cost>> Answer<C> {
-    fn or(self, other: Self) -> Self {
-        match (self, other) {
-            (Answer::Broken(one), Answer::Broken(other)) if C::as_ref(&other) < C::as_ref(&one) => {
-                Answer::Broken(other)
+    fn merge(self, right: Self) -> Self {
+        match (self, right) {
+            (Answer::Violated(left), Answer::Violated(right)) if C::as_ref(&right) < C::as_ref(&left) => {
+                Answer::Violated(right)
             }
-            (broken @ Answer::Broken(_), _) | (_, broken @ Answer::Broken(_)) => broken,
+            (violated @ Answer::Violated(_), _) | (_, violated @ Answer::Violated(_)) => violated,
             (Answer::Unknown, _) | (_, Answer::Unknown) => Answer::Unknown,
             (Answer::Holds, _) | (_, Answer::Holds) => Answer::Holds,
             (Answer::NotApplicable, Answer::NotApplicable) => Answer::NotApplicable,
         }
     }
 }
-//@ waiting frontier_len, is_ever_got lock_acquired, joined merge, or merge, before shared_states, whole merged, one left, other right, of property, broken violated

@@ -17,16 +17,16 @@ pub(super) struct Visited {
 struct Segment {
     /// Uses linear probing from the slot selected by the high bits. Fingerprint 0 marks an empty slot.
     slots: Vec<(u64, Cost)>,
-    taken: usize,
+    occupied: usize,
 }
 
 const SEGMENTS: usize = 64;
-const FIRST: usize = 16;
+const INITIAL_SLOTS: usize = 16;
 
 impl Visited {
     pub fn new() -> Visited {
-        let segment = Segment { slots: vec![(0, Cost::NOTHING); FIRST], taken: 0 };
-        Visited { segments: vec![segment; SEGMENTS], count: 0, slots: SEGMENTS * FIRST }
+        let segment = Segment { slots: vec![(0, Cost::ZERO); INITIAL_SLOTS], occupied: 0 };
+        Visited { segments: vec![segment; SEGMENTS], count: 0, slots: SEGMENTS * INITIAL_SLOTS }
     }
 
     pub fn count(&self) -> usize {
@@ -38,27 +38,27 @@ impl Visited {
         self.slots * size_of::<(u64, Cost)>()
     }
 
-    pub fn has(&self, fingerprint: u64) -> bool {
+    pub fn contains(&self, fingerprint: u64) -> bool {
         let fingerprint = fingerprint.max(1);
         let segment = &self.segments[fingerprint as usize % SEGMENTS];
         segment.slots[segment.slot(fingerprint)].0 != 0
     }
 
     /// Records a visit. Returns `false` if the state was already visited at the same or a lower cost.
-    pub fn meet(&mut self, fingerprint: u64, cost: Cost) -> bool {
+    pub fn insert(&mut self, fingerprint: u64, cost: Cost) -> bool {
         let fingerprint = fingerprint.max(1);
         let segment = &mut self.segments[fingerprint as usize % SEGMENTS];
         let slot = segment.slot(fingerprint);
-        let (taken, known) = &mut segment.slots[slot];
-        if *taken != 0 {
-            let better = cost < *known;
-            *known = cost.min(*known);
+        let (stored, best) = &mut segment.slots[slot];
+        if *stored != 0 {
+            let better = cost < *best;
+            *best = cost.min(*best);
             return better;
         }
         segment.slots[slot] = (fingerprint, cost);
-        segment.taken += 1;
+        segment.occupied += 1;
         self.count += 1;
-        if segment.taken * 5 > segment.slots.len() * 4 {
+        if segment.occupied * 5 > segment.slots.len() * 4 {
             self.slots += segment.grow();
         }
         true
@@ -80,15 +80,15 @@ impl Segment {
 
     /// Grows by 25% and returns the number of slots added.
     fn grow(&mut self) -> usize {
-        let more = self.slots.len() / 4;
-        let larger = vec![(0, Cost::NOTHING); self.slots.len() + more];
+        let added = self.slots.len() / 4;
+        let larger = vec![(0, Cost::ZERO); self.slots.len() + added];
         for (fingerprint, cost) in std::mem::replace(&mut self.slots, larger) {
             if fingerprint != 0 {
                 let slot = self.slot(fingerprint);
                 self.slots[slot] = (fingerprint, cost);
             }
         }
-        more
+        added
     }
 }
 
@@ -98,20 +98,19 @@ mod tests {
     use crate::time::Time;
 
     #[test]
-    fn a_state_is_met_anew_only_at_a_lesser_cost() {
+    fn states_are_revisited_only_at_a_lower_cost() {
         let mut visited = Visited::new();
-        let cost = |length| Cost::new(0, 0, Time(length));
+        let cost = |micros| Cost::new(0, 0, Time(micros));
         for state in 0..5_000 {
-            assert!(visited.meet(state * 0x1_0001, cost(7)));
+            assert!(visited.insert(state * 0x1_0001, cost(7)));
         }
         assert_eq!(visited.count(), 5_000);
         for state in 0..5_000 {
-            assert!(!visited.meet(state * 0x1_0001, cost(7)));
-            assert!(!visited.meet(state * 0x1_0001, cost(8)));
-            assert!(visited.meet(state * 0x1_0001, cost(6)));
+            assert!(!visited.insert(state * 0x1_0001, cost(7)));
+            assert!(!visited.insert(state * 0x1_0001, cost(8)));
+            assert!(visited.insert(state * 0x1_0001, cost(6)));
         }
         assert_eq!(visited.count(), 5_000);
         assert!(visited.bytes() < 5_000 * 26, "{}", visited.bytes());
     }
 }
-//@ Segment.taken occupied, meet.taken stored, FIRST INITIAL_SLOTS, has contains, meet insert, known best, more added, length micros, a_state_is_met_anew_only_at_a_lesser_cost states_are_revisited_only_at_a_lower_cost

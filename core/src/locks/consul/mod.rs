@@ -11,164 +11,171 @@ mod spec;
 #[cfg(test)]
 mod tests;
 
-use config::{Question, Setup};
-pub(super) use spec::kind;
+use config::{Config, Operation};
+pub(super) use spec::spec;
 
-use super::single_service::{Again, Answer, Attempt, OnSession, OneService, Protocol, Terms};
-use crate::history::{LockEvent, Refusal, Token};
+use super::single_service::{Attempt, CommonConfig, Protocol, Reentrancy, Response, ServiceClient, SessionProtocol};
+use crate::history::{LockEvent, LockFailure, Token};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, Reply};
 
 /// A client of the Consul lock. It creates a session for each hold.
-pub type Consul = OneService<Setup>;
+pub type Consul = ServiceClient<Config>;
 
 /// The result of `kv get`.
-struct Seen {
+struct KvEntry {
     session: Option<u64>,
     lock_index: u64,
     modify_index: u64,
 }
 
-impl Protocol for Setup {
-    type Question = Question;
-    type Known = Option<super::single_service::Session<()>>;
+impl Protocol for Config {
+    type Operation = Operation;
+    type State = Option<super::single_service::Session<()>>;
 
     /// The library refuses a second acquire of the same lock.
-    const AGAIN: Again = Again::Refused;
+    const REENTRANCY: Reentrancy = Reentrancy::Refused;
 
-    fn terms(&self) -> &Terms {
-        &self.terms
+    fn common(&self) -> &CommonConfig {
+        &self.common
     }
 
-    fn try_once(client: &mut Consul, now: LocalTime, attempt: Attempt) {
-        let (question, command) = match &client.known {
-            None => (Question::Create, client.setup.create()),
-            Some(session) => (Question::Acquire, client.setup.acquire(session.id, attempt.number)),
+    fn try_acquire(client: &mut Consul, now: LocalTime, attempt: Attempt) {
+        let (operation, command) = match &client.protocol_state {
+            None => (Operation::Create, client.config.create()),
+            Some(session) => (Operation::Acquire, client.config.acquire(session.id, attempt.number)),
         };
-        client.desk.ask(now, question, command);
+        client.pending.send(now, operation, command);
     }
 
-    fn acquiring(client: &mut Consul, now: LocalTime, attempt: Attempt, question: Question, answer: &Answer) {
-        let Some(reply) = answer.ok() else {
-            let why = answer.refusal().expect("an unsuccessful response has a failure reason");
-            return match (question, answer) {
+    fn on_acquire_response(
+        client: &mut Consul,
+        now: LocalTime,
+        attempt: Attempt,
+        operation: Operation,
+        response: &Response,
+    ) {
+        let Some(reply) = response.ok() else {
+            let reason = response.failure().expect("an unsuccessful response has a failure reason");
+            return match (operation, response) {
                 // Consul rejected the TTL, so a retry would also fail.
-                (Question::Create, Answer::Reply(_)) => client.refuse(now, why),
+                (Operation::Create, Response::Reply(_)) => client.fail_acquire(now, reason),
                 // The session has expired. The next attempt creates a new one.
-                (_, Answer::Reply(_)) => {
-                    client.known = None;
-                    client.delay(now, attempt, why);
+                (_, Response::Reply(_)) => {
+                    client.protocol_state = None;
+                    client.schedule_retry(now, attempt, reason);
                 }
-                (_, Answer::None(_)) => client.delay(now, attempt, why),
+                (_, Response::NoReply(_)) => client.schedule_retry(now, attempt, reason),
             };
         };
-        match question {
-            Question::Create => match reply.integer().and_then(|id| u64::try_from(id).ok()) {
+        match operation {
+            Operation::Create => match reply.integer().and_then(|id| u64::try_from(id).ok()) {
                 Some(id) => {
-                    client.opened(now, id);
-                    client.try_once(now, attempt);
+                    client.on_session_opened(now, id);
+                    client.try_acquire(now, attempt);
                 }
-                None => client.refuse(now, Refusal::NotHolder),
+                None => client.fail_acquire(now, LockFailure::NotHolder),
             },
-            Question::Acquire => {
-                let question = if reply.integer() == Some(1) { Question::Index } else { Question::Holder };
-                client.desk.ask(now, question, client.setup.get());
+            Operation::Acquire => {
+                let operation = if reply.integer() == Some(1) { Operation::ReadIndex } else { Operation::ReadHolder };
+                client.pending.send(now, operation, client.config.get());
             }
-            Question::Index => match parse_entry(reply).filter(|seen| is_own(client, seen)) {
-                Some(seen) => {
+            Operation::ReadIndex => match parse_entry(reply).filter(|entry| is_held_by(client, entry)) {
+                Some(entry) => {
                     let valid_for = client.valid_for(now);
-                    client.acquired(attempt, Some(Token::Number(seen.lock_index)), valid_for);
+                    client.finish_acquire(attempt, Some(Token::Fencing(entry.lock_index)), valid_for);
                 }
-                None => client.delay(now, attempt, Refusal::Expired),
+                None => client.schedule_retry(now, attempt, LockFailure::Expired),
             },
-            _ => somebody_holds_it(client, now, attempt, question, parse_entry(reply)),
+            _ => on_contention(client, now, attempt, operation, parse_entry(reply)),
         }
     }
 
-    fn give_up(client: &mut Consul, now: LocalTime) {
-        client.close(now);
+    fn abort_acquire(client: &mut Consul, now: LocalTime) {
+        client.close_session(now);
     }
 
-    fn keep(client: &mut Consul, now: LocalTime) {
-        client.beat(now);
+    fn on_renewal_timer(client: &mut Consul, now: LocalTime) {
+        client.on_heartbeat_timer(now);
     }
 
-    fn keeps_at(client: &Consul) -> Option<i64> {
-        client.beats_at()
+    fn renewal_deadline(client: &Consul) -> Option<i64> {
+        client.session_deadline()
     }
 
-    fn renewing(client: &mut Consul, now: LocalTime, _: Question, answer: &Answer) {
-        if client.known.is_some() {
-            client.beaten(now, answer);
+    fn on_renew_response(client: &mut Consul, now: LocalTime, _: Operation, response: &Response) {
+        if client.protocol_state.is_some() {
+            client.on_heartbeat_response(now, response);
         }
     }
 
-    fn give_back(client: &mut Consul, now: LocalTime) {
-        client.ask_of_session(now, Question::Release, Setup::release);
+    fn start_release(client: &mut Consul, now: LocalTime) {
+        client.send_in_session(now, Operation::Release, Config::release);
     }
 
-    fn releasing(client: &mut Consul, now: LocalTime, question: Question, answer: &Answer) {
-        if question != Question::Release {
+    fn on_release_response(client: &mut Consul, now: LocalTime, operation: Operation, response: &Response) {
+        if operation != Operation::Release {
             return;
         }
-        client.close(now);
-        client.released(match answer.refusal() {
-            Some(why) => LockEvent::ReleaseFailed { why },
-            None if answer.ok().and_then(Reply::integer) == Some(1) => LockEvent::Released,
-            None => LockEvent::ReleaseFailed { why: Refusal::NotHolder },
+        client.close_session(now);
+        client.finish_release(match response.failure() {
+            Some(reason) => LockEvent::ReleaseFailed { reason },
+            None if response.ok().and_then(Reply::integer) == Some(1) => LockEvent::Released,
+            None => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
         });
     }
 
-    fn look(client: &mut Consul, now: LocalTime) {
-        client.desk.ask(now, Question::Look, client.setup.get());
+    fn start_check(client: &mut Consul, now: LocalTime) {
+        client.pending.send(now, Operation::Check, client.config.get());
     }
 
-    fn is_mine(client: &Consul, _: LocalTime, answer: &Answer) -> bool {
-        answer.ok().and_then(parse_entry).is_some_and(|seen| is_own(client, &seen))
+    fn confirms_ownership(client: &Consul, _: LocalTime, response: &Response) -> bool {
+        response.ok().and_then(parse_entry).is_some_and(|entry| is_held_by(client, &entry))
     }
 }
 
-impl OnSession for Setup {
+impl SessionProtocol for Config {
     type Data = ();
 
-    const BEAT: Question = Question::Renew;
-    const CLOSE: Question = Question::Destroy;
+    const HEARTBEAT: Operation = Operation::Renew;
+    const CLOSE: Operation = Operation::Destroy;
 
-    fn beat(&self, session: u64) -> Command {
-        self.of_session("renew", session)
+    fn heartbeat_command(&self, session: u64) -> Command {
+        self.session_command("renew", session)
     }
 
-    fn close(&self, session: u64) -> Command {
-        self.of_session("destroy", session)
+    fn close_command(&self, session: u64) -> Command {
+        self.session_command("destroy", session)
     }
 
-    fn patience(client: &Consul) -> Option<Span> {
-        Some(client.setup.terms.params.ttl)
+    fn session_timeout(client: &Consul) -> Option<Span> {
+        Some(client.config.common.params.ttl)
     }
 }
 
-fn somebody_holds_it(client: &mut Consul, now: LocalTime, attempt: Attempt, question: Question, seen: Option<Seen>) {
-    match seen {
-        Some(Seen { session: Some(_), .. }) if attempt.is_over(now.monotonic) => client.refuse(now, Refusal::Held),
-        Some(Seen { session: Some(_), modify_index, .. }) => {
-            client.desk.ask(now, Question::Watch, client.setup.watch(modify_index));
+fn on_contention(client: &mut Consul, now: LocalTime, attempt: Attempt, operation: Operation, entry: Option<KvEntry>) {
+    match entry {
+        Some(KvEntry { session: Some(_), .. }) if attempt.deadline_passed(now.monotonic) => {
+            client.fail_acquire(now, LockFailure::Held)
+        }
+        Some(KvEntry { session: Some(_), modify_index, .. }) => {
+            client.pending.send(now, Operation::Watch, client.config.watch(modify_index));
         }
         // The key was just released.
-        _ if question == Question::Watch => client.try_once(now, attempt),
+        _ if operation == Operation::Watch => client.try_acquire(now, attempt),
         // The key is free but the acquire failed, so the lock-delay is in effect.
-        _ => client.delay(now, attempt, Refusal::Held),
+        _ => client.schedule_retry(now, attempt, LockFailure::Held),
     }
 }
 
-fn parse_entry(reply: &Reply) -> Option<Seen> {
+fn parse_entry(reply: &Reply) -> Option<KvEntry> {
     let Reply::Array(items) = reply else { return None };
     let [_, session, lock_index, modify_index] = &items[..] else { return None };
     let number = |reply: &Reply| reply.integer().and_then(|number| u64::try_from(number).ok());
-    Some(Seen { session: number(session), lock_index: number(lock_index)?, modify_index: number(modify_index)? })
+    Some(KvEntry { session: number(session), lock_index: number(lock_index)?, modify_index: number(modify_index)? })
 }
 
 /// Returns whether the client's session holds the key.
-fn is_own(client: &Consul, seen: &Seen) -> bool {
-    seen.session.is_some() && seen.session == client.known.map(|session| session.id)
+fn is_held_by(client: &Consul, entry: &KvEntry) -> bool {
+    entry.session.is_some() && entry.session == client.protocol_state.map(|session| session.id)
 }
-//@ Seen KvEntry, seen entry, somebody_holds_it on_contention, is_own is_held_by, why reason, answer response, question operation, terms common

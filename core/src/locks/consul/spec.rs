@@ -1,18 +1,19 @@
 //! The description and parameters of the `consul` lock.
 
 use super::Consul;
-use super::config::{CODE, Setup};
-use crate::history::Promises;
+use super::config::{Config, PSEUDOCODE};
+use crate::history::Guarantees;
 use crate::i18n::Text;
 use crate::locks::explanation::explanation;
 use crate::locks::spec::LOCK_DELAY;
 use crate::locks::{
-    Client, Defaults, Implementation, Kind, LONGEST_TTL, Needs, Parameter, RENEW_EVERY, Range, Reading, Standing, Value,
+    Client, Defaults, HolderRule, Implementation, LockCategory, LockSpec, MAX_TTL, Parameter, RENEW_EVERY, Range,
+    ServerRequirement, Value,
 };
 use crate::time::Span;
 
-pub(in crate::locks) fn kind() -> Kind {
-    Kind {
+pub(in crate::locks) fn spec() -> LockSpec {
+    LockSpec {
         name: "consul".into(),
         aliases: &["consul-lock"],
         summary: Text::new(
@@ -20,22 +21,22 @@ pub(in crate::locks) fn kind() -> Kind {
             "由带 TTL 的会话获取一个键；会话丢失后，该键在 lock-delay 期间无法被获取。",
         ),
         explanation: explanation!("consul").into(),
-        code: CODE.into(),
-        standing: Standing::Mechanism,
-        needs: Needs::Consul,
-        promises: Promises { exclusion: true, fencing: true, overtaking: None },
+        source: PSEUDOCODE.into(),
+        category: LockCategory::Algorithm,
+        requires: ServerRequirement::Consul,
+        guarantees: Guarantees { exclusion: true, fencing: true, max_overtakes: None },
         has_lease: true,
         defaults: Defaults { ttl: Span::from_secs(15), retry: Span::from_secs(5), ..Defaults::default() },
         parameters: vec![
             Parameter {
                 name: RENEW_EVERY.into(),
-                range: Range::Span { least: Span::from_millis(1), most: LONGEST_TTL },
+                range: Range::Span { min: Span::from_millis(1), max: MAX_TTL },
                 default: None,
                 summary: Text::new("Session renewal interval. Defaults to TTL/2.", "会话续期间隔，默认为 TTL/2。"),
             },
             Parameter {
                 name: LOCK_DELAY.into(),
-                range: Range::Span { least: Span::ZERO, most: Span::from_secs(60) },
+                range: Range::Span { min: Span::ZERO, max: Span::from_secs(60) },
                 default: Some(Value::Span(Span::from_secs(15))),
                 summary: Text::new(
                     "How long the lock stays unavailable after its holder's session is lost.",
@@ -43,10 +44,9 @@ pub(in crate::locks) fn kind() -> Kind {
                 ),
             },
         ],
-        implementation: Implementation::Machine {
-            build: |params, identity| Client::Consul(Consul::new(Setup::new(params, identity))),
-            reading: |params| Reading::NamedSession { key: params.key.clone() },
+        implementation: Implementation::Native {
+            build: |params, identity| Client::Consul(Consul::new(Config::new(params, identity))),
+            holder_rule: |params| HolderRule::SessionRef { key: params.key.clone() },
         },
     }
 }
-//@ kind spec, least min, most max

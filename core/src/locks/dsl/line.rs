@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use super::error::{ListingError, Problem};
-use super::parse::{Raw, is_name, is_reserved};
-use super::{Case, Line, Outcome, Part, Pattern, SQL, Unit, Word};
+use super::error::{DefinitionError, ErrorKind};
+use super::parse::{SourceLine, is_name, is_reserved};
+use super::{Case, Line, Outcome, Part, Pattern, SQL_KEYWORDS, Template, Unit};
 use crate::history::Section;
 use crate::i18n::nearest;
 use crate::locks::Value;
@@ -14,7 +14,7 @@ use crate::wire::script_digest;
 pub(super) struct Scope {
     pub parameters: Vec<(String, Value)>,
     pub scripts: Vec<(String, Arc<str>)>,
-    pub kept: Vec<String>,
+    pub variables: Vec<String>,
 }
 
 /// Parses command lines and collects their variables. The `acquire` section must be parsed first.
@@ -22,7 +22,7 @@ pub(super) struct LineParser {
     scope: Scope,
     /// The variables in scope. Those assigned in `acquire` are global; all others are local to their section.
     visible: Vec<u8>,
-    from_acquire: usize,
+    global_count: usize,
 }
 
 /// A lexical token, without its surrounding quotes.
@@ -33,7 +33,7 @@ struct Token<'a> {
 
 impl LineParser {
     pub(super) fn new(scope: Scope) -> LineParser {
-        LineParser { scope, visible: Vec::new(), from_acquire: 0 }
+        LineParser { scope, visible: Vec::new(), global_count: 0 }
     }
 
     pub(super) fn into_scope(self) -> Scope {
@@ -42,14 +42,14 @@ impl LineParser {
 
     pub(super) fn end_section(&mut self, section: Section) {
         if section == Section::Acquire {
-            self.from_acquire = self.visible.len();
+            self.global_count = self.visible.len();
         }
-        self.visible.truncate(self.from_acquire);
+        self.visible.truncate(self.global_count);
     }
 
-    pub(super) fn line(&mut self, section: Section, raw: Raw) -> Result<Line, ListingError> {
+    pub(super) fn line(&mut self, section: Section, raw: SourceLine) -> Result<Line, DefinitionError> {
         let text = raw.text.trim_start();
-        let (command, cases) = match find_outside(text, "->") {
+        let (command, cases) = match find_unquoted(text, "->") {
             Some(arrow) => (&text[..arrow], Some(&text[arrow + 2..])),
             None => (text, None),
         };
@@ -62,64 +62,65 @@ impl LineParser {
             tokens.drain(..2);
         }
         check_command(raw, text, &tokens)?;
-        let mut words: Vec<Word> = tokens.iter().map(|token| self.word(raw, token)).collect::<Result<_, _>>()?;
+        let mut args: Vec<Template> = tokens.iter().map(|token| self.argument(raw, token)).collect::<Result<_, _>>()?;
         if tokens[0].text == "EVALSHA" {
-            for word in &mut words {
-                if let [Part::Script(source)] = word.parts() {
-                    *word = Word::new(vec![Part::ScriptHash(source.clone(), script_digest(source.as_bytes()).into())]);
+            for argument in &mut args {
+                if let [Part::Script(source)] = argument.parts() {
+                    *argument =
+                        Template::new(vec![Part::ScriptHash(source.clone(), script_digest(source.as_bytes()).into())]);
                 }
             }
         }
-        if let Some((number, placeholder)) = fixed_lease(&tokens) {
-            return Err(raw.error(number, Problem::FixedLease { found: number.to_owned(), placeholder }));
+        if let Some((number, placeholder)) = hard_coded_ttl(&tokens) {
+            return Err(raw.error(number, ErrorKind::HardCodedTtl { found: number.to_owned(), placeholder }));
         }
-        let is_heeded = cases.is_some() || name.is_some() || section != Section::Acquire;
-        if let (false, Some((command, replies))) = (is_heeded, decisive(&tokens)) {
-            return Err(raw.error(tokens[0].text, Problem::Unheeded { command, replies }));
+        let reply_checked = cases.is_some() || name.is_some() || section != Section::Acquire;
+        if let (false, Some((command, replies))) = (reply_checked, conditional_write(&tokens)) {
+            return Err(raw.error(tokens[0].text, ErrorKind::UncheckedReply { command, replies }));
         }
         let cases = cases.map_or(Ok(Vec::new()), |cases| self.cases(section, raw, cases))?;
-        let keeps = name.map(|name| self.keep(raw, name)).transpose()?;
-        Ok(Line { section, number: raw.number as u16, keeps, words, cases })
+        let binding = name.map(|name| self.declare_variable(raw, name)).transpose()?;
+        Ok(Line { section, number: raw.number as u16, binding, args, cases })
     }
 
-    fn keep(&mut self, raw: Raw, name: &str) -> Result<u8, ListingError> {
-        let bad = || raw.error(name, Problem::BadName { found: name.to_owned() });
-        let taken = self.scope.kept.iter().any(|kept| kept == name);
+    fn declare_variable(&mut self, raw: SourceLine, name: &str) -> Result<u8, DefinitionError> {
+        let bad = || raw.error(name, ErrorKind::InvalidName { found: name.to_owned() });
+        let taken = self.scope.variables.iter().any(|variables| variables == name);
         if taken || !is_name(name) || is_reserved(name) || self.parameter(name).is_some() {
             return Err(bad());
         }
-        let index = u8::try_from(self.scope.kept.len()).map_err(|_| bad())?;
-        self.scope.kept.push(name.to_owned());
+        let index = u8::try_from(self.scope.variables.len()).map_err(|_| bad())?;
+        self.scope.variables.push(name.to_owned());
         self.visible.push(index);
         Ok(index)
     }
 
-    fn word(&self, raw: Raw, token: &Token) -> Result<Word, ListingError> {
+    fn argument(&self, raw: SourceLine, token: &Token) -> Result<Template, DefinitionError> {
         if let (Some(name), false) = (token.text.strip_prefix('@'), token.quoted) {
             return self.script(raw, name);
         }
         let mut parts = Vec::new();
-        let mut plain = String::new();
+        let mut literal = String::new();
         let mut rest = token.text;
         while let Some(char) = rest.chars().next() {
             let after = &rest[char.len_utf8()..];
             rest = match char {
                 '{' | '}' if after.starts_with(char) => {
-                    plain.push(char);
+                    literal.push(char);
                     &after[1..]
                 }
                 '{' => {
-                    let end = after.find('}').ok_or_else(|| raw.error(rest, Problem::Brace))?;
-                    if !plain.is_empty() {
-                        parts.push(Part::Text(std::mem::take(&mut plain).into()));
+                    let end = after.find('}').ok_or_else(|| raw.error(rest, ErrorKind::UnmatchedBrace))?;
+                    if !literal.is_empty() {
+                        parts.push(Part::Text(std::mem::take(&mut literal).into()));
                     }
                     parts.push(self.placeholder(raw, &after[..end])?);
                     &after[end + 1..]
                 }
-                '}' => return Err(raw.error(rest, Problem::Brace)),
+                '}' => return Err(raw.error(rest, ErrorKind::UnmatchedBrace)),
                 '\\' if token.quoted => {
                     let escaped = after.chars().next().unwrap_or('\\');
-                    plain.push(match escaped {
+                    literal.push(match escaped {
                         'n' => '\n',
                         't' => '\t',
                         other => other,
@@ -127,27 +128,27 @@ impl LineParser {
                     after.get(escaped.len_utf8()..).unwrap_or_default()
                 }
                 char => {
-                    plain.push(char);
+                    literal.push(char);
                     after
                 }
             };
         }
-        if !plain.is_empty() || parts.is_empty() {
-            parts.push(Part::Text(plain.into()));
+        if !literal.is_empty() || parts.is_empty() {
+            parts.push(Part::Text(literal.into()));
         }
-        Ok(Word::new(parts))
+        Ok(Template::new(parts))
     }
 
-    fn script(&self, raw: Raw, name: &str) -> Result<Word, ListingError> {
+    fn script(&self, raw: SourceLine, name: &str) -> Result<Template, DefinitionError> {
         let found = self.scope.scripts.iter().find(|(script, _)| script == name);
         let Some((_, source)) = found else {
             let nearest = nearest(name, self.scope.scripts.iter().map(|(name, _)| name.as_str())).map(str::to_owned);
-            return Err(raw.error(name, Problem::UnknownScript { found: name.to_owned(), nearest }));
+            return Err(raw.error(name, ErrorKind::UnknownScript { found: name.to_owned(), nearest }));
         };
-        Ok(Word::new(vec![Part::Script(source.clone())]))
+        Ok(Template::new(vec![Part::Script(source.clone())]))
     }
 
-    fn placeholder(&self, raw: Raw, name: &str) -> Result<Part, ListingError> {
+    fn placeholder(&self, raw: SourceLine, name: &str) -> Result<Part, DefinitionError> {
         match name {
             "key" => return Ok(Part::Key),
             "token" => return Ok(Part::Token),
@@ -156,33 +157,33 @@ impl LineParser {
             "ttl_s" => return Ok(Part::TtlSeconds),
             "now_ms" => return Ok(Part::NowMillis),
             "until_ms" => return Ok(Part::UntilMillis),
-            "ttl" => return Err(raw.error(name, Problem::Unit { name: name.to_owned(), span: true })),
+            "ttl" => return Err(raw.error(name, ErrorKind::UnitMismatch { name: name.to_owned(), is_duration: true })),
             _ => {}
         }
-        if let Some(index) = self.visible.iter().find(|index| self.scope.kept[usize::from(**index)] == name) {
-            return Ok(Part::Kept(*index));
+        if let Some(index) = self.visible.iter().find(|index| self.scope.variables[usize::from(**index)] == name) {
+            return Ok(Part::Variable(*index));
         }
         for (suffix, unit) in [("_ms", Unit::Millis), ("_s", Unit::Seconds), ("", Unit::Plain)] {
             let Some(stem) = name.strip_suffix(suffix) else { continue };
-            let Some((index, span)) = self.parameter(stem) else { continue };
-            if span == (unit == Unit::Plain) {
-                return Err(raw.error(name, Problem::Unit { name: stem.to_owned(), span }));
+            let Some((index, is_duration)) = self.parameter(stem) else { continue };
+            if is_duration == (unit == Unit::Plain) {
+                return Err(raw.error(name, ErrorKind::UnitMismatch { name: stem.to_owned(), is_duration }));
             }
             return Ok(Part::Parameter(index, unit));
         }
         let allowed = self.placeholders();
         let nearest = nearest(name, allowed.iter().map(String::as_str)).map(str::to_owned);
-        Err(raw.error(name, Problem::UnknownPlaceholder { found: name.to_owned(), nearest, allowed }))
+        Err(raw.error(name, ErrorKind::UnknownPlaceholder { found: name.to_owned(), nearest, allowed }))
     }
 
     fn placeholders(&self) -> Vec<String> {
         let fixed = ["key", "token", "client", "ttl_ms", "ttl_s", "now_ms", "until_ms"].map(str::to_owned);
-        let kept = self.visible.iter().map(|index| self.scope.kept[usize::from(*index)].clone());
+        let variables = self.visible.iter().map(|index| self.scope.variables[usize::from(*index)].clone());
         let parameters = self.scope.parameters.iter().map(|(name, value)| match value {
             Value::Span(_) => format!("{name}_ms"),
             _ => name.clone(),
         });
-        fixed.into_iter().chain(kept).chain(parameters).collect()
+        fixed.into_iter().chain(variables).chain(parameters).collect()
     }
 
     /// Returns a parameter's index and whether it is a duration.
@@ -191,21 +192,21 @@ impl LineParser {
         Some((index as u8, matches!(self.scope.parameters[index].1, Value::Span(_))))
     }
 
-    fn cases(&self, section: Section, raw: Raw, text: &str) -> Result<Vec<Case>, ListingError> {
+    fn cases(&self, section: Section, raw: SourceLine, text: &str) -> Result<Vec<Case>, DefinitionError> {
         let mut cases: Vec<Case> = Vec::new();
-        for piece in split_outside(text, ',') {
+        for piece in split_unquoted(text, ',') {
             let piece = piece.trim();
-            let Some(colon) = find_outside(piece, ":") else {
-                return Err(raw.error(piece, Problem::NoColon { found: piece.to_owned() }));
+            let Some(colon) = find_unquoted(piece, ":") else {
+                return Err(raw.error(piece, ErrorKind::MalformedCase { found: piece.to_owned() }));
             };
             let outcome = outcome(section, raw, piece[colon + 1..].trim())?;
             let mut patterns: Vec<Pattern> = Vec::new();
-            for found in split_outside(&piece[..colon], '|') {
+            for found in split_unquoted(&piece[..colon], '|') {
                 let found = found.trim();
                 let pattern = self.pattern(raw, found)?;
                 let mut earlier = cases.iter().flat_map(|case| &case.patterns).chain(&patterns);
                 if earlier.any(|earlier| covers(earlier, &pattern)) {
-                    return Err(raw.error(found, Problem::Unreachable { pattern: found.to_owned() }));
+                    return Err(raw.error(found, ErrorKind::UnreachablePattern { pattern: found.to_owned() }));
                 }
                 patterns.push(pattern);
             }
@@ -214,30 +215,30 @@ impl LineParser {
         Ok(cases)
     }
 
-    fn pattern(&self, raw: Raw, found: &str) -> Result<Pattern, ListingError> {
+    fn pattern(&self, raw: SourceLine, found: &str) -> Result<Pattern, DefinitionError> {
         let token = |text| Token { text, quoted: false };
         let unknown = || {
             let nearest = nearest(found, ["OK", "nil", "error", "timeout", "disconnected", "{token}", "*"]);
-            raw.error(found, Problem::UnknownPattern { found: found.to_owned(), nearest })
+            raw.error(found, ErrorKind::UnknownPattern { found: found.to_owned(), nearest })
         };
         if let Ok(number) = found.parse() {
             return Ok(Pattern::Integer(number));
         }
-        if let Some(least) = found.strip_prefix(">=") {
-            let word = self.word(raw, &token(least.trim()))?;
-            let fits = match word.parts() {
+        if let Some(min) = found.strip_prefix(">=") {
+            let argument = self.argument(raw, &token(min.trim()))?;
+            let is_numeric = match argument.parts() {
                 [Part::Text(text)] => text.parse::<i64>().is_ok(),
-                [Part::Parameter(_, Unit::Plain) | Part::Kept(_) | Part::NowMillis | Part::UntilMillis] => true,
+                [Part::Parameter(_, Unit::Plain) | Part::Variable(_) | Part::NowMillis | Part::UntilMillis] => true,
                 _ => false,
             };
-            return if fits { Ok(Pattern::AtLeast(word)) } else { Err(unknown()) };
+            return if is_numeric { Ok(Pattern::AtLeast(argument)) } else { Err(unknown()) };
         }
         if found.starts_with('"') {
             let inner = found.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).ok_or_else(unknown)?;
-            return self.word(raw, &Token { text: inner, quoted: true }).map(Pattern::Text);
+            return self.argument(raw, &Token { text: inner, quoted: true }).map(Pattern::Text);
         }
         if found.starts_with('{') {
-            return self.word(raw, &token(found)).map(Pattern::Text);
+            return self.argument(raw, &token(found)).map(Pattern::Text);
         }
         match found.split_whitespace().collect::<Vec<_>>()[..] {
             ["nil"] => Ok(Pattern::Nil),
@@ -256,36 +257,36 @@ impl LineParser {
 }
 
 /// Finds an operator or keyword from a general-purpose language, to give a better error than "unknown command".
-fn of_a_program<'a, 't>(tokens: &'a [Token<'t>]) -> Option<&'a Token<'t>> {
+fn find_unsupported_syntax<'a, 't>(tokens: &'a [Token<'t>]) -> Option<&'a Token<'t>> {
     const OPERATORS: [&str; 6] = ["==", "!=", "~=", ":=", "===", "="];
     const KEYWORDS: [&str; 8] = ["if", "else", "then", "end", "return", "while", "local", "let"];
     let operator = tokens.get(1).filter(|token| OPERATORS.contains(&token.text));
     operator.or(tokens.first().filter(|token| KEYWORDS.contains(&token.text))).filter(|token| !token.quoted)
 }
 
-fn check_command(raw: Raw, text: &str, tokens: &[Token]) -> Result<(), ListingError> {
-    let Some(command) = tokens.first() else { return Err(raw.error(text, Problem::NoCommand)) };
+fn check_command(raw: SourceLine, text: &str, tokens: &[Token]) -> Result<(), DefinitionError> {
+    let Some(command) = tokens.first() else { return Err(raw.error(text, ErrorKind::MissingCommand)) };
     let found = command.text;
-    if (COMMANDS.contains(&found) || SQL.contains(&found)) && !command.quoted {
+    if (COMMANDS.contains(&found) || SQL_KEYWORDS.contains(&found)) && !command.quoted {
         return Ok(());
     }
     let found = found.to_owned();
     let upper = found.to_ascii_uppercase();
-    if COMMANDS.contains(&upper.as_str()) || SQL.contains(&upper.as_str()) {
-        return Err(raw.error(command.text, Problem::SmallCommand { found }));
+    if COMMANDS.contains(&upper.as_str()) || SQL_KEYWORDS.contains(&upper.as_str()) {
+        return Err(raw.error(command.text, ErrorKind::LowercaseCommand { found }));
     }
-    if FOREIGN_COMMANDS.contains(&upper.as_str()) {
-        return Err(raw.error(command.text, Problem::ForeignCommand { found }));
+    if UNSUPPORTED_COMMANDS.contains(&upper.as_str()) {
+        return Err(raw.error(command.text, ErrorKind::UnsupportedCommand { found }));
     }
-    if let Some(program) = of_a_program(tokens) {
-        return Err(raw.error(program.text, Problem::Program { found: program.text.to_owned() }));
+    if let Some(token) = find_unsupported_syntax(tokens) {
+        return Err(raw.error(token.text, ErrorKind::UnsupportedSyntax { found: token.text.to_owned() }));
     }
     let nearest = nearest(&found, COMMANDS);
-    Err(raw.error(command.text, Problem::UnknownCommand { found, nearest }))
+    Err(raw.error(command.text, ErrorKind::UnknownCommand { found, nearest }))
 }
 
 /// If the command is a conditional write, returns its name and the suggested cases for checking its reply.
-fn decisive(tokens: &[Token]) -> Option<(String, &'static str)> {
+fn conditional_write(tokens: &[Token]) -> Option<(String, &'static str)> {
     let command = tokens.first()?.text;
     let condition = tokens.iter().skip(3).find(|token| ["NX", "XX"].contains(&&*token.text.to_ascii_uppercase()));
     match (command, condition) {
@@ -298,9 +299,9 @@ fn decisive(tokens: &[Token]) -> Option<(String, &'static str)> {
 }
 
 /// If the command sets a literal TTL on `{key}`, returns the literal and the placeholder that should replace it.
-fn fixed_lease<'a>(tokens: &[Token<'a>]) -> Option<(&'a str, &'static str)> {
+fn hard_coded_ttl<'a>(tokens: &[Token<'a>]) -> Option<(&'a str, &'static str)> {
     let [command, key, rest @ ..] = tokens else { return None };
-    let (life, placeholder) = match command.text {
+    let (ttl, placeholder) = match command.text {
         "EXPIRE" | "SETEX" => (rest.first(), "ttl_s"),
         "PEXPIRE" | "PSETEX" => (rest.first(), "ttl_ms"),
         "SET" | "GETEX" => rest.windows(2).find_map(|pair| match &*pair[0].text.to_ascii_uppercase() {
@@ -310,21 +311,23 @@ fn fixed_lease<'a>(tokens: &[Token<'a>]) -> Option<(&'a str, &'static str)> {
         })?,
         _ => return None,
     };
-    let number = life?.text;
+    let number = ttl?.text;
     let is_fixed = number.parse::<u64>().is_ok_and(|number| number > 0);
     (key.text == "{key}" && is_fixed).then_some((number, placeholder))
 }
 
-fn outcome(section: Section, raw: Raw, found: &str) -> Result<Outcome, ListingError> {
+fn outcome(section: Section, raw: SourceLine, found: &str) -> Result<Outcome, DefinitionError> {
     let allowed: Vec<&str> =
-        Outcome::ALL.iter().filter(|(_, outcome)| outcome.fits(section)).map(|(name, _)| *name).collect();
-    let words = found.split_whitespace().collect::<Vec<_>>().join(" ");
-    match Outcome::ALL.iter().find(|(name, _)| *name == words) {
-        Some((_, outcome)) if outcome.fits(section) => Ok(*outcome),
-        Some(_) => Err(raw.error(found, Problem::Misplaced { outcome: words, section: section.name(), allowed })),
+        Outcome::ALL.iter().filter(|(_, outcome)| outcome.is_allowed_in(section)).map(|(name, _)| *name).collect();
+    let normalized = found.split_whitespace().collect::<Vec<_>>().join(" ");
+    match Outcome::ALL.iter().find(|(name, _)| *name == normalized) {
+        Some((_, outcome)) if outcome.is_allowed_in(section) => Ok(*outcome),
+        Some(_) => {
+            Err(raw.error(found, ErrorKind::MisplacedOutcome { outcome: normalized, section: section.name(), allowed }))
+        }
         None => {
-            let nearest = nearest(&words, allowed.iter().copied());
-            Err(raw.error(found, Problem::UnknownOutcome { found: words, nearest, allowed }))
+            let nearest = nearest(&normalized, allowed.iter().copied());
+            Err(raw.error(found, ErrorKind::UnknownOutcome { found: normalized, nearest, allowed }))
         }
     }
 }
@@ -338,26 +341,26 @@ fn covers(earlier: &Pattern, later: &Pattern) -> bool {
     }
 }
 
-fn tokens<'a>(raw: Raw<'a>, text: &'a str) -> Result<Vec<Token<'a>>, ListingError> {
+fn tokens<'a>(raw: SourceLine<'a>, text: &'a str) -> Result<Vec<Token<'a>>, DefinitionError> {
     let mut tokens = Vec::new();
     let mut rest = text.trim_start();
     while !rest.is_empty() {
-        let sql = tokens.iter().any(|token: &Token| !token.quoted && SQL.contains(&token.text));
+        let sql = tokens.iter().any(|token: &Token| !token.quoted && SQL_KEYWORDS.contains(&token.text));
         let (token, after) = if sql {
-            let end = statement_word(rest).ok_or_else(|| raw.error(rest, Problem::Quote))?;
+            let end = sql_token_len(rest).ok_or_else(|| raw.error(rest, ErrorKind::UnterminatedString))?;
             (Token { text: &rest[..end], quoted: false }, &rest[end..])
         } else if let Some(inner) = rest.strip_prefix('"') {
-            let end = closing_quote(inner).ok_or_else(|| raw.error(rest, Problem::Quote))?;
+            let end = closing_quote(inner).ok_or_else(|| raw.error(rest, ErrorKind::UnterminatedString))?;
             (Token { text: &inner[..end], quoted: true }, &inner[end + 1..])
         } else {
             let end = rest.find(char::is_whitespace).unwrap_or(rest.len());
             (Token { text: &rest[..end], quoted: false }, &rest[end..])
         };
         if !token.quoted && !sql && ["=>", "→", ":", "-"].contains(&token.text) {
-            return Err(raw.error(token.text, Problem::NoColon { found: token.text.to_owned() }));
+            return Err(raw.error(token.text, ErrorKind::MalformedCase { found: token.text.to_owned() }));
         }
         if !token.quoted && !sql && token.text.starts_with('\'') {
-            return Err(raw.error(token.text, Problem::SingleQuote));
+            return Err(raw.error(token.text, ErrorKind::SingleQuote));
         }
         tokens.push(token);
         rest = after.trim_start();
@@ -366,7 +369,7 @@ fn tokens<'a>(raw: Raw<'a>, text: &'a str) -> Result<Vec<Token<'a>>, ListingErro
 }
 
 /// Returns the length of the first SQL token, or `None` if a single quote is unterminated.
-fn statement_word(text: &str) -> Option<usize> {
+fn sql_token_len(text: &str) -> Option<usize> {
     let mut quoted = false;
     let end = text.char_indices().find(|(_, char)| {
         quoted ^= *char == '\'';
@@ -385,12 +388,12 @@ fn closing_quote(text: &str) -> Option<usize> {
 }
 
 /// Returns the byte offset of the first `needle` outside double quotes and braces.
-pub(super) fn find_outside(text: &str, wanted: &str) -> Option<usize> {
+pub(super) fn find_unquoted(text: &str, needle: &str) -> Option<usize> {
     let mut quoted = false;
     let mut escaped = false;
     let mut depth = 0_u32;
     for (index, char) in text.char_indices() {
-        if !quoted && depth == 0 && text[index..].starts_with(wanted) {
+        if !quoted && depth == 0 && text[index..].starts_with(needle) {
             return Some(index);
         }
         match char {
@@ -404,10 +407,10 @@ pub(super) fn find_outside(text: &str, wanted: &str) -> Option<usize> {
     None
 }
 
-fn split_outside(text: &str, separator: char) -> Vec<&str> {
+fn split_unquoted(text: &str, separator: char) -> Vec<&str> {
     let mut pieces = Vec::new();
     let mut rest = text;
-    while let Some(end) = find_outside(rest, separator.encode_utf8(&mut [0; 4])) {
+    while let Some(end) = find_unquoted(rest, separator.encode_utf8(&mut [0; 4])) {
         pieces.push(&rest[..end]);
         rest = &rest[end + separator.len_utf8()..];
     }
@@ -506,7 +509,7 @@ const COMMANDS: [&str; 85] = [
 ];
 
 /// Redis commands that are reported as unsupported rather than unknown.
-const FOREIGN_COMMANDS: [&str; 21] = [
+const UNSUPPORTED_COMMANDS: [&str; 21] = [
     "BLMOVE",
     "BLMPOP",
     "BRPOP",
@@ -529,4 +532,3 @@ const FOREIGN_COMMANDS: [&str; 21] = [
     "SUBSCRIBE",
     "XREAD",
 ];
-//@ kept variables, from_acquire global_count, is_heeded reply_checked, keeps binding, keep declare_variable, word argument, line.words args, outcome.words normalized, of_a_program find_unsupported_syntax, program token, decisive conditional_write, fixed_lease hard_coded_ttl, life ttl, statement_word sql_token_len, find_outside find_unquoted, split_outside split_unquoted, wanted needle, FOREIGN_COMMANDS UNSUPPORTED_COMMANDS, fits is_numeric, span is_duration, plain literal, least min

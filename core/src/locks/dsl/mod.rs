@@ -23,8 +23,8 @@ mod parse;
 mod script;
 mod template;
 
-pub use error::{ListingError, Problem};
-pub use template::{Part, Unit, Word};
+pub use error::{DefinitionError, ErrorKind};
+pub use template::{Part, Template, Unit};
 
 use std::sync::Arc;
 
@@ -34,21 +34,21 @@ use crate::time::Span;
 
 /// A parsed lock definition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Listing {
+pub struct Definition {
     /// The source text, which [`Line::number`] refers to.
     pub text: Arc<str>,
     /// All command lines, grouped by section.
     pub lines: Vec<Line>,
     /// The renewal interval, if there is a `renew` section.
-    pub renewal: Option<RenewalTiming>,
+    pub renewal: Option<RenewalInterval>,
     /// The behavior of the renewal timer.
-    pub manner: RenewalManner,
+    pub renewal_mode: RenewalMode,
     /// Whether the client keeps a local hold count, so that only the outermost release runs the `release` section.
-    pub counts_entries: bool,
+    pub reentrant: bool,
     /// The declared parameters and their defaults, in source order.
     pub parameters: Vec<(String, Value)>,
     /// The names of the variables assigned with `name = COMMAND`.
-    pub kept: Vec<String>,
+    pub variables: Vec<String>,
     /// The Lua scripts, by name.
     pub scripts: Vec<(String, Arc<str>)>,
     sections: [LineRange; 4],
@@ -63,24 +63,24 @@ struct LineRange {
 
 /// The interval between renewals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum RenewalTiming {
+pub enum RenewalInterval {
     /// `renew every {ttl}/3`: the TTL divided by a number from 2 to 1,000.
-    Part(u32),
+    TtlDivisor(u32),
     /// `renew every 2s`: a fixed interval of at least 1 ms.
-    Every(Span),
+    Fixed(Span),
 }
 
 /// The behavior of the renewal timer, selected by an option in the `renew` header.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub enum RenewalManner {
+pub enum RenewalMode {
     /// The timer stops when the lock is released.
     #[default]
-    Plain,
+    UntilRelease,
     /// `re-arming itself`: a renewal that is in flight during the release restarts the timer, which then runs until a
     /// renewal ends in `lost` or `stop`.
     ReArming,
     /// `while the lease lasts`: the timer also stops once the lease has expired by the client's clock.
-    InTime,
+    UntilExpiry,
 }
 
 /// A command and the cases that handle its response.
@@ -91,9 +91,9 @@ pub struct Line {
     /// The 1-based line number in the source text.
     pub number: u16,
     /// The variable that receives the reply, as an index into [`Definition::variables`].
-    pub keeps: Option<u8>,
+    pub binding: Option<u8>,
     /// The command name and its arguments.
-    pub words: Vec<Word>,
+    pub args: Vec<Template>,
     /// The cases. The first match wins.
     pub cases: Vec<Case>,
 }
@@ -113,13 +113,13 @@ pub enum Pattern {
     /// `1`: this integer.
     Integer(i64),
     /// `>=1`: an integer greater than or equal to the operand.
-    AtLeast(Word),
+    AtLeast(Template),
     /// `OK`: this status.
     Status(Box<str>),
     /// `nil`: no value.
     Nil,
     /// `"text"` or `{token}`: this text.
-    Text(Word),
+    Text(Template),
     /// `error` or `error CODE`: any error, or an error with the given code.
     Error(Option<Box<str>>),
     /// `timeout`: the request timed out.
@@ -168,7 +168,7 @@ impl Outcome {
     ];
 
     /// Returns whether the outcome is allowed in `section`.
-    pub fn fits(self, section: Section) -> bool {
+    pub fn is_allowed_in(self, section: Section) -> bool {
         match self {
             Outcome::Next | Outcome::Done | Outcome::Ignore => true,
             Outcome::Retry => matches!(section, Section::Acquire | Section::Renew),
@@ -181,96 +181,97 @@ impl Outcome {
 
 impl Line {
     /// Returns whether the command is an SQL statement.
-    pub fn speaks_sql(&self) -> bool {
-        match self.words.first().map(Word::parts) {
-            Some([Part::Text(verb)]) => SQL.contains(&&**verb),
+    pub fn is_sql(&self) -> bool {
+        match self.args.first().map(Template::parts) {
+            Some([Part::Text(verb)]) => SQL_KEYWORDS.contains(&&**verb),
             _ => false,
         }
     }
 }
 
-impl Listing {
+impl Definition {
     /// Parses a lock definition.
     ///
     /// # Errors
     /// Returns all errors in source order. The list is never empty.
-    pub fn parse(text: &str) -> Result<Listing, Vec<ListingError>> {
-        parse::listing(text)
+    pub fn parse(text: &str) -> Result<Definition, Vec<DefinitionError>> {
+        parse::definition(text)
     }
 
     /// Returns the indices of a section's lines in [`Self::lines`].
     pub fn section(&self, section: Section) -> std::ops::Range<u16> {
-        let range = self.sections[slot(section)];
+        let range = self.sections[section_index(section)];
         range.from..range.to
     }
 
     /// Returns whether any command in `section` has a part that satisfies `predicate`.
-    pub fn mentions(&self, section: Section, wanted: impl Fn(&Part) -> bool) -> bool {
+    pub fn uses(&self, section: Section, predicate: impl Fn(&Part) -> bool) -> bool {
         let range = self.section(section);
         let lines = &self.lines[usize::from(range.start)..usize::from(range.end)];
-        lines.iter().flat_map(|line| &line.words).any(|word| word.parts().iter().any(&wanted))
+        lines.iter().flat_map(|line| &line.args).any(|argument| argument.parts().iter().any(&predicate))
     }
 
     /// Returns whether the lock expires, that is, whether `acquire` or `renew` uses the TTL.
     pub fn has_lease(&self) -> bool {
         let lease = |part: &Part| matches!(part, Part::TtlMillis | Part::TtlSeconds | Part::UntilMillis);
-        self.mentions(Section::Acquire, lease) || self.mentions(Section::Renew, lease)
+        self.uses(Section::Acquire, lease) || self.uses(Section::Renew, lease)
     }
 
     /// Returns whether any command uses `{ttl_s}`.
-    pub fn speaks_seconds(&self) -> bool {
-        self.lines.iter().flat_map(|line| &line.words).any(|word| word.parts().contains(&Part::TtlSeconds))
+    pub fn uses_whole_seconds(&self) -> bool {
+        self.lines.iter().flat_map(|line| &line.args).any(|argument| argument.parts().contains(&Part::TtlSeconds))
     }
 
     /// Returns whether any command or pattern uses the client's wall clock.
     pub fn reads_clock(&self) -> bool {
-        let compared = |case: &Case| {
+        let in_pattern = |case: &Case| {
             case.patterns.iter().any(|pattern| {
-                matches!(pattern, Pattern::AtLeast(word) | Pattern::Text(word) if word.parts().iter().any(Part::is_clock))
+                matches!(pattern, Pattern::AtLeast(argument) | Pattern::Text(argument) if argument.parts().iter().any(Part::is_clock))
             })
         };
-        let said = |line: &Line| line.words.iter().any(|word| word.parts().iter().any(Part::is_clock));
-        self.lines.iter().any(|line| said(line) || line.cases.iter().any(compared))
+        let in_command = |line: &Line| line.args.iter().any(|argument| argument.parts().iter().any(Part::is_clock));
+        self.lines.iter().any(|line| in_command(line) || line.cases.iter().any(in_pattern))
     }
 
     /// Returns whether `release`, `renew` or `check` uses `{token}` or `{client}`.
-    pub fn heeds_token(&self) -> bool {
-        let names = |word: &Word| word.parts().iter().any(|part| matches!(part, Part::Token | Part::Client));
-        let compares = |pattern: &Pattern| matches!(pattern, Pattern::Text(word) if names(word));
-        let heeds = |line: &Line| {
-            line.words.iter().any(names) || line.cases.iter().flat_map(|case| &case.patterns).any(compares)
+    pub fn checks_owner(&self) -> bool {
+        let has_owner =
+            |argument: &Template| argument.parts().iter().any(|part| matches!(part, Part::Token | Part::Client));
+        let compares = |pattern: &Pattern| matches!(pattern, Pattern::Text(argument) if has_owner(argument));
+        let uses_owner = |line: &Line| {
+            line.args.iter().any(has_owner) || line.cases.iter().flat_map(|case| &case.patterns).any(compares)
         };
-        self.lines.iter().any(|line| line.section != Section::Acquire && heeds(line))
+        self.lines.iter().any(|line| line.section != Section::Acquire && uses_owner(line))
     }
 
     /// Returns whether `acquire` stores an expiry timestamp (`{until_ms}`).
-    pub fn stamps(&self) -> bool {
-        self.mentions(Section::Acquire, |part| *part == Part::UntilMillis)
+    pub fn stores_timestamp(&self) -> bool {
+        self.uses(Section::Acquire, |part| *part == Part::UntilMillis)
     }
 
     /// Returns whether any command is an SQL statement.
-    pub fn speaks_sql(&self) -> bool {
-        self.lines.iter().any(Line::speaks_sql)
+    pub fn is_sql(&self) -> bool {
+        self.lines.iter().any(Line::is_sql)
     }
 
     /// Returns whether the lock is released by `COMMIT`.
-    pub fn is_transaction(&self) -> bool {
-        self.mentions(Section::Release, |part| matches!(part, Part::Text(word) if **word == *"COMMIT"))
+    pub fn is_transaction_scoped(&self) -> bool {
+        self.uses(Section::Release, |part| matches!(part, Part::Text(argument) if **argument == *"COMMIT"))
     }
 
     /// Returns whether the lock issues fencing tokens, by assigning a reply to [`FENCE`].
-    pub fn fences(&self) -> bool {
-        self.kept.iter().any(|name| name == FENCE)
+    pub fn issues_fencing_tokens(&self) -> bool {
+        self.variables.iter().any(|name| name == FENCE)
     }
 }
 
 /// The keywords that start an SQL statement. None of them is also a supported Redis command.
-const SQL: [&str; 7] = ["BEGIN", "COMMIT", "DELETE", "INSERT", "ROLLBACK", "SELECT", "UPDATE"];
+const SQL_KEYWORDS: [&str; 7] = ["BEGIN", "COMMIT", "DELETE", "INSERT", "ROLLBACK", "SELECT", "UPDATE"];
 
 /// The name of the variable that holds the fencing token.
 pub const FENCE: &str = "fence";
 
-fn slot(section: Section) -> usize {
+fn section_index(section: Section) -> usize {
     match section {
         Section::Acquire => 0,
         Section::Release => 1,
@@ -281,4 +282,3 @@ fn slot(section: Section) -> usize {
 
 #[cfg(test)]
 mod tests;
-//@ Listing Definition, manner renewal_mode, RenewalManner RenewalMode, RenewalTiming RenewalInterval, RenewalTiming.Part TtlDivisor, Every Fixed, Plain UntilRelease, InTime UntilExpiry, counts_entries reentrant, kept variables, keeps binding, words args, word argument, fits is_allowed_in, speaks_sql is_sql, mentions uses, wanted predicate, speaks_seconds uses_whole_seconds, compared in_pattern, said in_command, heeds_token checks_owner, names has_owner, heeds uses_owner, stamps stores_timestamp, is_transaction is_transaction_scoped, fences issues_fencing_tokens, SQL SQL_KEYWORDS, slot section_index

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 /// A command argument or pattern operand that may contain placeholders.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Word(Box<[Part]>);
+pub struct Template(Box<[Part]>);
 
 /// A segment of a [`Template`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -26,7 +26,7 @@ pub enum Part {
     /// `{until_ms}`: the client's wall-clock time at the start of this attempt plus the TTL, in milliseconds.
     UntilMillis,
     /// `{name}`: a reply saved by an earlier line, by variable index.
-    Kept(u8),
+    Variable(u8),
     /// A declared parameter, by index.
     Parameter(u8, Unit),
     /// `@name`: the source of a Lua script.
@@ -53,9 +53,9 @@ impl Part {
     }
 }
 
-impl Word {
-    pub(super) fn new(parts: Vec<Part>) -> Word {
-        Word(parts.into())
+impl Template {
+    pub(super) fn new(parts: Vec<Part>) -> Template {
+        Template(parts.into())
     }
 
     /// Returns the segments in order.
@@ -63,4 +63,3 @@ impl Word {
         &self.0
     }
 }
-//@ Word Template, Kept Variable

@@ -4,7 +4,7 @@ use expect_test::expect;
 use proptest::prelude::*;
 
 use super::*;
-use crate::locks::{Kind, kinds};
+use crate::locks::{LockSpec, all_specs};
 
 const WELL_FORMED: &str = "\
 acquire:
@@ -22,19 +22,19 @@ script release:
 ";
 
 /// Parses `text` and formats its errors and hints, or its line count if it is valid.
-fn complaint(text: &str) -> String {
-    let told = |error: &ListingError| match error.hint() {
-        Some(hint) => format!("{error}; hint: {}", hint.en),
+fn diagnostics(text: &str) -> String {
+    let format_error = |error: &DefinitionError| match error.hint() {
+        Some(hint) => format!("{error}; hint: {}", hint.english()),
         None => error.to_string(),
     };
-    match Listing::parse(text) {
-        Ok(listing) => format!("ok: {} lines", listing.lines.len()),
-        Err(errors) => errors.iter().map(told).collect::<Vec<_>>().join("\n"),
+    match Definition::parse(text) {
+        Ok(definition) => format!("ok: {} lines", definition.lines.len()),
+        Err(errors) => errors.iter().map(format_error).collect::<Vec<_>>().join("\n"),
     }
 }
 
 #[test]
-fn everything_that_is_wrong_is_told_at_once_and_nothing_that_only_follows() {
+fn reports_all_errors_except_cascading_ones() {
     let text = "\
 parameters:
     pause = soon
@@ -55,11 +55,11 @@ script release:
         line 7, column 11: unknown command "GTE"; hint: did you mean "GET"?
         line 9, column 1: invalid renewal interval "evry 3s"; use `renew every {ttl}/3:` or `renew every 2s:`
         line 10, column 43: unknown outcome "lots"; expected one of next, done, ignore, retry, lost, stop; hint: did you mean "lost"?
-        line 12, column 5: Lua 5.1 syntax error: '<eof>' expected near ')'"#]].assert_eq(&complaint(text));
+        line 12, column 5: Lua 5.1 syntax error: '<eof>' expected near ')'"#]].assert_eq(&diagnostics(text));
 }
 
 #[test]
-fn a_title_that_is_not_written_as_one_keeps_its_lines() {
+fn recovers_from_malformed_headers() {
     let text = "\
 acquire：
     SET {key} {tokn} NX PX {ttl_ms} -> OK: next， nil: retry
@@ -74,20 +74,20 @@ check
         line 3, column 3: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
         line 4, column 5: unknown command "DLE"; hint: did you mean "DEL"?
         line 5, column 1: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
-        line 6, column 5: unknown command "GETT"; hint: did you mean "GET"?"#]].assert_eq(&complaint(text));
+        line 6, column 5: unknown command "GETT"; hint: did you mean "GET"?"#]].assert_eq(&diagnostics(text));
     expect![[r#"
         line 1, column 1: missing section `acquire:` (it may be empty)
         line 1, column 1: missing section `release:` (it may be empty)"#]]
-    .assert_eq(&complaint("check:\n    GET {key} -> *: next\n"));
+    .assert_eq(&diagnostics("check:\n    GET {key} -> *: next\n"));
     expect![[r#"
         line 2, column 9: invalid parameter value "foo"; expected an integer or a duration such as `100ms`
         line 3, column 8: invalid parameter value ""; expected an integer or a duration such as `100ms`
         line 4, column 5: invalid name "ttl"; choose an unused name of lowercase letters, digits and underscores
-        line 5, column 1: unknown section "script"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`"#]].assert_eq(&complaint("parameters:\n    x = foo\n    y =\n    ttl = 5s\nscript:\n    return 1\n"));
+        line 5, column 1: unknown section "script"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`"#]].assert_eq(&diagnostics("parameters:\n    x = foo\n    y =\n    ttl = 5s\nscript:\n    return 1\n"));
 }
 
 #[test]
-fn a_typo_is_shown_at_its_place_with_what_is_allowed() {
+fn errors_show_the_position_and_valid_alternatives() {
     let changes = [
         ("", ""),
         ("acquire:", "aquire:"),
@@ -143,7 +143,7 @@ fn a_typo_is_shown_at_its_place_with_what_is_allowed() {
         let text = WELL_FORMED.replacen(from, to, 1);
         assert!(from.is_empty() || text != WELL_FORMED, "{from} is not in the sample");
         let change = format!("{from} -> {to}").replace('\n', "\\n");
-        let _ = writeln!(log, "{change}\n    {}", complaint(&text));
+        let _ = writeln!(log, "{change}\n    {}", diagnostics(&text));
     }
     expect![[r#"
          -> 
@@ -246,8 +246,9 @@ fn a_typo_is_shown_at_its_place_with_what_is_allowed() {
 }
 
 #[test]
-fn what_the_scenario_decides_is_not_written_as_a_number_or_a_name() {
-    let listing = |command: &str| complaint(&format!("acquire:\n  {command} -> *: next  # as in our code\nrelease:\n"));
+fn rejects_hard_coded_ttls_and_keys() {
+    let definition =
+        |command: &str| diagnostics(&format!("acquire:\n  {command} -> *: next  # as in our code\nrelease:\n"));
     expect![[r#"
         line 2, column 21: hard-coded TTL; replace 30000 with {ttl_ms}; hint: set the TTL in the scenario's [lock] table: ttl = "30000ms"
         ok: 1 lines
@@ -263,93 +264,93 @@ fn what_the_scenario_decides_is_not_written_as_a_number_or_a_name() {
             "SETEX {key} 30 x",
             "SET lock x PX {ttl_ms}",
         ]
-        .map(listing)
+        .map(definition)
         .join("\n"),
     );
 }
 
 #[test]
-fn a_parameter_is_written_with_the_unit_that_it_needs() {
-    let listing = |word: &str| {
-        complaint(&format!(
-            "parameters:\n  n = 2\n  limit = 100ms\nacquire:\n  WAIT {word} -> >={{n}}: next\n  GET {{key}}\nrelease:\n"
+fn only_duration_parameters_take_a_unit() {
+    let definition = |argument: &str| {
+        diagnostics(&format!(
+            "parameters:\n  n = 2\n  limit = 100ms\nacquire:\n  WAIT {argument} -> >={{n}}: next\n  GET {{key}}\nrelease:\n"
         ))
     };
     expect![[r#"
         ok: 2 lines
         line 5, column 13: {limit} is a duration and needs a unit; use {limit_ms} or {limit_s}
         line 5, column 9: {n} is an integer and takes no unit; use {n}
-        line 5, column 9: unknown placeholder {m}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(listing).join("\n"));
+        line 5, column 9: unknown placeholder {m}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(definition).join("\n"));
 }
 
 #[test]
-fn a_reply_is_known_by_its_name_only_where_it_has_come() {
+fn variables_are_scoped_to_their_section() {
     let in_order =
         "acquire:\n  fence = INCR {key}:fence\n  SET {key} {fence}\nrelease:\n  old = GET {key}\n  ECHO {old}\n";
-    assert!(Listing::parse(in_order).is_ok_and(|listing| listing.fences()));
+    assert!(Definition::parse(in_order).is_ok_and(|definition| definition.issues_fencing_tokens()));
     let elsewhere = "acquire:\nrelease:\n  old = GET {key}\ncheck:\n  ECHO {old}\n";
     expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}"]
-        .assert_eq(&complaint(elsewhere));
+        .assert_eq(&diagnostics(elsewhere));
 }
 
 #[test]
-fn a_reply_that_alone_says_whether_the_lock_was_free_is_looked_at_or_ignored_on_purpose() {
-    let listing = |line: &str| format!("acquire:\n    {line}\nrelease:\n    DEL {{key}}\n");
+fn conditional_writes_must_be_checked_or_explicitly_ignored() {
+    let definition = |line: &str| format!("acquire:\n    {line}\nrelease:\n    DEL {{key}}\n");
     for line in ["SET {key} {token} NX PX {ttl_ms}", "SETNX {key} {token}", "UPDATE locks SET locked_by = '{token}'"] {
-        let unheeded = complaint(&listing(line));
-        assert!(unheeded.contains("is not checked") && unheeded.contains("`-> *: ignore`"), "{unheeded}");
-        assert!(Listing::parse(&listing(&format!("{line} -> *: ignore"))).is_ok(), "{line}");
+        let message = diagnostics(&definition(line));
+        assert!(message.contains("is not checked") && message.contains("`-> *: ignore`"), "{message}");
+        assert!(Definition::parse(&definition(&format!("{line} -> *: ignore"))).is_ok(), "{line}");
     }
-    assert!(Listing::parse(&listing("SET {key} {token}")).is_ok(), "an unconditional SET needs no check");
+    assert!(Definition::parse(&definition("SET {key} {token}")).is_ok(), "an unconditional SET needs no check");
 }
 
 #[test]
-fn lua_nested_beyond_reason_is_an_error_and_no_crash() {
+fn deeply_nested_lua_is_rejected_without_crashing() {
     for unit in ["(", "{", "-", "f(", "if x then ", "x = function() "] {
         let script = unit.repeat(15_000 / unit.len());
         let text = format!("acquire:\n  EVAL @s 1 {{key}}\nrelease:\nscript s:\n  x = {script}\n");
-        let errors = Listing::parse(&text).expect_err("the nesting is too deep");
-        assert!(matches!(errors[..], [ListingError { problem: Problem::Lua { .. }, .. }]), "{unit}");
+        let errors = Definition::parse(&text).expect_err("the nesting is too deep");
+        assert!(matches!(errors[..], [DefinitionError { kind: ErrorKind::Lua { .. }, .. }]), "{unit}");
     }
 }
 
 #[test]
-fn indentation_that_a_file_adds_changes_nothing_but_the_place() {
+fn uniform_indentation_only_shifts_error_columns() {
     let indented: String = WELL_FORMED.lines().map(|line| format!("        {line}\n")).collect();
-    let plain = Listing::parse(WELL_FORMED).expect("well formed");
-    let moved = Listing::parse(&indented).expect("well formed");
+    let plain = Definition::parse(WELL_FORMED).expect("well formed");
+    let moved = Definition::parse(&indented).expect("well formed");
     assert_eq!((&plain.lines, &plain.scripts), (&moved.lines, &moved.scripts));
-    let errors = Listing::parse(&indented.replace("SET {key}", "SETT {key}")).expect_err("a typo");
+    let errors = Definition::parse(&indented.replace("SET {key}", "SETT {key}")).expect_err("a typo");
     assert_eq!((errors[0].line, errors[0].column), (2, 13));
 }
 
 #[test]
-fn words_keep_their_quotes_braces_and_escapes() {
+fn parses_quotes_braces_and_escapes() {
     let text = r#"
 acquire:
     SET {{order}}:{key} "two words, \"quoted\" -> {token}" -> "a, b: c": next
 release:
 "#;
-    let listing = Listing::parse(text).expect("well formed");
-    let words: Vec<String> = listing.lines[0].words.iter().map(|word| format!("{:?}", word.parts())).collect();
+    let definition = Definition::parse(text).expect("well formed");
+    let args: Vec<String> = definition.lines[0].args.iter().map(|argument| format!("{:?}", argument.parts())).collect();
     expect![[r#"
         [Text("SET")]
         [Text("{order}:"), Key]
         [Text("two words, \"quoted\" -> "), Token]"#]]
-    .assert_eq(&words.join("\n"));
-    assert_eq!(listing.lines[0].number, 3);
+    .assert_eq(&args.join("\n"));
+    assert_eq!(definition.lines[0].number, 3);
 }
 
 #[test]
-fn every_shipped_listing_says_what_it_is() {
+fn built_in_locks_have_the_expected_guarantees_and_parameters() {
     let mut log = String::new();
-    for kind in kinds() {
-        let Kind { name, promises, has_lease, parameters, .. } = kind;
+    for spec in all_specs() {
+        let LockSpec { name, guarantees, has_lease, parameters, .. } = spec;
         let parameters: Vec<&str> = parameters.iter().map(|parameter| parameter.name.as_str()).collect();
         let _ = writeln!(
             log,
             "{name}: excludes {}, fences {}, lease {has_lease}, parameters {parameters:?}",
-            promises.exclusion, promises.fencing
+            guarantees.exclusion, guarantees.fencing
         );
     }
     expect![[r#"
@@ -404,19 +405,19 @@ fn every_shipped_listing_says_what_it_is() {
 }
 
 #[test]
-fn every_whole_listing_of_the_documentation_parses() {
+fn documentation_examples_parse() {
     for page in
         [include_str!("../../../../docs/lock-definitions.md"), include_str!("../../../../docs/zh/lock-definitions.md")]
     {
         let blocks = page.split("```text\n").skip(1).filter_map(|block| block.split("```").next());
         // Definitions embedded in a scenario are covered by the scenario tests.
-        let is_whole = |block: &&str| {
+        let is_complete = |block: &&str| {
             block.contains("acquire:") && block.contains("release:") && !block.contains("listing = \"\"\"")
         };
-        let whole: Vec<&str> = blocks.filter(is_whole).collect();
-        assert!(!whole.is_empty());
-        for block in whole {
-            if let Err(errors) = Listing::parse(block) {
+        let complete: Vec<&str> = blocks.filter(is_complete).collect();
+        assert!(!complete.is_empty());
+        for block in complete {
+            if let Err(errors) = Definition::parse(block) {
                 panic!("{errors:?} in\n{block}");
             }
         }
@@ -426,7 +427,7 @@ fn every_whole_listing_of_the_documentation_parses() {
 proptest! {
     #[test]
     fn arbitrary_text_never_panics(text in "\\PC{0,200}") {
-        let _ = Listing::parse(&text);
+        let _ = Definition::parse(&text);
     }
 
     #[test]
@@ -435,10 +436,9 @@ proptest! {
         let at = at.min(chars.len());
         let end = (at + cut).min(chars.len());
         let text: String = chars[..at].iter().copied().chain(insert.chars()).chain(chars[end..].iter().copied()).collect();
-        for error in Listing::parse(&text).err().into_iter().flatten() {
+        for error in Definition::parse(&text).err().into_iter().flatten() {
             prop_assert!(error.line >= 1 && error.line as usize <= text.lines().count().max(1));
-            prop_assert!(!error.message().en.is_empty() && !error.message().zh.is_empty());
+            prop_assert!(!error.message().english().is_empty() && !error.message().chinese().is_empty());
         }
     }
 }
-//@ complaint diagnostics, told format_error, unheeded message, is_whole is_complete, whole complete, promises guarantees, words args, word argument, everything_that_is_wrong_is_told_at_once_and_nothing_that_only_follows reports_all_errors_except_cascading_ones, a_title_that_is_not_written_as_one_keeps_its_lines recovers_from_malformed_headers, a_typo_is_shown_at_its_place_with_what_is_allowed errors_show_the_position_and_valid_alternatives, what_the_scenario_decides_is_not_written_as_a_number_or_a_name rejects_hard_coded_ttls_and_keys, a_parameter_is_written_with_the_unit_that_it_needs only_duration_parameters_take_a_unit, a_reply_is_known_by_its_name_only_where_it_has_come variables_are_scoped_to_their_section, a_reply_that_alone_says_whether_the_lock_was_free_is_looked_at_or_ignored_on_purpose conditional_writes_must_be_checked_or_explicitly_ignored, lua_nested_beyond_reason_is_an_error_and_no_crash deeply_nested_lua_is_rejected_without_crashing, indentation_that_a_file_adds_changes_nothing_but_the_place uniform_indentation_only_shifts_error_columns, words_keep_their_quotes_braces_and_escapes parses_quotes_braces_and_escapes, every_shipped_listing_says_what_it_is built_in_locks_have_the_expected_guarantees_and_parameters, every_whole_listing_of_the_documentation_parses documentation_examples_parse, kind spec, listing definition, waits is_waiting, ends expires_at, written format_request

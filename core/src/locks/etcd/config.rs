@@ -1,93 +1,93 @@
 //! The configuration and commands of an etcd client.
 
-use crate::history::{Code, Phase, Section};
-use crate::locks::single_service::{Inquiry, Terms};
+use crate::history::{CodeLocation, Phase, Section};
+use crate::locks::single_service::{CommonConfig, ServiceOperation};
 use crate::locks::{Identity, Params};
 use crate::time::Span;
 use crate::wire::Command;
 
 /// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
-pub(super) const CODE: &str = include_str!("etcd.txt");
+pub(super) const PSEUDOCODE: &str = include_str!("etcd.txt");
 
 /// A request to etcd.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Question {
+pub enum Operation {
     /// Create a lease.
     Grant,
     /// Add the client's key to the queue and read the head of the queue.
-    Enter,
+    Enqueue,
     /// Find the key immediately ahead of the client's.
-    Ahead,
+    FindPredecessor,
     /// Wait for the predecessor to be deleted.
     Watch,
     /// Verify that the client's key still exists after waiting.
     Reread,
     /// Renew the lease.
-    Keep,
+    KeepAlive,
     /// Replace an expired lease in the background (`retake`).
     Regrant,
     /// Enqueue with the replacement lease in the background (`retake`).
-    Reenter,
+    Requeue,
     /// Delete the client's key.
-    Leave,
+    Delete,
     /// Revoke the lease. The response is ignored.
     Revoke,
     /// Check whether the client's key still exists, on behalf of the application.
-    Look,
+    Check,
 }
 
-impl Inquiry for Question {
-    fn code(self) -> Code {
+impl ServiceOperation for Operation {
+    fn source_line(self) -> CodeLocation {
         let (section, line) = match self {
-            Question::Grant | Question::Regrant => (Section::Acquire, 4),
-            Question::Enter | Question::Reenter => (Section::Acquire, 5),
-            Question::Ahead => (Section::Acquire, 8),
-            Question::Watch => (Section::Acquire, 9),
-            Question::Reread => (Section::Acquire, 10),
-            Question::Keep => (Section::Renew, 12),
-            Question::Leave => (Section::Release, 14),
-            Question::Revoke => (Section::Release, 15),
-            Question::Look => (Section::Check, 17),
+            Operation::Grant | Operation::Regrant => (Section::Acquire, 4),
+            Operation::Enqueue | Operation::Requeue => (Section::Acquire, 5),
+            Operation::FindPredecessor => (Section::Acquire, 8),
+            Operation::Watch => (Section::Acquire, 9),
+            Operation::Reread => (Section::Acquire, 10),
+            Operation::KeepAlive => (Section::Renew, 12),
+            Operation::Delete => (Section::Release, 14),
+            Operation::Revoke => (Section::Release, 15),
+            Operation::Check => (Section::Check, 17),
         };
-        Code { section, line }
+        CodeLocation { section, line }
     }
 
     fn phase(self) -> Phase {
         match self {
-            Question::Regrant | Question::Reenter => Phase::Renew,
-            _ => self.code().section.phase(),
+            Operation::Regrant | Operation::Requeue => Phase::Renew,
+            _ => self.source_line().section.phase(),
         }
     }
 
     fn is_watch(self) -> bool {
-        self == Question::Watch
+        self == Operation::Watch
     }
 }
 
 /// The immutable configuration of an etcd client.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Setup {
-    pub terms: Terms,
+pub struct Config {
+    pub common: CommonConfig,
     /// Whether the client verifies its key after waiting.
     pub reread: bool,
     /// Whether a holder silently reacquires the lock after its lease has expired.
     pub retake: bool,
 }
 
-impl Setup {
-    pub fn new(params: &Params, identity: Identity) -> Setup {
-        Setup {
-            terms: Terms::new(params, identity, Span(params.ttl.micros() / 3)),
-            reread: params.switch("reread").unwrap_or(true),
-            retake: params.switch("retake").unwrap_or(false),
+impl Config {
+    pub fn new(params: &Params, identity: Identity) -> Config {
+        Config {
+            common: CommonConfig::new(params, identity, Span(params.ttl.micros() / 3)),
+            reread: params.flag("reread").unwrap_or(true),
+            retake: params.flag("retake").unwrap_or(false),
         }
     }
 
     pub fn grant(&self) -> Command {
-        Command::new(["lease", "grant", &self.terms.params.ttl.micros().div_ceil(1_000_000).to_string()])
+        Command::new(["lease", "grant", &self.common.params.ttl.micros().div_ceil(1_000_000).to_string()])
     }
 
-    pub fn keep(&self, lease: u64) -> Command {
+    pub fn keep_alive(&self, lease: u64) -> Command {
         Command::new(["lease", "keep-alive", &lease.to_string()])
     }
 
@@ -95,15 +95,15 @@ impl Setup {
         Command::new(["lease", "revoke", &lease.to_string()])
     }
 
-    pub fn enter(&self, lease: u64, number: u32) -> Command {
-        let (mine, below) = (&*self.key(lease), &*self.prefix());
+    pub fn enqueue(&self, lease: u64, number: u32) -> Command {
+        let (key, prefix) = (&*self.key(lease), &*self.prefix());
         let (condition, lease, token) =
-            (format!("create({mine})=0"), format!("--lease={lease}"), self.terms.token(number));
-        let then = ["txn", "if", &condition, "then", "put", mine, &token, &lease, "get", below, "--first"];
-        Command::new(then.into_iter().chain(["else", "get", mine, "get", below, "--first"]))
+            (format!("create({key})=0"), format!("--lease={lease}"), self.common.token(number));
+        let then = ["txn", "if", &condition, "then", "put", key, &token, &lease, "get", prefix, "--first"];
+        Command::new(then.into_iter().chain(["else", "get", key, "get", prefix, "--first"]))
     }
 
-    pub fn ahead(&self, revision: u64) -> Command {
+    pub fn find_predecessor(&self, revision: u64) -> Command {
         Command::new(["get", &*self.prefix(), &format!("--last-before={revision}")])
     }
 
@@ -121,11 +121,10 @@ impl Setup {
 
     /// Returns the common prefix of the holder's and all waiters' keys.
     fn prefix(&self) -> String {
-        format!("{}/", self.terms.params.key)
+        format!("{}/", self.common.params.key)
     }
 
     fn key(&self, lease: u64) -> String {
-        format!("{}/{lease}", self.terms.params.key)
+        format!("{}/{lease}", self.common.params.key)
     }
 }
-//@ Enter Enqueue, Reenter Requeue, Ahead FindPredecessor, Keep KeepAlive, Leave Delete, keep keep_alive, enter enqueue, ahead find_predecessor, below prefix, mine key, Setup Config, Question Operation, Look Check, terms common, CODE PSEUDOCODE

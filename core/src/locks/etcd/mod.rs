@@ -12,202 +12,216 @@ mod spec;
 #[cfg(test)]
 mod tests;
 
-use config::{Question, Setup};
-use reply::{entered, key, lease};
-pub(super) use spec::kind;
+use config::{Config, Operation};
+use reply::{parse_key, parse_lease, parse_position};
+pub(super) use spec::spec;
 
-use super::single_service::{Again, Answer, Attempt, Inquiry, OnSession, OneService, Protocol, Session, Terms, Work};
-use crate::history::{LockEvent, Refusal, Token};
+use super::single_service::{
+    Attempt, CommonConfig, Protocol, Reentrancy, Response, ServiceClient, ServiceOperation, Session, SessionProtocol,
+    State,
+};
+use crate::history::{LockEvent, LockFailure, Token};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, Reply};
 
 /// A client of the etcd lock. It creates a lease for each hold.
-pub type Etcd = OneService<Setup>;
+pub type Etcd = ServiceClient<Config>;
 
 /// The client's key in the queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct OwnKey {
+pub struct QueueKey {
     /// The key's creation revision, or 0 before it is created.
     revision: u64,
 }
 
-impl Protocol for Setup {
-    type Question = Question;
-    type Known = Option<Session<OwnKey>>;
+impl Protocol for Config {
+    type Operation = Operation;
+    type State = Option<Session<QueueKey>>;
 
-    const AGAIN: Again = Again::Asked;
+    const REENTRANCY: Reentrancy = Reentrancy::Forwarded;
 
-    fn terms(&self) -> &Terms {
-        &self.terms
+    fn common(&self) -> &CommonConfig {
+        &self.common
     }
 
-    fn try_once(client: &mut Etcd, now: LocalTime, attempt: Attempt) {
-        let (question, command) = match &client.known {
-            None => (Question::Grant, client.setup.grant()),
-            Some(session) => (Question::Enter, client.setup.enter(session.id, attempt.number)),
+    fn try_acquire(client: &mut Etcd, now: LocalTime, attempt: Attempt) {
+        let (operation, command) = match &client.protocol_state {
+            None => (Operation::Grant, client.config.grant()),
+            Some(session) => (Operation::Enqueue, client.config.enqueue(session.id, attempt.number)),
         };
-        client.desk.ask(now, question, command);
+        client.pending.send(now, operation, command);
     }
 
-    fn acquiring(client: &mut Etcd, now: LocalTime, attempt: Attempt, question: Question, answer: &Answer) {
-        let reply = match answer {
-            Answer::None(why) => return client.delay(now, attempt, why.clone()),
+    fn on_acquire_response(
+        client: &mut Etcd,
+        now: LocalTime,
+        attempt: Attempt,
+        operation: Operation,
+        response: &Response,
+    ) {
+        let reply = match response {
+            Response::NoReply(reason) => return client.schedule_retry(now, attempt, reason.clone()),
             // The lease has expired, which also removed the client from the queue.
-            Answer::Reply(reply) if reply.error_code().is_some() => return client.refuse(now, Refusal::Expired),
-            Answer::Reply(reply) => reply,
-        };
-        match question {
-            Question::Grant => match lease(reply) {
-                Some(lease) => {
-                    client.opened(now, lease);
-                    client.try_once(now, attempt);
-                }
-                None => client.refuse(now, Refusal::NotHolder),
-            },
-            Question::Enter => match (entered(reply), &mut client.known) {
-                (Some(place), Some(session)) => {
-                    session.own.revision = place.revision;
-                    if place.is_first {
-                        return is_first(client, now, attempt);
-                    }
-                    if attempt.is_over(now.monotonic) {
-                        return client.refuse(now, Refusal::Held);
-                    }
-                    client.desk.ask(now, Question::Ahead, client.setup.ahead(place.revision));
-                }
-                _ => client.refuse(now, Refusal::Expired),
-            },
-            Question::Ahead => match key(reply) {
-                Some((ahead, revision)) => {
-                    client.desk.ask(now, Question::Watch, client.setup.watch(&ahead, revision));
-                }
-                None if client.setup.reread => client.ask_of_session(now, Question::Reread, Setup::read),
-                None => is_first(client, now, attempt),
-            },
-            Question::Watch => {
-                let revision = client.known.map_or(0, |session| session.own.revision);
-                client.desk.ask(now, Question::Ahead, client.setup.ahead(revision));
+            Response::Reply(reply) if reply.error_code().is_some() => {
+                return client.fail_acquire(now, LockFailure::Expired);
             }
-            Question::Reread if *reply == Reply::Nil => client.refuse(now, Refusal::Expired),
-            _ => is_first(client, now, attempt),
+            Response::Reply(reply) => reply,
+        };
+        match operation {
+            Operation::Grant => match parse_lease(reply) {
+                Some(lease) => {
+                    client.on_session_opened(now, lease);
+                    client.try_acquire(now, attempt);
+                }
+                None => client.fail_acquire(now, LockFailure::NotHolder),
+            },
+            Operation::Enqueue => match (parse_position(reply), &mut client.protocol_state) {
+                (Some(position), Some(session)) => {
+                    session.data.revision = position.revision;
+                    if position.is_first {
+                        return on_queue_head(client, now, attempt);
+                    }
+                    if attempt.deadline_passed(now.monotonic) {
+                        return client.fail_acquire(now, LockFailure::Held);
+                    }
+                    client.pending.send(
+                        now,
+                        Operation::FindPredecessor,
+                        client.config.find_predecessor(position.revision),
+                    );
+                }
+                _ => client.fail_acquire(now, LockFailure::Expired),
+            },
+            Operation::FindPredecessor => match parse_key(reply) {
+                Some((predecessor, revision)) => {
+                    client.pending.send(now, Operation::Watch, client.config.watch(&predecessor, revision));
+                }
+                None if client.config.reread => client.send_in_session(now, Operation::Reread, Config::read),
+                None => on_queue_head(client, now, attempt),
+            },
+            Operation::Watch => {
+                let revision = client.protocol_state.map_or(0, |session| session.data.revision);
+                client.pending.send(now, Operation::FindPredecessor, client.config.find_predecessor(revision));
+            }
+            Operation::Reread if *reply == Reply::Nil => client.fail_acquire(now, LockFailure::Expired),
+            _ => on_queue_head(client, now, attempt),
         }
     }
 
     /// Leaves the queue by revoking the lease, unless an outer hold still uses it.
-    fn give_up(client: &mut Etcd, now: LocalTime) {
-        client.desk.drop_questions(Question::is_watch);
+    fn abort_acquire(client: &mut Etcd, now: LocalTime) {
+        client.pending.cancel_where(Operation::is_watch);
         if client.hold.is_none() {
-            client.close(now);
+            client.close_session(now);
         }
     }
 
-    fn keep(client: &mut Etcd, now: LocalTime) {
-        client.beat(now);
+    fn on_renewal_timer(client: &mut Etcd, now: LocalTime) {
+        client.on_heartbeat_timer(now);
     }
 
-    fn keeps_at(client: &Etcd) -> Option<i64> {
-        client.beats_at()
+    fn renewal_deadline(client: &Etcd) -> Option<i64> {
+        client.session_deadline()
     }
 
-    fn renewing(client: &mut Etcd, now: LocalTime, question: Question, answer: &Answer) {
-        if question != Question::Keep {
-            retaking(client, now, question, answer);
-        } else if client.known.is_some() {
-            client.beaten(now, answer);
+    fn on_renew_response(client: &mut Etcd, now: LocalTime, operation: Operation, response: &Response) {
+        if operation != Operation::KeepAlive {
+            on_retake_response(client, now, operation, response);
+        } else if client.protocol_state.is_some() {
+            client.on_heartbeat_response(now, response);
         }
     }
 
-    fn give_back(client: &mut Etcd, now: LocalTime) {
-        client.ask_of_session(now, Question::Leave, Setup::delete);
+    fn start_release(client: &mut Etcd, now: LocalTime) {
+        client.send_in_session(now, Operation::Delete, Config::delete);
     }
 
     /// Like the real library, this ignores whether the key existed, and even a nested release deletes the key.
-    fn releasing(client: &mut Etcd, now: LocalTime, question: Question, answer: &Answer) {
-        let Some(mut hold) = client.hold.filter(|_| question == Question::Leave) else { return };
+    fn on_release_response(client: &mut Etcd, now: LocalTime, operation: Operation, response: &Response) {
+        let Some(mut hold) = client.hold.filter(|_| operation == Operation::Delete) else { return };
         hold.depth -= 1;
         if hold.depth == 0 {
-            client.close(now);
+            client.close_session(now);
         }
-        client.released(match answer.refusal() {
-            Some(why) => LockEvent::ReleaseFailed { why },
-            None if hold.depth > 0 => LockEvent::Descended { count: hold.depth },
+        client.finish_release(match response.failure() {
+            Some(reason) => LockEvent::ReleaseFailed { reason },
+            None if hold.depth > 0 => LockEvent::ReleasedNested { count: hold.depth },
             None => LockEvent::Released,
         });
         client.hold = Some(hold).filter(|hold| hold.depth > 0);
     }
 
-    fn look(client: &mut Etcd, now: LocalTime) {
-        client.ask_of_session(now, Question::Look, Setup::read);
+    fn start_check(client: &mut Etcd, now: LocalTime) {
+        client.send_in_session(now, Operation::Check, Config::read);
     }
 
-    fn is_mine(_: &Etcd, _: LocalTime, answer: &Answer) -> bool {
-        answer.ok().is_some_and(|reply| *reply != Reply::Nil)
+    fn confirms_ownership(_: &Etcd, _: LocalTime, response: &Response) -> bool {
+        response.ok().is_some_and(|reply| *reply != Reply::Nil)
     }
 }
 
-impl OnSession for Setup {
-    type Data = OwnKey;
+impl SessionProtocol for Config {
+    type Data = QueueKey;
 
-    const BEAT: Question = Question::Keep;
-    const CLOSE: Question = Question::Revoke;
+    const HEARTBEAT: Operation = Operation::KeepAlive;
+    const CLOSE: Operation = Operation::Revoke;
 
-    fn beat(&self, lease: u64) -> Command {
-        self.keep(lease)
+    fn heartbeat_command(&self, lease: u64) -> Command {
+        self.keep_alive(lease)
     }
 
-    fn close(&self, lease: u64) -> Command {
+    fn close_command(&self, lease: u64) -> Command {
         self.revoke(lease)
     }
 
     /// With `retake`, the client relies on etcd to report expiry instead of timing out locally.
-    fn patience(client: &Etcd) -> Option<Span> {
-        (!client.setup.retake).then_some(client.setup.terms.params.ttl)
+    fn session_timeout(client: &Etcd) -> Option<Span> {
+        (!client.config.retake).then_some(client.config.common.params.ttl)
     }
 
     /// A waiter does not start over. It detects the expiry when it rereads its key.
-    fn session_is_over(client: &mut Etcd, now: LocalTime) {
-        if client.setup.retake && client.holds() {
-            return client.desk.ask(now, Question::Regrant, client.setup.grant());
+    fn on_session_expired(client: &mut Etcd, now: LocalTime) {
+        if client.config.retake && client.holds_lock() {
+            return client.pending.send(now, Operation::Regrant, client.config.grant());
         }
-        client.stop_beating();
-        client.lose();
+        client.stop_heartbeats();
+        client.mark_lost();
     }
 }
 
 /// Completes the acquire once the client has reached the head of the queue.
-fn is_first(client: &mut Etcd, now: LocalTime, attempt: Attempt) {
-    client.work = Work::Idle;
-    let Some(session) = client.known else { return client.refuse(now, Refusal::Expired) };
+fn on_queue_head(client: &mut Etcd, now: LocalTime, attempt: Attempt) {
+    client.state = State::Idle;
+    let Some(session) = client.protocol_state else { return client.fail_acquire(now, LockFailure::Expired) };
     if let Some(hold) = &mut client.hold {
         hold.depth += 1;
         let count = hold.depth;
-        return client.desk.tell(LockEvent::Reentered { count });
+        return client.pending.emit(LockEvent::Reentered { count });
     }
     let valid_for = client.valid_for(now);
-    client.acquired(attempt, Some(Token::Number(session.own.revision)), valid_for);
+    client.finish_acquire(attempt, Some(Token::Fencing(session.data.revision)), valid_for);
 }
 
 /// Continues to replace an expired lease. If the queue is empty, the application only sees a successful renewal.
-fn retaking(client: &mut Etcd, now: LocalTime, question: Question, answer: &Answer) {
-    let held = client.hold.filter(|_| client.holds());
-    let (Some(hold), Some(reply)) = (held, answer.ok()) else { return client.lose() };
-    if question == Question::Regrant {
-        let Some(lease) = lease(reply) else {
-            client.known = None;
-            return client.lose();
+fn on_retake_response(client: &mut Etcd, now: LocalTime, operation: Operation, response: &Response) {
+    let held = client.hold.filter(|_| client.holds_lock());
+    let (Some(hold), Some(reply)) = (held, response.ok()) else { return client.mark_lost() };
+    if operation == Operation::Regrant {
+        let Some(lease) = parse_lease(reply) else {
+            client.protocol_state = None;
+            return client.mark_lost();
         };
-        client.opened(now, lease);
-        return client.desk.ask(now, Question::Reenter, client.setup.enter(lease, hold.number));
+        client.on_session_opened(now, lease);
+        return client.pending.send(now, Operation::Requeue, client.config.enqueue(lease, hold.number));
     }
-    match (entered(reply), &mut client.known) {
-        (Some(place), Some(session)) if place.is_first => {
-            session.own.revision = place.revision;
-            client.extended(now);
+    match (parse_position(reply), &mut client.protocol_state) {
+        (Some(position), Some(session)) if position.is_first => {
+            session.data.revision = position.revision;
+            client.emit_renewal(now);
         }
         _ => {
-            client.lose();
-            client.close(now);
+            client.mark_lost();
+            client.close_session(now);
         }
     }
 }
-//@ OwnKey QueueKey, is_first on_queue_head, retaking on_retake_response, place position, ahead predecessor, why reason, answer response, question operation, terms common

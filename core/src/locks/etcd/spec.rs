@@ -1,17 +1,18 @@
 //! The description and parameters of the `etcd` lock.
 
 use super::Etcd;
-use super::config::{CODE, Setup};
-use crate::history::Promises;
+use super::config::{Config, PSEUDOCODE};
+use crate::history::Guarantees;
 use crate::i18n::Text;
 use crate::locks::explanation::explanation;
 use crate::locks::{
-    Client, Defaults, Implementation, Kind, LONGEST_TTL, Needs, Parameter, RENEW_EVERY, Range, Reading, Standing, Value,
+    Client, Defaults, HolderRule, Implementation, LockCategory, LockSpec, MAX_TTL, Parameter, RENEW_EVERY, Range,
+    ServerRequirement, Value,
 };
 use crate::time::Span;
 
-pub(in crate::locks) fn kind() -> Kind {
-    Kind {
+pub(in crate::locks) fn spec() -> LockSpec {
+    LockSpec {
         name: "etcd".into(),
         aliases: &["etcd-lock", "concurrency-mutex"],
         summary: Text::new(
@@ -19,35 +20,35 @@ pub(in crate::locks) fn kind() -> Kind {
             "每个客户端创建一个绑定租约的键：最早创建者持有锁，其 revision 即防护令牌。",
         ),
         explanation: explanation!("etcd").into(),
-        code: CODE.into(),
-        standing: Standing::Mechanism,
-        needs: Needs::Etcd,
-        promises: Promises { exclusion: true, fencing: true, overtaking: None },
+        source: PSEUDOCODE.into(),
+        category: LockCategory::Algorithm,
+        requires: ServerRequirement::Etcd,
+        guarantees: Guarantees { exclusion: true, fencing: true, max_overtakes: None },
         has_lease: true,
         defaults: Defaults::default(),
         parameters: parameters(),
-        implementation: Implementation::Machine {
-            build: |params, identity| Client::Etcd(Etcd::new(Setup::new(params, identity))),
-            reading: |params| Reading::First { below: format!("{}/", params.key).into() },
+        implementation: Implementation::Native {
+            build: |params, identity| Client::Etcd(Etcd::new(Config::new(params, identity))),
+            holder_rule: |params| HolderRule::Oldest { prefix: format!("{}/", params.key).into() },
         },
     }
 }
 
 fn parameters() -> Vec<Parameter> {
-    let switch = |name: &str, default, summary| Parameter {
+    let flag = |name: &str, default, summary| Parameter {
         name: name.into(),
-        range: Range::Switch,
-        default: Some(Value::Switch(default)),
+        range: Range::Bool,
+        default: Some(Value::Bool(default)),
         summary,
     };
     vec![
         Parameter {
             name: RENEW_EVERY.into(),
-            range: Range::Span { least: Span::from_millis(1), most: LONGEST_TTL },
+            range: Range::Span { min: Span::from_millis(1), max: MAX_TTL },
             default: None,
             summary: Text::new("Keep-alive interval. Defaults to TTL/3.", "keep-alive 间隔，默认为 TTL/3。"),
         },
-        switch(
+        flag(
             "reread",
             true,
             Text::new(
@@ -55,7 +56,7 @@ fn parameters() -> Vec<Parameter> {
                 "等待结束后是否确认自己的键仍然存在；etcd 3.4.3 不做此检查。",
             ),
         ),
-        switch(
+        flag(
             "retake",
             false,
             Text::new(
@@ -65,4 +66,3 @@ fn parameters() -> Vec<Parameter> {
         ),
     ]
 }
-//@ kind spec, least min, most max, switch flag

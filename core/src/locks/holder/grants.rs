@@ -2,7 +2,7 @@
 
 use smallvec::SmallVec;
 
-use super::Holding;
+use super::Ownership;
 use crate::history::{GrantEnd, GrantEvent, GrantId};
 use crate::time::Time;
 use crate::wire::ClientId;
@@ -15,7 +15,7 @@ pub enum ChangeCause {
     /// Expiry, through elapsed time or a jump of the server's clock.
     Expired,
     /// Data loss through a failover, a restart without persistence, or eviction.
-    Vanished,
+    DataLoss,
 }
 
 /// Tracks the grants of one lock by comparing successive snapshots of its ownership.
@@ -24,29 +24,29 @@ pub enum ChangeCause {
 /// [`advance`](Self::advance) when [`next_expiry`](Self::next_expiry) is reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GrantTracker {
-    granted: u32,
-    live: SmallVec<[(GrantId, Holding); 1]>,
+    grant_count: u32,
+    active: SmallVec<[(GrantId, Ownership); 1]>,
 }
 
 impl GrantTracker {
     /// Returns the active grants, oldest first.
-    pub fn live(&self) -> impl Iterator<Item = (GrantId, &Holding)> {
-        self.live.iter().map(|(grant, holding)| (*grant, holding))
+    pub fn active(&self) -> impl Iterator<Item = (GrantId, &Ownership)> {
+        self.active.iter().map(|(grant, ownership)| (*grant, ownership))
     }
 
     /// Returns the earliest expiry time of any active grant.
-    pub fn next_end(&self) -> Option<Time> {
-        self.live.iter().filter_map(|(_, holding)| holding.ends).min()
+    pub fn next_expiry(&self) -> Option<Time> {
+        self.active.iter().filter_map(|(_, ownership)| ownership.expires_at).min()
     }
 
     /// Ends the grants that have expired by `now`.
     pub fn advance(&mut self, now: Time, out: &mut Vec<GrantEvent>) {
-        self.live.retain(|(grant, holding)| {
-            let over = holding.ends.is_some_and(|ends| ends <= now);
-            if over {
-                out.push(GrantEvent::Ended { grant: *grant, why: GrantEnd::Expired, by: None });
+        self.active.retain(|(grant, ownership)| {
+            let expired = ownership.expires_at.is_some_and(|expires_at| expires_at <= now);
+            if expired {
+                out.push(GrantEvent::Ended { grant: *grant, reason: GrantEnd::Expired, by: None });
             }
-            !over
+            !expired
         });
     }
 
@@ -54,54 +54,54 @@ impl GrantTracker {
     /// then new grants.
     ///
     /// A grant continues if a failover moved its record to another node with the same holder.
-    pub fn observe(&mut self, now: Time, holdings: &[Holding], cause: ChangeCause, out: &mut Vec<GrantEvent>) {
+    pub fn observe(&mut self, now: Time, owners: &[Ownership], cause: ChangeCause, out: &mut Vec<GrantEvent>) {
         self.advance(now, out);
         let same =
-            self.live.len() == holdings.len() && self.live.iter().zip(holdings).all(|((_, old), new)| old == new);
+            self.active.len() == owners.len() && self.active.iter().zip(owners).all(|((_, old), new)| old == new);
         if same {
             return;
         }
         let by = match cause {
             ChangeCause::Command(by) => by,
-            ChangeCause::Expired | ChangeCause::Vanished => None,
+            ChangeCause::Expired | ChangeCause::DataLoss => None,
         };
-        let mut fresh: Vec<Holding> =
-            holdings.iter().filter(|new| new.ends.is_none_or(|ends| ends > now)).cloned().collect();
-        let mut moved = Vec::new();
-        self.live.retain_mut(|(grant, old)| {
-            let Some(position) = continuation(old, &fresh) else {
-                let why = match cause {
+        let mut unmatched: Vec<Ownership> =
+            owners.iter().filter(|new| new.expires_at.is_none_or(|expires_at| expires_at > now)).cloned().collect();
+        let mut expiry_changes = Vec::new();
+        self.active.retain_mut(|(grant, old)| {
+            let Some(position) = continuation(old, &unmatched) else {
+                let reason = match cause {
                     ChangeCause::Command(_) => GrantEnd::Removed,
                     ChangeCause::Expired => GrantEnd::Expired,
-                    ChangeCause::Vanished => GrantEnd::Vanished,
+                    ChangeCause::DataLoss => GrantEnd::Lost,
                 };
-                out.push(GrantEvent::Ended { grant: *grant, why, by });
+                out.push(GrantEvent::Ended { grant: *grant, reason, by });
                 return false;
             };
-            let new = fresh.remove(position);
-            if new.ends != old.ends {
-                moved.push(GrantEvent::Moved { grant: *grant, ends: new.ends, by });
+            let new = unmatched.remove(position);
+            if new.expires_at != old.expires_at {
+                expiry_changes.push(GrantEvent::ExpiryChanged { grant: *grant, expires_at: new.expires_at, by });
             }
             *old = new;
             true
         });
-        out.append(&mut moved);
-        for holding in fresh {
-            self.granted += 1;
-            let grant = GrantId(self.granted);
-            let Holding { holder, mode, ends, .. } = holding.clone();
-            out.push(GrantEvent::Granted { grant, holder, mode, ends });
-            self.live.push((grant, holding));
+        out.append(&mut expiry_changes);
+        for ownership in unmatched {
+            self.grant_count += 1;
+            let grant = GrantId(self.grant_count);
+            let Ownership { holder, mode, expires_at, .. } = ownership.clone();
+            out.push(GrantEvent::Granted { grant, holder, mode, expires_at });
+            self.active.push((grant, ownership));
         }
     }
 }
 
 /// Returns the index of the entry that continues the grant of `old`, if any.
-fn continuation(old: &Holding, fresh: &[Holding]) -> Option<usize> {
-    let same_lease = |new: &Holding| new.holder == old.holder && new.mode == old.mode && new.identity == old.identity;
+fn continuation(old: &Ownership, unmatched: &[Ownership]) -> Option<usize> {
+    let same_lease = |new: &Ownership| new.holder == old.holder && new.mode == old.mode && new.lease_id == old.lease_id;
     let carried_over =
-        |new: &Holding| new.holder == old.holder && new.mode == old.mode && new.identity.0 != old.identity.0;
-    fresh.iter().position(same_lease).or_else(|| fresh.iter().position(carried_over))
+        |new: &Ownership| new.holder == old.holder && new.mode == old.mode && new.lease_id.0 != old.lease_id.0;
+    unmatched.iter().position(same_lease).or_else(|| unmatched.iter().position(carried_over))
 }
 
 #[cfg(test)]
@@ -120,17 +120,22 @@ mod tests {
         Time::START + Span::from_secs(number)
     }
 
-    fn held(holder: ClientId, ends: u64, node: u8, created: u64) -> Holding {
-        Holding { holder, mode: Mode::Exclusive, ends: Some(second(ends)), identity: (NodeId(node), created) }
+    fn held(holder: ClientId, expires_at: u64, node: u8, created: u64) -> Ownership {
+        Ownership {
+            holder,
+            mode: Mode::Exclusive,
+            expires_at: Some(second(expires_at)),
+            lease_id: (NodeId(node), created),
+        }
     }
 
     /// Feeds the observations to a tracker and returns a log of the resulting events.
-    fn told(observations: &[(u64, &[Holding], ChangeCause)]) -> String {
+    fn event_log(observations: &[(u64, &[Ownership], ChangeCause)]) -> String {
         let mut tracker = GrantTracker::default();
         let mut log = String::new();
-        for (at, holdings, cause) in observations {
+        for (at, owners, cause) in observations {
             let mut events = Vec::new();
-            tracker.observe(second(*at), holdings, *cause, &mut events);
+            tracker.observe(second(*at), owners, *cause, &mut events);
             for event in events {
                 log += &format!("{at}s {event:?}\n");
             }
@@ -139,9 +144,9 @@ mod tests {
     }
 
     #[test]
-    fn a_release_ends_a_grant_and_says_whose_command_did_it() {
+    fn release_ends_a_grant_and_records_the_releasing_client() {
         let by = |client| ChangeCause::Command(Some(client));
-        let log = told(&[
+        let log = event_log(&[
             (0, &[held(A, 10, 0, 1)], by(A)),
             (5, &[held(A, 15, 0, 1)], by(A)),
             (6, &[held(A, 15, 0, 1)], by(B)),
@@ -156,9 +161,9 @@ mod tests {
     }
 
     #[test]
-    fn a_successor_at_the_very_instant_of_the_end_follows_an_expiry() {
+    fn expiry_precedes_a_new_grant_at_the_same_instant() {
         let by = |client| ChangeCause::Command(Some(client));
-        let log = told(&[(0, &[held(A, 10, 0, 1)], by(A)), (10, &[held(B, 20, 0, 2)], by(B))]);
+        let log = event_log(&[(0, &[held(A, 10, 0, 1)], by(A)), (10, &[held(B, 20, 0, 2)], by(B))]);
         expect![[r#"
             0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, ends: Some(Time(10000000)) }
             10s Ended { grant: GrantId(1), why: Expired, by: None }
@@ -168,11 +173,14 @@ mod tests {
     }
 
     #[test]
-    fn a_failover_carries_a_grant_along_or_loses_it() {
-        let granted: (u64, &[Holding], ChangeCause) = (0, &[held(A, 10, 0, 1)], ChangeCause::Command(Some(A)));
-        let carried = told(&[granted, (3, &[held(A, 10, 1, 1)], ChangeCause::Vanished)]);
-        let lost =
-            told(&[granted, (3, &[], ChangeCause::Vanished), (4, &[held(B, 14, 1, 1)], ChangeCause::Command(Some(B)))]);
+    fn grant_survives_a_failover_only_if_replicated() {
+        let grant_count: (u64, &[Ownership], ChangeCause) = (0, &[held(A, 10, 0, 1)], ChangeCause::Command(Some(A)));
+        let carried = event_log(&[grant_count, (3, &[held(A, 10, 1, 1)], ChangeCause::DataLoss)]);
+        let lost = event_log(&[
+            grant_count,
+            (3, &[], ChangeCause::DataLoss),
+            (4, &[held(B, 14, 1, 1)], ChangeCause::Command(Some(B))),
+        ]);
         expect![[r#"
             carried:
             0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, ends: Some(Time(10000000)) }
@@ -185,9 +193,9 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_its_holder_created_anew_is_a_new_grant() {
+    fn recreating_the_key_starts_a_new_grant() {
         let by = ChangeCause::Command(Some(A));
-        let log = told(&[(0, &[held(A, 10, 0, 1)], by), (3, &[held(A, 13, 0, 2)], by)]);
+        let log = event_log(&[(0, &[held(A, 10, 0, 1)], by), (3, &[held(A, 13, 0, 2)], by)]);
         expect![[r#"
             0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, ends: Some(Time(10000000)) }
             3s Ended { grant: GrantId(1), why: Removed, by: Some(ClientId(0)) }
@@ -197,17 +205,16 @@ mod tests {
     }
 
     #[test]
-    fn time_alone_ends_a_grant_at_its_end_and_not_before() {
+    fn grant_ends_exactly_at_its_expiry_time() {
         let mut tracker = GrantTracker::default();
         let mut events = Vec::new();
         tracker.observe(second(0), &[held(A, 10, 0, 1)], ChangeCause::Command(Some(A)), &mut events);
-        assert_eq!(tracker.next_end(), Some(second(10)));
+        assert_eq!(tracker.next_expiry(), Some(second(10)));
         events.clear();
         tracker.advance(second(10) - Span(1), &mut events);
-        assert!(events.is_empty() && tracker.live().count() == 1);
+        assert!(events.is_empty() && tracker.active().count() == 1);
         tracker.advance(second(10), &mut events);
-        assert_eq!(events, [GrantEvent::Ended { grant: GrantId(1), why: GrantEnd::Expired, by: None }]);
-        assert_eq!(tracker.next_end(), None);
+        assert_eq!(events, [GrantEvent::Ended { grant: GrantId(1), reason: GrantEnd::Expired, by: None }]);
+        assert_eq!(tracker.next_expiry(), None);
     }
 }
-//@ live active, granted grant_count, next_end next_expiry, over expired, fresh unmatched, moved expiry_changes, told event_log, Vanished DataLoss, a_release_ends_a_grant_and_says_whose_command_did_it release_ends_a_grant_and_records_the_releasing_client, a_successor_at_the_very_instant_of_the_end_follows_an_expiry expiry_precedes_a_new_grant_at_the_same_instant, a_failover_carries_a_grant_along_or_loses_it grant_survives_a_failover_only_if_replicated, a_key_that_its_holder_created_anew_is_a_new_grant recreating_the_key_starts_a_new_grant, time_alone_ends_a_grant_at_its_end_and_not_before grant_ends_exactly_at_its_expiry_time, why reason, ends expires_at, holdings owners, holding ownership

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use litemap::LiteMap;
 
-use super::{Holding, NodeRecords};
+use super::{NodeRecords, Ownership};
 use crate::history::Mode;
 use crate::time::Time;
 use crate::wire::{ClientId, NodeId, Record, RecordValue, SharedRecords};
 
 /// The location of a lock's hash.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Place {
+pub struct HashLocation {
     /// The node, or `None` for the current master.
     pub node: Option<NodeId>,
     /// The lock's key.
@@ -20,53 +20,54 @@ pub struct Place {
 
 /// The meaning of the fields in a lock's hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Fields {
+pub enum HashLayout {
     /// Each field names an exclusive owner as `client:thread`, such as `A:1`.
     Owners,
     /// `A:1:write` is a writer. `A:1` is a reader while one of its timeout keys, such as `{lock}:A:1:rwlock_timeout:1`,
     /// exists.
     ReadersAndWriters {
         /// Whether a field without a timeout key is the exclusive owner of a plain lock, rather than an expired reader.
-        plain_too: bool,
+        allow_plain: bool,
     },
 }
 
 /// An owner's lease on a single hash.
-struct Share {
-    ends: Option<Time>,
+struct HashLease {
+    expires_at: Option<Time>,
     /// The hash's node and creation sequence number.
     identity: (NodeId, u64),
 }
 
 /// Returns the clients that own at least `needed` of the hashes. Ownership ends when fewer than that remain.
-pub(super) fn read(
+pub(super) fn find_holders(
     now: Time,
-    places: &[Place],
+    locations: &[HashLocation],
     needed: usize,
-    fields: Fields,
+    fields: HashLayout,
     nodes: &[NodeRecords],
     names: &[Arc<str>],
-) -> Vec<Holding> {
-    let mut held: LiteMap<(ClientId, Mode), Vec<Share>> = LiteMap::new();
-    for place in places {
-        let at = nodes.iter().find(|node| place.node.map_or(node.master, |wanted| wanted == node.node));
-        let Some(NodeRecords { node, records, .. }) = at else { continue };
-        let Some(hash) = alive(now, records, &place.key) else { continue };
+) -> Vec<Ownership> {
+    let mut held: LiteMap<(ClientId, Mode), Vec<HashLease>> = LiteMap::new();
+    for location in locations {
+        let server = nodes.iter().find(|node| location.node.map_or(node.master, |wanted| wanted == node.node));
+        let Some(NodeRecords { node, records, .. }) = server else { continue };
+        let Some(hash) = unexpired(now, records, &location.key) else { continue };
         let RecordValue::Fields(owners) = &hash.value else { continue };
         for field in owners.keys() {
-            let Some((holder, mode, ends)) = owner(now, &place.key, hash, field, fields, records, names) else {
+            let Some((holder, mode, expires_at)) = owner(now, &location.key, hash, field, fields, records, names)
+            else {
                 continue;
             };
-            let identity = (*node, hash.created);
-            held.entry((holder, mode)).or_default().push(Share { ends, identity });
+            let lease_id = (*node, hash.generation);
+            held.entry((holder, mode)).or_default().push(HashLease { expires_at, identity: lease_id });
         }
     }
-    let single = places.len() == 1;
+    let single = locations.len() == 1;
     let holdings = held.into_iter().filter(|(_, leases)| leases.len() >= needed).map(|((holder, mode), mut leases)| {
         // A lease that spans several hashes outlives changes to any one of them, so it gets a constant ID.
-        let identity = if single { leases[0].identity } else { (NodeId::default(), 0) };
-        leases.sort_by_key(|share| std::cmp::Reverse(share.ends.unwrap_or(Time::NEVER)));
-        Holding { holder, mode, ends: leases[needed - 1].ends, identity }
+        let lease_id = if single { leases[0].identity } else { (NodeId::default(), 0) };
+        leases.sort_by_key(|share| std::cmp::Reverse(share.expires_at.unwrap_or(Time::NEVER)));
+        Ownership { holder, mode, expires_at: leases[needed - 1].expires_at, lease_id }
     });
     holdings.collect()
 }
@@ -76,37 +77,37 @@ fn owner(
     key: &str,
     hash: &Record,
     field: &str,
-    fields: Fields,
+    fields: HashLayout,
     records: &SharedRecords,
     names: &[Arc<str>],
 ) -> Option<(ClientId, Mode, Option<Time>)> {
-    let Fields::ReadersAndWriters { plain_too } = fields else {
-        return Some((client(field, names)?, Mode::Exclusive, hash.gone_at));
+    let HashLayout::ReadersAndWriters { allow_plain } = fields else {
+        return Some((client(field, names)?, Mode::Exclusive, hash.expires_at));
     };
     if let Some(writer) = field.strip_suffix(":write") {
-        return Some((client(writer, names)?, Mode::Exclusive, hash.gone_at));
+        return Some((client(writer, names)?, Mode::Exclusive, hash.expires_at));
     }
     let reader = client(field, names)?;
-    let holds = (1..).map_while(|hold| alive(now, records, &format!("{{{key}}}:{field}:rwlock_timeout:{hold}")));
-    match holds.map(|hold| hold.gone_at.unwrap_or(Time::NEVER)).max() {
+    let holds = (1..).map_while(|hold| unexpired(now, records, &format!("{{{key}}}:{field}:rwlock_timeout:{hold}")));
+    match holds.map(|hold| hold.expires_at.unwrap_or(Time::NEVER)).max() {
         Some(until) => {
-            let ends = until.min(hash.gone_at.unwrap_or(Time::NEVER));
-            Some((reader, Mode::Shared, (ends != Time::NEVER).then_some(ends)))
+            let expires_at = until.min(hash.expires_at.unwrap_or(Time::NEVER));
+            Some((reader, Mode::Shared, (expires_at != Time::NEVER).then_some(expires_at)))
         }
-        None => plain_too.then_some((reader, Mode::Exclusive, hash.gone_at)),
+        None => allow_plain.then_some((reader, Mode::Exclusive, hash.expires_at)),
     }
 }
 
-fn alive<'a>(now: Time, records: &'a SharedRecords, key: &str) -> Option<&'a Record> {
-    records.get(key).map(|record| &**record).filter(|record| record.gone_at.is_none_or(|gone| gone > now))
+fn unexpired<'a>(now: Time, records: &'a SharedRecords, key: &str) -> Option<&'a Record> {
+    records.get(key).map(|record| &**record).filter(|record| record.expires_at.is_none_or(|expiry| expiry > now))
 }
 
 /// Parses a field of the form `NAME:THREAD`, or `NAME-INCARNATION:THREAD` after a restart.
 fn client(field: &str, names: &[Arc<str>]) -> Option<ClientId> {
     let (owner, _) = field.rsplit_once(':')?;
     let known = |name: &str| names.iter().position(|known| **known == *name);
-    let place = known(owner).or_else(|| known(owner.rsplit_once('-')?.0))?;
-    Some(ClientId(place as u16))
+    let index = known(owner).or_else(|| known(owner.rsplit_once('-')?.0))?;
+    Some(ClientId(index as u16))
 }
 
 #[cfg(test)]
@@ -118,40 +119,45 @@ mod tests {
         Time::START + Span::from_secs(number)
     }
 
-    fn hash(fields: &[&str], ends: u64) -> Record {
+    fn hash(fields: &[&str], expires_at: u64) -> Record {
         let fields = fields.iter().map(|field| ((*field).to_owned(), "1".to_owned())).collect();
         let value = RecordValue::Fields(fields);
-        Record { value, gone_at: Some(second(ends)), created_by: Some(ClientId(0)), created: 3 }
+        Record { value, expires_at: Some(second(expires_at)), created_by: Some(ClientId(0)), generation: 3 }
     }
 
-    fn text(ends: u64) -> Record {
-        Record { value: RecordValue::Text("1".into()), gone_at: Some(second(ends)), created_by: None, created: 4 }
+    fn text(expires_at: u64) -> Record {
+        Record {
+            value: RecordValue::Text("1".into()),
+            expires_at: Some(second(expires_at)),
+            created_by: None,
+            generation: 4,
+        }
     }
 
-    fn holders(fields: Fields, records: &[(&str, Record)]) -> Vec<(u16, Mode, u64)> {
+    fn holders(fields: HashLayout, records: &[(&str, Record)]) -> Vec<(u16, Mode, u64)> {
         let records: SharedRecords =
             records.iter().map(|(key, record)| ((*key).into(), Arc::new(record.clone()))).collect();
         let nodes = [NodeRecords { node: NodeId(0), master: true, records: &records }];
-        let places = [Place { node: None, key: "lock".into() }];
+        let locations = [HashLocation { node: None, key: "lock".into() }];
         let names = ["A".into(), "B".into(), "B-2".into()];
-        let holdings = read(second(5), &places, 1, fields, &nodes, &names);
-        let shown = |holding: &Holding| holding.ends.expect("every lease ends").0 / 1_000_000;
-        holdings.iter().map(|holding| (holding.holder.0, holding.mode, shown(holding))).collect()
+        let owners = find_holders(second(5), &locations, 1, fields, &nodes, &names);
+        let expiry_secs = |ownership: &Ownership| ownership.expires_at.expect("every lease ends").0 / 1_000_000;
+        owners.iter().map(|ownership| (ownership.holder.0, ownership.mode, expiry_secs(ownership))).collect()
     }
 
     #[test]
-    fn a_field_names_its_client_in_every_life() {
-        let owners = |field: &str| holders(Fields::Owners, &[("lock", hash(&[field], 9))]);
+    fn field_identifies_its_client_across_restarts() {
+        let owners = |field: &str| holders(HashLayout::Owners, &[("lock", hash(&[field], 9))]);
         assert_eq!(owners("A:1"), [(0, Mode::Exclusive, 9)]);
         assert_eq!(owners("A-1000:1"), [(0, Mode::Exclusive, 9)]);
         assert_eq!(owners("B-2:1"), [(2, Mode::Exclusive, 9)], "an exact name match takes precedence");
         assert_eq!(owners("C:1"), []);
-        assert_eq!(holders(Fields::Owners, &[("lock", hash(&["A:1"], 5))]), [], "expired at exactly 5 s");
+        assert_eq!(holders(HashLayout::Owners, &[("lock", hash(&["A:1"], 5))]), [], "expired at exactly 5 s");
     }
 
     #[test]
-    fn a_reader_holds_for_as_long_as_its_own_key_and_the_hash() {
-        let both = Fields::ReadersAndWriters { plain_too: false };
+    fn read_lock_expires_with_its_timeout_key_or_the_hash() {
+        let both = HashLayout::ReadersAndWriters { allow_plain: false };
         let readers = hash(&["mode", "A:1", "B:1"], 9);
         let (mine, theirs) = ("{lock}:A:1:rwlock_timeout:1", "{lock}:B:1:rwlock_timeout:1");
         let held = holders(both, &[("lock", readers.clone()), (mine, text(7)), (theirs, text(12))]);
@@ -163,26 +169,29 @@ mod tests {
     }
 
     #[test]
-    fn without_a_key_of_its_own_a_field_is_a_plain_lock_or_nothing() {
+    fn field_without_a_timeout_key_counts_only_as_a_plain_lock() {
         let records = [("lock", hash(&["A:1"], 9))];
-        assert_eq!(holders(Fields::ReadersAndWriters { plain_too: true }, &records), [(0, Mode::Exclusive, 9)]);
-        assert_eq!(holders(Fields::ReadersAndWriters { plain_too: false }, &records), []);
+        assert_eq!(holders(HashLayout::ReadersAndWriters { allow_plain: true }, &records), [(0, Mode::Exclusive, 9)]);
+        assert_eq!(holders(HashLayout::ReadersAndWriters { allow_plain: false }, &records), []);
     }
 
     #[test]
-    fn of_several_hashes_so_many_are_needed_and_the_last_needed_one_ends_it() {
-        let boards: Vec<SharedRecords> = [Some(9), Some(7), None]
-            .map(|ends| ends.map(|ends| ("lock".into(), hash(&["A:1"], ends).into())).into_iter().collect())
+    fn ownership_ends_when_too_few_hashes_remain() {
+        let stores: Vec<SharedRecords> = [Some(9), Some(7), None]
+            .map(|expires_at| {
+                expires_at.map(|expires_at| ("lock".into(), hash(&["A:1"], expires_at).into())).into_iter().collect()
+            })
             .into();
-        let nodes: Vec<NodeRecords> = boards
+        let nodes: Vec<NodeRecords> = stores
             .iter()
             .enumerate()
             .map(|(node, records)| NodeRecords { node: NodeId(node as u8), master: true, records })
             .collect();
-        let places: Vec<Place> = (0..3).map(|node| Place { node: Some(NodeId(node)), key: "lock".into() }).collect();
-        let read = |needed| read(second(5), &places, needed, Fields::Owners, &nodes, &["A".into()]);
-        assert_eq!(read(2).first().and_then(|holding| holding.ends), Some(second(7)));
-        assert_eq!(read(3), []);
+        let locations: Vec<HashLocation> =
+            (0..3).map(|node| HashLocation { node: Some(NodeId(node)), key: "lock".into() }).collect();
+        let find_holders =
+            |needed| find_holders(second(5), &locations, needed, HashLayout::Owners, &nodes, &["A".into()]);
+        assert_eq!(find_holders(2).first().and_then(|ownership| ownership.expires_at), Some(second(7)));
+        assert_eq!(find_holders(3), []);
     }
 }
-//@ Place HashLocation, places locations, read.place location, client.place index, Fields HashLayout, plain_too allow_plain, Share HashLease, read find_holders, alive unexpired, shown expiry_secs, boards stores, at server, a_field_names_its_client_in_every_life field_identifies_its_client_across_restarts, a_reader_holds_for_as_long_as_its_own_key_and_the_hash read_lock_expires_with_its_timeout_key_or_the_hash, without_a_key_of_its_own_a_field_is_a_plain_lock_or_nothing field_without_a_timeout_key_counts_only_as_a_plain_lock, of_several_hashes_so_many_are_needed_and_the_last_needed_one_ends_it ownership_ends_when_too_few_hashes_remain, ends expires_at, gone expiry, holdings owners, holding ownership

@@ -2,34 +2,34 @@
 
 use std::sync::Arc;
 
-use super::quorum::owner;
-use super::{Holding, NodeRecords};
+use super::quorum::parse_token;
+use super::{NodeRecords, Ownership};
 use crate::history::Mode;
-use crate::locks::TokenForm;
+use crate::locks::TokenFormat;
 use crate::time::{Span, Time};
 use crate::wire::RecordValue;
 
 /// Returns the leader named in the Lease, until `leaseDurationSeconds` after the last write. The API server does not
 /// enforce this expiry; it is a convention among the candidates.
-pub(super) fn read(
+pub(super) fn find_holder(
     now: Time,
     key: &str,
-    form: TokenForm,
+    format: TokenFormat,
     nodes: &[NodeRecords],
     names: &[Arc<str>],
-) -> Option<Holding> {
+) -> Option<Ownership> {
     let service = nodes.iter().find(|node| node.master)?;
     let record = service.records.get(key)?;
     let RecordValue::Fields(fields) = &record.value else { return None };
-    let (holder, number) = owner(fields.get("holderIdentity")?, form, names)?;
+    let (holder, number) = parse_token(fields.get("holderIdentity")?, format, names)?;
     let written: Span = fields.get("written")?.parse().ok()?;
     let seconds: u32 = fields.get("leaseDurationSeconds")?.parse().ok()?;
-    let ends = Time::START + written + Span::from_secs(u64::from(seconds));
-    (ends > now).then_some(Holding {
+    let expires_at = Time::START + written + Span::from_secs(u64::from(seconds));
+    (expires_at > now).then_some(Ownership {
         holder,
         mode: Mode::Exclusive,
-        ends: Some(ends),
-        identity: (service.node, number),
+        expires_at: Some(expires_at),
+        lease_id: (service.node, number),
     })
 }
 
@@ -39,22 +39,21 @@ mod tests {
     use crate::wire::{ClientId, NodeId, Record, SharedRecords};
 
     #[test]
-    fn a_term_lasts_its_duration_from_when_it_was_written() {
+    fn lease_duration_counts_from_the_last_write() {
         let fields = [("holderIdentity", "B-2"), ("leaseDurationSeconds", "15"), ("written", "2.5s")];
         let fields = fields.map(|(name, value)| (name.to_owned(), value.to_owned()));
         let record = Record {
             value: RecordValue::Fields(fields.into()),
-            gone_at: None,
+            expires_at: None,
             created_by: Some(ClientId(0)),
-            created: 1,
+            generation: 1,
         };
         let records: SharedRecords = [("lock".into(), Arc::new(record))].into_iter().collect();
-        let boards = [NodeRecords { node: NodeId(0), master: true, records: &records }];
+        let nodes = [NodeRecords { node: NodeId(0), master: true, records: &records }];
         let names: [Arc<str>; 2] = ["A".into(), "B".into()];
-        let holding = |micros| read(Time(micros), "lock", TokenForm::Unique, &boards, &names);
-        let held = holding(17_499_999).expect("the lease has not expired");
-        assert_eq!((held.holder, held.ends, held.identity.1), (ClientId(1), Some(Time(17_500_000)), 2));
-        assert_eq!(holding(17_500_000), None);
+        let ownership = |micros| find_holder(Time(micros), "lock", TokenFormat::Unique, &nodes, &names);
+        let held = ownership(17_499_999).expect("the lease has not expired");
+        assert_eq!((held.holder, held.expires_at, held.lease_id.1), (ClientId(1), Some(Time(17_500_000)), 2));
+        assert_eq!(ownership(17_500_000), None);
     }
 }
-//@ read find_holder, form format, boards nodes, a_term_lasts_its_duration_from_when_it_was_written lease_duration_counts_from_the_last_write, ends expires_at, holding ownership

@@ -9,26 +9,26 @@ mod session;
 mod session_ref;
 
 pub use grants::{ChangeCause, GrantTracker};
-pub use hash::{Fields, Place};
+pub use hash::{HashLayout, HashLocation};
 
 use std::sync::Arc;
 
-use super::TokenForm;
+use super::TokenFormat;
 use crate::history::Mode;
 use crate::time::Time;
 use crate::wire::{ClientId, NodeId, RecordValue, SharedRecords};
 
 /// A client's ownership of a lock according to the servers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Holding {
+pub struct Ownership {
     /// The client that holds the lock.
     pub holder: ClientId,
     /// Exclusive or shared.
     pub mode: Mode,
     /// The first instant, in global time, at which the lease has expired. `None` if it never expires.
-    pub ends: Option<Time>,
+    pub expires_at: Option<Time>,
     /// Distinguishes leases of the same holder. Usually the record's node and creation sequence number.
-    pub identity: (NodeId, u64),
+    pub lease_id: (NodeId, u64),
 }
 
 /// A view of one node's records.
@@ -44,9 +44,9 @@ pub struct NodeRecords<'a> {
 
 /// A rule that derives the holders of a lock from the servers' records.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Reading {
+pub enum HolderRule {
     /// There is never a holder. Used by the `none` baseline.
-    Nobody,
+    NoHolder,
     /// The holder is the client that created the key on the master.
     Creator {
         /// The lock's key.
@@ -54,15 +54,15 @@ pub enum Reading {
     },
     /// The holder is the client whose owner token the key contains on the master. If the value is not a token, it is
     /// the client that created the key.
-    Named {
+    OwnerToken {
         /// The lock's key.
         key: Arc<str>,
         /// The format of the owner token.
-        token: TokenForm,
+        token: TokenFormat,
     },
     /// The value is an expiry timestamp in milliseconds, and the holder is the client that wrote it. See
     /// [`attribute`](Self::attribute).
-    Stamped {
+    Timestamp {
         /// The lock's key.
         key: Arc<str>,
     },
@@ -78,72 +78,76 @@ pub enum Reading {
         /// All configured nodes, including any that are down.
         nodes: Vec<NodeId>,
         /// The format of the owner token.
-        token: TokenForm,
+        token: TokenFormat,
     },
     /// The holders are the clients with a field in at least `needed` of the hashes (Redisson).
     Hashes {
         /// The locations of the hashes.
-        places: Vec<Place>,
+        locations: Vec<HashLocation>,
         /// The minimum number of hashes that a holder must own.
         needed: usize,
         /// The meaning of the fields.
-        fields: Fields,
+        layout: HashLayout,
     },
     /// The holder is the client that created the oldest record under a prefix (etcd, ZooKeeper).
-    First {
+    Oldest {
         /// The key prefix.
-        below: Arc<str>,
+        prefix: Arc<str>,
     },
     /// The holder is the client that created the session referenced by the key (Consul).
-    NamedSession {
+    SessionRef {
         /// The lock's key.
         key: Arc<str>,
     },
     /// The holder is the leader named in the record, for the recorded lease duration (Kubernetes).
-    Term {
+    LeaderRecord {
         /// The lock's key.
         key: Arc<str>,
         /// The format of the owner token.
-        token: TokenForm,
+        token: TokenFormat,
     },
 }
 
-impl Reading {
+impl HolderRule {
     /// Returns whether a change to `key` can affect who holds the lock.
-    pub fn concerns(&self, key: &str) -> bool {
+    pub fn depends_on(&self, key: &str) -> bool {
         match self {
-            Reading::Nobody => false,
-            Reading::Session { key: lock } => session::concerns(lock, key),
-            Reading::Creator { key: lock }
-            | Reading::Named { key: lock, .. }
-            | Reading::Stamped { key: lock }
-            | Reading::Quorum { key: lock, .. }
-            | Reading::Term { key: lock, .. } => **lock == *key,
-            Reading::First { below } => key.starts_with(&**below),
-            Reading::NamedSession { key: lock } => **lock == *key || key.starts_with("session/"),
-            Reading::Hashes { places, fields, .. } => places.iter().any(|place| match fields {
-                Fields::Owners => *place.key == *key,
-                Fields::ReadersAndWriters { .. } => key.contains(&*place.key),
+            HolderRule::NoHolder => false,
+            HolderRule::Session { key: lock } => session::depends_on(lock, key),
+            HolderRule::Creator { key: lock }
+            | HolderRule::OwnerToken { key: lock, .. }
+            | HolderRule::Timestamp { key: lock }
+            | HolderRule::Quorum { key: lock, .. }
+            | HolderRule::LeaderRecord { key: lock, .. } => **lock == *key,
+            HolderRule::Oldest { prefix } => key.starts_with(&**prefix),
+            HolderRule::SessionRef { key: lock } => **lock == *key || key.starts_with("session/"),
+            HolderRule::Hashes { locations, layout, .. } => locations.iter().any(|location| match layout {
+                HashLayout::Owners => *location.key == *key,
+                HashLayout::ReadersAndWriters { .. } => key.contains(&*location.key),
             }),
         }
     }
 
     /// Returns the holders at `now`. `names` contains each client's owner token prefix, indexed by [`ClientId`].
-    pub fn read(&self, now: Time, nodes: &[NodeRecords], names: &[Arc<str>]) -> Vec<Holding> {
+    pub fn holders(&self, now: Time, nodes: &[NodeRecords], names: &[Arc<str>]) -> Vec<Ownership> {
         match self {
-            Reading::Nobody => Vec::new(),
-            Reading::Creator { key } => creator(now, key, nodes).into_iter().collect(),
-            Reading::Named { key, token } => named(now, key, *token, nodes, names).into_iter().collect(),
-            Reading::Stamped { key } => stamped(now, key, nodes).into_iter().collect(),
-            Reading::Session { key } => session::read(now, key, nodes).into_iter().collect(),
-            Reading::Quorum { key, nodes: configured, token } => {
-                let configured = nodes.iter().filter(|board| configured.contains(&board.node));
-                quorum::read(now, key, *token, configured, names).into_iter().collect()
+            HolderRule::NoHolder => Vec::new(),
+            HolderRule::Creator { key } => creator(now, key, nodes).into_iter().collect(),
+            HolderRule::OwnerToken { key, token } => token_holder(now, key, *token, nodes, names).into_iter().collect(),
+            HolderRule::Timestamp { key } => timestamp_holder(now, key, nodes).into_iter().collect(),
+            HolderRule::Session { key } => session::find_holder(now, key, nodes).into_iter().collect(),
+            HolderRule::Quorum { key, nodes: configured, token } => {
+                let configured = nodes.iter().filter(|node| configured.contains(&node.node));
+                quorum::find_holder(now, key, *token, configured, names).into_iter().collect()
             }
-            Reading::Hashes { places, needed, fields } => hash::read(now, places, *needed, *fields, nodes, names),
-            Reading::First { below } => oldest::read(now, below, nodes).into_iter().collect(),
-            Reading::NamedSession { key } => session_ref::read(now, key, nodes).into_iter().collect(),
-            Reading::Term { key, token } => leader_record::read(now, key, *token, nodes, names).into_iter().collect(),
+            HolderRule::Hashes { locations, needed, layout } => {
+                hash::find_holders(now, locations, *needed, *layout, nodes, names)
+            }
+            HolderRule::Oldest { prefix } => oldest::find_holder(now, prefix, nodes).into_iter().collect(),
+            HolderRule::SessionRef { key } => session_ref::find_holder(now, key, nodes).into_iter().collect(),
+            HolderRule::LeaderRecord { key, token } => {
+                leader_record::find_holder(now, key, *token, nodes, names).into_iter().collect()
+            }
         }
     }
 
@@ -151,49 +155,65 @@ impl Reading {
     ///
     /// A lease already tracked by `before` keeps its holder. A new lease belongs to the client whose command caused the
     /// change. Does nothing for other rules.
-    pub fn attribute(&self, holdings: &mut [Holding], cause: ChangeCause, before: &GrantTracker) {
-        if !matches!(self, Reading::Stamped { .. }) {
+    pub fn attribute(&self, owners: &mut [Ownership], cause: ChangeCause, before: &GrantTracker) {
+        if !matches!(self, HolderRule::Timestamp { .. }) {
             return;
         }
         let writer = match cause {
             ChangeCause::Command(writer) => writer,
-            ChangeCause::Expired | ChangeCause::Vanished => None,
+            ChangeCause::Expired | ChangeCause::DataLoss => None,
         };
-        for holding in holdings {
+        for ownership in owners {
             let known =
-                before.live().find(|(_, known)| known.identity == holding.identity).map(|(_, known)| known.holder);
-            holding.holder = known.or(writer).unwrap_or(holding.holder);
+                before.active().find(|(_, known)| known.lease_id == ownership.lease_id).map(|(_, known)| known.holder);
+            ownership.holder = known.or(writer).unwrap_or(ownership.holder);
         }
     }
 }
 
-fn stamped(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Holding> {
+fn timestamp_holder(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
     let master = nodes.iter().find(|node| node.master)?;
     let RecordValue::Text(value) = &master.records.get(key)?.value else { return None };
     let millis: u64 = value.parse().ok()?;
-    let ends = Time(millis.checked_add(1)?.checked_mul(1_000)?);
-    let holding = creator(now, key, nodes)?;
-    (ends > now).then_some(Holding { ends: Some(ends), identity: (master.node, millis), ..holding })
+    let expires_at = Time(millis.checked_add(1)?.checked_mul(1_000)?);
+    let ownership = creator(now, key, nodes)?;
+    (expires_at > now).then_some(Ownership {
+        expires_at: Some(expires_at),
+        lease_id: (master.node, millis),
+        ..ownership
+    })
 }
 
 /// A client that overwrites another client's token becomes the holder, even if it only meant to renew.
-fn named(now: Time, key: &str, form: TokenForm, nodes: &[NodeRecords], names: &[Arc<str>]) -> Option<Holding> {
-    let holding = creator(now, key, nodes)?;
+fn token_holder(
+    now: Time,
+    key: &str,
+    format: TokenFormat,
+    nodes: &[NodeRecords],
+    names: &[Arc<str>],
+) -> Option<Ownership> {
+    let ownership = creator(now, key, nodes)?;
     let master = nodes.iter().find(|node| node.master)?;
-    let RecordValue::Text(value) = &master.records.get(key)?.value else { return Some(holding) };
+    let RecordValue::Text(value) = &master.records.get(key)?.value else { return Some(ownership) };
     // A lock definition may store `{client}` instead of `{token}`.
-    let owner = quorum::owner(value, form, names).or_else(|| quorum::owner(value, TokenForm::PerClient, names));
-    Some(Holding { holder: owner.map_or(holding.holder, |(client, _)| client), ..holding })
+    let owner =
+        quorum::parse_token(value, format, names).or_else(|| quorum::parse_token(value, TokenFormat::PerClient, names));
+    Some(Ownership { holder: owner.map_or(ownership.holder, |(client, _)| client), ..ownership })
 }
 
-fn creator(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Holding> {
+fn creator(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
     let master = nodes.iter().find(|node| node.master)?;
     let record = master.records.get(key)?;
-    if record.gone_at.is_some_and(|gone| gone <= now) {
+    if record.expires_at.is_some_and(|expiry| expiry <= now) {
         return None;
     }
     let holder = record.created_by?;
-    Some(Holding { holder, mode: Mode::Exclusive, ends: record.gone_at, identity: (master.node, record.created) })
+    Some(Ownership {
+        holder,
+        mode: Mode::Exclusive,
+        expires_at: record.expires_at,
+        lease_id: (master.node, record.generation),
+    })
 }
 
 #[cfg(test)]
@@ -203,49 +223,48 @@ mod tests {
     use crate::wire::Record;
 
     #[test]
-    fn a_key_is_whose_token_it_holds_else_its_creators() {
+    fn holder_is_the_token_owner_or_else_the_key_creator() {
         let holder = |value: &str| {
             let created = Record {
                 value: RecordValue::Text(value.into()),
-                gone_at: None,
+                expires_at: None,
                 created_by: Some(ClientId(0)),
-                created: 1,
+                generation: 1,
             };
             let records = [("lock".into(), Arc::new(created))].into_iter().collect();
-            let board = NodeRecords { node: NodeId(0), master: true, records: &records };
-            let reading = Reading::Named { key: "lock".into(), token: TokenForm::Unique };
-            reading.read(Time::START, &[board], &["A".into(), "B".into()])[0].holder
+            let node = NodeRecords { node: NodeId(0), master: true, records: &records };
+            let rule = HolderRule::OwnerToken { key: "lock".into(), token: TokenFormat::Unique };
+            rule.holders(Time::START, &[node], &["A".into(), "B".into()])[0].holder
         };
         assert_eq!(["A-1", "B-2", "B", "locked", "C-1"].map(holder), [0, 1, 1, 0, 0].map(ClientId));
     }
 
     #[test]
-    fn a_value_that_says_until_when_is_its_writers_until_then() {
-        let reading = Reading::Stamped { key: "lock".into() };
+    fn timestamp_lock_belongs_to_its_last_writer_until_expiry() {
+        let rule = HolderRule::Timestamp { key: "lock".into() };
         let mut tracker = GrantTracker::default();
-        let mut see = |millis: u64, value: &str, cause: ChangeCause| {
+        let mut observe = |millis: u64, value: &str, cause: ChangeCause| {
             let now = Time::START + Span::from_millis(millis);
             let created = Record {
                 value: RecordValue::Text(value.to_owned()),
-                gone_at: None,
+                expires_at: None,
                 created_by: Some(ClientId(0)),
-                created: 1,
+                generation: 1,
             };
             let records = [("lock".into(), Arc::new(created))].into_iter().collect();
-            let board = NodeRecords { node: NodeId(0), master: true, records: &records };
-            let mut holdings = reading.read(now, &[board], &[]);
-            reading.attribute(&mut holdings, cause, &tracker);
-            tracker.observe(now, &holdings, cause, &mut Vec::new());
-            tracker.live().map(|(_, holding)| (holding.holder.0, holding.ends)).next()
+            let node = NodeRecords { node: NodeId(0), master: true, records: &records };
+            let mut owners = rule.holders(now, &[node], &[]);
+            rule.attribute(&mut owners, cause, &tracker);
+            tracker.observe(now, &owners, cause, &mut Vec::new());
+            tracker.active().map(|(_, ownership)| (ownership.holder.0, ownership.expires_at)).next()
         };
         let by = |client| ChangeCause::Command(Some(ClientId(client)));
-        let ends = |millis| Some(Time::START + Span::from_millis(millis));
-        assert_eq!(see(0, "100", by(0)), Some((0, ends(101))));
-        assert_eq!(see(50, "150", by(1)), Some((1, ends(151))), "overwriting the value transfers the lock");
-        assert_eq!(see(60, "150", by(0)), Some((1, ends(151))), "an unchanged value keeps its holder");
-        assert_eq!(see(60, "150", ChangeCause::Vanished), Some((1, ends(151))));
-        assert_eq!(see(151, "150", ChangeCause::Expired), None, "an expired timestamp has no holder");
-        assert_eq!(see(200, "not a timestamp", by(0)), None);
+        let expires_at = |millis| Some(Time::START + Span::from_millis(millis));
+        assert_eq!(observe(0, "100", by(0)), Some((0, expires_at(101))));
+        assert_eq!(observe(50, "150", by(1)), Some((1, expires_at(151))), "overwriting the value transfers the lock");
+        assert_eq!(observe(60, "150", by(0)), Some((1, expires_at(151))), "an unchanged value keeps its holder");
+        assert_eq!(observe(60, "150", ChangeCause::DataLoss), Some((1, expires_at(151))));
+        assert_eq!(observe(151, "150", ChangeCause::Expired), None, "an expired timestamp has no holder");
+        assert_eq!(observe(200, "not a timestamp", by(0)), None);
     }
 }
-//@ Holding Ownership, identity lease_id, Reading HolderRule, reading rule, Nobody NoHolder, Named OwnerToken, Stamped Timestamp, First Oldest, below prefix, NamedSession SessionRef, Term LeaderRecord, places locations, place location, fields layout, concerns depends_on, read holders, stamped timestamp_holder, named token_holder, form format, board node, see observe, a_key_is_whose_token_it_holds_else_its_creators holder_is_the_token_owner_or_else_the_key_creator, a_value_that_says_until_when_is_its_writers_until_then timestamp_lock_belongs_to_its_last_writer_until_expiry, ends expires_at, gone expiry, holdings owners, holding ownership

@@ -1,18 +1,18 @@
 //! The holder rule for queue locks (etcd, ZooKeeper), in which each client creates a record under a common prefix.
 
-use super::{Holding, NodeRecords};
+use super::{NodeRecords, Ownership};
 use crate::history::Mode;
 use crate::time::Time;
 
 /// Returns the creator of the oldest unexpired record under `prefix`.
-pub(super) fn read(now: Time, below: &str, nodes: &[NodeRecords]) -> Option<Holding> {
+pub(super) fn find_holder(now: Time, prefix: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
     let service = nodes.iter().find(|node| node.master)?;
     let queue = service.records.iter().filter(|(key, record)| {
-        key.starts_with(below) && record.gone_at.is_none_or(|gone| gone > now) && record.created_by.is_some()
+        key.starts_with(prefix) && record.expires_at.is_none_or(|expiry| expiry > now) && record.created_by.is_some()
     });
-    let (_, first) = queue.min_by_key(|(_, record)| record.created)?;
-    let identity = (service.node, first.created);
-    Some(Holding { holder: first.created_by?, mode: Mode::Exclusive, ends: first.gone_at, identity })
+    let (_, first) = queue.min_by_key(|(_, record)| record.generation)?;
+    let lease_id = (service.node, first.generation);
+    Some(Ownership { holder: first.created_by?, mode: Mode::Exclusive, expires_at: first.expires_at, lease_id })
 }
 
 #[cfg(test)]
@@ -22,12 +22,12 @@ mod tests {
     use crate::wire::{ClientId, NodeId, Record, RecordValue, SharedRecords};
 
     #[test]
-    fn the_oldest_record_that_is_not_over_holds_the_lock() {
-        let record = |created, client, ends| Record {
+    fn oldest_unexpired_record_holds_the_lock() {
+        let record = |generation, client, expires_at| Record {
             value: RecordValue::Text(String::new()),
-            gone_at: Some(Time::START + Span::from_secs(ends)),
+            expires_at: Some(Time::START + Span::from_secs(expires_at)),
             created_by: Some(ClientId(client)),
-            created,
+            generation,
         };
         let records: SharedRecords = [
             ("lock/1".into(), record(7, 1, 20).into()),
@@ -36,9 +36,9 @@ mod tests {
         ]
         .into_iter()
         .collect();
-        let boards = [NodeRecords { node: NodeId(0), master: true, records: &records }];
-        let holder = |second| read(Time::START + Span::from_secs(second), "lock/", &boards).map(|held| held.holder.0);
+        let nodes = [NodeRecords { node: NodeId(0), master: true, records: &records }];
+        let holder =
+            |second| find_holder(Time::START + Span::from_secs(second), "lock/", &nodes).map(|held| held.holder.0);
         assert_eq!([holder(4), holder(5), holder(20)], [Some(0), Some(1), None]);
     }
 }
-//@ read find_holder, below prefix, boards nodes, the_oldest_record_that_is_not_over_holds_the_lock oldest_unexpired_record_holds_the_lock, ends expires_at, gone expiry

@@ -18,197 +18,208 @@ mod tests;
 
 use std::hash::{Hash, Hasher};
 
-use config::{Question, Setup};
-use record::Observed;
-pub(super) use spec::kind;
+use config::{Config, Operation};
+use record::ObservedLease;
+pub(super) use spec::spec;
 
-use super::single_service::{Again, Answer, Attempt, Inquiry, Known, OneService, Protocol, Terms};
-use crate::history::{LockEvent, Phase, Refusal, Token};
-use crate::time::{LocalTime, Span, between, later};
+use super::single_service::{
+    Attempt, CommonConfig, Protocol, ProtocolState, Reentrancy, Response, ServiceClient, ServiceOperation,
+};
+use crate::history::{LockEvent, LockFailure, Phase, Token};
+use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::Reply;
 
 /// A participant in Kubernetes leader election.
-pub type Kubernetes = OneService<Setup>;
+pub type Kubernetes = ServiceClient<Config>;
 
 /// The last observed Lease and, while this client leads, its renewal schedule.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Knowledge {
-    observed: Option<Observed>,
+pub struct ElectionState {
+    observed: Option<ObservedLease>,
     term: Option<Term>,
 }
 
 /// The leader's renewal schedule, on its monotonic clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Term {
-    beat: i64,
+    next_renewal: i64,
     /// When the leader steps down unless a renewal succeeds first.
-    stops: i64,
+    step_down_at: i64,
 }
 
-impl Known for Knowledge {
-    fn forget_hold(&mut self) {
+impl ProtocolState for ElectionState {
+    fn clear_hold(&mut self) {
         self.term = None;
     }
 
     fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        let Knowledge { observed, term } = self;
+        let ElectionState { observed, term } = self;
         if let Some(observed) = observed {
             observed.hash_state(now, hasher);
         }
-        term.map(|Term { beat, stops }| (beat - now.monotonic, stops - now.monotonic)).hash(hasher);
+        term.map(|Term { next_renewal, step_down_at }| (next_renewal - now.monotonic, step_down_at - now.monotonic))
+            .hash(hasher);
     }
 }
 
-impl Protocol for Setup {
-    type Question = Question;
-    type Known = Knowledge;
+impl Protocol for Config {
+    type Operation = Operation;
+    type State = ElectionState;
 
-    const AGAIN: Again = Again::Counted;
+    const REENTRANCY: Reentrancy = Reentrancy::Counted;
 
-    fn terms(&self) -> &Terms {
-        &self.terms
+    fn common(&self) -> &CommonConfig {
+        &self.common
     }
 
     fn jitter_micros(&self) -> u32 {
-        self.terms.params.jitter_micros()
+        self.common.params.jitter_micros()
     }
 
-    fn try_once(client: &mut Kubernetes, now: LocalTime, _: Attempt) {
-        client.desk.ask(now, Question::Get, client.setup.get());
+    fn try_acquire(client: &mut Kubernetes, now: LocalTime, _: Attempt) {
+        client.pending.send(now, Operation::Get, client.config.get());
     }
 
-    fn acquiring(client: &mut Kubernetes, now: LocalTime, attempt: Attempt, question: Question, answer: &Answer) {
-        let Some(reply) = answer.ok() else {
+    fn on_acquire_response(
+        client: &mut Kubernetes,
+        now: LocalTime,
+        attempt: Attempt,
+        operation: Operation,
+        response: &Response,
+    ) {
+        let Some(reply) = response.ok() else {
             // Another candidate won the race, or the request failed. Retry in both cases.
-            let why = match answer {
-                Answer::None(why) => why.clone(),
-                Answer::Reply(_) => Refusal::Held,
+            let reason = match response {
+                Response::NoReply(reason) => reason.clone(),
+                Response::Reply(_) => LockFailure::Held,
             };
-            return client.delay(now, attempt, why);
+            return client.schedule_retry(now, attempt, reason);
         };
-        let seen = Observed::read(now, reply);
-        if question != Question::Get {
-            return match seen {
-                Some(seen) => written(client, now, attempt, seen),
-                None => client.delay(now, attempt, Refusal::NotHolder),
+        let lease = ObservedLease::parse(now, reply);
+        if operation != Operation::Get {
+            return match lease {
+                Some(lease) => become_leader(client, now, attempt, lease),
+                None => client.schedule_retry(now, attempt, LockFailure::NotHolder),
             };
         }
         if *reply == Reply::Nil {
-            return client.desk.ask(now, Question::Create, client.setup.create(now, attempt.number));
+            return client.pending.send(now, Operation::Create, client.config.create(now, attempt.number));
         }
-        if let Some(seen) = seen {
-            Observed::note(&mut client.known.observed, seen);
+        if let Some(lease) = lease {
+            ObservedLease::update_cache(&mut client.protocol_state.observed, lease);
         }
-        match &client.known.observed {
-            Some(observed) if observed.holder.is_empty() || !observed.is_on(&client.setup, now) => {
-                let command = client.setup.replace(now, attempt.number, observed);
-                client.desk.ask(now, Question::Take, command);
+        match &client.protocol_state.observed {
+            Some(observed) if observed.holder.is_empty() || !observed.is_valid(&client.config, now) => {
+                let command = client.config.replace(now, attempt.number, observed);
+                client.pending.send(now, Operation::TakeOver, command);
             }
-            _ => client.delay(now, attempt, Refusal::Held),
+            _ => client.schedule_retry(now, attempt, LockFailure::Held),
         }
     }
 
-    fn keep(client: &mut Kubernetes, now: LocalTime) {
-        match client.known.term {
-            Some(term) if term.stops <= now.monotonic => stop(client),
-            Some(term) if term.beat <= now.monotonic => {
-                let next = later(now.monotonic, client.setup.terms.params.retry.max(Span(1)));
-                client.known.term = Some(Term { beat: next, ..term });
+    fn on_renewal_timer(client: &mut Kubernetes, now: LocalTime) {
+        match client.protocol_state.term {
+            Some(term) if term.step_down_at <= now.monotonic => step_down(client),
+            Some(term) if term.next_renewal <= now.monotonic => {
+                let next = add_span(now.monotonic, client.config.common.params.retry.max(Span(1)));
+                client.protocol_state.term = Some(Term { next_renewal: next, ..term });
                 // Renewals never overlap.
-                if ![Question::Reread, Question::Renew].into_iter().any(|question| client.desk.is_asking(question)) {
-                    client.desk.ask(now, Question::Reread, client.setup.get());
+                if ![Operation::GetForRenew, Operation::Renew]
+                    .into_iter()
+                    .any(|operation| client.pending.contains(operation))
+                {
+                    client.pending.send(now, Operation::GetForRenew, client.config.get());
                 }
             }
             _ => {}
         }
     }
 
-    fn keeps_at(client: &Kubernetes) -> Option<i64> {
-        client.known.term.map(|term| term.beat.min(term.stops))
+    fn renewal_deadline(client: &Kubernetes) -> Option<i64> {
+        client.protocol_state.term.map(|term| term.next_renewal.min(term.step_down_at))
     }
 
-    fn renewing(client: &mut Kubernetes, now: LocalTime, question: Question, answer: &Answer) {
+    fn on_renew_response(client: &mut Kubernetes, now: LocalTime, operation: Operation, response: &Response) {
         // Ignore renewal responses once a release has started.
-        let leads = |client: &Kubernetes| client.known.term.is_some();
-        let Some(hold) = client.hold.filter(|hold| !hold.lost && leads(client)) else { return };
-        let name = client.setup.terms.token(hold.number);
-        let seen = answer.ok().and_then(|reply| Observed::read(now, reply));
-        match (question, seen) {
-            (Question::Reread, Some(seen)) if seen.holder == name => {
-                let command = client.setup.replace(now, hold.number, &seen);
-                client.known.observed = Some(seen);
-                client.desk.ask(now, Question::Renew, command);
+        let is_leader = |client: &Kubernetes| client.protocol_state.term.is_some();
+        let Some(hold) = client.hold.filter(|hold| !hold.lost && is_leader(client)) else { return };
+        let name = client.config.common.token(hold.number);
+        let lease = response.ok().and_then(|reply| ObservedLease::parse(now, reply));
+        match (operation, lease) {
+            (Operation::GetForRenew, Some(lease)) if lease.holder == name => {
+                let command = client.config.replace(now, hold.number, &lease);
+                client.protocol_state.observed = Some(lease);
+                client.pending.send(now, Operation::Renew, command);
             }
             // The Lease no longer names this client.
-            (Question::Reread, _) if answer.ok().is_some() => stop(client),
-            (Question::Renew, Some(seen)) => {
-                client.known.observed = Some(seen);
-                let valid_for = Some(renewed(client, now));
-                client.desk.tell(LockEvent::Extended { valid_for });
+            (Operation::GetForRenew, _) if response.ok().is_some() => step_down(client),
+            (Operation::Renew, Some(lease)) => {
+                client.protocol_state.observed = Some(lease);
+                let valid_for = Some(schedule_renewal(client, now));
+                client.pending.emit(LockEvent::Renewed { valid_for });
             }
             _ => {
-                let why = answer.refusal().unwrap_or(Refusal::NotHolder);
-                client.desk.tell(LockEvent::ExtendFailed { why });
+                let reason = response.failure().unwrap_or(LockFailure::NotHolder);
+                client.pending.emit(LockEvent::RenewFailed { reason });
             }
         }
     }
 
-    fn give_back(client: &mut Kubernetes, now: LocalTime) {
-        client.known.term = None;
+    fn start_release(client: &mut Kubernetes, now: LocalTime) {
+        client.protocol_state.term = None;
         if client.hold.is_some_and(|hold| hold.lost) {
-            client.released(LockEvent::ReleaseFailed { why: Refusal::NotHolder });
-        } else if !client.setup.releases {
+            client.finish_release(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
+        } else if !client.config.release_on_cancel {
             // Stop renewing and let the Lease expire.
-            client.released(LockEvent::Released);
+            client.finish_release(LockEvent::Released);
         } else {
-            client.desk.ask(now, Question::Last, client.setup.get());
+            client.pending.send(now, Operation::GetForRelease, client.config.get());
         }
     }
 
-    fn releasing(client: &mut Kubernetes, now: LocalTime, question: Question, answer: &Answer) {
-        let name = client.hold.map(|hold| client.setup.terms.token(hold.number));
-        let seen = answer.ok().and_then(|reply| Observed::read(now, reply));
-        if let (Question::Last, Some(seen)) = (question, &seen)
-            && name.as_ref() == Some(&seen.holder)
+    fn on_release_response(client: &mut Kubernetes, now: LocalTime, operation: Operation, response: &Response) {
+        let name = client.hold.map(|hold| client.config.common.token(hold.number));
+        let lease = response.ok().and_then(|reply| ObservedLease::parse(now, reply));
+        if let (Operation::GetForRelease, Some(lease)) = (operation, &lease)
+            && name.as_ref() == Some(&lease.holder)
         {
-            return client.desk.ask(now, Question::Release, client.setup.release(now, seen));
+            return client.pending.send(now, Operation::Release, client.config.release(now, lease));
         }
-        client.released(match answer {
-            Answer::None(why) => LockEvent::ReleaseFailed { why: why.clone() },
-            Answer::Reply(_) if question == Question::Release && seen.is_some() => LockEvent::Released,
-            Answer::Reply(_) => LockEvent::ReleaseFailed { why: Refusal::NotHolder },
+        client.finish_release(match response {
+            Response::NoReply(reason) => LockEvent::ReleaseFailed { reason: reason.clone() },
+            Response::Reply(_) if operation == Operation::Release && lease.is_some() => LockEvent::Released,
+            Response::Reply(_) => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
         });
     }
 
-    fn look(client: &mut Kubernetes, now: LocalTime) {
-        client.desk.ask(now, Question::Look, client.setup.get());
+    fn start_check(client: &mut Kubernetes, now: LocalTime) {
+        client.pending.send(now, Operation::Check, client.config.get());
     }
 
-    fn is_mine(client: &Kubernetes, now: LocalTime, answer: &Answer) -> bool {
-        let holder = answer.ok().and_then(|reply| Observed::read(now, reply)).map(|seen| seen.holder);
-        client.hold.is_some_and(|hold| holder == Some(client.setup.terms.token(hold.number)))
+    fn confirms_ownership(client: &Kubernetes, now: LocalTime, response: &Response) -> bool {
+        let holder = response.ok().and_then(|reply| ObservedLease::parse(now, reply)).map(|lease| lease.holder);
+        client.hold.is_some_and(|hold| holder == Some(client.config.common.token(hold.number)))
     }
 }
 
 /// Completes the acquire after the candidate has written the Lease.
-fn written(client: &mut Kubernetes, now: LocalTime, attempt: Attempt, seen: Observed) {
-    let token = Some(Token::Opaque(seen.holder.as_str().into()));
-    client.known.observed = Some(seen);
-    let valid_for = Some(renewed(client, now));
-    client.acquired(attempt, token, valid_for);
+fn become_leader(client: &mut Kubernetes, now: LocalTime, attempt: Attempt, lease: ObservedLease) {
+    let token = Some(Token::Opaque(lease.holder.as_str().into()));
+    client.protocol_state.observed = Some(lease);
+    let valid_for = Some(schedule_renewal(client, now));
+    client.finish_acquire(attempt, token, valid_for);
 }
 
 /// Schedules the next renewal and returns how long the leader may continue without one.
-fn renewed(client: &mut Kubernetes, now: LocalTime) -> Span {
-    let beat = later(now.monotonic, client.setup.terms.renew_every);
-    let stops = later(beat, client.setup.renew_deadline);
-    client.known.term = Some(Term { beat, stops });
-    between(now.monotonic, stops)
+fn schedule_renewal(client: &mut Kubernetes, now: LocalTime) -> Span {
+    let next_renewal = add_span(now.monotonic, client.config.common.renew_every);
+    let step_down_at = add_span(next_renewal, client.config.renew_deadline);
+    client.protocol_state.term = Some(Term { next_renewal, step_down_at });
+    span_between(now.monotonic, step_down_at)
 }
 
-fn stop(client: &mut Kubernetes) {
-    client.known.term = None;
-    client.desk.drop_questions(|question| question.phase() == Phase::Renew);
-    client.lose();
+fn step_down(client: &mut Kubernetes) {
+    client.protocol_state.term = None;
+    client.pending.cancel_where(|operation| operation.phase() == Phase::Renew);
+    client.mark_lost();
 }
-//@ Knowledge ElectionState, beat next_renewal, stops step_down_at, written become_leader, renewed schedule_renewal, stop step_down, seen lease, leads is_leader, why reason, answer response, question operation, terms common

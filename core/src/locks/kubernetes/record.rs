@@ -2,70 +2,69 @@
 
 use std::hash::{Hash, Hasher};
 
-use super::config::{Judges, Setup};
-use crate::time::{LocalTime, Span, later};
+use super::config::{Config, ExpiryBasis};
+use crate::time::{LocalTime, Span, add_span};
 use crate::wire::Reply;
 
 /// The most recently observed version of the Lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Observed {
+pub struct ObservedLease {
     /// The leader's identity, or empty if there is no leader.
     pub holder: String,
     pub version: u64,
     pub transitions: u64,
     duration: Span,
     /// In microseconds on the writer's wall clock.
-    written: i64,
+    renew_time: i64,
     /// When this version was first observed, on the local monotonic clock.
-    since: i64,
+    observed_at: i64,
 }
 
-impl Observed {
+impl ObservedLease {
     /// Parses the reply to `get`, `create` or `replace`.
-    pub fn read(now: LocalTime, reply: &Reply) -> Option<Observed> {
+    pub fn parse(now: LocalTime, reply: &Reply) -> Option<ObservedLease> {
         let Reply::Array(items) = reply else { return None };
         let field = |name: &str| {
             let pair = items.chunks_exact(2).find(|pair| pair[0].text().as_deref() == Some(name))?;
             pair[1].text()
         };
         let seconds: u64 = field("leaseDurationSeconds")?.parse().ok()?;
-        Some(Observed {
+        Some(ObservedLease {
             holder: field("holderIdentity")?,
             version: field("resourceVersion")?.parse().ok()?,
             transitions: field("leaseTransitions")?.parse().ok()?,
             duration: Span::from_secs(seconds.min(u64::from(u32::MAX))),
-            written: instant(&field("renewTime")?)?,
-            since: now.monotonic,
+            renew_time: parse_time(&field("renewTime")?)?,
+            observed_at: now.monotonic,
         })
     }
 
     /// Replaces the cached Lease if its version has changed. Otherwise the original observation time is kept.
-    pub fn note(known: &mut Option<Observed>, seen: Observed) {
-        if known.as_ref().is_none_or(|known| known.version != seen.version) {
-            *known = Some(seen);
+    pub fn update_cache(cached: &mut Option<ObservedLease>, latest: ObservedLease) {
+        if cached.as_ref().is_none_or(|cached| cached.version != latest.version) {
+            *cached = Some(latest);
         }
     }
 
     /// Returns whether this candidate considers the lease unexpired.
-    pub fn is_on(&self, setup: &Setup, now: LocalTime) -> bool {
-        let duration = setup.assumes.unwrap_or(self.duration);
-        match setup.judges {
-            Judges::Observed => later(self.since, duration) > now.monotonic,
-            Judges::RenewTime => later(self.written, duration) > now.wall,
+    pub fn is_valid(&self, config: &Config, now: LocalTime) -> bool {
+        let duration = config.assumed_duration.unwrap_or(self.duration);
+        match config.expiry_basis {
+            ExpiryBasis::Observed => add_span(self.observed_at, duration) > now.monotonic,
+            ExpiryBasis::RenewTime => add_span(self.renew_time, duration) > now.wall,
         }
     }
 
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        let Observed { holder, version, transitions, duration, written, since } = self;
+        let ObservedLease { holder, version, transitions, duration, renew_time, observed_at } = self;
         (holder, version, transitions, duration).hash(hasher);
-        (written - now.wall, since - now.monotonic).hash(hasher);
+        (renew_time - now.wall, observed_at - now.monotonic).hash(hasher);
     }
 }
 
 /// Parses a `renewTime`, which is a signed duration, into microseconds.
-fn instant(text: &str) -> Option<i64> {
+fn parse_time(text: &str) -> Option<i64> {
     let (sign, span) = text.strip_prefix('-').map_or((1, text), |span| (-1, span));
     let span: Span = span.parse().ok()?;
     Some(sign * i64::try_from(span.micros()).ok()?)
 }
-//@ Observed ObservedLease, written renew_time, since observed_at, read parse, note update_cache, known cached, seen latest, is_on is_valid, instant parse_time, setup config

@@ -1,17 +1,18 @@
 //! The description and parameters of the `kubernetes` lock.
 
 use super::Kubernetes;
-use super::config::{CODE, JUDGES, Setup};
-use crate::history::Promises;
+use super::config::{Config, EXPIRY_BASES, PSEUDOCODE};
+use crate::history::Guarantees;
 use crate::i18n::Text;
 use crate::locks::explanation::explanation;
 use crate::locks::{
-    Client, Defaults, Implementation, Kind, LONGEST_TTL, Needs, Parameter, RENEW_EVERY, Range, Reading, Standing, Value,
+    Client, Defaults, HolderRule, Implementation, LockCategory, LockSpec, MAX_TTL, Parameter, RENEW_EVERY, Range,
+    ServerRequirement, Value,
 };
 use crate::time::Span;
 
-pub(in crate::locks) fn kind() -> Kind {
-    Kind {
+pub(in crate::locks) fn spec() -> LockSpec {
+    LockSpec {
         name: "kubernetes".into(),
         aliases: &["k8s", "lease", "leader-election"],
         summary: Text::new(
@@ -19,10 +20,10 @@ pub(in crate::locks) fn kind() -> Kind {
             "基于 Lease 对象选主：Lease 在整个租期内没有变化时，候选者即可接管。",
         ),
         explanation: explanation!("kubernetes").into(),
-        code: CODE.into(),
-        standing: Standing::Mechanism,
-        needs: Needs::Kubernetes,
-        promises: Promises { exclusion: true, fencing: false, overtaking: None },
+        source: PSEUDOCODE.into(),
+        category: LockCategory::Algorithm,
+        requires: ServerRequirement::Kubernetes,
+        guarantees: Guarantees { exclusion: true, fencing: false, max_overtakes: None },
         has_lease: true,
         defaults: Defaults {
             ttl: Span::from_secs(15),
@@ -31,9 +32,9 @@ pub(in crate::locks) fn kind() -> Kind {
             ..Defaults::default()
         },
         parameters: parameters(),
-        implementation: Implementation::Machine {
-            build: |params, identity| Client::Kubernetes(Kubernetes::new(Setup::new(params, identity))),
-            reading: |params| Reading::Term { key: params.key.clone(), token: params.token },
+        implementation: Implementation::Native {
+            build: |params, identity| Client::Kubernetes(Kubernetes::new(Config::new(params, identity))),
+            holder_rule: |params| HolderRule::LeaderRecord { key: params.key.clone(), token: params.token },
         },
     }
 }
@@ -41,7 +42,7 @@ pub(in crate::locks) fn kind() -> Kind {
 fn parameters() -> Vec<Parameter> {
     let span = |name: &str, summary| Parameter {
         name: name.into(),
-        range: Range::Span { least: Span::from_millis(1), most: LONGEST_TTL },
+        range: Range::Span { min: Span::from_millis(1), max: MAX_TTL },
         default: None,
         summary,
     };
@@ -63,8 +64,8 @@ fn parameters() -> Vec<Parameter> {
         ),
         Parameter {
             name: "judges".into(),
-            range: Range::Word(JUDGES),
-            default: Some(Value::Word("observed".into())),
+            range: Range::Keyword(EXPIRY_BASES),
+            default: Some(Value::Keyword("observed".into())),
             summary: Text::new(
                 "Measure expiry from when the candidate observed the last change, or from the Lease's renewTime.",
                 "租期的起算点：候选者观察到最近一次变化的时刻，或 Lease 中的 renewTime。",
@@ -72,8 +73,8 @@ fn parameters() -> Vec<Parameter> {
         },
         Parameter {
             name: "release_on_cancel".into(),
-            range: Range::Switch,
-            default: Some(Value::Switch(true)),
+            range: Range::Bool,
+            default: Some(Value::Bool(true)),
             summary: Text::new(
                 "Clear the holder on release. Otherwise, candidates wait for the lease to expire.",
                 "释放时是否清空持有者；否则候选者必须等待租约过期。",
@@ -81,4 +82,3 @@ fn parameters() -> Vec<Parameter> {
         },
     ]
 }
-//@ change configure, kind spec, least min, most max

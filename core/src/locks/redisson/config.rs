@@ -3,7 +3,7 @@
 use std::sync::{Arc, LazyLock};
 
 use super::source::{Line, Source};
-use crate::history::{Code, Mode, Phase, Section};
+use crate::history::{CodeLocation, Mode, Phase, Section};
 use crate::locks::{Identity, Params};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, NodeId};
@@ -61,7 +61,7 @@ impl Flavor {
     }
 
     /// Returns the parsed source, which is cached on first use.
-    pub fn listing(self) -> &'static Source {
+    pub fn parsed_source(self) -> &'static Source {
         macro_rules! parsed {
             ($flavor:ident) => {{
                 static SOURCE: LazyLock<Source> = LazyLock::new(|| Source::parse(Flavor::$flavor.source()));
@@ -82,14 +82,14 @@ impl Flavor {
 
 /// A request to Redis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Act {
+pub(super) enum Operation {
     Acquire,
     Subscribe,
     Unsubscribe,
     /// Wait for replicas to acknowledge the lock.
-    Confirm,
+    WaitForReplicas,
     /// Leave the queue of a fair lock.
-    Leave,
+    LeaveQueue,
     Release,
     Renew,
     Check,
@@ -97,30 +97,30 @@ pub(super) enum Act {
     Expire,
 }
 
-impl Act {
+impl Operation {
     pub fn phase(self) -> Phase {
-        self.place().0.phase()
+        self.source_key().0.phase()
     }
 
     /// Returns the section and command by which to find this operation in the pseudocode.
-    fn place(self) -> (Section, &'static str) {
+    fn source_key(self) -> (Section, &'static str) {
         match self {
-            Act::Acquire => (Section::Acquire, "EVAL"),
-            Act::Subscribe => (Section::Acquire, "SUBSCRIBE"),
-            Act::Unsubscribe => (Section::Acquire, "UNSUBSCRIBE"),
-            Act::Confirm => (Section::Acquire, "WAIT"),
-            Act::Leave => (Section::Acquire, "EVAL @leave"),
-            Act::Expire => (Section::Acquire, "PEXPIRE"),
-            Act::Release => (Section::Release, "EVAL"),
-            Act::Renew => (Section::Renew, "EVAL"),
-            Act::Check => (Section::Check, "HEXISTS"),
+            Operation::Acquire => (Section::Acquire, "EVAL"),
+            Operation::Subscribe => (Section::Acquire, "SUBSCRIBE"),
+            Operation::Unsubscribe => (Section::Acquire, "UNSUBSCRIBE"),
+            Operation::WaitForReplicas => (Section::Acquire, "WAIT"),
+            Operation::LeaveQueue => (Section::Acquire, "EVAL @leave"),
+            Operation::Expire => (Section::Acquire, "PEXPIRE"),
+            Operation::Release => (Section::Release, "EVAL"),
+            Operation::Renew => (Section::Renew, "EVAL"),
+            Operation::Check => (Section::Check, "HEXISTS"),
         }
     }
 }
 
 /// The condition that stops the watchdog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum WatchdogStops {
+pub(super) enum WatchdogStop {
     /// Each unlock decrements the registration count, even if it fails. The watchdog stops at zero.
     Unlock,
     /// The watchdog stops only when the server reports that the lock is free.
@@ -129,7 +129,7 @@ pub(super) enum WatchdogStops {
 
 /// The configuration of a Redisson client.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Setup {
+pub(super) struct Config {
     pub flavor: Flavor,
     pub identity: Identity,
     pub params: Params,
@@ -137,9 +137,9 @@ pub(super) struct Setup {
     pub lease: Option<Span>,
     /// Whether an acquire or release is resent after a timeout.
     pub resends: bool,
-    pub watchdog_stops: WatchdogStops,
+    pub watchdog_stops: WatchdogStop,
     /// Whether a failed renewal stops the timer but leaves the lock registered with the watchdog.
-    pub goes_stale: bool,
+    pub stale_registration: bool,
     /// Whether a nested unlock resets the TTL to the watchdog timeout, even with an explicit lease.
     pub unlock_sets_watchdog: bool,
     /// Whether the unlocking thread differs from the locking thread.
@@ -147,7 +147,7 @@ pub(super) struct Setup {
     /// Whether writers use a plain `RLock` instead of the write lock.
     pub plain: bool,
     /// Whether the server caches the result of an unlock, which makes resending it idempotent.
-    pub latched: bool,
+    pub unlock_latch: bool,
     /// The number of replicas to pass to `WAIT`. Zero skips the command.
     pub replicas: u32,
     pub sync_timeout: Span,
@@ -155,29 +155,29 @@ pub(super) struct Setup {
     /// Whether an attempt fails if no replica acknowledges it.
     pub sync_checked: bool,
     /// Whether an unacknowledged attempt is rolled back.
-    pub sync_undone: bool,
+    pub sync_rollback: bool,
     pub waiter_timeout: Span,
 }
 
-impl Setup {
-    pub fn new(flavor: Flavor, params: &Params, identity: Identity) -> Setup {
-        let switch = |name: &str, default: bool| params.switch(name).unwrap_or(default);
-        let is = |name: &str, wanted: &str| params.word(name) == Some(wanted);
-        let replicas = params.number("wait_replicas").unwrap_or(0);
-        Setup {
+impl Config {
+    pub fn new(flavor: Flavor, params: &Params, identity: Identity) -> Config {
+        let flag = |name: &str, default: bool| params.flag(name).unwrap_or(default);
+        let is_set_to = |name: &str, expected: &str| params.keyword(name) == Some(expected);
+        let replicas = params.integer("wait_replicas").unwrap_or(0);
+        Config {
             lease: params.span("lease"),
-            resends: switch("resend", false),
-            watchdog_stops: if is("watchdog_stops", "free") { WatchdogStops::Free } else { WatchdogStops::Unlock },
-            goes_stale: switch("stale_registration", false),
-            unlock_sets_watchdog: is("unlock_sets", "watchdog"),
-            other_thread: is("unlock_thread", "another"),
-            plain: is("exclusive_as", "plain"),
-            latched: switch("unlock_latch", false),
+            resends: flag("resend", false),
+            watchdog_stops: if is_set_to("watchdog_stops", "free") { WatchdogStop::Free } else { WatchdogStop::Unlock },
+            stale_registration: flag("stale_registration", false),
+            unlock_sets_watchdog: is_set_to("unlock_sets", "watchdog"),
+            other_thread: is_set_to("unlock_thread", "another"),
+            plain: is_set_to("exclusive_as", "plain"),
+            unlock_latch: flag("unlock_latch", false),
             replicas: u32::try_from(replicas).unwrap_or(0),
             sync_timeout: params.span("sync_timeout").unwrap_or(SYNC_TIMEOUT),
             sync_delay: params.span("sync_delay").unwrap_or(SYNC_DELAY),
-            sync_checked: switch("sync_checked", true),
-            sync_undone: switch("sync_undone", true),
+            sync_checked: flag("sync_checked", true),
+            sync_rollback: flag("sync_undone", true),
             waiter_timeout: params.span("waiter_timeout").unwrap_or(WAITER_TIMEOUT),
             flavor,
             params: params.clone(),
@@ -199,26 +199,26 @@ impl Setup {
         let name = &self.identity.name;
         match self.identity.acquisitions {
             0 => format!("{name}:{thread}"),
-            earlier => format!("{name}-{earlier}:{thread}"),
+            incarnation => format!("{name}-{incarnation}:{thread}"),
         }
     }
 
     /// Returns the Pub/Sub channel for release notifications, if the lock uses one.
     pub fn channel(&self) -> Option<String> {
-        let line = self.flavor.listing().line(Section::Acquire, "SUBSCRIBE", 0)?;
-        Some(self.word(&line.words[1], &Call::default()))
+        let line = self.flavor.parsed_source().line(Section::Acquire, "SUBSCRIBE", 0)?;
+        Some(self.render(&line.args[1], &RequestContext::default()))
     }
 
     /// Builds the command for an operation, with its source line. Returns `None` if this lock has no such operation.
-    pub fn command(&self, act: Act, call: &Call) -> Option<(Code, Arc<Command>)> {
-        let (section, command) = act.place();
-        let Line { code, words } = self.flavor.listing().line(section, command, self.side())?;
-        let words = words.iter().map(|word| self.word(word, call));
-        Some((*code, Arc::new(Command::new(words))))
+    pub fn command(&self, operation: Operation, context: &RequestContext) -> Option<(CodeLocation, Arc<Command>)> {
+        let (section, command) = operation.source_key();
+        let Line { code, args } = self.flavor.parsed_source().line(section, command, self.variant_index())?;
+        let args = args.iter().map(|argument| self.render(argument, context));
+        Some((*code, Arc::new(Command::new(args))))
     }
 
     /// Selects among the alternative lines of a read/write lock: reader, writer or plain lock.
-    fn side(&self) -> usize {
+    fn variant_index(&self) -> usize {
         match self.flavor {
             Flavor::ReadWrite => match self.identity.mode {
                 Mode::Shared => 0,
@@ -230,13 +230,13 @@ impl Setup {
     }
 
     /// Expands a script reference or the placeholders in an argument.
-    fn word(&self, word: &str, call: &Call) -> String {
-        if let Some(script) = self.flavor.listing().script(word) {
+    fn render(&self, argument: &str, context: &RequestContext) -> String {
+        if let Some(script) = self.flavor.parsed_source().script(argument) {
             return script.to_string();
         }
-        let (mut filled, mut rest) = (String::new(), word);
+        let (mut filled, mut rest) = (String::new(), argument);
         while let Some((before, after)) = rest.split_once('}') {
-            let placeholder = before.rsplit_once('{').and_then(|(text, name)| Some((text, self.value(name, call)?)));
+            let placeholder = before.rsplit_once('{').and_then(|(text, name)| Some((text, self.value(name, context)?)));
             match placeholder {
                 Some((text, value)) => filled.extend([text, &value]),
                 // A literal brace, such as the Redis Cluster hash tag in `{{key}}`.
@@ -248,21 +248,21 @@ impl Setup {
     }
 
     /// Returns the value of a placeholder, or `None` if it is unknown.
-    fn value(&self, placeholder: &str, call: &Call) -> Option<String> {
-        let lease = || call.lease_ms.unwrap_or_else(|| millis(self.lease.unwrap_or(self.params.ttl)));
+    fn value(&self, placeholder: &str, context: &RequestContext) -> Option<String> {
+        let lease = || context.lease_ms.unwrap_or_else(|| millis(self.lease.unwrap_or(self.params.ttl)));
         let number = match placeholder {
             "key" => return Some(self.params.key.to_string()),
-            "owner" => return Some(self.owner(if call.other_thread { 2 } else { 1 })),
-            "request" => return Some(format!("{}-{}", self.identity.name, call.number)),
+            "owner" => return Some(self.owner(if context.other_thread { 2 } else { 1 })),
+            "request" => return Some(format!("{}-{}", self.identity.name, context.release_number)),
             "lease_ms" | "child_ms" => lease(),
             "unlock_ms" if self.unlock_sets_watchdog => millis(self.params.ttl),
             "unlock_ms" => lease(),
-            "latch_ms" if self.latched => LATCH_MS,
+            "latch_ms" if self.unlock_latch => LATCH_MS,
             "latch_ms" => 0,
             "replicas" => i64::from(self.replicas),
             "sync_ms" => millis(self.sync_timeout),
             "waiter_ms" => millis(self.waiter_timeout),
-            "now_ms" => call.now.wall.div_euclid(1_000),
+            "now_ms" => context.now.wall.div_euclid(1_000),
             _ => return None,
         };
         Some(number.to_string())
@@ -271,14 +271,14 @@ impl Setup {
 
 /// The placeholder values that vary between requests.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Call {
+pub(super) struct RequestContext {
     pub now: LocalTime,
     /// Overrides the lease time for a multi-lock's child. May be negative (`unbounded_wait = minus-one`).
     pub lease_ms: Option<i64>,
     /// Whether the request comes from a thread that does not own the lock.
     pub other_thread: bool,
     /// The 1-based sequence number of the release, used in the unlock latch key.
-    pub number: u32,
+    pub release_number: u32,
 }
 
 /// The TTL of the unlock latch. It covers four attempts, each with a 3 s timeout and a 1 s retry delay.
@@ -296,4 +296,3 @@ pub(super) const WAITER_TIMEOUT: Span = Span::from_secs(300);
 pub(super) fn millis(span: Span) -> i64 {
     i64::try_from(span.as_millis()).unwrap_or(i64::MAX)
 }
-//@ Confirm WaitForReplicas, Leave LeaveQueue, place source_key, WatchdogStops WatchdogStop, goes_stale stale_registration, latched unlock_latch, sync_undone sync_rollback, earlier incarnation, side variant_index, Setup.word render, word argument, words args, Call RequestContext, call context, Call.number release_number, is is_set_to, wanted expected, listing parsed_source, Setup Config, Act Operation, act operation, switch flag

@@ -19,36 +19,36 @@ mod state;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use config::{Act, Call, Flavor, Setup, WatchdogStops};
-pub use multi::Multi;
-pub(super) use spec::kinds;
-use state::{Attempt, Sent, Watchdog, Work};
+use config::{Config, Flavor, Operation, RequestContext, WatchdogStop};
+pub use multi::MultiLock;
+pub(super) use spec::specs;
+use state::{Attempt, PendingRequest, State, Watchdog};
 
 use super::outbox::Outbox;
 use super::{Identity, Input, LockClient, LockRequest, Output, Params};
-use crate::history::{LockEvent, Refusal, Token};
-use crate::time::{LocalTime, Span, between, later};
+use crate::history::{LockEvent, LockFailure, Token};
+use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::Reply;
 
 /// The maximum number of attempts when no replica acknowledges the lock.
-const CONFIRMED_TRIES: u32 = 4;
+const MAX_SYNC_ATTEMPTS: u32 = 4;
 
 /// Caps a spin lock's backoff at 2^7 = 128 ms.
-const LONGEST_SPIN: u32 = 7;
+const MAX_BACKOFF_EXPONENT: u32 = 7;
 
 /// A client of one of Redisson's locks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Redisson {
-    setup: Arc<Setup>,
+    config: Arc<Config>,
     /// The number of releases so far, which gives each one a unique latch key.
     releases: u32,
-    work: Work,
+    state: State,
     /// The reentrancy depth as seen by the application.
     holds: u32,
     /// Whether the client is subscribed to release notifications.
-    listens: bool,
+    is_subscribed: bool,
     /// Whether a notification arrived during a request. If so, the next failed attempt is retried immediately.
-    woken: bool,
+    notified: bool,
     watchdog: Watchdog,
     /// The number of holds registered with the watchdog.
     registered: u32,
@@ -59,7 +59,7 @@ pub struct Redisson {
 
 /// The result of a request.
 #[derive(Clone, Copy, Debug)]
-enum Answer<'a> {
+enum Response<'a> {
     Reply(&'a Reply),
     TimedOut,
     Disconnected,
@@ -67,24 +67,24 @@ enum Answer<'a> {
 
 impl Redisson {
     fn new(flavor: Flavor, params: &Params, identity: Identity) -> Redisson {
-        Redisson::at_rest(Arc::new(Setup::new(flavor, params, identity)))
+        Redisson::idle(Arc::new(Config::new(flavor, params, identity)))
     }
 
     /// Returns the state after a crash and restart: an idle client with a new owner ID.
     pub fn restarted(&self) -> Redisson {
-        let mut setup = Setup::clone(&self.setup);
-        setup.identity.acquisitions += 1;
-        Redisson::at_rest(Arc::new(setup))
+        let mut config = Config::clone(&self.config);
+        config.identity.acquisitions += 1;
+        Redisson::idle(Arc::new(config))
     }
 
-    fn at_rest(setup: Arc<Setup>) -> Redisson {
+    fn idle(config: Arc<Config>) -> Redisson {
         Redisson {
-            setup,
+            config,
             releases: 0,
-            work: Work::Idle,
+            state: State::Idle,
             holds: 0,
-            listens: false,
-            woken: false,
+            is_subscribed: false,
+            notified: false,
             watchdog: Watchdog::Off,
             registered: 0,
             lease_ms: None,
@@ -95,11 +95,22 @@ impl Redisson {
     /// Hashes the state relative to `now`. See [`Client::hash_state`](super::Client::hash_state).
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
         // The configuration is not hashed. Only its owner ID changes, and only on a restart.
-        let Redisson { setup, releases, work, holds, listens, woken, watchdog, registered, lease_ms, outbox } = self;
-        work.hash_state(now.monotonic, outbox.requests(), hasher);
+        let Redisson {
+            config,
+            releases,
+            state,
+            holds,
+            is_subscribed,
+            notified,
+            watchdog,
+            registered,
+            lease_ms,
+            outbox,
+        } = self;
+        state.hash_state(now.monotonic, outbox.requests(), hasher);
         watchdog.hash_state(now.monotonic, outbox.requests(), hasher);
-        (holds, listens, woken, registered, lease_ms).hash(hasher);
-        if setup.latched {
+        (holds, is_subscribed, notified, registered, lease_ms).hash(hasher);
+        if config.unlock_latch {
             releases.hash(hasher);
         }
         outbox.hash_state(hasher);
@@ -111,187 +122,188 @@ impl Redisson {
     }
 
     /// Overrides the lease time of later requests. The watchdog does not renew such a lease.
-    fn ask_for_lease(&mut self, millis: Option<i64>) {
+    fn override_lease(&mut self, millis: Option<i64>) {
         self.lease_ms = millis;
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
-        assert!(self.work.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
-        self.tell(LockEvent::Acquiring);
-        let deadline = wait.map(|wait| later(now.monotonic, wait));
-        self.ask(now, Attempt { deadline, began: now.monotonic, refused: 0, unconfirmed: 0 });
+        assert!(self.state.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
+        self.emit(LockEvent::Acquiring);
+        let deadline = wait.map(|wait| add_span(now.monotonic, wait));
+        self.start_attempt(now, Attempt { deadline, started_at: now.monotonic, spin_count: 0, sync_failures: 0 });
     }
 
-    fn ask(&mut self, now: LocalTime, mut attempt: Attempt) {
-        attempt.began = now.monotonic;
-        self.work = Work::Asking(attempt, self.send(now, Act::Acquire));
+    fn start_attempt(&mut self, now: LocalTime, mut attempt: Attempt) {
+        attempt.started_at = now.monotonic;
+        self.state = State::Acquiring(attempt, self.send(now, Operation::Acquire));
     }
 
-    fn asked(&mut self, now: LocalTime, attempt: Attempt, answer: Answer) {
-        match answer {
-            Answer::Reply(Reply::Nil) => self.given(now, attempt, None),
-            Answer::Reply(Reply::Array(items)) => match items.first().and_then(Reply::integer) {
-                Some(token) => self.given(now, attempt, u64::try_from(token).ok()),
-                None => self.give_up(now, unexpected(answer)),
+    fn on_acquire_response(&mut self, now: LocalTime, attempt: Attempt, response: Response) {
+        match response {
+            Response::Reply(Reply::Nil) => self.on_granted(now, attempt, None),
+            Response::Reply(Reply::Array(items)) => match items.first().and_then(Reply::integer) {
+                Some(token) => self.on_granted(now, attempt, u64::try_from(token).ok()),
+                None => self.fail_acquire(now, failure_reason(response)),
             },
-            Answer::Reply(Reply::Integer(left)) => self.refused(now, attempt, *left),
-            Answer::TimedOut if self.setup.resends => self.ask(now, attempt),
-            _ => self.give_up(now, unexpected(answer)),
+            Response::Reply(Reply::Integer(remaining)) => self.on_contention(now, attempt, *remaining),
+            Response::TimedOut if self.config.resends => self.start_attempt(now, attempt),
+            _ => self.fail_acquire(now, failure_reason(response)),
         }
     }
 
     /// Handles a grant from the master, waiting for replication if that is configured.
-    fn given(&mut self, now: LocalTime, attempt: Attempt, token: Option<u64>) {
-        if self.setup.replicas == 0 {
-            return self.acquired(now, attempt, token);
+    fn on_granted(&mut self, now: LocalTime, attempt: Attempt, token: Option<u64>) {
+        if self.config.replicas == 0 {
+            return self.finish_acquire(now, attempt, token);
         }
-        self.work = Work::Confirming(attempt, token, self.send(now, Act::Confirm));
+        self.state = State::AwaitingReplicas(attempt, token, self.send(now, Operation::WaitForReplicas));
     }
 
-    fn confirmed(&mut self, now: LocalTime, mut attempt: Attempt, token: Option<u64>, answer: Answer) {
-        let replicas = match answer {
-            Answer::Reply(reply) => reply.integer().unwrap_or(0),
-            Answer::TimedOut | Answer::Disconnected => 0,
+    fn on_wait_response(&mut self, now: LocalTime, mut attempt: Attempt, token: Option<u64>, response: Response) {
+        let replicas = match response {
+            Response::Reply(reply) => reply.integer().unwrap_or(0),
+            Response::TimedOut | Response::Disconnected => 0,
         };
         // Redisson accepts a single acknowledgment, regardless of the number of replicas.
-        if replicas > 0 || !self.setup.sync_checked {
-            return self.acquired(now, attempt, token);
+        if replicas > 0 || !self.config.sync_checked {
+            return self.finish_acquire(now, attempt, token);
         }
-        attempt.unconfirmed += 1;
-        if self.setup.sync_undone {
+        attempt.sync_failures += 1;
+        if self.config.sync_rollback {
             self.releases += 1;
-            self.work = Work::Undoing(attempt, self.send(now, Act::Release));
+            self.state = State::RollingBack(attempt, self.send(now, Operation::Release));
         } else {
-            self.try_again(now, attempt);
+            self.retry_unacknowledged(now, attempt);
         }
     }
 
     /// Schedules a retry after an attempt that no replica acknowledged.
-    fn try_again(&mut self, now: LocalTime, attempt: Attempt) {
-        if attempt.unconfirmed >= CONFIRMED_TRIES {
-            return self.give_up(now, Refusal::TimedOut);
+    fn retry_unacknowledged(&mut self, now: LocalTime, attempt: Attempt) {
+        if attempt.sync_failures >= MAX_SYNC_ATTEMPTS {
+            return self.fail_acquire(now, LockFailure::TimedOut);
         }
-        self.work = Work::Waiting(attempt, Some(later(now.monotonic, self.setup.sync_delay)));
+        self.state = State::Waiting(attempt, Some(add_span(now.monotonic, self.config.sync_delay)));
     }
 
-    fn acquired(&mut self, now: LocalTime, attempt: Attempt, token: Option<u64>) {
-        self.stop_listening(now);
+    fn finish_acquire(&mut self, now: LocalTime, attempt: Attempt, token: Option<u64>) {
+        self.unsubscribe(now);
         self.holds += 1;
-        if self.lease_ms.is_none() && self.setup.lease.is_none() {
+        if self.lease_ms.is_none() && self.config.lease.is_none() {
             self.registered += 1;
             if self.watchdog == Watchdog::Off {
-                self.watchdog = Watchdog::Due(later(now.monotonic, self.setup.renew_every()));
+                self.watchdog = Watchdog::Due(add_span(now.monotonic, self.config.renew_every()));
             }
         }
         let event = match self.holds {
-            1 => {
-                LockEvent::Acquired { token: token.map(Token::Number), valid_for: Some(self.left(attempt.began, now)) }
-            }
+            1 => LockEvent::Acquired {
+                token: token.map(Token::Fencing),
+                valid_for: Some(self.remaining(attempt.started_at, now)),
+            },
             count => LockEvent::Reentered { count },
         };
-        self.tell(event);
+        self.emit(event);
     }
 
     /// Handles a lock held by another client. `remaining` is its TTL in milliseconds, or negative if it has none.
-    fn refused(&mut self, now: LocalTime, mut attempt: Attempt, left: i64) {
+    fn on_contention(&mut self, now: LocalTime, mut attempt: Attempt, remaining: i64) {
         if attempt.deadline.is_some_and(|deadline| deadline <= now.monotonic) {
-            return self.give_up(now, Refusal::Held);
+            return self.fail_acquire(now, LockFailure::Held);
         }
-        if self.setup.flavor == Flavor::Spin {
-            let delay = Span::from_millis(1 << attempt.refused.min(LONGEST_SPIN));
-            attempt.refused = attempt.refused.saturating_add(1);
-            return self.wait(attempt, Some(later(now.monotonic, delay)));
+        if self.config.flavor == Flavor::Spin {
+            let delay = Span::from_millis(1 << attempt.spin_count.min(MAX_BACKOFF_EXPONENT));
+            attempt.spin_count = attempt.spin_count.saturating_add(1);
+            return self.wait(attempt, Some(add_span(now.monotonic, delay)));
         }
-        if !self.listens {
-            self.work = Work::Subscribing(attempt, self.send(now, Act::Subscribe));
-        } else if std::mem::take(&mut self.woken) {
-            self.ask(now, attempt);
+        if !self.is_subscribed {
+            self.state = State::Subscribing(attempt, self.send(now, Operation::Subscribe));
+        } else if std::mem::take(&mut self.notified) {
+            self.start_attempt(now, attempt);
         } else {
-            let left = match u64::try_from(left) {
+            let remaining = match u64::try_from(remaining) {
                 // Avoid a busy loop.
-                Ok(0) => Some(self.setup.params.retry),
-                Ok(left) => Some(Span::from_millis(left)),
+                Ok(0) => Some(self.config.params.retry),
+                Ok(remaining) => Some(Span::from_millis(remaining)),
                 Err(_) => None,
             };
-            self.wait(attempt, left.map(|left| later(now.monotonic, left)));
+            self.wait(attempt, remaining.map(|remaining| add_span(now.monotonic, remaining)));
         }
     }
 
     fn wait(&mut self, attempt: Attempt, until: Option<i64>) {
         let until = [until, attempt.deadline].into_iter().flatten().min();
-        self.work = Work::Waiting(attempt, until);
+        self.state = State::Waiting(attempt, until);
     }
 
-    fn subscribed(&mut self, now: LocalTime, attempt: Attempt, answer: Answer) {
-        if !matches!(answer, Answer::Reply(Reply::Array(_))) {
-            return self.give_up(now, unexpected(answer));
+    fn on_subscribe_response(&mut self, now: LocalTime, attempt: Attempt, response: Response) {
+        if !matches!(response, Response::Reply(Reply::Array(_))) {
+            return self.fail_acquire(now, failure_reason(response));
         }
-        self.listens = true;
-        self.woken = false;
+        self.is_subscribed = true;
+        self.notified = false;
         // Retry now, in case the lock was released before the subscription took effect.
-        self.ask(now, attempt);
+        self.start_attempt(now, attempt);
     }
 
     /// Ends the wait after a notification or a timer.
     fn wake(&mut self, now: LocalTime, attempt: Attempt) {
         if attempt.deadline.is_some_and(|deadline| deadline <= now.monotonic) {
-            return self.give_up(now, Refusal::Held);
+            return self.fail_acquire(now, LockFailure::Held);
         }
-        self.ask(now, attempt);
+        self.start_attempt(now, attempt);
     }
 
-    fn give_up(&mut self, now: LocalTime, why: Refusal) {
-        self.work = Work::Idle;
-        self.stop_listening(now);
-        if self.setup.flavor == Flavor::Fair {
-            self.work = Work::Leaving(why, self.send(now, Act::Leave));
+    fn fail_acquire(&mut self, now: LocalTime, reason: LockFailure) {
+        self.state = State::Idle;
+        self.unsubscribe(now);
+        if self.config.flavor == Flavor::Fair {
+            self.state = State::LeavingQueue(reason, self.send(now, Operation::LeaveQueue));
         } else {
-            self.tell(LockEvent::Refused { why });
+            self.emit(LockEvent::AcquireFailed { reason });
         }
     }
 
-    fn stop_listening(&mut self, now: LocalTime) {
-        if std::mem::take(&mut self.listens) {
+    fn unsubscribe(&mut self, now: LocalTime) {
+        if std::mem::take(&mut self.is_subscribed) {
             // The response is ignored.
-            self.send(now, Act::Unsubscribe);
+            self.send(now, Operation::Unsubscribe);
         }
     }
 
     fn release(&mut self, now: LocalTime) {
-        if let Work::Checking(sent) = std::mem::take(&mut self.work) {
+        if let State::Checking(sent) = std::mem::take(&mut self.state) {
             self.outbox.cancel(sent.request);
         }
         assert!(self.holds > 0, "LockClient rule 2: `Release` requires an earlier acquire");
-        self.tell(LockEvent::Releasing);
+        self.emit(LockEvent::Releasing);
         self.releases += 1;
-        self.work = Work::Releasing(self.send(now, Act::Release));
+        self.state = State::Releasing(self.send(now, Operation::Release));
     }
 
-    fn released(&mut self, now: LocalTime, answer: Answer) {
-        if self.setup.resends && matches!(answer, Answer::TimedOut) {
-            self.work = Work::Releasing(self.send(now, Act::Release));
+    fn on_release_response(&mut self, now: LocalTime, response: Response) {
+        if self.config.resends && matches!(response, Response::TimedOut) {
+            self.state = State::Releasing(self.send(now, Operation::Release));
             return;
         }
         self.holds -= 1;
-        self.count_down(answer);
-        self.tell(match answer {
+        self.unregister_hold(response);
+        self.emit(match response {
             // The event reflects the local hold count, which may differ from the server's.
-            Answer::Reply(Reply::Integer(_)) if self.holds == 0 => LockEvent::Released,
-            Answer::Reply(Reply::Integer(_)) => LockEvent::Descended { count: self.holds },
-            Answer::Reply(Reply::Nil) => LockEvent::ReleaseFailed { why: Refusal::NotHolder },
-            _ => LockEvent::ReleaseFailed { why: unexpected(answer) },
+            Response::Reply(Reply::Integer(_)) if self.holds == 0 => LockEvent::Released,
+            Response::Reply(Reply::Integer(_)) => LockEvent::ReleasedNested { count: self.holds },
+            Response::Reply(Reply::Nil) => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
+            _ => LockEvent::ReleaseFailed { reason: failure_reason(response) },
         });
     }
 
     /// Unregisters a hold from the watchdog, and stops the watchdog when none remain.
-    fn count_down(&mut self, answer: Answer) {
-        if self.setup.other_thread {
+    fn unregister_hold(&mut self, response: Response) {
+        if self.config.other_thread {
             return;
         }
-        self.registered = match (self.setup.watchdog_stops, answer) {
-            (WatchdogStops::Unlock, _) => self.registered.saturating_sub(1),
-            (WatchdogStops::Free, Answer::Reply(Reply::Integer(1))) => 0,
-            (WatchdogStops::Free, _) => self.registered,
+        self.registered = match (self.config.watchdog_stops, response) {
+            (WatchdogStop::Unlock, _) => self.registered.saturating_sub(1),
+            (WatchdogStop::Free, Response::Reply(Reply::Integer(1))) => 0,
+            (WatchdogStop::Free, _) => self.registered,
         };
         if self.registered == 0 && self.watchdog != Watchdog::Stale {
             self.watchdog = Watchdog::Off;
@@ -299,145 +311,145 @@ impl Redisson {
     }
 
     fn check(&mut self, now: LocalTime) {
-        assert!(self.work.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
-        self.work = Work::Checking(self.send(now, Act::Check));
+        assert!(self.state.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
+        self.state = State::Checking(self.send(now, Operation::Check));
     }
 
     fn renew(&mut self, now: LocalTime) {
-        let sent = self.send(now, Act::Renew);
-        self.watchdog = Watchdog::Running { sent, fired: now.monotonic };
+        let sent = self.send(now, Operation::Renew);
+        self.watchdog = Watchdog::Running { sent, fired_at: now.monotonic };
     }
 
-    fn renewed(&mut self, now: LocalTime, fired: i64, answer: Answer) {
-        let next = Watchdog::Due(later(fired, self.setup.renew_every()).max(now.monotonic));
-        let why = match answer {
-            Answer::Reply(Reply::Integer(1)) => {
+    fn on_renew_response(&mut self, now: LocalTime, fired_at: i64, response: Response) {
+        let next = Watchdog::Due(add_span(fired_at, self.config.renew_every()).max(now.monotonic));
+        let reason = match response {
+            Response::Reply(Reply::Integer(1)) => {
                 self.watchdog = next;
                 // Do not report a renewal that completes during a release.
-                if !matches!(self.work, Work::Releasing(_)) {
-                    let valid_for = Some(self.left(fired, now));
-                    self.tell(LockEvent::Extended { valid_for });
+                if !matches!(self.state, State::Releasing(_)) {
+                    let valid_for = Some(self.remaining(fired_at, now));
+                    self.emit(LockEvent::Renewed { valid_for });
                 }
                 return;
             }
-            Answer::Reply(Reply::Integer(_)) => {
+            Response::Reply(Reply::Integer(_)) => {
                 // The lock has expired or changed owner. Redisson stops renewing without reporting it as lost.
                 self.registered = 0;
                 self.watchdog = Watchdog::Off;
-                Refusal::NotHolder
+                LockFailure::NotHolder
             }
             _ => {
                 self.watchdog = next;
-                unexpected(answer)
+                failure_reason(response)
             }
         };
-        if self.setup.goes_stale {
+        if self.config.stale_registration {
             self.watchdog = Watchdog::Stale;
         }
-        self.tell(LockEvent::ExtendFailed { why });
+        self.emit(LockEvent::RenewFailed { reason });
     }
 
-    fn answered(&mut self, now: LocalTime, request: LockRequest, answer: Answer) {
-        if self.work.sent().is_some_and(|sent| sent.request == request) {
-            return self.work_answered(now, answer);
+    fn on_response(&mut self, now: LocalTime, request: LockRequest, response: Response) {
+        if self.state.sent().is_some_and(|sent| sent.request == request) {
+            return self.on_foreground_response(now, response);
         }
-        if let Watchdog::Running { sent, fired } = self.watchdog
+        if let Watchdog::Running { sent, fired_at } = self.watchdog
             && sent.request == request
         {
-            self.renewed(now, fired, answer);
+            self.on_renew_response(now, fired_at, response);
         }
     }
 
-    fn work_answered(&mut self, now: LocalTime, answer: Answer) {
-        match std::mem::take(&mut self.work) {
-            Work::Asking(attempt, _) => self.asked(now, attempt, answer),
-            Work::Subscribing(attempt, _) => self.subscribed(now, attempt, answer),
-            Work::Confirming(attempt, token, _) => self.confirmed(now, attempt, token, answer),
-            Work::Undoing(attempt, _) => self.try_again(now, attempt),
-            Work::Leaving(why, _) => self.tell(LockEvent::Refused { why }),
-            Work::Releasing(_) => self.released(now, answer),
-            Work::Checking(_) => {
-                let mine = matches!(answer, Answer::Reply(Reply::Integer(1)));
-                self.tell(LockEvent::Looked { mine });
+    fn on_foreground_response(&mut self, now: LocalTime, response: Response) {
+        match std::mem::take(&mut self.state) {
+            State::Acquiring(attempt, _) => self.on_acquire_response(now, attempt, response),
+            State::Subscribing(attempt, _) => self.on_subscribe_response(now, attempt, response),
+            State::AwaitingReplicas(attempt, token, _) => self.on_wait_response(now, attempt, token, response),
+            State::RollingBack(attempt, _) => self.retry_unacknowledged(now, attempt),
+            State::LeavingQueue(reason, _) => self.emit(LockEvent::AcquireFailed { reason }),
+            State::Releasing(_) => self.on_release_response(now, response),
+            State::Checking(_) => {
+                let is_owner = matches!(response, Response::Reply(Reply::Integer(1)));
+                self.emit(LockEvent::OwnershipChecked { is_owner });
             }
-            idle @ (Work::Idle | Work::Waiting(..)) => self.work = idle,
+            idle @ (State::Idle | State::Waiting(..)) => self.state = idle,
         }
     }
 
-    fn pushed(&mut self, now: LocalTime, message: &Reply) {
+    fn on_push(&mut self, now: LocalTime, message: &Reply) {
         let Reply::Array(items) = message else { return };
-        let [kind, channel, _] = items.as_slice() else { return };
-        let is_mine = self.listens && kind.text().as_deref() == Some("message");
-        if !is_mine || channel.text() != self.setup.channel() {
+        let [message_type, channel, _] = items.as_slice() else { return };
+        let is_notification = self.is_subscribed && message_type.text().as_deref() == Some("message");
+        if !is_notification || channel.text() != self.config.channel() {
             return;
         }
-        match self.work {
-            Work::Waiting(attempt, _) => self.wake(now, attempt),
-            _ => self.woken = true,
+        match self.state {
+            State::Waiting(attempt, _) => self.wake(now, attempt),
+            _ => self.notified = true,
         }
     }
 
-    fn timer(&mut self, now: LocalTime) {
-        match self.work {
-            Work::Waiting(attempt, Some(until)) if until <= now.monotonic => self.wake(now, attempt),
+    fn on_timer(&mut self, now: LocalTime) {
+        match self.state {
+            State::Waiting(attempt, Some(until)) if until <= now.monotonic => self.wake(now, attempt),
             _ => {
-                if let Some(request) = self.late(now, self.work.sent()) {
+                if let Some(request) = self.timed_out(now, self.state.sent()) {
                     self.outbox.cancel(request);
-                    self.work_answered(now, Answer::TimedOut);
+                    self.on_foreground_response(now, Response::TimedOut);
                 }
             }
         }
         match self.watchdog {
             Watchdog::Due(at) if at <= now.monotonic => self.renew(now),
-            Watchdog::Running { sent, fired } => {
-                if let Some(request) = self.late(now, Some(&sent)) {
+            Watchdog::Running { sent, fired_at } => {
+                if let Some(request) = self.timed_out(now, Some(&sent)) {
                     self.outbox.cancel(request);
-                    self.renewed(now, fired, Answer::TimedOut);
+                    self.on_renew_response(now, fired_at, Response::TimedOut);
                 }
             }
             Watchdog::Off | Watchdog::Due(_) | Watchdog::Stale => {}
         }
     }
 
-    fn send(&mut self, now: LocalTime, act: Act) -> Sent {
-        let other_thread = act == Act::Release && self.setup.other_thread;
-        let call = Call { now, lease_ms: self.lease_ms, other_thread, number: self.releases };
-        let (code, command) = self.setup.command(act, &call).expect("the pseudocode defines this operation");
-        let request = self.outbox.send(self.setup.node(), act.phase(), code, command);
-        Sent { request, at: now.monotonic }
+    fn send(&mut self, now: LocalTime, operation: Operation) -> PendingRequest {
+        let other_thread = operation == Operation::Release && self.config.other_thread;
+        let context = RequestContext { now, lease_ms: self.lease_ms, other_thread, release_number: self.releases };
+        let (code, command) = self.config.command(operation, &context).expect("the pseudocode defines this operation");
+        let request = self.outbox.send(self.config.node(), operation.phase(), code, command);
+        PendingRequest { request, at: now.monotonic }
     }
 
-    fn tell(&mut self, event: LockEvent) {
-        self.outbox.tell(event);
+    fn emit(&mut self, event: LockEvent) {
+        self.outbox.emit(event);
     }
 
     /// Returns the remaining lease time, conservatively measured from when the command was sent.
-    fn left(&self, began: i64, now: LocalTime) -> Span {
-        let lease = self.setup.lease.unwrap_or(self.setup.params.ttl);
+    fn remaining(&self, started_at: i64, now: LocalTime) -> Span {
+        let lease = self.config.lease.unwrap_or(self.config.params.ttl);
         let lease = self.lease_ms.map_or(lease, |lease| Span::from_millis(u64::try_from(lease).unwrap_or(0)));
-        lease - between(began, now.monotonic)
+        lease - span_between(started_at, now.monotonic)
     }
 
     /// Returns the request's ID if it has timed out.
-    fn late(&self, now: LocalTime, sent: Option<&Sent>) -> Option<LockRequest> {
-        sent.filter(|sent| self.late_at(sent).is_some_and(|at| at <= now.monotonic)).map(|sent| sent.request)
+    fn timed_out(&self, now: LocalTime, sent: Option<&PendingRequest>) -> Option<LockRequest> {
+        sent.filter(|sent| self.timeout_at(sent).is_some_and(|at| at <= now.monotonic)).map(|sent| sent.request)
     }
 
-    fn late_at(&self, sent: &Sent) -> Option<i64> {
-        self.setup.params.late_at(sent.at)
+    fn timeout_at(&self, sent: &PendingRequest) -> Option<i64> {
+        self.config.params.timeout_at(sent.at)
     }
 
-    fn until(&self) -> Option<i64> {
-        let work = match &self.work {
-            Work::Waiting(_, until) => *until,
-            work => work.sent().and_then(|sent| self.late_at(sent)),
+    fn next_deadline(&self) -> Option<i64> {
+        let state = match &self.state {
+            State::Waiting(_, until) => *until,
+            state => state.sent().and_then(|sent| self.timeout_at(sent)),
         };
         let watchdog = match &self.watchdog {
             Watchdog::Off | Watchdog::Stale => None,
             Watchdog::Due(at) => Some(*at),
-            Watchdog::Running { sent, .. } => self.late_at(sent),
+            Watchdog::Running { sent, .. } => self.timeout_at(sent),
         };
-        work.into_iter().chain(watchdog).min()
+        state.into_iter().chain(watchdog).min()
     }
 }
 
@@ -447,17 +459,17 @@ impl LockClient for Redisson {
             Input::Acquire { wait } => self.acquire(now, wait),
             Input::Release => self.release(now),
             Input::Check => self.check(now),
-            Input::Reply { request, reply } => self.answered(now, request, Answer::Reply(&reply)),
-            Input::Disconnected { request } => self.answered(now, request, Answer::Disconnected),
-            Input::Push { message, .. } => self.pushed(now, &message),
-            Input::Timer => self.timer(now),
+            Input::Reply { request, reply } => self.on_response(now, request, Response::Reply(&reply)),
+            Input::Disconnected { request } => self.on_response(now, request, Response::Disconnected),
+            Input::Push { message, .. } => self.on_push(now, &message),
+            Input::Timer => self.on_timer(now),
             // This client makes no random choices.
             Input::Chosen(_) => {}
         }
     }
 
     fn poll(&mut self) -> Output {
-        self.outbox.take().unwrap_or_else(|| Output::Wait { until: self.until() })
+        self.outbox.pop().unwrap_or_else(|| Output::Wait { until: self.next_deadline() })
     }
 }
 
@@ -469,14 +481,13 @@ impl Hash for Redisson {
 }
 
 /// Converts an unexpected response into a failure reason.
-fn unexpected(answer: Answer) -> Refusal {
-    match answer {
-        Answer::Reply(reply) => Refusal::Error(reply.error_code().unwrap_or(Refusal::UNEXPECTED).into()),
-        Answer::TimedOut => Refusal::TimedOut,
-        Answer::Disconnected => Refusal::Disconnected,
+fn failure_reason(response: Response) -> LockFailure {
+    match response {
+        Response::Reply(reply) => LockFailure::Error(reply.error_code().unwrap_or(LockFailure::UNEXPECTED).into()),
+        Response::TimedOut => LockFailure::TimedOut,
+        Response::Disconnected => LockFailure::Disconnected,
     }
 }
 
 #[cfg(test)]
 mod tests;
-//@ CONFIRMED_TRIES MAX_SYNC_ATTEMPTS, LONGEST_SPIN MAX_BACKOFF_EXPONENT, listens is_subscribed, woken notified, ask_for_lease override_lease, ask start_attempt, asked on_acquire_response, given on_granted, confirmed on_wait_response, try_again retry_unacknowledged, acquired finish_acquire, refused on_contention, left remaining, subscribed on_subscribe_response, give_up fail_acquire, stop_listening unsubscribe, released on_release_response, count_down unregister_hold, renewed on_renew_response, pushed on_push, kind message_type, is_mine is_notification, late timed_out, Redisson.until next_deadline, unexpected failure_reason, call context, why reason, setup config, work state, tell emit, at_rest idle, answer response, Answer Response, act operation, began started_at, fired fired_at, late_at timeout_at, answered on_response, work_answered on_foreground_response, timer on_timer

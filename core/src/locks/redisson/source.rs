@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::history::{Code, Section};
+use crate::history::{CodeLocation, Section};
 
 /// The commands and scripts of one lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,9 +17,9 @@ pub(super) struct Source {
 /// A line that sends a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Line {
-    pub code: Code,
+    pub code: CodeLocation,
     /// The command name and arguments, with unexpanded placeholders (`{key}`) and script references (`@release`).
-    pub words: Vec<String>,
+    pub args: Vec<String>,
 }
 
 /// The recognized commands. Lines without one are only descriptive.
@@ -32,8 +32,8 @@ impl Source {
         let mut script: Option<(String, String)> = None;
         for (number, line) in (1..).zip(text.lines()) {
             if !line.starts_with(' ') && !line.is_empty() {
-                scripts.extend(script.take().map(kept));
-                section = section_of(line);
+                scripts.extend(script.take().map(finish_script));
+                section = parse_section(line);
                 script =
                     line.strip_prefix("script ").map(|name| (name.trim_end_matches(':').to_owned(), String::new()));
                 continue;
@@ -43,14 +43,14 @@ impl Source {
                     body.push_str(line.strip_prefix("    ").unwrap_or(line));
                     body.push('\n');
                 }
-                (None, Some(section)) => lines.extend(command_of(line).map(|words| {
-                    let code = Code { section, line: number };
-                    Line { code, words }
+                (None, Some(section)) => lines.extend(parse_command(line).map(|args| {
+                    let code = CodeLocation { section, line: number };
+                    Line { code, args }
                 })),
                 (None, None) => {}
             }
         }
-        scripts.extend(script.map(kept));
+        scripts.extend(script.map(finish_script));
         Source { lines, scripts }
     }
 
@@ -58,11 +58,11 @@ impl Source {
     /// include a script name, as in `EVAL @leave`.
     pub fn line(&self, section: Section, command: &str, index: usize) -> Option<&Line> {
         let (name, script) = command.split_once(' ').map_or((command, None), |(name, script)| (name, Some(script)));
-        let fits = |line: &&Line| {
-            let is_script = script.is_none_or(|script| line.words.get(1).is_some_and(|word| word == script));
-            line.code.section == section && line.words[0] == name && is_script
+        let matches = |line: &&Line| {
+            let is_script = script.is_none_or(|script| line.args.get(1).is_some_and(|word| word == script));
+            line.code.section == section && line.args[0] == name && is_script
         };
-        let all: Vec<&Line> = self.lines.iter().filter(fits).collect();
+        let all: Vec<&Line> = self.lines.iter().filter(matches).collect();
         all.get(index).or(all.last()).copied()
     }
 
@@ -72,11 +72,11 @@ impl Source {
     }
 }
 
-fn kept((name, body): (String, String)) -> (String, Arc<str>) {
+fn finish_script((name, body): (String, String)) -> (String, Arc<str>) {
     (name, Arc::from(format!("{}\n", body.trim_end())))
 }
 
-fn section_of(header: &str) -> Option<Section> {
+fn parse_section(header: &str) -> Option<Section> {
     match header.split([' ', ':']).next()? {
         "acquire" => Some(Section::Acquire),
         "release" => Some(Section::Release),
@@ -86,10 +86,10 @@ fn section_of(header: &str) -> Option<Section> {
     }
 }
 
-fn command_of(line: &str) -> Option<Vec<String>> {
-    let words: Vec<&str> = line.split_whitespace().take_while(|word| *word != "->" && *word != "#").collect();
-    let first = words.iter().position(|word| COMMANDS.contains(word))?;
-    Some(words[first..].iter().map(|word| (*word).to_owned()).collect())
+fn parse_command(line: &str) -> Option<Vec<String>> {
+    let args: Vec<&str> = line.split_whitespace().take_while(|word| *word != "->" && *word != "#").collect();
+    let first = args.iter().position(|word| COMMANDS.contains(word))?;
+    Some(args[first..].iter().map(|word| (*word).to_owned()).collect())
 }
 
 #[cfg(test)]
@@ -97,19 +97,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_listing_is_taken_apart_into_commands_and_scripts() {
+    fn extracts_commands_and_scripts() {
         let text = "parameters:\n    WAIT for it\nacquire:\n    each: EVAL @a 1 {key}  -> nil: acquired\n    EVAL @b 0\n    \
                     SUBSCRIBE x{{key}}  # then\n\nscript a:\n    if x then\n        return 1\n    end\n\nscript b:\n    return 2\n";
-        let listing = Source::parse(text);
-        let words = |command, index| listing.line(Section::Acquire, command, index).map(|line| line.words.join(" "));
-        assert_eq!(words("EVAL", 0).as_deref(), Some("EVAL @a 1 {key}"));
-        assert_eq!(words("EVAL", 7).as_deref(), Some("EVAL @b 0"), "falls back to the last match");
-        assert_eq!(words("EVAL @b", 0).as_deref(), Some("EVAL @b 0"));
-        assert_eq!(words("SUBSCRIBE", 0).as_deref(), Some("SUBSCRIBE x{{key}}"));
-        assert_eq!(words("WAIT", 0), None, "the parameters section has no commands");
-        assert_eq!(listing.line(Section::Acquire, "EVAL", 0).map(|line| line.code.line), Some(4));
-        assert_eq!(listing.script("@a").map(|body| &**body), Some("if x then\n    return 1\nend\n"));
-        assert_eq!(listing.script("@c"), None);
+        let source = Source::parse(text);
+        let args = |command, index| source.line(Section::Acquire, command, index).map(|line| line.args.join(" "));
+        assert_eq!(args("EVAL", 0).as_deref(), Some("EVAL @a 1 {key}"));
+        assert_eq!(args("EVAL", 7).as_deref(), Some("EVAL @b 0"), "falls back to the last match");
+        assert_eq!(args("EVAL @b", 0).as_deref(), Some("EVAL @b 0"));
+        assert_eq!(args("SUBSCRIBE", 0).as_deref(), Some("SUBSCRIBE x{{key}}"));
+        assert_eq!(args("WAIT", 0), None, "the parameters section has no commands");
+        assert_eq!(source.line(Section::Acquire, "EVAL", 0).map(|line| line.code.line), Some(4));
+        assert_eq!(source.script("@a").map(|body| &**body), Some("if x then\n    return 1\nend\n"));
+        assert_eq!(source.script("@c"), None);
     }
 }
-//@ listing source, words args, fits matches, kept finish_script, section_of parse_section, command_of parse_command, a_listing_is_taken_apart_into_commands_and_scripts extracts_commands_and_scripts

@@ -1,19 +1,19 @@
 //! The descriptions and parameters of the Redisson locks.
 
 use super::config::{Flavor, SYNC_DELAY, SYNC_TIMEOUT, WAITER_TIMEOUT};
-use super::{Multi, Redisson, multi};
-use crate::history::Promises;
+use super::{MultiLock, Redisson, multi};
+use crate::history::Guarantees;
 use crate::i18n::Text;
 use crate::locks::explanation::explanation;
-use crate::locks::holder::{Fields, Place};
+use crate::locks::holder::{HashLayout, HashLocation};
 use crate::locks::{
-    Client, Defaults, Identity, Implementation, Kind, LONGEST_TTL, Needs, Parameter, Params, Range, Reading, Standing,
-    TokenForm, Value,
+    Client, Defaults, HolderRule, Identity, Implementation, LockCategory, LockSpec, MAX_TTL, Parameter, Params, Range,
+    ServerRequirement, TokenFormat, Value,
 };
 use crate::time::Span;
 
-pub(in crate::locks) fn kinds() -> Vec<Kind> {
-    let reentrant = single(
+pub(in crate::locks) fn specs() -> Vec<LockSpec> {
+    let reentrant = base_spec(
         "redisson",
         &["rlock", "redisson-lock"],
         Flavor::Reentrant,
@@ -24,7 +24,7 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
         explanation!("redisson").into(),
         |params, identity| Client::Redisson(Redisson::new(Flavor::Reentrant, params, identity)),
     );
-    let fair = single(
+    let fair = base_spec(
         "redisson-fair",
         &["fair-lock", "rfairlock"],
         Flavor::Fair,
@@ -35,7 +35,7 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
         explanation!("redisson-fair").into(),
         |params, identity| Client::Redisson(Redisson::new(Flavor::Fair, params, identity)),
     );
-    let read_write = single(
+    let read_write = base_spec(
         "redisson-read-write",
         &["read-write-lock", "rreadwritelock"],
         Flavor::ReadWrite,
@@ -46,7 +46,7 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
         explanation!("redisson-read-write").into(),
         |params, identity| Client::Redisson(Redisson::new(Flavor::ReadWrite, params, identity)),
     );
-    let fenced = single(
+    let fenced = base_spec(
         "redisson-fenced",
         &["fenced-lock", "rfencedlock"],
         Flavor::Fenced,
@@ -57,7 +57,7 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
         explanation!("redisson-fenced").into(),
         |params, identity| Client::Redisson(Redisson::new(Flavor::Fenced, params, identity)),
     );
-    let spin = single(
+    let spin = base_spec(
         "redisson-spin",
         &["spin-lock", "rspinlock"],
         Flavor::Spin,
@@ -70,58 +70,58 @@ pub(in crate::locks) fn kinds() -> Vec<Kind> {
     );
     vec![
         reentrant,
-        Kind {
-            promises: Promises { overtaking: Some(0), ..fair.promises },
+        LockSpec {
+            guarantees: Guarantees { max_overtakes: Some(0), ..fair.guarantees },
             // While a crashed waiter blocks the queue, the returned TTL is 0 for minutes, so poll less often.
             defaults: Defaults { retry: Defaults::default().retry, ..fair.defaults },
             ..fair
         },
         read_write,
-        several(),
-        Kind { promises: Promises { fencing: true, ..fenced.promises }, ..fenced },
+        multi_lock(),
+        LockSpec { guarantees: Guarantees { fencing: true, ..fenced.guarantees }, ..fenced },
         spin,
         red_lock(),
     ]
 }
 
-fn single(
+fn base_spec(
     name: &str,
     aliases: &'static [&'static str],
     flavor: Flavor,
     summary: Text,
     explanation: Text,
     build: fn(&Params, Identity) -> Client,
-) -> Kind {
-    let reading: fn(&Params) -> Reading = match flavor {
+) -> LockSpec {
+    let holder_rule: fn(&Params) -> HolderRule = match flavor {
         Flavor::ReadWrite => |params| {
-            let plain = params.word("exclusive_as") == Some("plain");
-            at_master(params, Fields::ReadersAndWriters { plain_too: plain })
+            let plain = params.keyword("exclusive_as") == Some("plain");
+            hash_on_master(params, HashLayout::ReadersAndWriters { allow_plain: plain })
         },
-        _ => |params| at_master(params, Fields::Owners),
+        _ => |params| hash_on_master(params, HashLayout::Owners),
     };
-    Kind {
+    LockSpec {
         name: name.into(),
         aliases,
-        standing: Standing::Mechanism,
+        category: LockCategory::Algorithm,
         summary,
         explanation,
-        code: flavor.source().into(),
-        needs: Needs::Redis,
-        promises: Promises { exclusion: true, fencing: false, overtaking: None },
+        source: flavor.source().into(),
+        requires: ServerRequirement::Redis,
+        guarantees: Guarantees { exclusion: true, fencing: false, max_overtakes: None },
         has_lease: true,
         defaults: defaults(),
         parameters: parameters(flavor),
-        implementation: Implementation::Machine { build, reading },
+        implementation: Implementation::Native { build, holder_rule },
     }
 }
 
-fn at_master(params: &Params, fields: Fields) -> Reading {
-    let places = vec![Place { node: None, key: params.key.clone() }];
-    Reading::Hashes { places, needed: 1, fields }
+fn hash_on_master(params: &Params, layout: HashLayout) -> HolderRule {
+    let locations = vec![HashLocation { node: None, key: params.key.clone() }];
+    HolderRule::Hashes { locations, needed: 1, layout }
 }
 
-fn several() -> Kind {
-    let kind = single(
+fn multi_lock() -> LockSpec {
+    let spec = base_spec(
         "redisson-multi",
         &["multi-lock", "rmultilock"],
         Flavor::MultiLockChild,
@@ -130,17 +130,20 @@ fn several() -> Kind {
             "将多把 Redisson 锁作为整体获取：要么全部成功，要么全部释放。",
         ),
         explanation!("redisson-multi").into(),
-        |params, identity| Client::Multi(Multi::of_keys(params, identity)),
+        |params, identity| Client::Multi(MultiLock::across_keys(params, identity)),
     );
-    let reading: fn(&Params) -> Reading = |params| {
-        let places: Vec<Place> = multi::keys(params).map(|key| Place { node: None, key }).collect();
-        Reading::Hashes { needed: places.len(), places, fields: Fields::Owners }
+    let holder_rule: fn(&Params) -> HolderRule = |params| {
+        let locations: Vec<HashLocation> = multi::keys(params).map(|key| HashLocation { node: None, key }).collect();
+        HolderRule::Hashes { needed: locations.len(), locations, layout: HashLayout::Owners }
     };
-    with_reading(Kind { defaults: Defaults { retry: Defaults::default().retry, ..defaults() }, ..kind }, reading)
+    with_holder_rule(
+        LockSpec { defaults: Defaults { retry: Defaults::default().retry, ..defaults() }, ..spec },
+        holder_rule,
+    )
 }
 
-fn red_lock() -> Kind {
-    let kind = single(
+fn red_lock() -> LockSpec {
+    let spec = base_spec(
         "redisson-red-lock",
         &["redissonredlock"],
         Flavor::RedLockChild,
@@ -149,23 +152,26 @@ fn red_lock() -> Kind {
             "已废弃的 RedissonRedLock：在多数派节点上加锁，但不检查耗时。",
         ),
         explanation!("redisson-red-lock").into(),
-        |params, identity| Client::Multi(Multi::of_nodes(params, identity)),
+        |params, identity| Client::Multi(MultiLock::across_nodes(params, identity)),
     );
-    let reading: fn(&Params) -> Reading = |params| {
-        let place = |node: &crate::wire::NodeId| Place { node: Some(*node), key: params.key.clone() };
-        let places: Vec<Place> = params.nodes.iter().map(place).collect();
-        Reading::Hashes { needed: places.len() / 2 + 1, places, fields: Fields::Owners }
+    let holder_rule: fn(&Params) -> HolderRule = |params| {
+        let location = |node: &crate::wire::NodeId| HashLocation { node: Some(*node), key: params.key.clone() };
+        let locations: Vec<HashLocation> = params.nodes.iter().map(location).collect();
+        HolderRule::Hashes { needed: locations.len() / 2 + 1, locations, layout: HashLayout::Owners }
     };
     let defaults = Defaults { retry: Defaults::default().retry, ..defaults() };
-    with_reading(Kind { needs: Needs::IndependentRedis { nodes: 5 }, defaults, ..kind }, reading)
+    with_holder_rule(
+        LockSpec { requires: ServerRequirement::IndependentRedis { nodes: 5 }, defaults, ..spec },
+        holder_rule,
+    )
 }
 
-fn with_reading(kind: Kind, reading: fn(&Params) -> Reading) -> Kind {
-    let implementation = match kind.implementation {
-        Implementation::Machine { build, .. } => Implementation::Machine { build, reading },
-        interpreted @ Implementation::Listing(_) => interpreted,
+fn with_holder_rule(spec: LockSpec, holder_rule: fn(&Params) -> HolderRule) -> LockSpec {
+    let implementation = match spec.implementation {
+        Implementation::Native { build, .. } => Implementation::Native { build, holder_rule },
+        interpreted @ Implementation::Interpreted(_) => interpreted,
     };
-    Kind { implementation, ..kind }
+    LockSpec { implementation, ..spec }
 }
 
 /// Returns Redisson's defaults. `ttl` is the watchdog timeout, and `retry` applies when the server returns a TTL of 0.
@@ -175,36 +181,36 @@ fn defaults() -> Defaults {
         retry: Span::from_millis(1),
         jitter: Span::ZERO,
         timeout: Some(Span::from_secs(3)),
-        token: TokenForm::PerClient,
+        token: TokenFormat::PerClient,
     }
 }
 
 fn parameters(flavor: Flavor) -> Vec<Parameter> {
-    let mut parameters = vec![span("lease", None, LEASE)];
+    let mut parameters = vec![span("lease", None, LEASE_SUMMARY)];
     match flavor {
         Flavor::Reentrant => {
-            parameters.extend(bookkeeping());
-            parameters.extend(replicas());
+            parameters.extend(common_parameters());
+            parameters.extend(rlock_parameters());
         }
         Flavor::Fair => {
-            parameters.extend(bookkeeping());
-            parameters.push(span("waiter_timeout", Some(WAITER_TIMEOUT), WAITER));
+            parameters.extend(common_parameters());
+            parameters.push(span("waiter_timeout", Some(WAITER_TIMEOUT), WAITER_TIMEOUT_SUMMARY));
         }
         Flavor::ReadWrite => {
-            parameters.extend(bookkeeping());
-            parameters.push(word("exclusive_as", &["write", "plain"], PLAIN));
+            parameters.extend(common_parameters());
+            parameters.push(keyword("exclusive_as", &["write", "plain"], EXCLUSIVE_AS_SUMMARY));
         }
-        Flavor::Fenced | Flavor::Spin => parameters.extend(bookkeeping()),
+        Flavor::Fenced | Flavor::Spin => parameters.extend(common_parameters()),
         Flavor::MultiLockChild => {
-            let (least, most) = (2, 9);
-            let default = Some(Value::Number(multi::CHILDREN));
+            let (min, max) = (2, 9);
+            let default = Some(Value::Integer(multi::DEFAULT_CHILDREN));
             parameters.push(Parameter {
                 name: "children".into(),
-                range: Range::Number { least, most },
+                range: Range::Integer { min, max },
                 default,
                 summary: Text::new("Number of child locks.", "子锁的数量。"),
             });
-            parameters.push(word("unbounded_wait", &["budget", "minus-one"], UNBOUNDED));
+            parameters.push(keyword("unbounded_wait", &["budget", "minus-one"], UNBOUNDED_WAIT_SUMMARY));
         }
         Flavor::RedLockChild => {}
     }
@@ -212,14 +218,14 @@ fn parameters(flavor: Flavor) -> Vec<Parameter> {
 }
 
 /// Returns the parameters that reproduce reported bugs in hold counting and renewal.
-fn bookkeeping() -> Vec<Parameter> {
+fn common_parameters() -> Vec<Parameter> {
     vec![
-        switch(
+        flag(
             "resend",
             false,
             ["Resend an acquire or release command after a timeout.", "获取或释放命令超时后是否重发。"],
         ),
-        word(
+        keyword(
             "watchdog_stops",
             &["unlock", "free"],
             [
@@ -227,7 +233,7 @@ fn bookkeeping() -> Vec<Parameter> {
                 "看门狗何时停止：最后一次解锁调用之后（无论成败），或仅在服务器确认锁已空闲之后（旧版本）。",
             ],
         ),
-        switch(
+        flag(
             "stale_registration",
             false,
             [
@@ -235,7 +241,7 @@ fn bookkeeping() -> Vec<Parameter> {
                 "续期失败后是否残留看门狗注册项，导致之后获取的锁不再续期（旧版本）。",
             ],
         ),
-        word(
+        keyword(
             "unlock_sets",
             &["lease", "watchdog"],
             [
@@ -243,7 +249,7 @@ fn bookkeeping() -> Vec<Parameter> {
                 "内层解锁设置的 TTL：最近一次请求的租约时长，或看门狗超时（旧版本）。",
             ],
         ),
-        word(
+        keyword(
             "unlock_thread",
             &["same", "another"],
             [
@@ -255,9 +261,9 @@ fn bookkeeping() -> Vec<Parameter> {
 }
 
 /// Returns the parameters specific to `RLock`: the unlock latch and replica acknowledgment.
-fn replicas() -> Vec<Parameter> {
+fn rlock_parameters() -> Vec<Parameter> {
     vec![
-        switch(
+        flag(
             "unlock_latch",
             false,
             [
@@ -267,8 +273,8 @@ fn replicas() -> Vec<Parameter> {
         ),
         Parameter {
             name: "wait_replicas".into(),
-            range: Range::Number { least: 0, most: 5 },
-            default: Some(Value::Number(0)),
+            range: Range::Integer { min: 0, max: 5 },
+            default: Some(Value::Integer(0)),
             summary: Text::new(
                 "Number of replicas to WAIT for. Use 0 for a standalone server.",
                 "WAIT 等待确认的副本数；0 表示单机。",
@@ -283,12 +289,12 @@ fn replicas() -> Vec<Parameter> {
                 "没有副本确认时的重试间隔；最多尝试四次。",
             ],
         ),
-        switch(
+        flag(
             "sync_checked",
             true,
             ["Fail the attempt if no replica acknowledges the lock.", "没有副本确认时，是否视为获取失败。"],
         ),
-        switch(
+        flag(
             "sync_undone",
             true,
             [
@@ -299,35 +305,34 @@ fn replicas() -> Vec<Parameter> {
     ]
 }
 
-const LEASE: [&str; 2] = [
+const LEASE_SUMMARY: [&str; 2] = [
     "Explicit lease time, which disables the watchdog. By default, the lease is `ttl` and is renewed every TTL/3.",
     "显式指定的租约时长，设置后不启用看门狗。默认使用 `ttl`，每隔 TTL/3 续期。",
 ];
-const WAITER: [&str; 2] = [
+const WAITER_TIMEOUT_SUMMARY: [&str; 2] = [
     "Time after which an unresponsive waiter is removed from the head of the queue.",
     "队首的等待者无响应多久后被移出队列。",
 ];
-const PLAIN: [&str; 2] = [
+const EXCLUSIVE_AS_SUMMARY: [&str; 2] = [
     "Lock used by exclusive clients: the write lock, or a plain lock with the same name.",
     "独占客户端使用的锁：写锁，或同名的普通锁。",
 ];
-const UNBOUNDED: [&str; 2] = [
+const UNBOUNDED_WAIT_SUMMARY: [&str; 2] = [
     "Wait time used to compute provisional leases when there is no deadline: 1.5 s per child, or -1 ms (old versions).",
     "无限等待时，计算子锁临时租约所用的等待时间：每把子锁 1.5 秒，或 -1 毫秒（旧版本）。",
 ];
 
-fn switch(name: &str, default: bool, [en, zh]: [&str; 2]) -> Parameter {
-    let default = Some(Value::Switch(default));
-    Parameter { name: name.into(), range: Range::Switch, default, summary: Text::new(en, zh) }
+fn flag(name: &str, default: bool, [en, zh]: [&str; 2]) -> Parameter {
+    let default = Some(Value::Bool(default));
+    Parameter { name: name.into(), range: Range::Bool, default, summary: Text::new(en, zh) }
 }
 
-fn word(name: &str, words: &'static [&'static str], [en, zh]: [&str; 2]) -> Parameter {
-    let default = words.first().map(|word| Value::Word((*word).into()));
-    Parameter { name: name.into(), range: Range::Word(words), default, summary: Text::new(en, zh) }
+fn keyword(name: &str, keywords: &'static [&'static str], [en, zh]: [&str; 2]) -> Parameter {
+    let default = keywords.first().map(|keyword| Value::Keyword((*keyword).into()));
+    Parameter { name: name.into(), range: Range::Keyword(keywords), default, summary: Text::new(en, zh) }
 }
 
 fn span(name: &str, default: Option<Span>, [en, zh]: [&str; 2]) -> Parameter {
-    let range = Range::Span { least: Span::from_millis(1), most: LONGEST_TTL };
+    let range = Range::Span { min: Span::from_millis(1), max: MAX_TTL };
     Parameter { name: name.into(), range, default: default.map(Value::Span), summary: Text::new(en, zh) }
 }
-//@ kinds specs, single base_spec, several multi_lock, at_master hash_on_master, reading holder_rule, with_reading with_holder_rule, places locations, place location, fields layout, bookkeeping common_parameters, replicas rlock_parameters, word keyword, words keywords, LEASE LEASE_SUMMARY, WAITER WAITER_TIMEOUT_SUMMARY, PLAIN EXCLUSIVE_AS_SUMMARY, UNBOUNDED UNBOUNDED_WAIT_SUMMARY, kind spec, least min, most max, switch flag

@@ -2,28 +2,28 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::history::Refusal;
+use crate::history::LockFailure;
 use crate::locks::LockRequest;
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) enum Work {
+pub(super) enum State {
     #[default]
     Idle,
     /// The acquire script is in flight.
-    Asking(Attempt, Sent),
+    Acquiring(Attempt, PendingRequest),
     /// Subscribing to release notifications.
-    Subscribing(Attempt, Sent),
+    Subscribing(Attempt, PendingRequest),
     /// Waiting for a notification or, if one is given, for the retry time.
     Waiting(Attempt, Option<i64>),
     /// The master granted the lock, with an optional fencing token, and `WAIT` is in flight.
-    Confirming(Attempt, Option<u64>, Sent),
+    AwaitingReplicas(Attempt, Option<u64>, PendingRequest),
     /// Releasing a lock that no replica acknowledged.
-    Undoing(Attempt, Sent),
+    RollingBack(Attempt, PendingRequest),
     /// Leaving a fair lock's queue after a failed acquire.
-    Leaving(Refusal, Sent),
-    Releasing(Sent),
-    Checking(Sent),
+    LeavingQueue(LockFailure, PendingRequest),
+    Releasing(PendingRequest),
+    Checking(PendingRequest),
 }
 
 /// An attempt to acquire the lock.
@@ -32,16 +32,16 @@ pub(super) struct Attempt {
     /// When to stop waiting for the lock.
     pub deadline: Option<i64>,
     /// When the acquire script was last sent.
-    pub began: i64,
+    pub started_at: i64,
     /// The number of times a spin lock was found held, which determines its backoff.
-    pub refused: u32,
+    pub spin_count: u32,
     /// The number of attempts that no replica acknowledged.
-    pub unconfirmed: u32,
+    pub sync_failures: u32,
 }
 
 /// A request in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Sent {
+pub(super) struct PendingRequest {
     pub request: LockRequest,
     pub at: i64,
 }
@@ -55,44 +55,44 @@ pub(super) enum Watchdog {
     /// Scheduled for the given time.
     Due(i64),
     /// A renewal is in flight.
-    Running { sent: Sent, fired: i64 },
+    Running { sent: PendingRequest, fired_at: i64 },
     /// Stopped after a failure but still registered, so it never restarts (`stale_registration`).
     Stale,
 }
 
-impl Work {
+impl State {
     pub fn is_idle(&self) -> bool {
-        matches!(self, Work::Idle)
+        matches!(self, State::Idle)
     }
 
     /// Returns the in-flight request, if any.
-    pub fn sent(&self) -> Option<&Sent> {
+    pub fn sent(&self) -> Option<&PendingRequest> {
         match self {
-            Work::Idle | Work::Waiting(..) => None,
-            Work::Asking(_, sent)
-            | Work::Subscribing(_, sent)
-            | Work::Confirming(_, _, sent)
-            | Work::Undoing(_, sent)
-            | Work::Leaving(_, sent)
-            | Work::Releasing(sent)
-            | Work::Checking(sent) => Some(sent),
+            State::Idle | State::Waiting(..) => None,
+            State::Acquiring(_, sent)
+            | State::Subscribing(_, sent)
+            | State::AwaitingReplicas(_, _, sent)
+            | State::RollingBack(_, sent)
+            | State::LeavingQueue(_, sent)
+            | State::Releasing(sent)
+            | State::Checking(sent) => Some(sent),
         }
     }
 
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
         std::mem::discriminant(self).hash(hasher);
         match self {
-            Work::Idle | Work::Releasing(_) | Work::Checking(_) => {}
-            Work::Leaving(why, _) => why.hash(hasher),
-            Work::Confirming(attempt, token, _) => {
+            State::Idle | State::Releasing(_) | State::Checking(_) => {}
+            State::LeavingQueue(reason, _) => reason.hash(hasher),
+            State::AwaitingReplicas(attempt, token, _) => {
                 token.hash(hasher);
                 attempt.hash_state(now, hasher);
             }
-            Work::Waiting(attempt, until) => {
+            State::Waiting(attempt, until) => {
                 until.map(|until| until - now).hash(hasher);
                 attempt.hash_state(now, hasher);
             }
-            Work::Asking(attempt, _) | Work::Subscribing(attempt, _) | Work::Undoing(attempt, _) => {
+            State::Acquiring(attempt, _) | State::Subscribing(attempt, _) | State::RollingBack(attempt, _) => {
                 attempt.hash_state(now, hasher);
             }
         }
@@ -104,17 +104,17 @@ impl Work {
 
 impl Attempt {
     fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
-        let Attempt { deadline, began, refused, unconfirmed } = *self;
+        let Attempt { deadline, started_at, spin_count, sync_failures } = *self;
         deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
-        (began - now).hash(hasher);
+        (started_at - now).hash(hasher);
         // The backoff is capped, so higher counts are equivalent.
-        (refused.min(8), unconfirmed).hash(hasher);
+        (spin_count.min(8), sync_failures).hash(hasher);
     }
 }
 
-impl Sent {
+impl PendingRequest {
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
-        let Sent { request, at } = self;
+        let PendingRequest { request, at } = self;
         (requests - request.0, at - now).hash(hasher);
     }
 }
@@ -125,11 +125,10 @@ impl Watchdog {
         match self {
             Watchdog::Off | Watchdog::Stale => {}
             Watchdog::Due(at) => (at - now).hash(hasher),
-            Watchdog::Running { sent, fired } => {
-                (fired - now).hash(hasher);
+            Watchdog::Running { sent, fired_at } => {
+                (fired_at - now).hash(hasher);
                 sent.hash_state(now, requests, hasher);
             }
         }
     }
 }
-//@ Asking Acquiring, Confirming AwaitingReplicas, Leaving LeavingQueue, refused spin_count, unconfirmed sync_failures, why reason, Work State, began started_at, fired fired_at, Undoing RollingBack, Sent PendingRequest

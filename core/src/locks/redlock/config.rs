@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::history::{Code, Phase, Refusal, Section};
+use crate::history::{CodeLocation, LockFailure, Phase, Section};
 use crate::locks::{Identity, Params};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, NodeId, Reply};
 
 /// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
-pub(super) const CODE: &str = include_str!("redlock.txt");
+pub(super) const PSEUDOCODE: &str = include_str!("redlock.txt");
 
 /// Deletes the key if it contains the client's token.
 pub(super) const RELEASE: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then
@@ -37,31 +37,31 @@ return -1
 
 /// A request that is sent to each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Act {
-    Lock,
-    Free,
-    Look,
-    Extend,
+pub(super) enum Operation {
+    Acquire,
+    Release,
+    Check,
+    Renew,
 }
 
-impl Act {
+impl Operation {
     pub fn phase(self) -> Phase {
         match self {
-            Act::Lock => Phase::Acquire,
-            Act::Free => Phase::Release,
-            Act::Look => Phase::Check,
-            Act::Extend => Phase::Renew,
+            Operation::Acquire => Phase::Acquire,
+            Operation::Release => Phase::Release,
+            Operation::Check => Phase::Check,
+            Operation::Renew => Phase::Renew,
         }
     }
 
-    pub fn code(self) -> Code {
+    pub fn source_line(self) -> CodeLocation {
         let (section, line) = match self {
-            Act::Lock => (Section::Acquire, 5),
-            Act::Free => (Section::Release, 10),
-            Act::Look => (Section::Check, 12),
-            Act::Extend => (Section::Renew, 14),
+            Operation::Acquire => (Section::Acquire, 5),
+            Operation::Release => (Section::Release, 10),
+            Operation::Check => (Section::Check, 12),
+            Operation::Renew => (Section::Renew, 14),
         };
-        Code { section, line }
+        CodeLocation { section, line }
     }
 }
 
@@ -71,16 +71,16 @@ pub(super) enum Vote {
     For,
     Against,
     /// The node returned an error or did not reply, so its state is unknown.
-    Unknown(Refusal),
+    Unknown(LockFailure),
 }
 
 /// The set of nodes from which the quorum size is computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Electorate {
+pub(super) enum QuorumBasis {
     /// All configured nodes, including unreachable ones.
     Configured,
     /// Only the nodes that replied. This is unsafe: both sides of a partition can reach a quorum.
-    Answering,
+    Responding,
 }
 
 /// The policy for releasing the keys of a failed attempt.
@@ -91,15 +91,15 @@ pub(super) enum CleanUp {
     /// Release only on the nodes that granted the lock.
     Granted,
     /// Release on all nodes, but only after the final attempt.
-    AtTheEnd,
+    AfterLastAttempt,
     /// Leave the keys to expire.
     Never,
 }
 
 /// The settings for automatic renewal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Extension {
-    pub every: Span,
+pub(super) struct RenewalConfig {
+    pub interval: Span,
     /// Whether a renewal recreates missing keys.
     pub recreates: bool,
     pub on_failure: OnFailure,
@@ -111,14 +111,14 @@ pub(super) enum OnFailure {
     /// Retry at the next interval.
     Retry,
     /// Report the lock as lost immediately.
-    Lose,
+    ReportLost,
     /// Retry until the lease expires or so many nodes reject the renewal that a quorum is impossible.
-    LoseAtTheEnd,
+    RetryUntilExpiry,
 }
 
 /// The immutable configuration of a Redlock client.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Setup {
+pub(super) struct Config {
     pub identity: Identity,
     pub params: Params,
     /// Whether requests go to all nodes at once rather than sequentially.
@@ -126,59 +126,63 @@ pub(super) struct Setup {
     /// Whether each attempt starts at a randomly chosen node.
     pub rotated: bool,
     /// Whether the client checks the remaining validity after collecting the replies.
-    pub checked: bool,
+    pub checks_validity: bool,
     /// The allowance for clock drift, which is subtracted from the validity time.
     pub drift: Span,
     /// The minimum remaining validity for an acquire to succeed.
-    pub least_left: Span,
+    pub min_validity: Span,
     /// Whether validity is measured on the wall clock, which can jump.
-    pub on_wall_clock: bool,
+    pub uses_wall_clock: bool,
     /// Whether validity is measured from the first attempt rather than the successful one.
-    pub from_first_try: bool,
-    pub electorate: Electorate,
+    pub from_first_attempt: bool,
+    pub quorum_basis: QuorumBasis,
     /// Whether a round ends as soon as its outcome is certain.
     pub decides_early: bool,
     /// Whether an error from any node fails the attempt, even with a quorum.
     pub error_is_fatal: bool,
     pub clean_up: CleanUp,
     /// Whether a release without a quorum is a failure.
-    pub release_is_counted: bool,
-    pub extension: Option<Extension>,
+    pub release_needs_quorum: bool,
+    pub renewal: Option<RenewalConfig>,
 }
 
-impl Setup {
-    pub fn new(params: &Params, identity: Identity) -> Setup {
-        let word = |name: &str| params.word(name).unwrap_or_default();
-        let percent = |name: &str, default: i64| share(params.ttl, params.number(name).unwrap_or(default));
+impl Config {
+    pub fn new(params: &Params, identity: Identity) -> Config {
+        let keyword = |name: &str| params.keyword(name).unwrap_or_default();
+        let percent = |name: &str, default: i64| percent_of(params.ttl, params.integer(name).unwrap_or(default));
         let drift_base = params.span("drift_base").unwrap_or(Span::from_millis(2));
-        let extension = Extension {
-            every: percent("renew_percent", 33),
-            recreates: word("renew") == "recreate",
-            on_failure: match word("not_renewed") {
-                "lost" => OnFailure::Lose,
-                "lost-at-the-end" => OnFailure::LoseAtTheEnd,
+        let renewal = RenewalConfig {
+            interval: percent("renew_percent", 33),
+            recreates: keyword("renew") == "recreate",
+            on_failure: match keyword("not_renewed") {
+                "lost" => OnFailure::ReportLost,
+                "lost-at-the-end" => OnFailure::RetryUntilExpiry,
                 _ => OnFailure::Retry,
             },
         };
-        Setup {
-            parallel: word("sends") != "sequential",
-            rotated: word("order") == "rotated",
-            checked: params.switch("checked").unwrap_or(true),
-            drift: params.span("drift").unwrap_or(share(params.ttl, 1) + drift_base),
-            least_left: percent("least_percent", 0),
-            on_wall_clock: word("clock") == "wall",
-            from_first_try: word("counted_from") == "first-try",
-            electorate: if word("quorum") == "answering" { Electorate::Answering } else { Electorate::Configured },
-            decides_early: word("decided_by") == "quorum",
-            error_is_fatal: word("errors") == "fatal",
-            clean_up: match word("clean_up") {
+        Config {
+            parallel: keyword("sends") != "sequential",
+            rotated: keyword("order") == "rotated",
+            checks_validity: params.flag("checked").unwrap_or(true),
+            drift: params.span("drift").unwrap_or(percent_of(params.ttl, 1) + drift_base),
+            min_validity: percent("least_percent", 0),
+            uses_wall_clock: keyword("clock") == "wall",
+            from_first_attempt: keyword("counted_from") == "first-try",
+            quorum_basis: if keyword("quorum") == "answering" {
+                QuorumBasis::Responding
+            } else {
+                QuorumBasis::Configured
+            },
+            decides_early: keyword("decided_by") == "quorum",
+            error_is_fatal: keyword("errors") == "fatal",
+            clean_up: match keyword("clean_up") {
                 "granted" => CleanUp::Granted,
-                "at-the-end" => CleanUp::AtTheEnd,
+                "at-the-end" => CleanUp::AfterLastAttempt,
                 "never" => CleanUp::Never,
                 _ => CleanUp::Everywhere,
             },
-            release_is_counted: word("release") != "ignored",
-            extension: matches!(word("renew"), "extend" | "recreate").then_some(extension),
+            release_needs_quorum: keyword("release") != "ignored",
+            renewal: matches!(keyword("renew"), "extend" | "recreate").then_some(renewal),
             params: params.clone(),
             identity,
         }
@@ -202,7 +206,7 @@ impl Setup {
 
     /// Returns the time on the clock that measures validity, in microseconds.
     pub fn clock(&self, now: LocalTime) -> i64 {
-        if self.on_wall_clock { now.wall } else { now.monotonic }
+        if self.uses_wall_clock { now.wall } else { now.monotonic }
     }
 
     /// Returns the owner token for acquisition `number`.
@@ -210,34 +214,33 @@ impl Setup {
         self.identity.token(self.params.token, number)
     }
 
-    pub fn command(&self, act: Act, number: u32) -> Arc<Command> {
+    pub fn command(&self, operation: Operation, number: u32) -> Arc<Command> {
         let (key, token, ttl) = (&*self.params.key, &*self.token(number), &*self.params.ttl.as_millis().to_string());
-        let extend = if self.extension.is_some_and(|extension| extension.recreates) { RECREATE } else { EXTEND };
-        Arc::new(match act {
-            Act::Lock => Command::new(["SET", key, token, "NX", "PX", ttl]),
-            Act::Free => Command::new(["EVAL", RELEASE, "1", key, token]),
-            Act::Look => Command::new(["GET", key]),
-            Act::Extend => Command::new(["EVAL", extend, "1", key, token, ttl]),
+        let extend = if self.renewal.is_some_and(|renewal| renewal.recreates) { RECREATE } else { EXTEND };
+        Arc::new(match operation {
+            Operation::Acquire => Command::new(["SET", key, token, "NX", "PX", ttl]),
+            Operation::Release => Command::new(["EVAL", RELEASE, "1", key, token]),
+            Operation::Check => Command::new(["GET", key]),
+            Operation::Renew => Command::new(["EVAL", extend, "1", key, token, ttl]),
         })
     }
 
     /// Classifies a node's reply.
-    pub fn vote(&self, act: Act, number: u32, reply: &Reply) -> Vote {
-        if let Some(code) = reply.error_code() {
-            return Vote::Unknown(Refusal::Error(code.into()));
+    pub fn vote(&self, operation: Operation, number: u32, reply: &Reply) -> Vote {
+        if let Some(source_line) = reply.error_code() {
+            return Vote::Unknown(LockFailure::Error(source_line.into()));
         }
-        let is_for = match (act, reply) {
-            (Act::Lock, Reply::Status(text)) => **text == *"OK",
-            (Act::Free | Act::Extend, Reply::Integer(number)) => *number == 1,
-            (Act::Look, reply) => reply.text().is_some_and(|text| text == self.token(number)),
-            (Act::Lock | Act::Free | Act::Extend, _) => false,
+        let succeeded = match (operation, reply) {
+            (Operation::Acquire, Reply::Status(text)) => **text == *"OK",
+            (Operation::Release | Operation::Renew, Reply::Integer(number)) => *number == 1,
+            (Operation::Check, reply) => reply.text().is_some_and(|text| text == self.token(number)),
+            (Operation::Acquire | Operation::Release | Operation::Renew, _) => false,
         };
-        if is_for { Vote::For } else { Vote::Against }
+        if succeeded { Vote::For } else { Vote::Against }
     }
 }
 
 /// Returns `percent` (0 to 100) of `ttl`.
-fn share(ttl: Span, percent: i64) -> Span {
+fn percent_of(ttl: Span, percent: i64) -> Span {
     Span(ttl.micros() / 100 * u64::try_from(percent).unwrap_or(0))
 }
-//@ Lock Acquire, Free Release, Extend Renew, code source_line, Electorate QuorumBasis, electorate quorum_basis, Answering Responding, AtTheEnd AfterLastAttempt, Extension RenewalConfig, extension renewal, every interval, Lose ReportLost, LoseAtTheEnd RetryUntilExpiry, checked checks_validity, least_left min_validity, on_wall_clock uses_wall_clock, from_first_try from_first_attempt, release_is_counted release_needs_quorum, word keyword, is_for succeeded, share percent_of, Setup Config, Act Operation, act operation, Look Check, CODE PSEUDOCODE

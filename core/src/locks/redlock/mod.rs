@@ -18,24 +18,24 @@ mod state;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use config::{Act, CleanUp, Extension, OnFailure, Setup, Vote};
-use round::{Ballot, Open};
-pub(super) use spec::kind;
-use state::{Attempt, Hold, Renewal, Work};
+use config::{CleanUp, Config, OnFailure, Operation, RenewalConfig, Vote};
+use round::{PendingRequest, QuorumRound};
+pub(super) use spec::spec;
+use state::{Attempt, Hold, Renewal, State};
 
 use super::outbox::Outbox;
 use super::{Identity, Input, LockClient, LockRequest, Output, Params};
-use crate::choices::ChoiceLabel;
-use crate::history::{LockEvent, Refusal, Token};
-use crate::time::{LocalTime, Span, between, later};
+use crate::choices::ChoiceKind;
+use crate::history::{LockEvent, LockFailure, Token};
+use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::NodeId;
 
 /// A Redlock client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Redlock {
-    setup: Arc<Setup>,
+    config: Arc<Config>,
     acquisitions: u32,
-    work: Work,
+    state: State,
     /// A stack with the innermost hold last. Redlock is not reentrant: a nested acquire competes with the outer hold.
     holds: Vec<Hold>,
     outbox: Outbox,
@@ -45,30 +45,30 @@ impl Redlock {
     /// Creates an idle client.
     pub fn new(params: &Params, identity: Identity) -> Redlock {
         let acquisitions = identity.acquisitions;
-        Redlock::at_rest(Arc::new(Setup::new(params, identity)), acquisitions)
+        Redlock::idle(Arc::new(Config::new(params, identity)), acquisitions)
     }
 
     /// Returns whether validity is measured on the client's wall clock. Redlock never reads a server's clock.
-    pub fn tells_wall_clock(&self) -> bool {
-        self.setup.on_wall_clock
+    pub fn depends_on_wall_clock(&self) -> bool {
+        self.config.uses_wall_clock
     }
 
     /// Returns the state after a crash and restart. Only the acquisition counter survives, to keep tokens unique.
     pub fn restarted(&self) -> Redlock {
-        Redlock::at_rest(self.setup.clone(), self.acquisitions)
+        Redlock::idle(self.config.clone(), self.acquisitions)
     }
 
-    fn at_rest(setup: Arc<Setup>, acquisitions: u32) -> Redlock {
-        Redlock { setup, acquisitions, work: Work::Idle, holds: Vec::new(), outbox: Outbox::default() }
+    fn idle(config: Arc<Config>, acquisitions: u32) -> Redlock {
+        Redlock { config, acquisitions, state: State::Idle, holds: Vec::new(), outbox: Outbox::default() }
     }
 
     /// Hashes the state relative to `now`. See [`Client::hash_state`](super::Client::hash_state).
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
         // The configuration is constant, so it is not hashed.
-        let Redlock { setup, acquisitions, work, holds, outbox } = self;
-        let clock = setup.clock(now);
+        let Redlock { config, acquisitions, state, holds, outbox } = self;
+        let clock = config.clock(now);
         acquisitions.hash(hasher);
-        work.hash_state(now.monotonic, clock, outbox.requests(), hasher);
+        state.hash_state(now.monotonic, clock, outbox.requests(), hasher);
         holds.len().hash(hasher);
         for hold in holds {
             hold.hash_state(now.monotonic, clock, outbox.requests(), hasher);
@@ -82,251 +82,261 @@ impl Redlock {
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
-        assert!(self.work.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
+        assert!(self.state.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
         self.acquisitions += 1;
-        let deadline = wait.map(|wait| later(now.monotonic, wait));
-        self.tell(LockEvent::Acquiring);
-        let delay = self.setup.params.retry;
-        self.attempt(now, Attempt { number: self.acquisitions, deadline, began: None, delay });
+        let deadline = wait.map(|wait| add_span(now.monotonic, wait));
+        self.emit(LockEvent::Acquiring);
+        let delay = self.config.params.retry;
+        self.start_attempt(now, Attempt { number: self.acquisitions, deadline, started_at: None, delay });
     }
 
-    fn attempt(&mut self, now: LocalTime, attempt: Attempt) {
-        if !self.setup.rotated {
-            return self.ask_for_lock(now, attempt, 0);
+    fn start_attempt(&mut self, now: LocalTime, attempt: Attempt) {
+        if !self.config.rotated {
+            return self.start_acquire_round(now, attempt, 0);
         }
-        self.outbox.choose(ChoiceLabel::NodeOrder, self.setup.nodes() as u32);
-        self.work = Work::Ordering(attempt);
+        self.outbox.choose(ChoiceKind::NodeOrder, self.config.nodes() as u32);
+        self.state = State::ChoosingFirstNode(attempt);
     }
 
-    fn ask_for_lock(&mut self, now: LocalTime, mut attempt: Attempt, first: usize) {
-        attempt.began.get_or_insert(self.setup.clock(now));
-        let ballot = self.ballot(now, Act::Lock, attempt.number, self.setup.nodes_from(first));
-        self.work = Work::Asking(attempt, ballot);
+    fn start_acquire_round(&mut self, now: LocalTime, mut attempt: Attempt, first: usize) {
+        attempt.started_at.get_or_insert(self.config.clock(now));
+        let round = self.start_round(now, Operation::Acquire, attempt.number, self.config.nodes_from(first));
+        self.state = State::Acquiring(attempt, round);
     }
 
     /// Decides an attempt after its round is complete, by checking the quorum and the remaining validity.
-    fn asked(&mut self, now: LocalTime, attempt: Attempt, ballot: Ballot) {
-        if !ballot.has_quorum(&self.setup) {
-            return self.undo(now, attempt, ballot.refusal(&self.setup), ballot.granted);
+    fn finish_attempt(&mut self, now: LocalTime, attempt: Attempt, round: QuorumRound) {
+        if !round.has_quorum(&self.config) {
+            return self.roll_back(now, attempt, round.failure_reason(&self.config), round.granted);
         }
-        let began = attempt.began.expect("the start time is set before the round begins");
-        let left = self.left(began, now);
-        if self.setup.checked {
-            self.tell(LockEvent::Checked);
-            if left == Span::ZERO || left < self.setup.least_left {
-                return self.undo(now, attempt, Refusal::Expired, ballot.granted);
+        let started_at = attempt.started_at.expect("the start time is set before the round begins");
+        let validity = self.validity(started_at, now);
+        if self.config.checks_validity {
+            self.emit(LockEvent::ValidityChecked);
+            if validity == Span::ZERO || validity < self.config.min_validity {
+                return self.roll_back(now, attempt, LockFailure::Expired, round.granted);
             }
         }
-        if let Some(why) = ballot.trouble.filter(|_| self.setup.error_is_fatal) {
+        if let Some(reason) = round.first_error.filter(|_| self.config.error_is_fatal) {
             // Models a library that throws an exception without releasing the keys.
-            return self.tell(LockEvent::Refused { why });
+            return self.emit(LockEvent::AcquireFailed { reason });
         }
-        self.holds.push(self.hold(now, attempt.number, left));
-        let token = Some(Token::Opaque(self.setup.token(attempt.number).into()));
-        self.tell(LockEvent::Acquired { token, valid_for: Some(left) });
+        self.holds.push(self.new_hold(now, attempt.number, validity));
+        let token = Some(Token::Opaque(self.config.token(attempt.number).into()));
+        self.emit(LockEvent::Acquired { token, valid_for: Some(validity) });
     }
 
-    fn hold(&self, now: LocalTime, number: u32, left: Span) -> Hold {
+    fn new_hold(&self, now: LocalTime, number: u32, validity: Span) -> Hold {
         let renewal = self
-            .setup
-            .extension
-            .map_or(Renewal::Off, |extension| Renewal::Due(later(now.monotonic, extension.every.max(Span(1)))));
-        Hold { number, ends: self.ends(now, left), renewal }
+            .config
+            .renewal
+            .map_or(Renewal::Off, |settings| Renewal::Due(add_span(now.monotonic, settings.interval.max(Span(1)))));
+        Hold { number, expires_at: self.loss_deadline(now, validity), renewal }
     }
 
     /// Returns when to report the lock as lost, if the renewal policy tracks expiry.
-    fn ends(&self, now: LocalTime, left: Span) -> Option<i64> {
-        let minds = |extension: Extension| extension.on_failure == OnFailure::LoseAtTheEnd;
-        self.setup.extension.filter(|extension| minds(*extension)).map(|_| later(now.monotonic, left))
+    fn loss_deadline(&self, now: LocalTime, validity: Span) -> Option<i64> {
+        let tracks_expiry = |settings: RenewalConfig| settings.on_failure == OnFailure::RetryUntilExpiry;
+        self.config.renewal.filter(|settings| tracks_expiry(*settings)).map(|_| add_span(now.monotonic, validity))
     }
 
     /// Returns the remaining validity of a lease whose first command was sent at `started_at`.
-    fn left(&self, began: i64, now: LocalTime) -> Span {
-        let until = later(began, self.setup.params.ttl - self.setup.drift);
-        between(self.setup.clock(now), until)
+    fn validity(&self, started_at: i64, now: LocalTime) -> Span {
+        let until = add_span(started_at, self.config.params.ttl - self.config.drift);
+        span_between(self.config.clock(now), until)
     }
 
-    fn undo(&mut self, now: LocalTime, attempt: Attempt, why: Refusal, granted: Vec<NodeId>) {
-        let nodes = match self.setup.clean_up {
-            CleanUp::Everywhere => self.setup.nodes_from(0),
+    fn roll_back(&mut self, now: LocalTime, attempt: Attempt, reason: LockFailure, granted: Vec<NodeId>) {
+        let nodes = match self.config.clean_up {
+            CleanUp::Everywhere => self.config.nodes_from(0),
             CleanUp::Granted => granted,
-            CleanUp::AtTheEnd | CleanUp::Never => Vec::new(),
+            CleanUp::AfterLastAttempt | CleanUp::Never => Vec::new(),
         };
         if nodes.is_empty() {
-            return self.delay(now, attempt, why);
+            return self.schedule_retry(now, attempt, reason);
         }
-        let ballot = self.ballot(now, Act::Free, attempt.number, nodes);
-        self.work = Work::Undoing(attempt, why, ballot);
+        let round = self.start_round(now, Operation::Release, attempt.number, nodes);
+        self.state = State::RollingBack(attempt, reason, round);
     }
 
-    fn delay(&mut self, now: LocalTime, mut attempt: Attempt, why: Refusal) {
-        if !self.setup.from_first_try {
-            attempt.began = None;
+    fn schedule_retry(&mut self, now: LocalTime, mut attempt: Attempt, reason: LockFailure) {
+        if !self.config.from_first_attempt {
+            attempt.started_at = None;
         }
-        let jitter = self.setup.params.jitter_micros();
+        let jitter = self.config.params.jitter_micros();
         if jitter == 0 {
-            return self.delay_by(now, attempt, why, 0);
+            return self.schedule_retry_with_jitter(now, attempt, reason, 0);
         }
-        self.outbox.choose(ChoiceLabel::Jitter, jitter + 1);
-        self.work = Work::Drawing(attempt, why);
+        self.outbox.choose(ChoiceKind::Jitter, jitter + 1);
+        self.state = State::ChoosingJitter(attempt, reason);
     }
 
-    fn delay_by(&mut self, now: LocalTime, mut attempt: Attempt, why: Refusal, jitter: u32) {
-        let at = later(now.monotonic, attempt.delay.max(Span(1)) + Span(u64::from(jitter)));
-        attempt.delay = self.setup.params.next_delay(attempt.delay);
+    fn schedule_retry_with_jitter(&mut self, now: LocalTime, mut attempt: Attempt, reason: LockFailure, jitter: u32) {
+        let at = add_span(now.monotonic, attempt.delay.max(Span(1)) + Span(u64::from(jitter)));
+        attempt.delay = self.config.params.next_delay(attempt.delay);
         if attempt.deadline.is_some_and(|deadline| at > deadline) {
-            return self.give_up(now, &attempt, why);
+            return self.fail_acquire(now, &attempt, reason);
         }
-        self.work = Work::Delaying(attempt, at);
+        self.state = State::BackingOff(attempt, at);
     }
 
-    fn give_up(&mut self, now: LocalTime, attempt: &Attempt, why: Refusal) {
-        if self.setup.clean_up != CleanUp::AtTheEnd {
-            return self.tell(LockEvent::Refused { why });
+    fn fail_acquire(&mut self, now: LocalTime, attempt: &Attempt, reason: LockFailure) {
+        if self.config.clean_up != CleanUp::AfterLastAttempt {
+            return self.emit(LockEvent::AcquireFailed { reason });
         }
-        let ballot = self.ballot(now, Act::Free, attempt.number, self.setup.nodes_from(0));
-        self.work = Work::GivingUp(why, ballot);
+        let round = self.start_round(now, Operation::Release, attempt.number, self.config.nodes_from(0));
+        self.state = State::Aborting(reason, round);
     }
 
     fn release(&mut self, now: LocalTime) {
-        if let Work::Looking(ballot) = std::mem::take(&mut self.work) {
-            self.cancel(&ballot);
+        if let State::Checking(round) = std::mem::take(&mut self.state) {
+            self.cancel(&round);
         }
         // Dropping the hold abandons any in-flight renewal, whose replies are then ignored.
         let hold = self.holds.pop();
         let hold = hold.expect("LockClient rule 2: `Release` requires an earlier acquire");
-        self.tell(LockEvent::Releasing);
-        let ballot = self.ballot(now, Act::Free, hold.number, self.setup.nodes_from(0));
-        self.work = Work::Releasing(ballot);
+        self.emit(LockEvent::Releasing);
+        let round = self.start_round(now, Operation::Release, hold.number, self.config.nodes_from(0));
+        self.state = State::Releasing(round);
     }
 
-    fn released(&mut self, ballot: &Ballot) {
-        self.tell(if ballot.has_quorum(&self.setup) || !self.setup.release_is_counted {
+    fn finish_release(&mut self, round: &QuorumRound) {
+        self.emit(if round.has_quorum(&self.config) || !self.config.release_needs_quorum {
             LockEvent::Released
         } else {
-            LockEvent::ReleaseFailed { why: ballot.refusal(&self.setup) }
+            LockEvent::ReleaseFailed { reason: round.failure_reason(&self.config) }
         });
     }
 
     fn check(&mut self, now: LocalTime) {
-        assert!(self.work.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
+        assert!(self.state.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
         let Some(number) = self.holds.last().map(|hold| hold.number) else {
-            return self.tell(LockEvent::Looked { mine: false });
+            return self.emit(LockEvent::OwnershipChecked { is_owner: false });
         };
-        let ballot = self.ballot(now, Act::Look, number, self.setup.nodes_from(0));
-        self.work = Work::Looking(ballot);
+        let round = self.start_round(now, Operation::Check, number, self.config.nodes_from(0));
+        self.state = State::Checking(round);
     }
 
-    fn ballot(&mut self, now: LocalTime, act: Act, number: u32, nodes: Vec<NodeId>) -> Ballot {
-        let mut ballot = Ballot::new(&self.setup, act, number, nodes);
-        self.ask(now, &mut ballot);
-        ballot
+    fn start_round(&mut self, now: LocalTime, operation: Operation, number: u32, nodes: Vec<NodeId>) -> QuorumRound {
+        let mut round = QuorumRound::new(&self.config, operation, number, nodes);
+        self.send_requests(now, &mut round);
+        round
     }
 
     /// Sends the round's command to all nodes, or to the next node in sequential mode.
-    fn ask(&mut self, now: LocalTime, ballot: &mut Ballot) {
-        while ballot.asked < ballot.nodes.len() && (self.setup.parallel || ballot.open.is_empty()) {
-            let node = ballot.nodes[ballot.asked];
-            ballot.asked += 1;
-            let (phase, code, command) = (ballot.act.phase(), ballot.act.code(), ballot.command.clone());
+    fn send_requests(&mut self, now: LocalTime, round: &mut QuorumRound) {
+        while round.sent_count < round.nodes.len() && (self.config.parallel || round.pending.is_empty()) {
+            let node = round.nodes[round.sent_count];
+            round.sent_count += 1;
+            let (phase, code, command) =
+                (round.operation.phase(), round.operation.source_line(), round.command.clone());
             let request = self.outbox.send(node, phase, code, command);
-            ballot.open.push(Open { request, node, at: now.monotonic });
+            round.pending.push(PendingRequest { request, node, at: now.monotonic });
         }
     }
 
-    fn cancel(&mut self, ballot: &Ballot) {
-        ballot.open.iter().for_each(|open| self.outbox.cancel(open.request));
+    fn cancel(&mut self, round: &QuorumRound) {
+        round.pending.iter().for_each(|pending| self.outbox.cancel(pending.request));
     }
 
-    fn answered(&mut self, now: LocalTime, request: LockRequest, vote: impl FnOnce(&Setup, &Ballot) -> Vote) {
-        let waits = |ballot: Option<&Ballot>| ballot.is_some_and(|ballot| ballot.waits_for(request));
-        if waits(self.work.ballot()) {
-            if let Some(ballot) = self.work.ballot_mut() {
-                settle(&self.setup, ballot, request, vote);
+    fn on_response(&mut self, now: LocalTime, request: LockRequest, vote: impl FnOnce(&Config, &QuorumRound) -> Vote) {
+        let is_waiting = |round: Option<&QuorumRound>| round.is_some_and(|round| round.is_pending(request));
+        if is_waiting(self.state.round()) {
+            if let Some(round) = self.state.round_mut() {
+                record_vote(&self.config, round, request, vote);
             }
-            self.go_on(now);
-        } else if let Some(place) = self.holds.iter().position(|hold| waits(hold.renewal.ballot())) {
-            if let Some(ballot) = self.holds[place].renewal.ballot_mut() {
-                settle(&self.setup, ballot, request, vote);
+            self.advance(now);
+        } else if let Some(index) = self.holds.iter().position(|hold| is_waiting(hold.renewal.round())) {
+            if let Some(round) = self.holds[index].renewal.round_mut() {
+                record_vote(&self.config, round, request, vote);
             }
-            self.renewal_goes_on(now, place);
+            self.advance_renewal(now, index);
         }
     }
 
     /// Advances the foreground round and handles its result if it is complete.
-    fn go_on(&mut self, now: LocalTime) {
-        let mut work = std::mem::take(&mut self.work);
-        if let Some(ballot) = work.ballot_mut()
-            && !self.is_over(now, ballot)
+    fn advance(&mut self, now: LocalTime) {
+        let mut state = std::mem::take(&mut self.state);
+        if let Some(round) = state.round_mut()
+            && !self.poll_round(now, round)
         {
-            self.work = work;
+            self.state = state;
             return;
         }
-        match work {
-            Work::Asking(attempt, ballot) => self.asked(now, attempt, ballot),
-            Work::Undoing(attempt, why, _) => self.delay(now, attempt, why),
-            Work::GivingUp(why, _) => self.tell(LockEvent::Refused { why }),
-            Work::Releasing(ballot) => self.released(&ballot),
-            Work::Looking(ballot) => self.tell(LockEvent::Looked { mine: ballot.has_quorum(&self.setup) }),
-            idle @ (Work::Idle | Work::Ordering(_) | Work::Drawing(..) | Work::Delaying(..)) => self.work = idle,
+        match state {
+            State::Acquiring(attempt, round) => self.finish_attempt(now, attempt, round),
+            State::RollingBack(attempt, reason, _) => self.schedule_retry(now, attempt, reason),
+            State::Aborting(reason, _) => self.emit(LockEvent::AcquireFailed { reason }),
+            State::Releasing(round) => self.finish_release(&round),
+            State::Checking(round) => {
+                self.emit(LockEvent::OwnershipChecked { is_owner: round.has_quorum(&self.config) })
+            }
+            idle @ (State::Idle | State::ChoosingFirstNode(_) | State::ChoosingJitter(..) | State::BackingOff(..)) => {
+                self.state = idle
+            }
         }
     }
 
     /// Returns `true` if the round is complete. Otherwise sends its next request, if one is due.
-    fn is_over(&mut self, now: LocalTime, ballot: &mut Ballot) -> bool {
-        if ballot.is_over(&self.setup) {
+    fn poll_round(&mut self, now: LocalTime, round: &mut QuorumRound) -> bool {
+        if round.is_complete(&self.config) {
             return true;
         }
-        self.ask(now, ballot);
+        self.send_requests(now, round);
         false
     }
 
-    fn timer(&mut self, now: LocalTime) {
-        if let Some(ballot) = self.work.ballot_mut() {
-            if let Some(timeout) = self.setup.params.timeout {
-                let cancelled = ballot.settle_late(now.monotonic, timeout);
+    fn on_timer(&mut self, now: LocalTime) {
+        if let Some(round) = self.state.round_mut() {
+            if let Some(timeout) = self.config.params.timeout {
+                let cancelled = round.expire_requests(now.monotonic, timeout);
                 if !cancelled.is_empty() {
                     cancelled.into_iter().for_each(|request| self.outbox.cancel(request));
-                    self.go_on(now);
+                    self.advance(now);
                 }
             }
-        } else if matches!(&self.work, Work::Delaying(_, at) if *at <= now.monotonic)
-            && let Work::Delaying(attempt, _) = std::mem::take(&mut self.work)
+        } else if matches!(&self.state, State::BackingOff(_, at) if *at <= now.monotonic)
+            && let State::BackingOff(attempt, _) = std::mem::take(&mut self.state)
         {
-            self.attempt(now, attempt);
+            self.start_attempt(now, attempt);
         }
-        (0..self.holds.len()).for_each(|place| self.renewal_timer(now, place));
+        (0..self.holds.len()).for_each(|index| self.on_renewal_timer(now, index));
     }
 
-    fn chosen(&mut self, now: LocalTime, index: u32) {
-        match std::mem::take(&mut self.work) {
-            Work::Ordering(attempt) => self.ask_for_lock(now, attempt, index as usize),
-            Work::Drawing(attempt, why) => self.delay_by(now, attempt, why, index),
-            work => self.work = work,
-        }
-    }
-
-    fn tell(&mut self, event: LockEvent) {
-        self.outbox.tell(event);
-    }
-
-    fn work_until(&self) -> Option<i64> {
-        match &self.work {
-            Work::Delaying(_, at) => Some(*at),
-            work => work.ballot().and_then(|ballot| ballot.late_at(self.setup.params.timeout)),
+    fn on_choice(&mut self, now: LocalTime, index: u32) {
+        match std::mem::take(&mut self.state) {
+            State::ChoosingFirstNode(attempt) => self.start_acquire_round(now, attempt, index as usize),
+            State::ChoosingJitter(attempt, reason) => self.schedule_retry_with_jitter(now, attempt, reason, index),
+            state => self.state = state,
         }
     }
 
-    fn until(&self) -> Option<i64> {
-        let holds = self.holds.iter().flat_map(|hold| [hold.ends, self.renewal_until(&hold.renewal)]);
-        self.work_until().into_iter().chain(holds.flatten()).min()
+    fn emit(&mut self, event: LockEvent) {
+        self.outbox.emit(event);
+    }
+
+    fn foreground_deadline(&self) -> Option<i64> {
+        match &self.state {
+            State::BackingOff(_, at) => Some(*at),
+            state => state.round().and_then(|round| round.timeout_at(self.config.params.timeout)),
+        }
+    }
+
+    fn next_deadline(&self) -> Option<i64> {
+        let holds = self.holds.iter().flat_map(|hold| [hold.expires_at, self.renewal_deadline(&hold.renewal)]);
+        self.foreground_deadline().into_iter().chain(holds.flatten()).min()
     }
 }
 
-fn settle(setup: &Setup, ballot: &mut Ballot, request: LockRequest, vote: impl FnOnce(&Setup, &Ballot) -> Vote) {
-    if let Some(node) = ballot.settle(request) {
-        let vote = vote(setup, ballot);
-        ballot.count(node, vote);
+fn record_vote(
+    config: &Config,
+    round: &mut QuorumRound,
+    request: LockRequest,
+    vote: impl FnOnce(&Config, &QuorumRound) -> Vote,
+) {
+    if let Some(node) = round.complete(request) {
+        let vote = vote(config, round);
+        round.count(node, vote);
     }
 }
 
@@ -337,18 +347,20 @@ impl LockClient for Redlock {
             Input::Release => self.release(now),
             Input::Check => self.check(now),
             Input::Reply { request, reply } => {
-                self.answered(now, request, |setup, ballot| setup.vote(ballot.act, ballot.number, &reply));
+                self.on_response(now, request, |config, round| config.vote(round.operation, round.number, &reply));
             }
-            Input::Disconnected { request } => self.answered(now, request, |_, _| Vote::Unknown(Refusal::Disconnected)),
-            Input::Timer => self.timer(now),
-            Input::Chosen(index) => self.chosen(now, index),
+            Input::Disconnected { request } => {
+                self.on_response(now, request, |_, _| Vote::Unknown(LockFailure::Disconnected))
+            }
+            Input::Timer => self.on_timer(now),
+            Input::Chosen(index) => self.on_choice(now, index),
             // Redlock does not subscribe.
             Input::Push { .. } => {}
         }
     }
 
     fn poll(&mut self) -> Output {
-        self.outbox.take().unwrap_or_else(|| Output::Wait { until: self.until() })
+        self.outbox.pop().unwrap_or_else(|| Output::Wait { until: self.next_deadline() })
     }
 }
 
@@ -361,4 +373,3 @@ impl Hash for Redlock {
 
 #[cfg(test)]
 mod tests;
-//@ Redlock.attempt start_attempt, ask_for_lock start_acquire_round, asked finish_attempt, Redlock.hold new_hold, Redlock.ends loss_deadline, minds tracks_expiry, extension settings, left validity, Redlock.delay schedule_retry, give_up fail_acquire, released finish_release, Redlock.ballot start_round, ask send_requests, go_on advance, is_over poll_round, work_until foreground_deadline, Redlock.until next_deadline, settle record_vote, place index, open pending, why reason, setup config, work state, tell emit, at_rest idle, act operation, began started_at, answered on_response, timer on_timer, chosen on_choice, delay_by schedule_retry_with_jitter, undo roll_back, waits is_waiting, tells_wall_clock depends_on_wall_clock, ballot round, ends expires_at

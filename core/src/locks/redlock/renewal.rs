@@ -1,94 +1,95 @@
 //! Background renewal of a Redlock lease. `index` selects an entry in the client's stack of holds.
 
 use super::Redlock;
-use super::config::{Act, OnFailure};
-use super::round::Ballot;
-use super::state::{Renewal, Round};
-use crate::history::{LockEvent, Refusal};
-use crate::time::{LocalTime, Span, later};
+use super::config::{OnFailure, Operation};
+use super::round::QuorumRound;
+use super::state::{Renewal, RenewalStart};
+use crate::history::{LockEvent, LockFailure};
+use crate::time::{LocalTime, Span, add_span};
 
 impl Redlock {
-    pub(super) fn renewal_timer(&mut self, now: LocalTime, place: usize) {
-        let hold = &mut self.holds[place];
-        if hold.ends.is_some_and(|ends| ends <= now.monotonic) {
-            return self.lose(place);
+    pub(super) fn on_renewal_timer(&mut self, now: LocalTime, index: usize) {
+        let hold = &mut self.holds[index];
+        if hold.expires_at.is_some_and(|expires_at| expires_at <= now.monotonic) {
+            return self.mark_lost(index);
         }
         match &mut hold.renewal {
-            Renewal::Due(at) if *at <= now.monotonic => self.extend(now, place),
-            Renewal::Running(_, ballot) => {
-                let Some(timeout) = self.setup.params.timeout else { return };
-                let cancelled = ballot.settle_late(now.monotonic, timeout);
+            Renewal::Due(at) if *at <= now.monotonic => self.start_renewal(now, index),
+            Renewal::Running(_, round) => {
+                let Some(timeout) = self.config.params.timeout else { return };
+                let cancelled = round.expire_requests(now.monotonic, timeout);
                 if !cancelled.is_empty() {
                     cancelled.into_iter().for_each(|request| self.outbox.cancel(request));
-                    self.renewal_goes_on(now, place);
+                    self.advance_renewal(now, index);
                 }
             }
             Renewal::Off | Renewal::Due(_) => {}
         }
     }
 
-    pub(super) fn renewal_until(&self, renewal: &Renewal) -> Option<i64> {
+    pub(super) fn renewal_deadline(&self, renewal: &Renewal) -> Option<i64> {
         match renewal {
             Renewal::Off => None,
             Renewal::Due(at) => Some(*at),
-            Renewal::Running(_, ballot) => ballot.late_at(self.setup.params.timeout),
+            Renewal::Running(_, round) => round.timeout_at(self.config.params.timeout),
         }
     }
 
-    fn extend(&mut self, now: LocalTime, place: usize) {
-        let number = self.holds[place].number;
-        let ballot = self.ballot(now, Act::Extend, number, self.setup.nodes_from(0));
-        let start = Round { fired: now.monotonic, began: self.setup.clock(now) };
-        self.holds[place].renewal = Renewal::Running(start, ballot);
+    fn start_renewal(&mut self, now: LocalTime, index: usize) {
+        let number = self.holds[index].number;
+        let round = self.start_round(now, Operation::Renew, number, self.config.nodes_from(0));
+        let start = RenewalStart { fired_at: now.monotonic, started_at: self.config.clock(now) };
+        self.holds[index].renewal = Renewal::Running(start, round);
     }
 
     /// Advances a renewal round and handles its result if it is complete.
-    pub(super) fn renewal_goes_on(&mut self, now: LocalTime, place: usize) {
-        let renewal = std::mem::replace(&mut self.holds[place].renewal, Renewal::Off);
-        let Renewal::Running(start, mut ballot) = renewal else { return };
-        if !self.is_over(now, &mut ballot) {
-            self.holds[place].renewal = Renewal::Running(start, ballot);
+    pub(super) fn advance_renewal(&mut self, now: LocalTime, index: usize) {
+        let renewal = std::mem::replace(&mut self.holds[index].renewal, Renewal::Off);
+        let Renewal::Running(start, mut round) = renewal else { return };
+        if !self.poll_round(now, &mut round) {
+            self.holds[index].renewal = Renewal::Running(start, round);
             return;
         }
-        self.extended(now, place, start, &ballot);
+        self.finish_renewal(now, index, start, &round);
     }
 
     /// A renewal succeeds only if it reaches a quorum before the new lease would expire.
-    fn extended(&mut self, now: LocalTime, place: usize, start: Round, ballot: &Ballot) {
-        let left = self.left(start.began, now);
-        let why = match ballot.has_quorum(&self.setup) {
-            false => ballot.refusal(&self.setup),
-            true if self.setup.checked && left == Span::ZERO => Refusal::Expired,
+    fn finish_renewal(&mut self, now: LocalTime, index: usize, start: RenewalStart, round: &QuorumRound) {
+        let validity = self.validity(start.started_at, now);
+        let reason = match round.has_quorum(&self.config) {
+            false => round.failure_reason(&self.config),
+            true if self.config.checks_validity && validity == Span::ZERO => LockFailure::Expired,
             true => {
-                self.holds[place].ends = self.ends(now, left);
-                self.extend_later(now, place, start);
-                return self.tell(LockEvent::Extended { valid_for: Some(left) });
+                self.holds[index].expires_at = self.loss_deadline(now, validity);
+                self.schedule_renewal(now, index, start);
+                return self.emit(LockEvent::Renewed { valid_for: Some(validity) });
             }
         };
-        let policy = self.setup.extension.map(|extension| extension.on_failure);
-        match (policy, &why) {
-            (Some(OnFailure::Lose), _) | (Some(OnFailure::LoseAtTheEnd), Refusal::NotHolder) => self.lose(place),
+        let policy = self.config.renewal.map(|settings| settings.on_failure);
+        match (policy, &reason) {
+            (Some(OnFailure::ReportLost), _) | (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) => {
+                self.mark_lost(index)
+            }
             _ => {
-                self.extend_later(now, place, start);
-                self.tell(LockEvent::ExtendFailed { why });
+                self.schedule_renewal(now, index, start);
+                self.emit(LockEvent::RenewFailed { reason });
             }
         }
     }
 
     /// Schedules the next renewal one interval after the previous one started. Renewals never overlap.
-    fn extend_later(&mut self, now: LocalTime, place: usize, start: Round) {
-        let Some(extension) = self.setup.extension else { return };
-        let at = later(start.fired, extension.every.max(Span(1))).max(now.monotonic);
-        self.holds[place].renewal = Renewal::Due(at);
+    fn schedule_renewal(&mut self, now: LocalTime, index: usize, start: RenewalStart) {
+        let Some(settings) = self.config.renewal else { return };
+        let at = add_span(start.fired_at, settings.interval.max(Span(1))).max(now.monotonic);
+        self.holds[index].renewal = Renewal::Due(at);
     }
 
-    fn lose(&mut self, place: usize) {
-        let hold = &mut self.holds[place];
-        hold.ends = None;
-        if let Renewal::Running(_, ballot) = std::mem::replace(&mut hold.renewal, Renewal::Off) {
-            self.cancel(&ballot);
+    fn mark_lost(&mut self, index: usize) {
+        let hold = &mut self.holds[index];
+        hold.expires_at = None;
+        if let Renewal::Running(_, round) = std::mem::replace(&mut hold.renewal, Renewal::Off) {
+            self.cancel(&round);
         }
-        self.tell(LockEvent::Lost);
+        self.emit(LockEvent::Lost);
     }
 }
-//@ renewal_timer on_renewal_timer, renewal_until renewal_deadline, extend start_renewal, renewal_goes_on advance_renewal, extended finish_renewal, extend_later schedule_renewal, lose mark_lost, place index, left validity, extension settings, why reason, began started_at, fired fired_at, ballot round, ends expires_at

@@ -3,64 +3,76 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use super::config::{Act, Electorate, Setup, Vote};
-use crate::history::Refusal;
+use super::config::{Config, Operation, QuorumBasis, Vote};
+use crate::history::LockFailure;
 use crate::locks::LockRequest;
-use crate::time::{Span, later};
+use crate::time::{Span, add_span};
 use crate::wire::{Command, NodeId};
 
 /// One request to each of a set of nodes, and the votes received so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Ballot {
-    pub act: Act,
+pub(super) struct QuorumRound {
+    pub operation: Operation,
     /// The acquisition's sequence number.
     pub number: u32,
     pub command: Arc<Command>,
     /// The target nodes, in sending order.
     pub nodes: Vec<NodeId>,
-    pub asked: usize,
-    pub open: Vec<Open>,
+    pub sent_count: usize,
+    pub pending: Vec<PendingRequest>,
     /// The nodes on which the command succeeded.
     pub granted: Vec<NodeId>,
     against: usize,
     /// The number of nodes that returned an error or did not reply.
     unknown: usize,
-    pub trouble: Option<Refusal>,
+    pub first_error: Option<LockFailure>,
 }
 
 /// A request in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Open {
+pub(super) struct PendingRequest {
     pub request: LockRequest,
     pub node: NodeId,
     /// When the request was sent, on the client's monotonic clock.
     pub at: i64,
 }
 
-impl Ballot {
-    pub fn new(setup: &Setup, act: Act, number: u32, nodes: Vec<NodeId>) -> Ballot {
-        let command = setup.command(act, number);
-        let (open, granted) = (Vec::new(), Vec::new());
-        Ballot { act, number, command, nodes, asked: 0, open, granted, against: 0, unknown: 0, trouble: None }
+impl QuorumRound {
+    pub fn new(config: &Config, operation: Operation, number: u32, nodes: Vec<NodeId>) -> QuorumRound {
+        let command = config.command(operation, number);
+        let (pending, granted) = (Vec::new(), Vec::new());
+        QuorumRound {
+            operation,
+            number,
+            command,
+            nodes,
+            sent_count: 0,
+            pending,
+            granted,
+            against: 0,
+            unknown: 0,
+            first_error: None,
+        }
     }
 
-    pub fn waits_for(&self, request: LockRequest) -> bool {
-        self.open.iter().any(|open| open.request == request)
+    pub fn is_pending(&self, request: LockRequest) -> bool {
+        self.pending.iter().any(|pending| pending.request == request)
     }
 
     /// Removes a pending request and returns its node.
-    pub fn settle(&mut self, request: LockRequest) -> Option<NodeId> {
-        let place = self.open.iter().position(|open| open.request == request);
-        place.map(|place| self.open.remove(place).node)
+    pub fn complete(&mut self, request: LockRequest) -> Option<NodeId> {
+        let index = self.pending.iter().position(|pending| pending.request == request);
+        index.map(|index| self.pending.remove(index).node)
     }
 
     /// Counts timed-out requests as unknown votes and returns their IDs.
-    pub fn settle_late(&mut self, now: i64, timeout: Span) -> Vec<LockRequest> {
-        let late = |open: &Open| later(open.at, timeout) <= now;
-        let requests: Vec<LockRequest> = self.open.iter().filter(|open| late(open)).map(|open| open.request).collect();
+    pub fn expire_requests(&mut self, now: i64, timeout: Span) -> Vec<LockRequest> {
+        let has_timed_out = |pending: &PendingRequest| add_span(pending.at, timeout) <= now;
+        let requests: Vec<LockRequest> =
+            self.pending.iter().filter(|pending| has_timed_out(pending)).map(|pending| pending.request).collect();
         for request in &requests {
-            if let Some(node) = self.settle(*request) {
-                self.count(node, Vote::Unknown(Refusal::TimedOut));
+            if let Some(node) = self.complete(*request) {
+                self.count(node, Vote::Unknown(LockFailure::TimedOut));
             }
         }
         requests
@@ -70,63 +82,62 @@ impl Ballot {
         match vote {
             Vote::For => self.granted.push(node),
             Vote::Against => self.against += 1,
-            Vote::Unknown(why) => {
+            Vote::Unknown(reason) => {
                 self.unknown += 1;
-                self.trouble.get_or_insert(why);
+                self.first_error.get_or_insert(reason);
             }
         }
     }
 
     /// Returns whether the round needs no further responses.
-    pub fn is_over(&self, setup: &Setup) -> bool {
-        let all_answered = self.open.is_empty() && self.asked == self.nodes.len();
-        let possible = setup.nodes() - self.against - self.unknown;
-        all_answered || setup.decides_early && (self.has_quorum(setup) || possible < setup.quorum())
+    pub fn is_complete(&self, config: &Config) -> bool {
+        let all_responded = self.pending.is_empty() && self.sent_count == self.nodes.len();
+        let possible = config.nodes() - self.against - self.unknown;
+        all_responded || config.decides_early && (self.has_quorum(config) || possible < config.quorum())
     }
 
-    pub fn has_quorum(&self, setup: &Setup) -> bool {
-        let needed = match setup.electorate {
-            Electorate::Configured => setup.quorum(),
-            Electorate::Answering => (self.granted.len() + self.against) / 2 + 1,
+    pub fn has_quorum(&self, config: &Config) -> bool {
+        let needed = match config.quorum_basis {
+            QuorumBasis::Configured => config.quorum(),
+            QuorumBasis::Responding => (self.granted.len() + self.against) / 2 + 1,
         };
         self.granted.len() >= needed
     }
 
     /// Returns why the round has no quorum: too many nodes rejected the command, or too few replied.
-    pub fn refusal(&self, setup: &Setup) -> Refusal {
-        let possible = setup.nodes() - self.against;
-        match self.act {
-            _ if possible >= setup.quorum() => Refusal::NoQuorum,
-            Act::Lock => Refusal::Held,
-            Act::Free | Act::Look | Act::Extend => Refusal::NotHolder,
+    pub fn failure_reason(&self, config: &Config) -> LockFailure {
+        let possible = config.nodes() - self.against;
+        match self.operation {
+            _ if possible >= config.quorum() => LockFailure::NoQuorum,
+            Operation::Acquire => LockFailure::Held,
+            Operation::Release | Operation::Check | Operation::Renew => LockFailure::NotHolder,
         }
     }
 
     /// Returns the earliest deadline of any pending request.
-    pub fn late_at(&self, timeout: Option<Span>) -> Option<i64> {
-        let sent = self.open.iter().map(|open| open.at).min()?;
-        timeout.map(|timeout| later(sent, timeout))
+    pub fn timeout_at(&self, timeout: Option<Span>) -> Option<i64> {
+        let sent = self.pending.iter().map(|pending| pending.at).min()?;
+        timeout.map(|timeout| add_span(sent, timeout))
     }
 
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
-        let Ballot {
+        let QuorumRound {
             command: _, // Derived from the operation and `number`.
-            act,
+            operation,
             number,
             nodes,
-            asked,
-            open,
+            sent_count,
+            pending,
             granted,
             against,
             unknown,
-            trouble,
+            first_error,
         } = self;
-        (act, number, nodes, asked).hash(hasher);
-        (granted, against, unknown, trouble).hash(hasher);
-        open.len().hash(hasher);
-        for Open { request, node, at } in open {
+        (operation, number, nodes, sent_count).hash(hasher);
+        (granted, against, unknown, first_error).hash(hasher);
+        pending.len().hash(hasher);
+        for PendingRequest { request, node, at } in pending {
             (requests - request.0, node, at - now).hash(hasher);
         }
     }
 }
-//@ Ballot QuorumRound, asked sent_count, open pending, Open PendingRequest, trouble first_error, waits_for is_pending, settle complete, settle_late expire_requests, late has_timed_out, is_over is_complete, all_answered all_responded, refusal failure_reason, place index, why reason, setup config, act operation, late_at timeout_at

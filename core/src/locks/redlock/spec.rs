@@ -1,32 +1,34 @@
 //! The description and parameters of the `redlock` lock.
 
 use super::Redlock;
-use super::config::CODE;
-use crate::history::Promises;
+use super::config::PSEUDOCODE;
+use crate::history::Guarantees;
 use crate::i18n::Text;
 use crate::locks::explanation::explanation;
-use crate::locks::{Client, Defaults, Implementation, Kind, Needs, Parameter, Range, Reading, Standing, Value};
+use crate::locks::{
+    Client, Defaults, HolderRule, Implementation, LockCategory, LockSpec, Parameter, Range, ServerRequirement, Value,
+};
 use crate::time::Span;
 
-pub(in crate::locks) fn kind() -> Kind {
-    Kind {
+pub(in crate::locks) fn spec() -> LockSpec {
+    LockSpec {
         name: "redlock".into(),
         aliases: &["multi-node", "quorum-lock"],
-        standing: Standing::Mechanism,
+        category: LockCategory::Algorithm,
         summary: Text::new(
             "Locks a majority of independent Redis nodes. Valid for the TTL minus the elapsed time and a clock drift allowance.",
             "在多数派的独立 Redis 节点上加锁；有效期为 TTL 减去耗时和时钟漂移余量。",
         ),
         explanation: explanation!("redlock").into(),
-        code: CODE.into(),
-        needs: Needs::IndependentRedis { nodes: 5 },
-        promises: Promises { exclusion: true, fencing: false, overtaking: None },
+        source: PSEUDOCODE.into(),
+        requires: ServerRequirement::IndependentRedis { nodes: 5 },
+        guarantees: Guarantees { exclusion: true, fencing: false, max_overtakes: None },
         has_lease: true,
         defaults: Defaults { timeout: Some(Span::from_millis(50)), ..Defaults::default() },
         parameters: parameters(),
-        implementation: Implementation::Machine {
+        implementation: Implementation::Native {
             build: |params, identity| Client::Redlock(Redlock::new(params, identity)),
-            reading: |params| Reading::Quorum {
+            holder_rule: |params| HolderRule::Quorum {
                 key: params.key.clone(),
                 nodes: params.nodes.clone(),
                 token: params.token,
@@ -37,7 +39,7 @@ pub(in crate::locks) fn kind() -> Kind {
 
 fn parameters() -> Vec<Parameter> {
     vec![
-        word(
+        keyword(
             "sends",
             &["parallel", "sequential"],
             Text::new(
@@ -45,7 +47,7 @@ fn parameters() -> Vec<Parameter> {
                 "并行向所有节点发送请求，或逐个发送。",
             ),
         ),
-        word(
+        keyword(
             "order",
             &["listed", "rotated"],
             Text::new(
@@ -53,7 +55,7 @@ fn parameters() -> Vec<Parameter> {
                 "按配置顺序访问节点，或每次尝试随机选择起始节点。",
             ),
         ),
-        word(
+        keyword(
             "quorum",
             &["configured", "answering"],
             Text::new(
@@ -61,7 +63,7 @@ fn parameters() -> Vec<Parameter> {
                 "多数派的计算基数：配置的全部节点，或本轮有回复的节点。",
             ),
         ),
-        word(
+        keyword(
             "decided_by",
             &["all", "quorum"],
             Text::new(
@@ -69,7 +71,7 @@ fn parameters() -> Vec<Parameter> {
                 "等待所有节点回复或超时，或在确定能否达到多数派后立即结束。",
             ),
         ),
-        word(
+        keyword(
             "errors",
             &["outvoted", "fatal"],
             Text::new(
@@ -77,7 +79,7 @@ fn parameters() -> Vec<Parameter> {
                 "达到多数派时忽略个别节点的错误，或遇错即失败且不释放已获取的锁。",
             ),
         ),
-        word(
+        keyword(
             "clean_up",
             &["everywhere", "granted", "at-the-end", "never"],
             Text::new(
@@ -85,14 +87,14 @@ fn parameters() -> Vec<Parameter> {
                 "失败的尝试如何清理：在所有节点释放、仅在加锁成功的节点释放、最后一次尝试后才释放，或从不释放。",
             ),
         ),
-        switch(
+        flag(
             "checked",
             Text::new(
                 "Check the remaining validity after the replies arrive. Some libraries skip this step.",
                 "收到回复后是否检查剩余有效期；有些库省略这一步。",
             ),
         ),
-        word(
+        keyword(
             "counted_from",
             &["try", "first-try"],
             Text::new(
@@ -102,7 +104,7 @@ fn parameters() -> Vec<Parameter> {
         ),
         Parameter {
             name: "drift".into(),
-            range: LEASE,
+            range: DRIFT_RANGE,
             default: None,
             summary: Text::new(
                 "Clock drift allowance subtracted from the validity time. Defaults to ttl/100 + drift_base.",
@@ -111,7 +113,7 @@ fn parameters() -> Vec<Parameter> {
         },
         Parameter {
             name: "drift_base".into(),
-            range: LEASE,
+            range: DRIFT_RANGE,
             default: Some(Value::Span(Span::from_millis(2))),
             summary: Text::new("Constant part of the default clock drift allowance.", "漂移余量中不随租约增长的部分。"),
         },
@@ -123,7 +125,7 @@ fn parameters() -> Vec<Parameter> {
                 "获取成功所需的最小剩余有效期，以 TTL 的百分比表示。",
             ),
         ),
-        word(
+        keyword(
             "clock",
             &["monotonic", "wall"],
             Text::new(
@@ -131,7 +133,7 @@ fn parameters() -> Vec<Parameter> {
                 "客户端计算有效期所用的时钟；墙上时钟可能跳变。",
             ),
         ),
-        word(
+        keyword(
             "release",
             &["counted", "ignored"],
             Text::new(
@@ -139,7 +141,7 @@ fn parameters() -> Vec<Parameter> {
                 "释放未获多数派确认时（例如锁已过期）报告失败，或忽略回复。",
             ),
         ),
-        word(
+        keyword(
             "renew",
             &["none", "extend", "recreate"],
             Text::new(
@@ -152,7 +154,7 @@ fn parameters() -> Vec<Parameter> {
             33,
             Text::new("Renewal interval, as a percentage of the TTL.", "续期间隔，以 TTL 的百分比表示。"),
         ),
-        word(
+        keyword(
             "not_renewed",
             &["retry", "lost", "lost-at-the-end"],
             Text::new(
@@ -163,20 +165,19 @@ fn parameters() -> Vec<Parameter> {
     ]
 }
 
-const LEASE: Range = Range::Span { least: Span::ZERO, most: crate::locks::LONGEST_TTL };
+const DRIFT_RANGE: Range = Range::Span { min: Span::ZERO, max: crate::locks::MAX_TTL };
 
 /// Declares a keyword parameter whose default is the first keyword.
-fn word(name: &str, words: &'static [&'static str], summary: Text) -> Parameter {
-    let default = words.first().map(|word| Value::Word((*word).into()));
-    Parameter { name: name.into(), range: Range::Word(words), default, summary }
+fn keyword(name: &str, keywords: &'static [&'static str], summary: Text) -> Parameter {
+    let default = keywords.first().map(|keyword| Value::Keyword((*keyword).into()));
+    Parameter { name: name.into(), range: Range::Keyword(keywords), default, summary }
 }
 
-fn switch(name: &str, summary: Text) -> Parameter {
-    Parameter { name: name.into(), range: Range::Switch, default: Some(Value::Switch(true)), summary }
+fn flag(name: &str, summary: Text) -> Parameter {
+    Parameter { name: name.into(), range: Range::Bool, default: Some(Value::Bool(true)), summary }
 }
 
 fn percent(name: &str, default: i64, summary: Text) -> Parameter {
-    let range = Range::Number { least: default.min(1), most: 100 };
-    Parameter { name: name.into(), range, default: Some(Value::Number(default)), summary }
+    let range = Range::Integer { min: default.min(1), max: 100 };
+    Parameter { name: name.into(), range, default: Some(Value::Integer(default)), summary }
 }
-//@ LEASE DRIFT_RANGE, word keyword, words keywords, kind spec, least min, most max, switch flag

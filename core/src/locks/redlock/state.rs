@@ -2,28 +2,28 @@
 
 use std::hash::{Hash, Hasher};
 
-use super::round::Ballot;
-use crate::history::Refusal;
+use super::round::QuorumRound;
+use crate::history::LockFailure;
 use crate::time::Span;
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) enum Work {
+pub(super) enum State {
     #[default]
     Idle,
     /// The driver is choosing the node to contact first.
-    Ordering(Attempt),
-    Asking(Attempt, Ballot),
+    ChoosingFirstNode(Attempt),
+    Acquiring(Attempt, QuorumRound),
     /// Releasing the keys of a failed attempt.
-    Undoing(Attempt, Refusal, Ballot),
+    RollingBack(Attempt, LockFailure, QuorumRound),
     /// The attempt failed, and the driver is choosing the retry jitter.
-    Drawing(Attempt, Refusal),
+    ChoosingJitter(Attempt, LockFailure),
     /// Waiting to retry at the given time.
-    Delaying(Attempt, i64),
+    BackingOff(Attempt, i64),
     /// Releasing the keys of all attempts after the last one failed (`clean_up = at-the-end`).
-    GivingUp(Refusal, Ballot),
-    Releasing(Ballot),
-    Looking(Ballot),
+    Aborting(LockFailure, QuorumRound),
+    Releasing(QuorumRound),
+    Checking(QuorumRound),
 }
 
 /// An attempt to acquire the lock.
@@ -35,7 +35,7 @@ pub(super) struct Attempt {
     pub deadline: Option<i64>,
     /// The start of the validity period, on the configured clock. Cleared between attempts, unless `counted_from =
     /// first-try`.
-    pub began: Option<i64>,
+    pub started_at: Option<i64>,
     /// The retry delay if this attempt fails.
     pub delay: Span,
 }
@@ -46,7 +46,7 @@ pub(super) struct Hold {
     /// The acquisition's sequence number.
     pub number: u32,
     /// When to report the lock as lost, if the renewal policy tracks expiry.
-    pub ends: Option<i64>,
+    pub expires_at: Option<i64>,
     pub renewal: Renewal,
 }
 
@@ -58,107 +58,106 @@ pub(super) enum Renewal {
     /// Scheduled for the given time.
     Due(i64),
     /// A renewal round is in progress.
-    Running(Round, Ballot),
+    Running(RenewalStart, QuorumRound),
 }
 
 /// The start time of a renewal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Round {
+pub(super) struct RenewalStart {
     /// On the monotonic clock.
-    pub fired: i64,
+    pub fired_at: i64,
     /// On the clock that measures validity.
-    pub began: i64,
+    pub started_at: i64,
 }
 
-impl Work {
+impl State {
     pub fn is_idle(&self) -> bool {
-        matches!(self, Work::Idle)
+        matches!(self, State::Idle)
     }
 
-    pub fn ballot(&self) -> Option<&Ballot> {
+    pub fn round(&self) -> Option<&QuorumRound> {
         match self {
-            Work::Asking(_, ballot)
-            | Work::Undoing(_, _, ballot)
-            | Work::GivingUp(_, ballot)
-            | Work::Releasing(ballot)
-            | Work::Looking(ballot) => Some(ballot),
-            Work::Idle | Work::Ordering(_) | Work::Drawing(..) | Work::Delaying(..) => None,
+            State::Acquiring(_, round)
+            | State::RollingBack(_, _, round)
+            | State::Aborting(_, round)
+            | State::Releasing(round)
+            | State::Checking(round) => Some(round),
+            State::Idle | State::ChoosingFirstNode(_) | State::ChoosingJitter(..) | State::BackingOff(..) => None,
         }
     }
 
-    pub fn ballot_mut(&mut self) -> Option<&mut Ballot> {
+    pub fn round_mut(&mut self) -> Option<&mut QuorumRound> {
         match self {
-            Work::Asking(_, ballot)
-            | Work::Undoing(_, _, ballot)
-            | Work::GivingUp(_, ballot)
-            | Work::Releasing(ballot)
-            | Work::Looking(ballot) => Some(ballot),
-            Work::Idle | Work::Ordering(_) | Work::Drawing(..) | Work::Delaying(..) => None,
+            State::Acquiring(_, round)
+            | State::RollingBack(_, _, round)
+            | State::Aborting(_, round)
+            | State::Releasing(round)
+            | State::Checking(round) => Some(round),
+            State::Idle | State::ChoosingFirstNode(_) | State::ChoosingJitter(..) | State::BackingOff(..) => None,
         }
     }
 
     /// `clock` is the current time on the clock that measures validity.
     pub fn hash_state(&self, now: i64, clock: i64, requests: u32, hasher: &mut impl Hasher) {
         std::mem::discriminant(self).hash(hasher);
-        if let Some(ballot) = self.ballot() {
-            ballot.hash_state(now, requests, hasher);
+        if let Some(round) = self.round() {
+            round.hash_state(now, requests, hasher);
         }
         match self {
-            Work::Idle | Work::Releasing(_) | Work::Looking(_) => {}
-            Work::Ordering(attempt) | Work::Asking(attempt, _) => attempt.hash_state(now, clock, hasher),
-            Work::Undoing(attempt, why, _) | Work::Drawing(attempt, why) => {
+            State::Idle | State::Releasing(_) | State::Checking(_) => {}
+            State::ChoosingFirstNode(attempt) | State::Acquiring(attempt, _) => attempt.hash_state(now, clock, hasher),
+            State::RollingBack(attempt, reason, _) | State::ChoosingJitter(attempt, reason) => {
                 attempt.hash_state(now, clock, hasher);
-                why.hash(hasher);
+                reason.hash(hasher);
             }
-            Work::Delaying(attempt, at) => {
+            State::BackingOff(attempt, at) => {
                 attempt.hash_state(now, clock, hasher);
                 (at - now).hash(hasher);
             }
-            Work::GivingUp(why, _) => why.hash(hasher),
+            State::Aborting(reason, _) => reason.hash(hasher),
         }
     }
 }
 
 impl Attempt {
     fn hash_state(&self, now: i64, clock: i64, hasher: &mut impl Hasher) {
-        let Attempt { number, deadline, began, delay } = self;
+        let Attempt { number, deadline, started_at, delay } = self;
         number.hash(hasher);
         deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
         delay.hash(hasher);
-        began.map(|began| began - clock).hash(hasher);
+        started_at.map(|started_at| started_at - clock).hash(hasher);
     }
 }
 
 impl Hold {
     pub fn hash_state(&self, now: i64, clock: i64, requests: u32, hasher: &mut impl Hasher) {
-        let Hold { number, ends, renewal } = self;
+        let Hold { number, expires_at, renewal } = self;
         number.hash(hasher);
-        ends.map(|ends| ends.saturating_sub(now)).hash(hasher);
+        expires_at.map(|expires_at| expires_at.saturating_sub(now)).hash(hasher);
         std::mem::discriminant(renewal).hash(hasher);
         match renewal {
             Renewal::Off => {}
             Renewal::Due(at) => (at - now).hash(hasher),
-            Renewal::Running(Round { fired, began }, ballot) => {
-                (fired - now, began - clock).hash(hasher);
-                ballot.hash_state(now, requests, hasher);
+            Renewal::Running(RenewalStart { fired_at, started_at }, round) => {
+                (fired_at - now, started_at - clock).hash(hasher);
+                round.hash_state(now, requests, hasher);
             }
         }
     }
 }
 
 impl Renewal {
-    pub fn ballot(&self) -> Option<&Ballot> {
+    pub fn round(&self) -> Option<&QuorumRound> {
         match self {
             Renewal::Off | Renewal::Due(_) => None,
-            Renewal::Running(_, ballot) => Some(ballot),
+            Renewal::Running(_, round) => Some(round),
         }
     }
 
-    pub fn ballot_mut(&mut self) -> Option<&mut Ballot> {
+    pub fn round_mut(&mut self) -> Option<&mut QuorumRound> {
         match self {
             Renewal::Off | Renewal::Due(_) => None,
-            Renewal::Running(_, ballot) => Some(ballot),
+            Renewal::Running(_, round) => Some(round),
         }
     }
 }
-//@ Ordering ChoosingFirstNode, Asking Acquiring, GivingUp Aborting, Round RenewalStart, ballot_mut round_mut, why reason, Work State, began started_at, fired fired_at, Drawing ChoosingJitter, Delaying BackingOff, Undoing RollingBack, Looking Checking, ballot round, ends expires_at

@@ -14,8 +14,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "distlock",
         aliases: &["distlock-repaired"],
-        stands_on: "watchdog",
-        code: None,
+        base: "watchdog",
+        source: None,
         settings: &[("ttl", "30s")],
         summary: [
             "DistLock, corrected: retries failed renewals, reports a lost lock and stops its timer on release.",
@@ -26,8 +26,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "distlock-as-printed",
         aliases: &[],
-        stands_on: "watchdog",
-        code: definition!("distlock-as-printed"),
+        base: "watchdog",
+        source: definition!("distlock-as-printed"),
         settings: &[("ttl", "30s")],
         summary: [
             "DistLock as commonly published: ignores renewal errors, and an in-flight renewal restarts the timer after release.",
@@ -38,8 +38,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "redis-py",
         aliases: &["redispy"],
-        stands_on: "token-lua",
-        code: None,
+        base: "token-lua",
+        source: None,
         settings: &[],
         summary: [
             "redis-py's Lock with a timeout: the same as token-lua, polling every 100 ms, with no automatic renewal.",
@@ -50,8 +50,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "redis-py-default",
         aliases: &["redis-py-without-timeout"],
-        stands_on: "token-lua",
-        code: definition!("redis-py-default"),
+        base: "token-lua",
+        source: definition!("redis-py-default"),
         settings: &[],
         summary: [
             "redis-py's Lock without a timeout (the default): the key never expires.",
@@ -62,8 +62,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "python-redis-lock",
         aliases: &[],
-        stands_on: "token-lua",
-        code: definition!("python-redis-lock"),
+        base: "token-lua",
+        source: definition!("python-redis-lock"),
         settings: &[("retry", "1ms")],
         summary: [
             "Waiters block on a list with BLPOP, and a release wakes one of them immediately.",
@@ -74,8 +74,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "bsm-redislock",
         aliases: &["redislock"],
-        stands_on: "token-lua",
-        code: definition!("bsm-redislock"),
+        base: "token-lua",
+        source: definition!("bsm-redislock"),
         settings: &[],
         summary: [
             "bsm/redislock: the caller owns the lock if the stored value starts with its token.",
@@ -86,8 +86,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "spring-registry",
         aliases: &["spring-integration", "redis-lock-registry"],
-        stands_on: "token-lua",
-        code: definition!("spring-registry"),
+        base: "token-lua",
+        source: definition!("spring-registry"),
         settings: &[("ttl", "60s"), ("token", "per-client")],
         summary: [
             "Spring Integration's RedisLockRegistry: one owner token per process; reacquiring extends the lease.",
@@ -98,8 +98,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "shedlock",
         aliases: &[],
-        stands_on: "token-lua",
-        code: definition!("shedlock"),
+        base: "token-lua",
+        source: definition!("shedlock"),
         settings: &[],
         summary: [
             "ShedLock on Redis with default settings: releases with DEL, without checking the owner.",
@@ -110,8 +110,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "shedlock-keep-alive",
         aliases: &["keep-alive", "keepalive"],
-        stands_on: "token-lua",
-        code: definition!("shedlock-keep-alive"),
+        base: "token-lua",
+        source: definition!("shedlock-keep-alive"),
         settings: &[("ttl", "30s")],
         summary: [
             "ShedLock with KeepAlive: renews every lockAtMostFor/2 and stops at the first error.",
@@ -122,8 +122,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "shedlock-app-clock",
         aliases: &["lease-row-app-clock", "app-clock"],
-        stands_on: "lease-row",
-        code: definition!("lease-row-app-clock"),
+        base: "lease-row",
+        source: definition!("lease-row-app-clock"),
         settings: &[],
         summary: [
             "ShedLock over JDBC with default settings: each application sets and checks the expiry with its own clock.",
@@ -134,8 +134,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "redlock-py",
         aliases: &[],
-        stands_on: "redlock",
-        code: None,
+        base: "redlock",
+        source: None,
         settings: &[
             ("retry", "200ms"),
             ("timeout", "for-ever"),
@@ -153,8 +153,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "node-redlock",
         aliases: &[],
-        stands_on: "redlock",
-        code: None,
+        base: "redlock",
+        source: None,
         settings: &[
             ("jitter", "200ms"),
             ("timeout", "for-ever"),
@@ -172,8 +172,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "redsync",
         aliases: &[],
-        stands_on: "redlock",
-        code: None,
+        base: "redlock",
+        source: None,
         settings: &[("ttl", "8s"), ("retry", "50ms"), ("jitter", "200ms"), ("timeout", "400ms"), ("drift_base", "0ms")],
         summary: [
             "redsync: waits for all nodes, allows 1% for clock drift and never retries nodes missing from its quorum.",
@@ -184,8 +184,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "redlock-net",
         aliases: &["redlock.net"],
-        stands_on: "redlock",
-        code: None,
+        base: "redlock",
+        source: None,
         settings: &[
             ("retry", "1ms"),
             ("jitter", "400ms"),
@@ -202,8 +202,8 @@ pub(super) const LIBRARIES: &[Preset] = &[
     Preset {
         name: "medallion",
         aliases: &["distributed-lock-net"],
-        stands_on: "redlock",
-        code: None,
+        base: "redlock",
+        source: None,
         settings: &[
             ("ttl", "30s"),
             ("retry", "10ms"),
@@ -223,4 +223,3 @@ pub(super) const LIBRARIES: &[Preset] = &[
         explanation: explanation!("medallion"),
     },
 ];
-//@ timer on_timer, waits is_waiting

@@ -8,11 +8,11 @@ mod tests;
 
 use std::sync::LazyLock;
 
-pub use preset::{Difference, Preset};
+pub use preset::{Preset, PresetOverride};
 
-use self::builtin::shipped;
+use self::builtin::build_specs;
 use self::libraries::LIBRARIES;
-use super::Kind;
+use super::LockSpec;
 use crate::i18n::nearest;
 
 /// The error returned when no built-in lock has the requested name.
@@ -25,22 +25,22 @@ pub struct UnknownLock {
 }
 
 /// Returns all built-in locks and presets in display order.
-pub fn kinds() -> &'static [Kind] {
-    static KINDS: LazyLock<Vec<Kind>> = LazyLock::new(shipped);
-    &KINDS
+pub fn all_specs() -> &'static [LockSpec] {
+    static SPECS: LazyLock<Vec<LockSpec>> = LazyLock::new(build_specs);
+    &SPECS
 }
 
 /// Looks up a lock by its canonical name or an alias, ignoring ASCII case.
 ///
 /// # Errors
 /// Fails if no lock has that name.
-pub fn find(name: &str) -> Result<&'static Kind, UnknownLock> {
+pub fn find(name: &str) -> Result<&'static LockSpec, UnknownLock> {
     let wanted = name.trim().to_ascii_lowercase();
-    let answers = |kind: &&Kind| names(kind).any(|name| name.eq_ignore_ascii_case(&wanted));
-    kinds()
-        .iter()
-        .find(answers)
-        .ok_or_else(|| UnknownLock { name: name.to_owned(), nearest: nearest(&wanted, kinds().iter().flat_map(names)) })
+    let matches = |spec: &&LockSpec| names(spec).any(|name| name.eq_ignore_ascii_case(&wanted));
+    all_specs().iter().find(matches).ok_or_else(|| UnknownLock {
+        name: name.to_owned(),
+        nearest: nearest(&wanted, all_specs().iter().flat_map(names)),
+    })
 }
 
 /// Returns the preset with this canonical name, if there is one.
@@ -50,15 +50,14 @@ pub fn preset(name: &str) -> Option<&'static Preset> {
 
 impl Preset {
     /// Returns the parameters that this preset overrides, with their descriptions.
-    pub fn differences(&self) -> Vec<Difference> {
-        let parameters = find(self.name).map_or(&[][..], |kind| &kind.parameters);
-        let meaning = |name: &str| parameters.iter().find(|parameter| parameter.name == name);
-        let summary = |name| meaning(name).map(|parameter| parameter.summary.clone()).unwrap_or_default();
-        self.settings.iter().map(|(name, value)| Difference { name, value, summary: summary(name) }).collect()
+    pub fn overrides(&self) -> Vec<PresetOverride> {
+        let parameters = find(self.name).map_or(&[][..], |spec| &spec.parameters);
+        let find_parameter = |name: &str| parameters.iter().find(|parameter| parameter.name == name);
+        let summary = |name| find_parameter(name).map(|parameter| parameter.summary.clone()).unwrap_or_default();
+        self.settings.iter().map(|(name, value)| PresetOverride { name, value, summary: summary(name) }).collect()
     }
 }
 
-fn names(kind: &Kind) -> impl Iterator<Item = &str> {
-    std::iter::once(&*kind.name).chain(kind.aliases.iter().copied())
+fn names(spec: &LockSpec) -> impl Iterator<Item = &str> {
+    std::iter::once(&*spec.name).chain(spec.aliases.iter().copied())
 }
-//@ kinds all_specs, KINDS SPECS, answers matches, differences overrides, meaning find_parameter, kind spec

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::i18n::Text;
-use crate::locks::{Implementation, Kind, Standing, TokenForm};
+use crate::locks::{Implementation, LockCategory, LockSpec, TokenFormat};
 use crate::time::Span;
 
 /// A library's lock, described by its differences from a built-in base lock.
@@ -14,9 +14,9 @@ pub struct Preset {
     /// Alternative names.
     pub aliases: &'static [&'static str],
     /// The canonical name of the base lock.
-    pub stands_on: &'static str,
+    pub base: &'static str,
     /// A replacement lock definition, if the library sends different commands.
-    pub(super) code: Option<&'static str>,
+    pub(super) source: Option<&'static str>,
     /// Parameter overrides as `(name, value)` pairs in `--set` syntax.
     pub settings: &'static [(&'static str, &'static str)],
     pub(super) summary: [&'static str; 2],
@@ -25,7 +25,7 @@ pub struct Preset {
 
 /// A parameter that a preset overrides.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
+pub struct PresetOverride {
     /// The parameter's name.
     pub name: &'static str,
     /// The preset's value.
@@ -36,56 +36,56 @@ pub struct Difference {
 
 impl Preset {
     /// Returns whether the preset replaces the definition of its base lock.
-    pub fn has_code_of_its_own(&self) -> bool {
-        self.code.is_some()
+    pub fn has_custom_definition(&self) -> bool {
+        self.source.is_some()
     }
 
     /// Builds the preset's spec from the spec of its base lock.
-    pub(super) fn kind(&self, base: &Kind) -> Kind {
-        let own = |code| Kind::from_listing(self.name, code).expect("built-in definitions are valid");
-        let mut kind = self.code.map_or_else(|| base.clone(), |code| Kind { defaults: base.defaults, ..own(code) });
-        kind.name = self.name.into();
-        (kind.aliases, kind.standing) = (self.aliases, Standing::Preset);
+    pub(super) fn spec(&self, base: &LockSpec) -> LockSpec {
+        let parse = |source| LockSpec::from_definition(self.name, source).expect("built-in definitions are valid");
+        let mut spec =
+            self.source.map_or_else(|| base.clone(), |source| LockSpec { defaults: base.defaults, ..parse(source) });
+        spec.name = self.name.into();
+        (spec.aliases, spec.category) = (self.aliases, LockCategory::Preset);
         let text = |[en, zh]: [&str; 2]| Text::new(en, zh);
-        (kind.summary, kind.explanation) = (text(self.summary), text(self.explanation));
+        (spec.summary, spec.explanation) = (text(self.summary), text(self.explanation));
         for (name, value) in self.settings {
-            set(&mut kind, name, value);
+            override_default(&mut spec, name, value);
         }
-        if matches!(kind.implementation, Implementation::Machine { .. }) {
-            kind.code = self.code_of(base);
+        if matches!(spec.implementation, Implementation::Native { .. }) {
+            spec.source = self.pseudocode(base);
         }
-        kind
+        spec
     }
 
     /// Returns the base lock's pseudocode with the overrides in place of its defaults on line 2. Line numbers must stay
     /// the same, because events refer to them.
-    fn code_of(&self, base: &Kind) -> Arc<str> {
-        let own = |name: &str| base.parameters.iter().any(|parameter| parameter.name == name);
+    fn pseudocode(&self, base: &LockSpec) -> Arc<str> {
+        let is_lock_specific = |name: &str| base.parameters.iter().any(|parameter| parameter.name == name);
         let settings: Vec<String> = self
             .settings
             .iter()
-            .filter(|(name, _)| own(name))
+            .filter(|(name, _)| is_lock_specific(name))
             .map(|(name, value)| format!("{name} = {value}"))
             .collect();
-        let line = format!("    {} defaults, except {}", self.stands_on, settings.join(", "));
-        let lines = base.code.lines().enumerate().map(|(index, text)| if index == 1 { line.as_str() } else { text });
+        let line = format!("    {} defaults, except {}", self.base, settings.join(", "));
+        let lines = base.source.lines().enumerate().map(|(index, text)| if index == 1 { line.as_str() } else { text });
         lines.flat_map(|line| [line, "\n"]).collect::<String>().into()
     }
 }
 
-fn set(kind: &mut Kind, name: &str, value: &str) {
+fn override_default(spec: &mut LockSpec, name: &str, value: &str) {
     let span = || value.parse::<Span>().expect("built-in presets are valid");
     match name {
-        "ttl" => kind.defaults.ttl = span(),
-        "retry" => kind.defaults.retry = span(),
-        "jitter" => kind.defaults.jitter = span(),
-        "timeout" => kind.defaults.timeout = (value != "for-ever").then(span),
-        "token" => kind.defaults.token = TokenForm::PerClient,
-        own => {
-            let found = kind.parameters.iter_mut().find(|parameter| parameter.name == own);
+        "ttl" => spec.defaults.ttl = span(),
+        "retry" => spec.defaults.retry = span(),
+        "jitter" => spec.defaults.jitter = span(),
+        "timeout" => spec.defaults.timeout = (value != "for-ever").then(span),
+        "token" => spec.defaults.token = TokenFormat::PerClient,
+        specific => {
+            let found = spec.parameters.iter_mut().find(|parameter| parameter.name == specific);
             let parameter = found.expect("built-in presets are valid");
             parameter.default = Some(parameter.parse(value).expect("built-in presets are valid"));
         }
     }
 }
-//@ stands_on base, code source, Difference PresetOverride, has_code_of_its_own has_custom_definition, kind.own parse, code_of.own is_lock_specific, set.own specific, code_of pseudocode, set override_default, kind spec

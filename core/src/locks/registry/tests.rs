@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::locks::{ParamError, TokenForm, Value};
+use crate::locks::{ParamError, TokenFormat, Value};
 use crate::time::Span;
 use crate::wire::NodeId;
 
 #[test]
-fn a_lock_answers_to_its_name_its_aliases_and_no_other() {
+fn finds_locks_by_name_or_alias() {
     for (name, canonical) in [("v1", "setnx-del"), ("V4", "token-lua"), ("token-lua", "token-lua"), ("none", "none")] {
         assert_eq!(&*find(name).expect("the lock is built in").name, canonical);
     }
@@ -18,36 +18,36 @@ fn a_lock_answers_to_its_name_its_aliases_and_no_other() {
 }
 
 #[test]
-fn no_name_stands_for_two_locks() {
-    let all: Vec<&str> = kinds().iter().flat_map(names).collect();
+fn names_and_aliases_are_unique() {
+    let all: Vec<&str> = all_specs().iter().flat_map(names).collect();
     assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), all.len());
 }
 
 #[test]
 fn every_lock_is_explained_in_both_languages() {
-    for kind in kinds() {
-        for text in [&kind.summary, &kind.explanation] {
-            assert!(!text.en.is_empty() && !text.zh.is_empty(), "{}", kind.name);
+    for spec in all_specs() {
+        for text in [&spec.summary, &spec.explanation] {
+            assert!(!text.english().is_empty() && !text.chinese().is_empty(), "{}", spec.name);
         }
-        assert!(!kind.code.is_empty());
+        assert!(!spec.source.is_empty());
     }
 }
 
 #[test]
-fn default_parameters_pass_the_locks_own_check() {
-    for kind in kinds() {
-        let params = kind.default_params("lock".into(), vec![NodeId(0)]);
-        assert_eq!(kind.check(&params), Ok(()), "{}", kind.name);
+fn default_parameters_are_valid() {
+    for spec in all_specs() {
+        let params = spec.default_params("lock".into(), vec![NodeId(0)]);
+        assert_eq!(spec.check(&params), Ok(()), "{}", spec.name);
     }
 }
 
 #[test]
-fn parameters_that_a_lock_cannot_use_are_refused_with_what_it_can() {
-    let check = |name: &str, change: &dyn Fn(&mut crate::locks::Params)| {
-        let kind = find(name).expect("the lock is built in");
-        let mut params = kind.default_params("lock".into(), vec![NodeId(0)]);
-        change(&mut params);
-        kind.check(&params).map_err(|error: ParamError| error.to_string())
+fn parameter_errors_describe_the_valid_values() {
+    let check = |name: &str, configure: &dyn Fn(&mut crate::locks::Params)| {
+        let spec = find(name).expect("the lock is built in");
+        let mut params = spec.default_params("lock".into(), vec![NodeId(0)]);
+        configure(&mut params);
+        spec.check(&params).map_err(|error: ParamError| error.to_string())
     };
     let extra = |name: &str, value: Value| {
         let name = name.to_owned();
@@ -60,9 +60,9 @@ fn parameters_that_a_lock_cannot_use_are_refused_with_what_it_can() {
         check("token-lua", &|params| params.ttl = Span::ZERO),
         check("token-lua", &|params| params.ttl = Span(1_001)),
         check("token-lua", &|params| params.retry = Span::ZERO),
-        check("token-lua", &extra("renew_every", Value::Number(1))),
-        check("wait", &extra("wait_replica", Value::Number(1))),
-        check("wait", &extra("wait_replicas", Value::Switch(true))),
+        check("token-lua", &extra("renew_every", Value::Integer(1))),
+        check("wait", &extra("wait_replica", Value::Integer(1))),
+        check("wait", &extra("wait_replicas", Value::Bool(true))),
     ];
     let errors: Vec<String> = errors.into_iter().map(|result| result.expect_err("the parameter is invalid")).collect();
     expect_test::expect![[r#"
@@ -77,50 +77,49 @@ fn parameters_that_a_lock_cannot_use_are_refused_with_what_it_can() {
 }
 
 #[test]
-fn a_value_is_read_as_set_writes_it() {
+fn parses_command_line_values() {
     let wait = find("wait").expect("the lock is built in");
-    assert_eq!(wait.parameter("wait_replicas").expect("the parameter exists").parse("2"), Ok(Value::Number(2)));
+    assert_eq!(wait.parameter("wait_replicas").expect("the parameter exists").parse("2"), Ok(Value::Integer(2)));
     assert_eq!(
         wait.parameter("wait_timeout").expect("the parameter exists").parse("1s"),
         Ok(Value::Span(Span::from_secs(1)))
     );
     assert!(wait.parameter("wait_timeout").expect("the parameter exists").parse("1").is_err());
-    assert_eq!(wait.defaults.token, TokenForm::Unique);
+    assert_eq!(wait.defaults.token, TokenFormat::Unique);
 }
 
 #[test]
-fn every_preset_differs_from_the_lock_that_it_stands_on_or_says_that_it_does_not() {
+fn presets_have_no_redundant_overrides() {
     for preset in LIBRARIES {
-        let (kind, base) = (
-            find(preset.name).expect("the preset is registered"),
-            find(preset.stands_on).expect("its base is registered"),
-        );
-        assert_eq!(*base.name, *preset.stands_on, "a preset must use the canonical name of its base");
-        for difference in preset.differences() {
-            let own = |kind: &Kind| kind.parameters.iter().find(|other| other.name == difference.name).cloned();
+        let (spec, base) =
+            (find(preset.name).expect("the preset is registered"), find(preset.base).expect("its base is registered"));
+        assert_eq!(*base.name, *preset.base, "a preset must use the canonical name of its base");
+        for difference in preset.overrides() {
+            let parameter =
+                |spec: &LockSpec| spec.parameters.iter().find(|other| other.name == difference.name).cloned();
             assert!(
-                own(kind).is_none() || own(kind) != own(base),
+                parameter(spec).is_none() || parameter(spec) != parameter(base),
                 "{} overrides {} with the default of {}",
                 preset.name,
                 difference.name,
-                preset.stands_on
+                preset.base
             );
         }
     }
 }
 
 #[test]
-fn the_code_of_a_preset_names_what_it_sets_and_keeps_its_lines() {
+fn preset_pseudocode_lists_overrides_and_preserves_line_numbers() {
     let (preset, base) =
         (find("redsync").expect("the preset is built in"), find("redlock").expect("the lock is built in"));
-    let line = |kind: &Kind, number: usize| kind.code.lines().nth(number).expect("the line exists").to_owned();
+    let line = |spec: &LockSpec, number: usize| spec.source.lines().nth(number).expect("the line exists").to_owned();
     assert_eq!(line(preset, 1), "    redlock defaults, except drift_base = 0ms");
-    assert!((0..base.code.lines().count()).all(|number| number == 1 || line(preset, number) == line(base, number)));
+    assert!((0..base.source.lines().count()).all(|number| number == 1 || line(preset, number) == line(base, number)));
 }
 
 #[test]
-fn the_tokens_of_a_preset_are_those_that_it_names() {
-    assert_eq!(find("spring-registry").expect("the preset is built in").defaults.token, TokenForm::PerClient);
+fn presets_only_override_the_token_format_with_per_client() {
+    assert_eq!(find("spring-registry").expect("the preset is built in").defaults.token, TokenFormat::PerClient);
     assert!(
         LIBRARIES
             .iter()
@@ -128,4 +127,3 @@ fn the_tokens_of_a_preset_are_those_that_it_names() {
             .all(|(name, value)| { *name != "token" || *value == "per-client" })
     );
 }
-//@ a_lock_answers_to_its_name_its_aliases_and_no_other finds_locks_by_name_or_alias, no_name_stands_for_two_locks names_and_aliases_are_unique, default_parameters_pass_the_locks_own_check default_parameters_are_valid, parameters_that_a_lock_cannot_use_are_refused_with_what_it_can parameter_errors_describe_the_valid_values, a_value_is_read_as_set_writes_it parses_command_line_values, every_preset_differs_from_the_lock_that_it_stands_on_or_says_that_it_does_not presets_have_no_redundant_overrides, the_code_of_a_preset_names_what_it_sets_and_keeps_its_lines preset_pseudocode_lists_overrides_and_preserves_line_numbers, the_tokens_of_a_preset_are_those_that_it_names presets_only_override_the_token_format_with_per_client, own parameter, change configure, kind spec

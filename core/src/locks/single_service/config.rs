@@ -5,18 +5,18 @@ use crate::time::Span;
 
 /// A client's identity and parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Terms {
+pub struct CommonConfig {
     pub identity: Identity,
     pub params: Params,
     /// The renewal interval, at least 1 µs.
     pub renew_every: Span,
 }
 
-impl Terms {
+impl CommonConfig {
     /// Creates a configuration. `default_interval` applies if `params` does not set `renew_every`.
-    pub fn new(params: &Params, identity: Identity, usual: Span) -> Terms {
-        let renew_every = params.span(RENEW_EVERY).unwrap_or(usual).max(Span(1));
-        Terms { identity, params: params.clone(), renew_every }
+    pub fn new(params: &Params, identity: Identity, default_interval: Span) -> CommonConfig {
+        let renew_every = params.span(RENEW_EVERY).unwrap_or(default_interval).max(Span(1));
+        CommonConfig { identity, params: params.clone(), renew_every }
     }
 
     /// Returns the owner token for acquisition `number`.
@@ -24,4 +24,3 @@ impl Terms {
         self.identity.token(self.params.token, number)
     }
 }
-//@ Terms CommonConfig, usual default_interval

@@ -12,246 +12,254 @@ mod state;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-pub use config::Terms;
-pub use pending::{Answer, Desk};
-pub use protocol::{Again, Inquiry, Known, Protocol};
-pub use session::{OnSession, Session};
-pub use state::{Attempt, Hold, Work};
+pub use config::CommonConfig;
+pub use pending::{PendingRequests, Response};
+pub use protocol::{Protocol, ProtocolState, Reentrancy, ServiceOperation};
+pub use session::{Session, SessionProtocol};
+pub use state::{Attempt, Hold, State};
 
 use super::{Input, LockClient, Output};
-use crate::choices::ChoiceLabel;
-use crate::history::{LockEvent, Phase, Refusal, Token};
-use crate::time::{LocalTime, Span, later};
+use crate::choices::ChoiceKind;
+use crate::history::{LockEvent, LockFailure, Phase, Token};
+use crate::time::{LocalTime, Span, add_span};
 
 /// A lock client that uses protocol `P`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OneService<P: Protocol> {
-    pub(super) setup: Arc<P>,
-    pub(super) desk: Desk<P::Question>,
-    pub(super) known: P::Known,
-    pub(super) work: Work,
+pub struct ServiceClient<P: Protocol> {
+    pub(super) config: Arc<P>,
+    pub(super) pending: PendingRequests<P::Operation>,
+    pub(super) protocol_state: P::State,
+    pub(super) state: State,
     pub(super) hold: Option<Hold>,
     acquisitions: u32,
 }
 
-impl<P: Protocol> OneService<P> {
+impl<P: Protocol> ServiceClient<P> {
     /// Creates an idle client.
-    pub fn new(setup: P) -> OneService<P> {
-        let acquisitions = setup.terms().identity.acquisitions;
-        OneService::at_rest(Arc::new(setup), acquisitions)
+    pub fn new(config: P) -> ServiceClient<P> {
+        let acquisitions = config.common().identity.acquisitions;
+        ServiceClient::idle(Arc::new(config), acquisitions)
     }
 
     /// Returns the state after a crash and restart. Only the acquisition counter survives, to keep tokens unique.
-    pub fn restarted(&self) -> OneService<P> {
-        OneService::at_rest(self.setup.clone(), self.acquisitions)
+    pub fn restarted(&self) -> ServiceClient<P> {
+        ServiceClient::idle(self.config.clone(), self.acquisitions)
     }
 
-    fn at_rest(setup: Arc<P>, acquisitions: u32) -> OneService<P> {
-        let desk = Desk::new(&setup.terms().params);
-        OneService { setup, desk, known: P::Known::default(), work: Work::Idle, hold: None, acquisitions }
+    fn idle(config: Arc<P>, acquisitions: u32) -> ServiceClient<P> {
+        let pending = PendingRequests::new(&config.common().params);
+        ServiceClient {
+            config,
+            pending,
+            protocol_state: P::State::default(),
+            state: State::Idle,
+            hold: None,
+            acquisitions,
+        }
     }
 
     /// Hashes the state relative to `now`. See [`Client::hash_state`](super::Client::hash_state).
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        let OneService {
-            setup: _, // Constant.
-            desk,
-            known,
-            work,
+        let ServiceClient {
+            config: _, // Constant.
+            pending,
+            protocol_state,
+            state,
             hold,
             acquisitions,
         } = self;
         acquisitions.hash(hasher);
-        desk.hash_state(now, hasher);
-        known.hash_state(now, hasher);
-        work.hash_state(now.monotonic, hasher);
+        pending.hash_state(now, hasher);
+        protocol_state.hash_state(now, hasher);
+        state.hash_state(now.monotonic, hasher);
         hold.hash(hasher);
     }
 
     /// Returns the number of requests sent so far.
     pub fn requests(&self) -> u32 {
-        self.desk.requests()
+        self.pending.requests()
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
-        assert!(self.work == Work::Idle, "LockClient rule 2: `Acquire` while another operation is in progress");
-        self.desk.tell(LockEvent::Acquiring);
+        assert!(self.state == State::Idle, "LockClient rule 2: `Acquire` while another operation is in progress");
+        self.pending.emit(LockEvent::Acquiring);
         if self.hold.is_some_and(|hold| hold.lost) {
             self.hold = None;
-            self.known.forget_hold();
+            self.protocol_state.clear_hold();
         }
-        match (&mut self.hold, P::AGAIN) {
-            (Some(_), Again::Refused) => return self.desk.tell(LockEvent::Refused { why: Refusal::Held }),
-            (Some(hold), Again::Counted) => {
-                hold.depth += 1;
-                return self.desk.tell(LockEvent::Reentered { count: hold.depth });
+        match (&mut self.hold, P::REENTRANCY) {
+            (Some(_), Reentrancy::Refused) => {
+                return self.pending.emit(LockEvent::AcquireFailed { reason: LockFailure::Held });
             }
-            (Some(_), Again::Asked) | (None, _) => {}
+            (Some(hold), Reentrancy::Counted) => {
+                hold.depth += 1;
+                return self.pending.emit(LockEvent::Reentered { count: hold.depth });
+            }
+            (Some(_), Reentrancy::Forwarded) | (None, _) => {}
         }
         self.acquisitions += 1;
-        let deadline = wait.map(|wait| later(now.monotonic, wait));
-        self.try_once(now, Attempt { number: self.acquisitions, deadline });
+        let deadline = wait.map(|wait| add_span(now.monotonic, wait));
+        self.try_acquire(now, Attempt { number: self.acquisitions, deadline });
     }
 
     /// Starts an attempt, or resumes it at its first incomplete step.
-    pub fn try_once(&mut self, now: LocalTime, attempt: Attempt) {
-        self.work = Work::Acquiring(attempt);
-        P::try_once(self, now, attempt);
+    pub fn try_acquire(&mut self, now: LocalTime, attempt: Attempt) {
+        self.state = State::Acquiring(attempt);
+        P::try_acquire(self, now, attempt);
     }
 
     /// Records a successful acquire and notifies the application.
-    pub fn acquired(&mut self, attempt: Attempt, token: Option<Token>, valid_for: Option<Span>) {
-        self.work = Work::Idle;
+    pub fn finish_acquire(&mut self, attempt: Attempt, token: Option<Token>, valid_for: Option<Span>) {
+        self.state = State::Idle;
         self.hold = Some(Hold { number: attempt.number, depth: 1, lost: false });
-        self.desk.tell(LockEvent::Acquired { token, valid_for });
+        self.pending.emit(LockEvent::Acquired { token, valid_for });
     }
 
-    pub fn refuse(&mut self, now: LocalTime, why: Refusal) {
-        self.work = Work::Idle;
-        P::give_up(self, now);
-        self.desk.tell(LockEvent::Refused { why });
+    pub fn fail_acquire(&mut self, now: LocalTime, reason: LockFailure) {
+        self.state = State::Idle;
+        P::abort_acquire(self, now);
+        self.pending.emit(LockEvent::AcquireFailed { reason });
     }
 
     /// Schedules a retry, or fails the acquire if the retry would miss its deadline.
-    pub fn delay(&mut self, now: LocalTime, attempt: Attempt, why: Refusal) {
-        let jitter = self.setup.jitter_micros();
-        if jitter == 0 || attempt.is_over(now.monotonic) {
-            return self.delay_by(now, attempt, why, 0);
+    pub fn schedule_retry(&mut self, now: LocalTime, attempt: Attempt, reason: LockFailure) {
+        let jitter = self.config.jitter_micros();
+        if jitter == 0 || attempt.deadline_passed(now.monotonic) {
+            return self.schedule_retry_with_jitter(now, attempt, reason, 0);
         }
-        self.desk.choose(ChoiceLabel::Jitter, jitter + 1);
-        self.work = Work::Drawing(attempt, why);
+        self.pending.choose(ChoiceKind::Jitter, jitter + 1);
+        self.state = State::ChoosingJitter(attempt, reason);
     }
 
-    fn delay_by(&mut self, now: LocalTime, attempt: Attempt, why: Refusal, jitter: u32) {
-        let retry = self.setup.terms().params.retry.max(Span(1));
-        let at = later(now.monotonic, retry + Span(u64::from(jitter)));
+    fn schedule_retry_with_jitter(&mut self, now: LocalTime, attempt: Attempt, reason: LockFailure, jitter: u32) {
+        let retry = self.config.common().params.retry.max(Span(1));
+        let at = add_span(now.monotonic, retry + Span(u64::from(jitter)));
         if attempt.deadline.is_some_and(|deadline| at > deadline) {
-            return self.refuse(now, why);
+            return self.fail_acquire(now, reason);
         }
-        self.work = Work::Delaying(attempt, why, at);
+        self.state = State::BackingOff(attempt, reason, at);
     }
 
     fn release(&mut self, now: LocalTime) {
         let Some(hold) = &mut self.hold else {
             unreachable!("LockClient rule 2: `Release` requires an earlier acquire")
         };
-        self.desk.drop_questions(|question| question.phase() == Phase::Check);
-        self.desk.tell(LockEvent::Releasing);
-        if P::AGAIN == Again::Counted && hold.depth > 1 {
+        self.pending.cancel_where(|operation| operation.phase() == Phase::Check);
+        self.pending.emit(LockEvent::Releasing);
+        if P::REENTRANCY == Reentrancy::Counted && hold.depth > 1 {
             hold.depth -= 1;
             let count = hold.depth;
-            self.work = Work::Idle;
-            return self.desk.tell(LockEvent::Descended { count });
+            self.state = State::Idle;
+            return self.pending.emit(LockEvent::ReleasedNested { count });
         }
-        self.work = Work::Releasing;
-        P::give_back(self, now);
+        self.state = State::Releasing;
+        P::start_release(self, now);
     }
 
     /// Drops the hold, whether or not the release succeeded, and emits `outcome`.
-    pub fn released(&mut self, outcome: LockEvent) {
-        (self.work, self.hold) = (Work::Idle, None);
-        self.desk.tell(outcome);
+    pub fn finish_release(&mut self, outcome: LockEvent) {
+        (self.state, self.hold) = (State::Idle, None);
+        self.pending.emit(outcome);
     }
 
     /// Marks the lock as lost and notifies the application, at most once per hold.
-    pub fn lose(&mut self) {
-        if self.holds() {
+    pub fn mark_lost(&mut self) {
+        if self.holds_lock() {
             self.hold = self.hold.map(|hold| Hold { lost: true, ..hold });
-            self.desk.tell(LockEvent::Lost);
+            self.pending.emit(LockEvent::Lost);
         }
     }
 
     fn check(&mut self, now: LocalTime) {
-        assert!(self.work == Work::Idle, "LockClient rule 2: `Check` while another operation is in progress");
-        self.work = Work::Looking;
-        P::look(self, now);
+        assert!(self.state == State::Idle, "LockClient rule 2: `Check` while another operation is in progress");
+        self.state = State::Checking;
+        P::start_check(self, now);
     }
 
     /// Dispatches a response to the protocol's handler for the operation's phase.
-    pub fn answered(&mut self, now: LocalTime, question: P::Question, answer: &Answer) {
-        if answer.ok().is_some() {
-            P::heard(self, now);
+    pub fn on_response(&mut self, now: LocalTime, operation: P::Operation, response: &Response) {
+        if response.ok().is_some() {
+            P::on_success(self, now);
         }
-        match question.phase() {
+        match operation.phase() {
             Phase::Acquire => {
-                if let Work::Acquiring(attempt) = self.work {
-                    P::acquiring(self, now, attempt, question, answer);
+                if let State::Acquiring(attempt) = self.state {
+                    P::on_acquire_response(self, now, attempt, operation, response);
                 }
             }
-            Phase::Renew => P::renewing(self, now, question, answer),
-            Phase::Release => P::releasing(self, now, question, answer),
+            Phase::Renew => P::on_renew_response(self, now, operation, response),
+            Phase::Release => P::on_release_response(self, now, operation, response),
             Phase::Check => {
-                self.work = Work::Idle;
-                let mine = P::is_mine(self, now, answer);
-                self.desk.tell(LockEvent::Looked { mine });
+                self.state = State::Idle;
+                let is_owner = P::confirms_ownership(self, now, response);
+                self.pending.emit(LockEvent::OwnershipChecked { is_owner });
             }
             Phase::Resource => unreachable!("lock clients never access the resource"),
         }
     }
 
-    fn timer(&mut self, now: LocalTime) {
-        while let Some(question) = self.desk.take_late(now) {
-            self.answered(now, question, &Answer::None(Refusal::TimedOut));
+    fn on_timer(&mut self, now: LocalTime) {
+        while let Some(operation) = self.pending.pop_timed_out(now) {
+            self.on_response(now, operation, &Response::NoReply(LockFailure::TimedOut));
         }
-        P::keep(self, now);
-        match self.work {
-            Work::Acquiring(attempt) if attempt.is_over(now.monotonic) && self.desk.is_watching() => {
-                self.refuse(now, Refusal::Held);
+        P::on_renewal_timer(self, now);
+        match self.state {
+            State::Acquiring(attempt) if attempt.deadline_passed(now.monotonic) && self.pending.is_watching() => {
+                self.fail_acquire(now, LockFailure::Held);
             }
-            Work::Delaying(attempt, _, at) if at <= now.monotonic => self.try_once(now, attempt),
+            State::BackingOff(attempt, _, at) if at <= now.monotonic => self.try_acquire(now, attempt),
             _ => {}
         }
     }
 
-    fn chosen(&mut self, now: LocalTime, index: u32) {
-        match std::mem::take(&mut self.work) {
-            Work::Drawing(attempt, why) => self.delay_by(now, attempt, why, index),
-            work => self.work = work,
+    fn on_choice(&mut self, now: LocalTime, index: u32) {
+        match std::mem::take(&mut self.state) {
+            State::ChoosingJitter(attempt, reason) => self.schedule_retry_with_jitter(now, attempt, reason, index),
+            state => self.state = state,
         }
     }
 
     /// Returns whether the client believes that it holds the lock and has not started to release it.
-    pub fn holds(&self) -> bool {
-        self.hold.is_some_and(|hold| !hold.lost) && self.work != Work::Releasing
+    pub fn holds_lock(&self) -> bool {
+        self.hold.is_some_and(|hold| !hold.lost) && self.state != State::Releasing
     }
 
-    fn until(&self) -> Option<i64> {
-        let work = match &self.work {
-            Work::Acquiring(attempt) if self.desk.is_watching() => attempt.deadline,
-            Work::Delaying(_, _, at) => Some(*at),
+    fn next_deadline(&self) -> Option<i64> {
+        let state = match &self.state {
+            State::Acquiring(attempt) if self.pending.is_watching() => attempt.deadline,
+            State::BackingOff(_, _, at) => Some(*at),
             _ => None,
         };
-        [self.desk.late_at(), work, P::keeps_at(self)].into_iter().flatten().min()
+        [self.pending.timeout_at(), state, P::renewal_deadline(self)].into_iter().flatten().min()
     }
 }
 
-impl<P: Protocol> LockClient for OneService<P> {
+impl<P: Protocol> LockClient for ServiceClient<P> {
     fn handle(&mut self, now: LocalTime, input: Input) {
-        let (request, answer) = match input {
+        let (request, response) = match input {
             Input::Acquire { wait } => return self.acquire(now, wait),
             Input::Release => return self.release(now),
             Input::Check => return self.check(now),
-            Input::Timer => return self.timer(now),
-            Input::Chosen(index) => return self.chosen(now, index),
-            Input::Reply { request, reply } => (request, Answer::Reply(reply)),
-            Input::Disconnected { request } => (request, Answer::None(Refusal::Disconnected)),
+            Input::Timer => return self.on_timer(now),
+            Input::Chosen(index) => return self.on_choice(now, index),
+            Input::Reply { request, reply } => (request, Response::Reply(reply)),
+            Input::Disconnected { request } => (request, Response::NoReply(LockFailure::Disconnected)),
             // Watch notifications arrive as replies, not as pushed messages.
             Input::Push { .. } => return,
         };
-        if let Some(question) = self.desk.settle(request) {
-            self.answered(now, question, &answer);
+        if let Some(operation) = self.pending.complete(request) {
+            self.on_response(now, operation, &response);
         }
     }
 
     fn poll(&mut self) -> Output {
-        self.desk.take().unwrap_or_else(|| Output::Wait { until: self.until() })
+        self.pending.pop_output().unwrap_or_else(|| Output::Wait { until: self.next_deadline() })
     }
 }
 
-impl<P: Protocol> Hash for OneService<P> {
+impl<P: Protocol> Hash for ServiceClient<P> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.requests().hash(hasher);
         self.hash_state(LocalTime::default(), hasher);
     }
 }
-//@ OneService ServiceClient, desk pending, known protocol_state, try_once try_acquire, acquired finish_acquire, refuse fail_acquire, delay schedule_retry, released finish_release, lose mark_lost, holds holds_lock, until next_deadline, why reason, setup config, work state, at_rest idle, answer response, question operation, answered on_response, timer on_timer, chosen on_choice, delay_by schedule_retry_with_jitter

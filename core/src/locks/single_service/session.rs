@@ -3,9 +3,9 @@
 use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
 
-use super::{Answer, Known, OneService, Protocol, Work};
+use super::{Protocol, ProtocolState, Response, ServiceClient, State};
 use crate::history::LockEvent;
-use crate::time::{LocalTime, Span, between, later};
+use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::{Command, Reply};
 
 /// The client's view of its session, with lock-specific `Data`. Times are on the client's monotonic clock.
@@ -13,145 +13,151 @@ use crate::wire::{Command, Reply};
 pub struct Session<Data> {
     pub id: u64,
     /// When the service last confirmed the session. The client measures the TTL from here.
-    heard: i64,
+    confirmed_at: i64,
     /// `None` once the client considers the session expired.
-    beat: Option<i64>,
-    pub own: Data,
+    next_heartbeat: Option<i64>,
+    pub data: Data,
 }
 
 /// A protocol in which the lock lasts only as long as a session.
-pub trait OnSession: Protocol<Known = Option<Session<<Self as OnSession>::Data>>> {
+pub trait SessionProtocol: Protocol<State = Option<Session<<Self as SessionProtocol>::Data>>> {
     /// Lock-specific state that is discarded with the session.
     type Data: Clone + Debug + Default + Eq + Hash;
 
     /// The operation that keeps a session alive.
-    const BEAT: Self::Question;
+    const HEARTBEAT: Self::Operation;
 
     /// The operation that closes a session. Its response is ignored.
-    const CLOSE: Self::Question;
+    const CLOSE: Self::Operation;
 
     /// Builds the command for [`Self::HEARTBEAT`].
-    fn beat(&self, session: u64) -> Command;
+    fn heartbeat_command(&self, session: u64) -> Command;
 
     /// Builds the command for [`Self::CLOSE`].
-    fn close(&self, session: u64) -> Command;
+    fn close_command(&self, session: u64) -> Command;
 
     /// Returns how long the client waits for a confirmation before it assumes that the session has expired. With
     /// `None`, only the service can declare it expired.
-    fn patience(client: &OneService<Self>) -> Option<Span>;
+    fn session_timeout(client: &ServiceClient<Self>) -> Option<Span>;
 
     /// Handles actual or assumed session expiry. A holder loses the lock, and a waiter retries with a new session.
-    fn session_is_over(client: &mut OneService<Self>, now: LocalTime) {
-        client.stop_beating();
-        client.lose();
-        if let Work::Acquiring(attempt) = client.work {
-            client.desk.drop_questions(|question| question != Self::CLOSE);
-            client.known = None;
-            client.try_once(now, attempt);
+    fn on_session_expired(client: &mut ServiceClient<Self>, now: LocalTime) {
+        client.stop_heartbeats();
+        client.mark_lost();
+        if let State::Acquiring(attempt) = client.state {
+            client.pending.cancel_where(|operation| operation != Self::CLOSE);
+            client.protocol_state = None;
+            client.try_acquire(now, attempt);
         }
     }
 }
 
-impl<P: OnSession> OneService<P> {
+impl<P: SessionProtocol> ServiceClient<P> {
     /// Records a new session and schedules its first heartbeat.
-    pub fn opened(&mut self, now: LocalTime, id: u64) {
-        let beat = Some(later(now.monotonic, self.setup.terms().renew_every));
-        self.known = Some(Session { id, heard: now.monotonic, beat, own: P::Data::default() });
+    pub fn on_session_opened(&mut self, now: LocalTime, id: u64) {
+        let next_heartbeat = Some(add_span(now.monotonic, self.config.common().renew_every));
+        self.protocol_state =
+            Some(Session { id, confirmed_at: now.monotonic, next_heartbeat, data: P::Data::default() });
     }
 
     /// Sends a request in the current session. Without a session, the request completes immediately with nil.
-    pub fn ask_of_session(&mut self, now: LocalTime, question: P::Question, command: impl Fn(&P, u64) -> Command) {
-        match &self.known {
-            Some(session) => self.desk.ask(now, question, command(&self.setup, session.id)),
-            None => self.answered(now, question, &Answer::Reply(Reply::Nil)),
+    pub fn send_in_session(&mut self, now: LocalTime, operation: P::Operation, command: impl Fn(&P, u64) -> Command) {
+        match &self.protocol_state {
+            Some(session) => self.pending.send(now, operation, command(&self.config, session.id)),
+            None => self.on_response(now, operation, &Response::Reply(Reply::Nil)),
         }
     }
 
     /// Expires the session if it has timed out, or else sends a heartbeat if one is due.
-    pub fn beat(&mut self, now: LocalTime) {
-        if self.ends_at().is_some_and(|ends| ends <= now.monotonic) {
-            return P::session_is_over(self, now);
+    pub fn on_heartbeat_timer(&mut self, now: LocalTime) {
+        if self.session_timeout_at().is_some_and(|expires_at| expires_at <= now.monotonic) {
+            return P::on_session_expired(self, now);
         }
-        let every = self.setup.terms().renew_every.micros();
-        let Some(session) = &mut self.known else { return };
-        if let Some(beat) = session.beat.filter(|beat| *beat <= now.monotonic) {
+        let interval = self.config.common().renew_every.micros();
+        let Some(session) = &mut self.protocol_state else { return };
+        if let Some(next_heartbeat) = session.next_heartbeat.filter(|next_heartbeat| *next_heartbeat <= now.monotonic) {
             // Skip the heartbeats that were missed during a pause.
-            let missed = between(beat, now.monotonic).micros() / every;
-            session.beat = Some(later(beat, Span(every.saturating_mul(missed + 1))));
-            self.desk.ask(now, P::BEAT, self.setup.beat(session.id));
+            let missed = span_between(next_heartbeat, now.monotonic).micros() / interval;
+            session.next_heartbeat = Some(add_span(next_heartbeat, Span(interval.saturating_mul(missed + 1))));
+            self.pending.send(now, P::HEARTBEAT, self.config.heartbeat_command(session.id));
         }
     }
 
-    pub fn beaten(&mut self, now: LocalTime, answer: &Answer) {
-        match answer {
-            Answer::Reply(reply) if reply.error_code().is_none() => {
-                self.start_anew(now);
-                self.extended(now);
+    pub fn on_heartbeat_response(&mut self, now: LocalTime, response: &Response) {
+        match response {
+            Response::Reply(reply) if reply.error_code().is_none() => {
+                self.refresh_session(now);
+                self.emit_renewal(now);
             }
-            Answer::Reply(_) => P::session_is_over(self, now),
-            Answer::None(why) => {
-                if self.holds() {
-                    self.desk.tell(LockEvent::ExtendFailed { why: why.clone() });
+            Response::Reply(_) => P::on_session_expired(self, now),
+            Response::NoReply(reason) => {
+                if self.holds_lock() {
+                    self.pending.emit(LockEvent::RenewFailed { reason: reason.clone() });
                 }
             }
         }
     }
 
     /// Restarts the client's countdown of the session TTL.
-    pub fn start_anew(&mut self, now: LocalTime) {
-        if let Some(session) = &mut self.known {
-            session.heard = now.monotonic;
+    pub fn refresh_session(&mut self, now: LocalTime) {
+        if let Some(session) = &mut self.protocol_state {
+            session.confirmed_at = now.monotonic;
         }
     }
 
-    pub fn extended(&mut self, now: LocalTime) {
-        if self.holds() {
+    pub fn emit_renewal(&mut self, now: LocalTime) {
+        if self.holds_lock() {
             let valid_for = self.valid_for(now);
-            self.desk.tell(LockEvent::Extended { valid_for });
+            self.pending.emit(LockEvent::Renewed { valid_for });
         }
     }
 
-    pub fn stop_beating(&mut self) {
-        if let Some(session) = &mut self.known {
-            session.beat = None;
+    pub fn stop_heartbeats(&mut self) {
+        if let Some(session) = &mut self.protocol_state {
+            session.next_heartbeat = None;
         }
     }
 
     /// Cancels pending requests and closes the session.
-    pub fn close(&mut self, now: LocalTime) {
-        if let Some(session) = self.known.take() {
-            self.desk.drop_questions(|question| question != P::CLOSE);
-            self.desk.ask(now, P::CLOSE, self.setup.close(session.id));
+    pub fn close_session(&mut self, now: LocalTime) {
+        if let Some(session) = self.protocol_state.take() {
+            self.pending.cancel_where(|operation| operation != P::CLOSE);
+            self.pending.send(now, P::CLOSE, self.config.close_command(session.id));
         }
     }
 
     /// Returns the session's remaining TTL according to the client's clock.
     pub fn valid_for(&self, now: LocalTime) -> Option<Span> {
-        let session = self.known.as_ref()?;
-        Some(between(now.monotonic, later(session.heard, self.setup.terms().params.ttl)))
+        let session = self.protocol_state.as_ref()?;
+        Some(span_between(now.monotonic, add_span(session.confirmed_at, self.config.common().params.ttl)))
     }
 
     /// Returns the time of the next heartbeat or the session timeout, whichever comes first.
-    pub fn beats_at(&self) -> Option<i64> {
-        let beat = self.known.as_ref().and_then(|session| session.beat);
-        [beat, self.ends_at()].into_iter().flatten().min()
+    pub fn session_deadline(&self) -> Option<i64> {
+        let next_heartbeat = self.protocol_state.as_ref().and_then(|session| session.next_heartbeat);
+        [next_heartbeat, self.session_timeout_at()].into_iter().flatten().min()
     }
 
-    fn ends_at(&self) -> Option<i64> {
-        let session = self.known.as_ref().filter(|session| session.beat.is_some())?;
-        Some(later(session.heard, P::patience(self)?))
+    fn session_timeout_at(&self) -> Option<i64> {
+        let session = self.protocol_state.as_ref().filter(|session| session.next_heartbeat.is_some())?;
+        Some(add_span(session.confirmed_at, P::session_timeout(self)?))
     }
 }
 
-impl<Data: Clone + Debug + Eq + Hash> Known for Option<Session<Data>> {
-    fn forget_hold(&mut self) {
+impl<Data: Clone + Debug + Eq + Hash> ProtocolState for Option<Session<Data>> {
+    fn clear_hold(&mut self) {
         *self = None;
     }
 
     fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        if let Some(Session { id, heard, beat, own }) = self {
-            (id, heard - now.monotonic, beat.map(|beat| beat - now.monotonic), own).hash(hasher);
+        if let Some(Session { id, confirmed_at, next_heartbeat, data }) = self {
+            (
+                id,
+                confirmed_at - now.monotonic,
+                next_heartbeat.map(|next_heartbeat| next_heartbeat - now.monotonic),
+                data,
+            )
+                .hash(hasher);
         }
     }
 }
-//@ OnSession SessionProtocol, own data, heard confirmed_at, OnSession.beat heartbeat_command, OneService.beat on_heartbeat_timer, beat next_heartbeat, BEAT HEARTBEAT, OnSession.close close_command, OneService.close close_session, patience session_timeout, session_is_over on_session_expired, opened on_session_opened, ask_of_session send_in_session, beaten on_heartbeat_response, start_anew refresh_session, extended emit_renewal, stop_beating stop_heartbeats, beats_at session_deadline, ends_at session_timeout_at, every interval, why reason, answer response, question operation, ends expires_at

@@ -2,21 +2,21 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::history::Refusal;
+use crate::history::LockFailure;
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Work {
+pub enum State {
     #[default]
     Idle,
     /// An acquire request or a watch is in flight.
     Acquiring(Attempt),
     /// The attempt failed, and the driver is choosing the retry jitter.
-    Drawing(Attempt, Refusal),
+    ChoosingJitter(Attempt, LockFailure),
     /// The attempt failed, and the client retries at the given time.
-    Delaying(Attempt, Refusal, i64),
+    BackingOff(Attempt, LockFailure, i64),
     Releasing,
-    Looking,
+    Checking,
 }
 
 /// An attempt to acquire the lock.
@@ -39,26 +39,26 @@ pub struct Hold {
     pub lost: bool,
 }
 
-impl Work {
+impl State {
     pub fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
         std::mem::discriminant(self).hash(hasher);
         match self {
-            Work::Idle | Work::Releasing | Work::Looking => {}
-            Work::Acquiring(attempt) => attempt.hash_state(now, hasher),
-            Work::Drawing(attempt, why) => {
+            State::Idle | State::Releasing | State::Checking => {}
+            State::Acquiring(attempt) => attempt.hash_state(now, hasher),
+            State::ChoosingJitter(attempt, reason) => {
                 attempt.hash_state(now, hasher);
-                why.hash(hasher);
+                reason.hash(hasher);
             }
-            Work::Delaying(attempt, why, at) => {
+            State::BackingOff(attempt, reason, at) => {
                 attempt.hash_state(now, hasher);
-                (why, at - now).hash(hasher);
+                (reason, at - now).hash(hasher);
             }
         }
     }
 }
 
 impl Attempt {
-    pub fn is_over(&self, now: i64) -> bool {
+    pub fn deadline_passed(&self, now: i64) -> bool {
         self.deadline.is_some_and(|deadline| deadline <= now)
     }
 
@@ -68,4 +68,3 @@ impl Attempt {
         deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
     }
 }
-//@ is_over deadline_passed, why reason, Work State, Drawing ChoosingJitter, Delaying BackingOff, Looking Checking

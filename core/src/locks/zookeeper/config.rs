@@ -1,17 +1,17 @@
 //! The configuration and commands of a ZooKeeper client.
 
-use crate::history::{Code, Section};
-use crate::locks::single_service::{Inquiry, Terms};
+use crate::history::{CodeLocation, Section};
+use crate::locks::single_service::{CommonConfig, ServiceOperation};
 use crate::locks::{Identity, Params};
 use crate::time::Span;
 use crate::wire::Command;
 
 /// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
-pub(super) const CODE: &str = include_str!("zookeeper.txt");
+pub(super) const PSEUDOCODE: &str = include_str!("zookeeper.txt");
 
 /// A request to the ensemble.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Question {
+pub enum Operation {
     /// Open a session.
     Connect,
     /// Create an ephemeral sequential znode.
@@ -21,7 +21,7 @@ pub enum Question {
     /// Wait for the preceding znode to be deleted.
     Watch,
     /// Read the czxid of the client's znode, if the reply to `create` was lost.
-    Own,
+    ReadCzxid,
     /// Keep the session alive.
     Ping,
     /// Delete the client's znode.
@@ -29,91 +29,90 @@ pub enum Question {
     /// Close the session. The response is ignored.
     Close,
     /// Check whether the client's znode still exists.
-    Look,
+    Check,
 }
 
-impl Inquiry for Question {
-    fn code(self) -> Code {
+impl ServiceOperation for Operation {
+    fn source_line(self) -> CodeLocation {
         let (section, line) = match self {
-            Question::Connect => (Section::Acquire, 4),
-            Question::Create => (Section::Acquire, 5),
-            Question::List => (Section::Acquire, 6),
-            Question::Watch => (Section::Acquire, 8),
-            Question::Own => (Section::Acquire, 9),
-            Question::Ping => (Section::Renew, 11),
-            Question::Delete => (Section::Release, 13),
-            Question::Close => (Section::Release, 14),
-            Question::Look => (Section::Check, 16),
+            Operation::Connect => (Section::Acquire, 4),
+            Operation::Create => (Section::Acquire, 5),
+            Operation::List => (Section::Acquire, 6),
+            Operation::Watch => (Section::Acquire, 8),
+            Operation::ReadCzxid => (Section::Acquire, 9),
+            Operation::Ping => (Section::Renew, 11),
+            Operation::Delete => (Section::Release, 13),
+            Operation::Close => (Section::Release, 14),
+            Operation::Check => (Section::Check, 16),
         };
-        Code { section, line }
+        CodeLocation { section, line }
     }
 
     fn is_watch(self) -> bool {
-        self == Question::Watch
+        self == Operation::Watch
     }
 }
 
 /// The immutable configuration of a ZooKeeper client.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Setup {
-    pub terms: Terms,
+pub struct Config {
+    pub common: CommonConfig,
     /// How long a holder waits without a reply before it considers the lock lost.
-    pub patience: Span,
+    pub loss_timeout: Span,
 }
 
 /// The values of the `listens` parameter: Curator connection states.
-pub(super) const LISTENS: &[&str] = &["lost", "suspended"];
+pub(super) const CONNECTION_STATES: &[&str] = &["lost", "suspended"];
 
-impl Setup {
-    pub fn new(params: &Params, identity: Identity) -> Setup {
+impl Config {
+    pub fn new(params: &Params, identity: Identity) -> Config {
         // Curator reports SUSPENDED after 2/3 of the session timeout without a reply, and LOST one full timeout later.
         let suspended = Span::from_millis(params.ttl.as_millis() * 2 / 3);
-        let listens_early = params.word("listens") == Some("suspended");
-        Setup {
-            terms: Terms::new(params, identity, Span(params.ttl.micros() / 3)),
-            patience: if listens_early { suspended } else { suspended + params.ttl },
+        let stops_on_suspended = params.keyword("listens") == Some("suspended");
+        Config {
+            common: CommonConfig::new(params, identity, Span(params.ttl.micros() / 3)),
+            loss_timeout: if stops_on_suspended { suspended } else { suspended + params.ttl },
         }
     }
 
     pub fn connect(&self) -> Command {
-        Command::new(["connect", &self.terms.params.ttl.as_millis().to_string()])
+        Command::new(["connect", &self.common.params.ttl.as_millis().to_string()])
     }
 
     pub fn create(&self, session: u64, number: u32) -> Command {
-        let path = format!("{}/{}", self.terms.params.key, self.name(number));
-        Command::new(["create", "-s", "-e", &path, &self.terms.identity.name, &at(session)])
+        let path = format!("{}/{}", self.common.params.key, self.znode_prefix(number));
+        Command::new(["create", "-s", "-e", &path, &self.common.identity.name, &session_arg(session)])
     }
 
     pub fn list(&self, session: u64) -> Command {
-        Command::new(["ls", &self.terms.params.key, &at(session)])
+        Command::new(["ls", &self.common.params.key, &session_arg(session)])
     }
 
     pub fn watch(&self, session: u64, path: &str) -> Command {
-        Command::new(["exists", "-w", path, &at(session)])
+        Command::new(["exists", "-w", path, &session_arg(session)])
     }
 
     /// Builds an `exists` or `delete` command.
-    pub fn of_place(&self, verb: &str, session: u64, path: &str) -> Command {
-        Command::new([verb, path, &at(session)])
+    pub fn znode_command(&self, verb: &str, session: u64, path: &str) -> Command {
+        Command::new([verb, path, &session_arg(session)])
     }
 
     /// Builds a `ping` or `close` command.
-    pub fn of_session(&self, verb: &str, session: u64) -> Command {
-        Command::new([verb, &at(session)])
+    pub fn session_command(&self, verb: &str, session: u64) -> Command {
+        Command::new([verb, &session_arg(session)])
     }
 
     pub fn path(&self, name: &str) -> String {
-        format!("{}/{name}", self.terms.params.key)
+        format!("{}/{name}", self.common.params.key)
     }
 
     /// Returns the znode name prefix for an acquisition. It lets the client find its znode if the reply to `create` is
     /// lost.
-    pub fn name(&self, number: u32) -> String {
-        format!("{}-{number}-", self.terms.identity.name)
+    pub fn znode_prefix(&self, number: u32) -> String {
+        format!("{}-{number}-", self.common.identity.name)
     }
 }
 
-fn at(session: u64) -> String {
+fn session_arg(session: u64) -> String {
     format!("@{session}")
 }
-//@ Own ReadCzxid, patience loss_timeout, LISTENS CONNECTION_STATES, listens_early stops_on_suspended, of_place znode_command, of_session session_command, Setup.name znode_prefix, at session_arg, Setup Config, Question Operation, Look Check, terms common, CODE PSEUDOCODE

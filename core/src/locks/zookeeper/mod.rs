@@ -12,213 +12,222 @@ mod spec;
 #[cfg(test)]
 mod tests;
 
-use config::{Question, Setup};
-use position::{Place, Queued};
-pub(super) use spec::kind;
+use config::{Config, Operation};
+use position::{QueuePosition, Znode};
+pub(super) use spec::spec;
 
-use super::single_service::{Again, Answer, Attempt, OnSession, OneService, Protocol, Session, Terms};
-use crate::history::{LockEvent, Refusal, Token};
+use super::single_service::{
+    Attempt, CommonConfig, Protocol, Reentrancy, Response, ServiceClient, Session, SessionProtocol,
+};
+use crate::history::{LockEvent, LockFailure, Token};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, Reply};
 
 /// A client of the ZooKeeper lock. It opens a session for each hold.
-pub type ZooKeeper = OneService<Setup>;
+pub type ZooKeeper = ServiceClient<Config>;
 
-impl Protocol for Setup {
-    type Question = Question;
-    type Known = Option<Session<Queued>>;
+impl Protocol for Config {
+    type Operation = Operation;
+    type State = Option<Session<QueuePosition>>;
 
-    const AGAIN: Again = Again::Counted;
+    const REENTRANCY: Reentrancy = Reentrancy::Counted;
 
-    fn terms(&self) -> &Terms {
-        &self.terms
+    fn common(&self) -> &CommonConfig {
+        &self.common
     }
 
     /// Any successful reply proves that the session is alive.
-    fn heard(client: &mut ZooKeeper, now: LocalTime) {
-        client.start_anew(now);
+    fn on_success(client: &mut ZooKeeper, now: LocalTime) {
+        client.refresh_session(now);
     }
 
     /// Opens a session, creates a znode, then lists the queue.
-    fn try_once(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt) {
-        let (question, command) = match &mut client.known {
-            None => (Question::Connect, client.setup.connect()),
-            Some(session) if session.own.asked => (Question::List, client.setup.list(session.id)),
+    fn try_acquire(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt) {
+        let (operation, command) = match &mut client.protocol_state {
+            None => (Operation::Connect, client.config.connect()),
+            Some(session) if session.data.create_sent => (Operation::List, client.config.list(session.id)),
             Some(session) => {
-                session.own.asked = true;
-                (Question::Create, client.setup.create(session.id, attempt.number))
+                session.data.create_sent = true;
+                (Operation::Create, client.config.create(session.id, attempt.number))
             }
         };
-        client.desk.ask(now, question, command);
+        client.pending.send(now, operation, command);
     }
 
-    fn acquiring(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt, question: Question, answer: &Answer) {
-        let reply = match answer {
-            Answer::None(why) => return client.delay(now, attempt, why.clone()),
-            Answer::Reply(reply) => reply,
+    fn on_acquire_response(
+        client: &mut ZooKeeper,
+        now: LocalTime,
+        attempt: Attempt,
+        operation: Operation,
+        response: &Response,
+    ) {
+        let reply = match response {
+            Response::NoReply(reason) => return client.schedule_retry(now, attempt, reason.clone()),
+            Response::Reply(reply) => reply,
         };
-        if reply.error_code().is_some() && question != Question::Connect {
+        if reply.error_code().is_some() && operation != Operation::Connect {
             // The session has expired and its znode is gone, so start over.
-            client.known = None;
-            return client.delay(now, attempt, Refusal::Expired);
+            client.protocol_state = None;
+            return client.schedule_retry(now, attempt, LockFailure::Expired);
         }
-        let understood = match question {
-            Question::Connect => connected(client, now, attempt, reply),
-            Question::Create => created(client, now, reply),
-            Question::List => listed(client, now, attempt, reply),
-            Question::Own => own(client, now, attempt, reply),
+        let handled = match operation {
+            Operation::Connect => on_connected(client, now, attempt, reply),
+            Operation::Create => on_created(client, now, reply),
+            Operation::List => on_listed(client, now, attempt, reply),
+            Operation::ReadCzxid => on_czxid(client, now, attempt, reply),
             _ => list(client, now),
         };
-        if understood.is_none() {
-            client.delay(now, attempt, Refusal::NotHolder);
+        if handled.is_none() {
+            client.schedule_retry(now, attempt, LockFailure::NotHolder);
         }
     }
 
     /// Closing the session deletes the ephemeral znode.
-    fn give_up(client: &mut ZooKeeper, now: LocalTime) {
-        client.close(now);
+    fn abort_acquire(client: &mut ZooKeeper, now: LocalTime) {
+        client.close_session(now);
     }
 
-    fn keep(client: &mut ZooKeeper, now: LocalTime) {
-        client.beat(now);
+    fn on_renewal_timer(client: &mut ZooKeeper, now: LocalTime) {
+        client.on_heartbeat_timer(now);
     }
 
-    fn keeps_at(client: &ZooKeeper) -> Option<i64> {
-        client.beats_at()
+    fn renewal_deadline(client: &ZooKeeper) -> Option<i64> {
+        client.session_deadline()
     }
 
-    fn renewing(client: &mut ZooKeeper, now: LocalTime, _: Question, answer: &Answer) {
-        client.beaten(now, answer);
+    fn on_renew_response(client: &mut ZooKeeper, now: LocalTime, _: Operation, response: &Response) {
+        client.on_heartbeat_response(now, response);
     }
 
-    fn give_back(client: &mut ZooKeeper, now: LocalTime) {
-        ask_of_place(client, now, Question::Delete, "delete");
+    fn start_release(client: &mut ZooKeeper, now: LocalTime) {
+        send_for_znode(client, now, Operation::Delete, "delete");
     }
 
     /// The release also succeeds if the znode was already deleted.
-    fn releasing(client: &mut ZooKeeper, now: LocalTime, question: Question, answer: &Answer) {
-        if question != Question::Delete {
+    fn on_release_response(client: &mut ZooKeeper, now: LocalTime, operation: Operation, response: &Response) {
+        if operation != Operation::Delete {
             return;
         }
-        client.close(now);
-        client.released(match answer {
-            Answer::None(why) => LockEvent::ReleaseFailed { why: why.clone() },
-            Answer::Reply(_) if answer.ok().is_some() || is_gone(answer) => LockEvent::Released,
-            Answer::Reply(_) => LockEvent::ReleaseFailed { why: Refusal::Expired },
+        client.close_session(now);
+        client.finish_release(match response {
+            Response::NoReply(reason) => LockEvent::ReleaseFailed { reason: reason.clone() },
+            Response::Reply(_) if response.ok().is_some() || is_no_node(response) => LockEvent::Released,
+            Response::Reply(_) => LockEvent::ReleaseFailed { reason: LockFailure::Expired },
         });
     }
 
-    fn look(client: &mut ZooKeeper, now: LocalTime) {
-        ask_of_place(client, now, Question::Look, "exists");
+    fn start_check(client: &mut ZooKeeper, now: LocalTime) {
+        send_for_znode(client, now, Operation::Check, "exists");
     }
 
-    fn is_mine(_: &ZooKeeper, _: LocalTime, answer: &Answer) -> bool {
-        answer.ok().is_some_and(|reply| *reply != Reply::Nil)
+    fn confirms_ownership(_: &ZooKeeper, _: LocalTime, response: &Response) -> bool {
+        response.ok().is_some_and(|reply| *reply != Reply::Nil)
     }
 }
 
-impl OnSession for Setup {
-    type Data = Queued;
+impl SessionProtocol for Config {
+    type Data = QueuePosition;
 
-    const BEAT: Question = Question::Ping;
-    const CLOSE: Question = Question::Close;
+    const HEARTBEAT: Operation = Operation::Ping;
+    const CLOSE: Operation = Operation::Close;
 
-    fn beat(&self, session: u64) -> Command {
-        self.of_session("ping", session)
+    fn heartbeat_command(&self, session: u64) -> Command {
+        self.session_command("ping", session)
     }
 
-    fn close(&self, session: u64) -> Command {
-        self.of_session("close", session)
+    fn close_command(&self, session: u64) -> Command {
+        self.session_command("close", session)
     }
 
     /// Only a holder times out locally. A waiter relies on the ensemble to report expiry.
-    fn patience(client: &ZooKeeper) -> Option<Span> {
-        client.holds().then_some(client.setup.patience)
+    fn session_timeout(client: &ZooKeeper) -> Option<Span> {
+        client.holds_lock().then_some(client.config.loss_timeout)
     }
 }
 
 // The following acquire steps return `None` if the reply is malformed.
 
-fn connected(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt, reply: &Reply) -> Option<()> {
-    client.opened(now, u64::try_from(reply.integer()?).ok()?);
-    client.try_once(now, attempt);
+fn on_connected(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt, reply: &Reply) -> Option<()> {
+    client.on_session_opened(now, u64::try_from(reply.integer()?).ok()?);
+    client.try_acquire(now, attempt);
     Some(())
 }
 
-fn created(client: &mut ZooKeeper, now: LocalTime, reply: &Reply) -> Option<()> {
+fn on_created(client: &mut ZooKeeper, now: LocalTime, reply: &Reply) -> Option<()> {
     let Reply::Array(items) = reply else { return None };
     let [path, czxid] = &items[..] else { return None };
-    let place = Place { path: path.text()?.into(), czxid: u64::try_from(czxid.integer()?).ok() };
-    client.known.as_mut()?.own.place = Some(place);
+    let znode = Znode { path: path.text()?.into(), czxid: u64::try_from(czxid.integer()?).ok() };
+    client.protocol_state.as_mut()?.data.znode = Some(znode);
     list(client, now)
 }
 
 fn list(client: &mut ZooKeeper, now: LocalTime) -> Option<()> {
-    let id = client.known.as_ref()?.id;
-    client.desk.ask(now, Question::List, client.setup.list(id));
+    let id = client.protocol_state.as_ref()?.id;
+    client.pending.send(now, Operation::List, client.config.list(id));
     Some(())
 }
 
-fn listed(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt, reply: &Reply) -> Option<()> {
+fn on_listed(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt, reply: &Reply) -> Option<()> {
     let Reply::Array(items) = reply else { return None };
     let mut names: Vec<String> = items.iter().filter_map(Reply::text).collect();
-    names.sort_by(|one, other| number(one).cmp(number(other)));
-    let mine = client.setup.name(attempt.number);
-    let session = client.known.as_mut()?;
-    let Some(rank) = names.iter().position(|name| name.starts_with(&mine)) else {
-        session.own = Queued::default();
-        client.try_once(now, attempt);
+    names.sort_by(|one, other| sequence_number(one).cmp(sequence_number(other)));
+    let prefix = client.config.znode_prefix(attempt.number);
+    let session = client.protocol_state.as_mut()?;
+    let Some(rank) = names.iter().position(|name| name.starts_with(&prefix)) else {
+        session.data = QueuePosition::default();
+        client.try_acquire(now, attempt);
         return Some(());
     };
     let id = session.id;
-    let path = client.setup.path(&names[rank]);
-    let place = session.own.place.get_or_insert_with(|| Place { path: path.as_str().into(), czxid: None });
-    match (rank.checked_sub(1), place.czxid) {
-        (None, Some(_)) => has_place(client, now, attempt),
-        (None, None) => client.desk.ask(now, Question::Own, client.setup.of_place("exists", id, &path)),
-        (Some(_), _) if attempt.is_over(now.monotonic) => client.refuse(now, Refusal::Held),
-        (Some(ahead), _) => {
-            let ahead = client.setup.path(&names[ahead]);
-            client.desk.ask(now, Question::Watch, client.setup.watch(id, &ahead));
+    let path = client.config.path(&names[rank]);
+    let znode = session.data.znode.get_or_insert_with(|| Znode { path: path.as_str().into(), czxid: None });
+    match (rank.checked_sub(1), znode.czxid) {
+        (None, Some(_)) => on_queue_head(client, now, attempt),
+        (None, None) => {
+            client.pending.send(now, Operation::ReadCzxid, client.config.znode_command("exists", id, &path))
+        }
+        (Some(_), _) if attempt.deadline_passed(now.monotonic) => client.fail_acquire(now, LockFailure::Held),
+        (Some(predecessor), _) => {
+            let predecessor = client.config.path(&names[predecessor]);
+            client.pending.send(now, Operation::Watch, client.config.watch(id, &predecessor));
         }
     }
     Some(())
 }
 
-fn own(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt, reply: &Reply) -> Option<()> {
+fn on_czxid(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt, reply: &Reply) -> Option<()> {
     let Reply::Array(items) = reply else { return None };
     let czxid = u64::try_from(items.get(1)?.integer()?).ok();
-    client.known.as_mut()?.own.place.as_mut()?.czxid = czxid;
-    has_place(client, now, attempt);
+    client.protocol_state.as_mut()?.data.znode.as_mut()?.czxid = czxid;
+    on_queue_head(client, now, attempt);
     Some(())
 }
 
 /// Completes the acquire once the client's znode has the lowest sequence number.
-fn has_place(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt) {
-    let czxid = client.known.as_ref().and_then(|session| session.own.place.as_ref()?.czxid);
+fn on_queue_head(client: &mut ZooKeeper, now: LocalTime, attempt: Attempt) {
+    let czxid = client.protocol_state.as_ref().and_then(|session| session.data.znode.as_ref()?.czxid);
     let valid_for = client.valid_for(now);
-    client.acquired(attempt, czxid.map(Token::Number), valid_for);
+    client.finish_acquire(attempt, czxid.map(Token::Fencing), valid_for);
 }
 
 /// Sends a request for the client's znode. Without a znode, the request completes immediately with nil.
-fn ask_of_place(client: &mut ZooKeeper, now: LocalTime, question: Question, verb: &str) {
-    let session = client.known.as_ref();
+fn send_for_znode(client: &mut ZooKeeper, now: LocalTime, operation: Operation, verb: &str) {
+    let session = client.protocol_state.as_ref();
     let command = session.and_then(|session| {
-        let place = session.own.place.as_ref()?;
-        Some(client.setup.of_place(verb, session.id, &place.path))
+        let znode = session.data.znode.as_ref()?;
+        Some(client.config.znode_command(verb, session.id, &znode.path))
     });
     match command {
-        Some(command) => client.desk.ask(now, question, command),
-        None => client.answered(now, question, &Answer::Reply(Reply::Nil)),
+        Some(command) => client.pending.send(now, operation, command),
+        None => client.on_response(now, operation, &Response::Reply(Reply::Nil)),
     }
 }
 
 /// Returns the zero-padded suffix of a sequential znode's name.
-fn number(name: &str) -> &str {
-    name.rsplit_once('-').map_or(name, |(_, number)| number)
+fn sequence_number(name: &str) -> &str {
+    name.rsplit_once('-').map_or(name, |(_, sequence_number)| sequence_number)
 }
 
-fn is_gone(answer: &Answer) -> bool {
-    matches!(answer, Answer::Reply(reply) if reply.error_code() == Some("NONODE"))
+fn is_no_node(response: &Response) -> bool {
+    matches!(response, Response::Reply(reply) if reply.error_code() == Some("NONODE"))
 }
-//@ understood handled, connected on_connected, created on_created, listed on_listed, own on_czxid, has_place on_queue_head, ask_of_place send_for_znode, place znode, mine prefix, ahead predecessor, number sequence_number, is_gone is_no_node, why reason, answer response, question operation, terms common

@@ -4,18 +4,17 @@ use std::sync::Arc;
 
 /// The client's progress in joining the queue.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Queued {
+pub struct QueuePosition {
     /// Whether `create` was sent. If so, the znode may exist even though no reply arrived.
-    pub asked: bool,
+    pub create_sent: bool,
     /// The client's znode, once its path is known.
-    pub place: Option<Place>,
+    pub znode: Option<Znode>,
 }
 
 /// An ephemeral sequential znode.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Place {
+pub struct Znode {
     pub path: Arc<str>,
     /// The ID of the transaction that created the znode, or `None` if the reply to `create` was lost.
     pub czxid: Option<u64>,
 }
-//@ Queued QueuePosition, asked create_sent, place znode, Place Znode

@@ -12,18 +12,18 @@ pub(super) fn signed_span(text: &str) -> Option<i64> {
 
 /// Parses a ratio of at most 100% into parts per million.
 pub(super) fn ratio(text: &str) -> Option<u32> {
-    let (number, size) = match text.strip_suffix("ppm") {
+    let (number, unit_ppm) = match text.strip_suffix("ppm") {
         Some(number) => (number, 1),
         None => (text.strip_suffix('%')?, 10_000),
     };
-    let (whole, part) = number.trim_end().split_once('.').unwrap_or((number.trim_end(), "0"));
+    let (whole, fraction) = number.trim_end().split_once('.').unwrap_or((number.trim_end(), "0"));
     let digits = |text: &str| !text.is_empty() && text.len() <= 7 && text.bytes().all(|byte| byte.is_ascii_digit());
-    if !digits(whole) || !digits(part) {
+    if !digits(whole) || !digits(fraction) {
         return None;
     }
-    let part = part.trim_end_matches('0');
-    let scale = 10_u64.pow(part.len() as u32);
-    let scaled = (whole.parse::<u64>().ok()? * scale + part.parse::<u64>().unwrap_or(0)) * size;
+    let fraction = fraction.trim_end_matches('0');
+    let scale = 10_u64.pow(fraction.len() as u32);
+    let scaled = (whole.parse::<u64>().ok()? * scale + fraction.parse::<u64>().unwrap_or(0)) * unit_ppm;
     let exact = scaled.is_multiple_of(scale) && scaled / scale <= 1_000_000;
     if exact { u32::try_from(scaled / scale).ok() } else { None }
 }
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ratios_are_exact_or_nothing() {
+    fn inexact_and_malformed_ratios_are_rejected() {
         for (text, ppm) in [("0.5%", 5_000), ("200ppm", 200), ("100%", 1_000_000), ("0.0001%", 1), ("0 %", 0)] {
             assert_eq!(ratio(text), Some(ppm), "{text}");
         }
@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn signs_stand_once_before_the_number() {
+    fn one_leading_sign_is_allowed() {
         assert_eq!(signed_ratio("-1%"), Some(-10_000));
         assert_eq!(signed_span("-30s"), Some(-30_000_000));
         assert_eq!(signed_span("+1ms"), Some(1_000));
@@ -65,4 +65,3 @@ mod tests {
         }
     }
 }
-//@ part fraction, size unit_ppm, ratios_are_exact_or_nothing inexact_and_malformed_ratios_are_rejected, signs_stand_once_before_the_number one_leading_sign_is_allowed

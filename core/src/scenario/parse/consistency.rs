@@ -2,27 +2,27 @@
 
 use std::ops::Range;
 
-use crate::config::{Problems, short};
+use crate::config::{Diagnostics, excerpt};
 use crate::history::Machine;
 use crate::i18n::Text;
-use crate::scenario::{ClientSetting, Fault, FaultKind, Milestone, Moment, Topology, Trigger};
+use crate::scenario::{ClientSettings, Fault, FaultKind, FaultTime, Milestone, Topology, Trigger};
 use crate::time::{Span, Time};
 use crate::tr;
 
 /// Reports a milestone that the client's steps cannot reach.
-pub(super) fn milestone_is_possible(
-    client: &ClientSetting,
+pub(super) fn check_reachable(
+    client: &ClientSettings,
     milestone: Milestone,
     at: &Range<usize>,
-    problems: &mut Problems,
+    diagnostics: &mut Diagnostics,
 ) {
-    if milestone.is_on_the_way_of(&client.steps) {
+    if milestone.is_reachable(&client.steps) {
         return;
     }
     let name = &client.name;
     let steps = Text::list(client.steps.iter().map(ToString::to_string));
-    let steps = Text::from_fn(|language| short(steps.in_language(language)));
-    problems
+    let steps = Text::from_fn(|language| excerpt(steps.in_language(language)));
+    diagnostics
         .add(
             at.clone(),
             tr!(
@@ -38,20 +38,20 @@ pub(super) fn milestone_is_possible(
 /// Reports faults that can never be injected. Each fault is paired with its byte range in the file.
 pub(super) fn faults(
     faults: &[(Fault, Range<usize>)],
-    clients: &[ClientSetting],
+    clients: &[ClientSettings],
     until: Option<Time>,
-    problems: &mut Problems,
+    diagnostics: &mut Diagnostics,
 ) {
     for (index, (fault, at)) in faults.iter().enumerate() {
         if let Trigger::Client { client, milestone } = fault.at.trigger
             && let Some(client) = clients.get(usize::from(client.0))
         {
-            milestone_is_possible(client, milestone, at, problems);
+            check_reachable(client, milestone, at, diagnostics);
         }
         if let (Some(until), Trigger::Start) = (until, &fault.at.trigger)
-            && Time::START + fault.at.plus >= until
+            && Time::START + fault.at.delay >= until
         {
-            problems
+            diagnostics
                 .add(
                     at.clone(),
                     Text::new("the run ends before this fault is injected", "运行在注入该故障之前就已结束"),
@@ -60,37 +60,40 @@ pub(super) fn faults(
         }
         for (earlier, _) in &faults[..index] {
             // Simultaneous faults are injected in file order.
-            contradiction(earlier, fault, Span::ZERO, at, clients, problems);
-            contradiction(fault, earlier, Span(1), at, clients, problems);
+            check_conflict(earlier, fault, Span::ZERO, at, clients, diagnostics);
+            check_conflict(fault, earlier, Span(1), at, clients, diagnostics);
         }
     }
 }
 
 /// Reports an error if `crash` takes down the target of `other` at least `min_gap` before `other` is injected.
-fn contradiction(
-    dead: &Fault,
+fn check_conflict(
+    crash: &Fault,
     other: &Fault,
-    later: Span,
+    min_gap: Span,
     at: &Range<usize>,
-    clients: &[ClientSetting],
-    problems: &mut Problems,
+    clients: &[ClientSettings],
+    diagnostics: &mut Diagnostics,
 ) {
-    let gone_for = match dead.kind {
+    let downtime = match crash.kind {
         FaultKind::Crash { restart, .. } | FaultKind::Down { restart, .. } => restart,
         _ => None,
     };
-    let victim = dead.kind.victim();
-    if !dead.kind.kills() || other.kind.victim() != victim || !within(&dead.at, later, gone_for, &other.at) {
+    let target = crash.kind.target();
+    if !crash.kind.is_crash()
+        || other.kind.target() != target
+        || !is_during_outage(&crash.at, min_gap, downtime, &other.at)
+    {
         return;
     }
-    let (en, zh) = match victim {
+    let (en, zh) = match target {
         Some(Machine::Client(client)) => {
             let name = clients.get(usize::from(client.0)).map_or("the client", |client| &*client.name);
             (format!("{name} has already crashed at this time"), format!("此刻 {name} 已经崩溃"))
         }
         _ => ("the server is down at this time".to_owned(), "此刻服务器已经停机".to_owned()),
     };
-    problems.add(at.clone(), Text::new(en, zh)).hint(tr!(
+    diagnostics.add(at.clone(), Text::new(en, zh)).hint(tr!(
         "another fault crashes it first; change `at` or set `restart_after`",
         "另一个故障已使其崩溃；请修改 `at` 或设置 `restart_after`"
     ));
@@ -98,17 +101,17 @@ fn contradiction(
 
 /// Returns whether `time` is in `crash + min_gap..crash + downtime`. Only times with the same trigger and occurrence
 /// can be compared statically.
-fn within(dead: &Moment, later: Span, gone_for: Option<Span>, moment: &Moment) -> bool {
-    let same = dead.trigger == moment.trigger && dead.occurrence == moment.occurrence;
-    same && moment.plus >= dead.plus + later && gone_for.is_none_or(|gone_for| moment.plus < dead.plus + gone_for)
+fn is_during_outage(crash: &FaultTime, min_gap: Span, downtime: Option<Span>, time: &FaultTime) -> bool {
+    let same = crash.trigger == time.trigger && crash.occurrence == time.occurrence;
+    same && time.delay >= crash.delay + min_gap && downtime.is_none_or(|downtime| time.delay < crash.delay + downtime)
 }
 
 /// Checks that the topology can host a resource with `home = "redis"`.
-pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>, problems: &mut Problems) {
+pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>, diagnostics: &mut Diagnostics) {
     match topology {
         None | Some(Topology::Single | Topology::Replicated { .. }) => {}
         Some(_) => {
-            problems
+            diagnostics
                 .add(
                     at,
                     Text::new(
@@ -125,8 +128,8 @@ pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>
 }
 
 /// Reports a resource with `home = "database"` in a scenario without a database.
-pub(super) fn resource_needs_database(at: Range<usize>, problems: &mut Problems) {
-    problems
+pub(super) fn resource_needs_database(at: Range<usize>, diagnostics: &mut Diagnostics) {
+    diagnostics
         .add(
             at,
             Text::new("`home = \"database\"` requires a database server", "`home = \"database\"` 需要数据库服务器"),
@@ -136,5 +139,3 @@ pub(super) fn resource_needs_database(at: Range<usize>, problems: &mut Problems)
             "在 [servers] 里写 `service = \"database\"`，或者去掉 `home`"
         ));
 }
-//@ milestone_is_possible check_reachable, contradiction check_conflict, dead crash, later min_gap, gone_for downtime, victim target, within is_during_outage, moment time
-//@ problems diagnostics

@@ -7,43 +7,43 @@ use toml::de::DeTable;
 
 use super::names::Names;
 use super::{clock, network, trigger};
-use crate::config::{Fields, Problems, Word, YEAR, unknown_key, unknown_name};
-use crate::history::Trouble;
+use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, unknown_key, unknown_name};
+use crate::history::MessageFault;
 use crate::i18n::Text;
-use crate::scenario::{Fault, FaultKind, Leg, Moment, Topology, Trigger};
+use crate::scenario::{Fault, FaultKind, FaultTime, MessageDirection, Topology, Trigger};
 use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId};
 
 /// The syntax of one fault type: its identifying key, its optional keys and its parser.
-struct Kind {
+struct FaultSyntax {
     key: &'static str,
-    with: &'static [&'static str],
-    read: fn(&Reader, &Word, &mut Problems) -> Option<Vec<FaultKind>>,
+    options: &'static [&'static str],
+    parse: fn(&Parser, &SpannedStr, &mut Diagnostics) -> Option<Vec<FaultKind>>,
 }
 
-const KINDS: [Kind; 13] = [
-    Kind { key: "pause", with: &["for", "stops"], read: pause },
-    Kind { key: "crash", with: &["restart_after", "data"], read: crash },
-    Kind { key: "failover", with: &["after"], read: failover },
-    Kind { key: "promote", with: &[], read: promote },
-    Kind { key: "partition", with: &["from", "for"], read: partition },
-    Kind { key: "lose", with: &["of"], read: lose },
-    Kind { key: "delay", with: &["of", "by"], read: delay },
-    Kind { key: "duplicate", with: &["of"], read: duplicate },
-    Kind { key: "clock", with: &["step", "drift", "for"], read: clock_error },
-    Kind { key: "slow", with: &["by", "for"], read: slow },
-    Kind { key: "evict", with: &["on"], read: evict },
-    Kind { key: "flush_scripts", with: &[], read: flush_scripts },
-    Kind { key: "operator", with: &["on"], read: operator },
+const KINDS: [FaultSyntax; 13] = [
+    FaultSyntax { key: "pause", options: &["for", "stops"], parse: pause },
+    FaultSyntax { key: "crash", options: &["restart_after", "data"], parse: crash },
+    FaultSyntax { key: "failover", options: &["after"], parse: failover },
+    FaultSyntax { key: "promote", options: &[], parse: promote },
+    FaultSyntax { key: "partition", options: &["from", "for"], parse: partition },
+    FaultSyntax { key: "lose", options: &["of"], parse: lose },
+    FaultSyntax { key: "delay", options: &["of", "by"], parse: delay },
+    FaultSyntax { key: "duplicate", options: &["of"], parse: duplicate },
+    FaultSyntax { key: "clock", options: &["step", "drift", "for"], parse: clock_error },
+    FaultSyntax { key: "slow", options: &["by", "for"], parse: slow },
+    FaultSyntax { key: "evict", options: &["on"], parse: evict },
+    FaultSyntax { key: "flush_scripts", options: &[], parse: flush_scripts },
+    FaultSyntax { key: "operator", options: &["on"], parse: operator },
 ];
 
 /// The context for parsing one fault table.
-struct Reader<'a> {
+struct Parser<'a> {
     fields: Fields<'a>,
     names: &'a Names,
     topology: Option<&'a Topology>,
-    at: Moment,
+    at: FaultTime,
 }
 
 /// Returns the keys that identify the fault types.
@@ -57,100 +57,103 @@ pub(super) fn fault(
     at: Range<usize>,
     names: &Names,
     topology: Option<&Topology>,
-    problems: &mut Problems,
+    diagnostics: &mut Diagnostics,
 ) -> Vec<Fault> {
-    let kinds: Vec<&Kind> = KINDS.iter().filter(|kind| table.keys().any(|key| key.get_ref() == kind.key)).collect();
+    let kinds: Vec<&FaultSyntax> =
+        KINDS.iter().filter(|kind| table.keys().any(|key| key.get_ref() == kind.key)).collect();
     let [kind] = kinds[..] else {
-        no_single_kind(table, at, &kinds, problems);
+        report_invalid_type(table, at, &kinds, diagnostics);
         return Vec::new();
     };
-    let keys: Vec<&str> = [kind.key, "at"].iter().chain(kind.with).copied().collect();
-    let fields = Fields::open(table, at, &format!("[[fault]] {}", kind.key), &keys, problems);
-    let moment = match fields.value("at") {
-        Some(_) => fields.word("at", problems).and_then(|word| trigger::moment(&word, names, problems)),
+    let keys: Vec<&str> = [kind.key, "at"].iter().chain(kind.options).copied().collect();
+    let fields = Fields::new(table, at, &format!("[[fault]] {}", kind.key), &keys, diagnostics);
+    let time = match fields.value("at") {
+        Some(_) => fields.string("at", diagnostics).and_then(|input| trigger::fault_time(&input, names, diagnostics)),
         None => {
-            fields.missing("at", "at = \"A.acquired + 2s\"", problems);
+            fields.report_missing("at", "at = \"A.acquired + 2s\"", diagnostics);
             None
         }
     };
-    let Some(word) = fields.word(kind.key, problems) else { return Vec::new() };
+    let Some(input) = fields.string(kind.key, diagnostics) else { return Vec::new() };
     // Continue with a placeholder if `at` is invalid, to report the table's other errors too.
-    let known = moment.clone();
-    let at = moment.unwrap_or(Moment { trigger: Trigger::Start, occurrence: 1, plus: Span::ZERO });
-    let reader = Reader { fields, names, topology, at };
-    let read = (kind.read)(&reader, &word, problems);
-    let (Some(at), Some(kinds)) = (known, read) else { return Vec::new() };
+    let valid_time = time.clone();
+    let at = time.unwrap_or(FaultTime { trigger: Trigger::Start, occurrence: 1, delay: Span::ZERO });
+    let parser = Parser { fields, names, topology, at };
+    let parsed = (kind.parse)(&parser, &input, diagnostics);
+    let (Some(at), Some(kinds)) = (valid_time, parsed) else { return Vec::new() };
     kinds.into_iter().map(|kind| Fault { kind, at: at.clone() }).collect()
 }
 
-fn no_single_kind(table: &DeTable, at: Range<usize>, kinds: &[&Kind], problems: &mut Problems) {
+fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax], diagnostics: &mut Diagnostics) {
     if let [_, second, ..] = kinds {
         let key = table.keys().find(|key| key.get_ref() == second.key).map_or(at, toml::Spanned::span);
         let all: Vec<String> = kinds.iter().map(|kind| format!("`{}`", kind.key)).collect();
-        problems
+        diagnostics
             .add(key, tr!("conflicting fault types: {kinds}", "故障类型冲突：{kinds}", kinds = Text::list(all)))
             .hint(tr!("use a separate [[fault]] for each", "每种各写一个 [[fault]]"));
         return;
     }
     let unknown = table.keys().find(|key| {
         let key = key.get_ref();
-        key != "at" && !KINDS.iter().any(|kind| kind.with.contains(&key.as_ref()))
+        key != "at" && !KINDS.iter().any(|kind| kind.options.contains(&key.as_ref()))
     });
     match unknown {
-        Some(key) => unknown_key(key.span(), key.get_ref(), "[[fault]]", &fault_keys().collect::<Vec<_>>(), problems),
+        Some(key) => {
+            unknown_key(key.span(), key.get_ref(), "[[fault]]", &fault_keys().collect::<Vec<_>>(), diagnostics)
+        }
         None => {
-            problems.add(at, Text::new("missing fault type", "缺少故障类型")).names("", fault_keys());
+            diagnostics.add(at, Text::new("missing fault type", "缺少故障类型")).names("", fault_keys());
         }
     }
 }
 
-impl Reader<'_> {
-    fn length(&self, problems: &mut Problems) -> Option<Span> {
-        self.fields.span("for", Span(1)..=YEAR, problems)
+impl Parser<'_> {
+    fn duration(&self, diagnostics: &mut Diagnostics) -> Option<Span> {
+        self.fields.span("for", Span(1)..=YEAR, diagnostics)
     }
 
-    fn needed(&self, key: &str, example: &str, problems: &mut Problems) -> Option<Span> {
+    fn required_span(&self, key: &str, example: &str, diagnostics: &mut Diagnostics) -> Option<Span> {
         if self.fields.value(key).is_none() {
-            self.fields.missing(key, example, problems);
+            self.fields.report_missing(key, example, diagnostics);
         }
-        self.fields.span(key, Span(1)..=YEAR, problems)
+        self.fields.span(key, Span(1)..=YEAR, diagnostics)
     }
 
     /// Returns the client whose message is affected: `of` if given, otherwise the trigger's client.
-    fn whose(&self, problems: &mut Problems) -> Option<ClientId> {
-        if let Some(word) = self.fields.word("of", problems) {
-            return self.names.client(&word, problems);
+    fn message_client(&self, diagnostics: &mut Diagnostics) -> Option<ClientId> {
+        if let Some(input) = self.fields.string("of", diagnostics) {
+            return self.names.client(&input, diagnostics);
         }
-        let named = match &self.at.trigger {
-            Trigger::Client { client, .. } | Trigger::Sent { client, .. } | Trigger::Got { client, .. } => {
+        let trigger_client = match &self.at.trigger {
+            Trigger::Client { client, .. } | Trigger::Sent { client, .. } | Trigger::Received { client, .. } => {
                 Some(*client)
             }
             Trigger::Executed { client, .. } => *client,
             Trigger::Start => None,
         };
-        if named.is_none() && self.fields.value("of").is_none() {
-            self.fields.missing("of", "of = \"A\"", problems);
+        if trigger_client.is_none() && self.fields.value("of").is_none() {
+            self.fields.report_missing("of", "of = \"A\"", diagnostics);
         }
-        named
+        trigger_client
     }
 
     /// Returns the server named by `on`, which defaults to the first server.
-    fn on(&self, problems: &mut Problems) -> Option<NodeId> {
-        match self.fields.word("on", problems) {
-            Some(word) => self.names.node(&word, problems),
-            None => self.names.only_node(),
+    fn target_node(&self, diagnostics: &mut Diagnostics) -> Option<NodeId> {
+        match self.fields.string("on", diagnostics) {
+            Some(input) => self.names.node(&input, diagnostics),
+            None => self.names.first_node(),
         }
     }
 
     /// Resolves the replica to promote.
-    fn replica(&self, word: &Word, problems: &mut Problems) -> Option<NodeId> {
-        let node = self.names.node(word, problems)?;
+    fn replica(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<NodeId> {
+        let node = self.names.node(input, diagnostics)?;
         let (en, zh) = match self.topology {
             Some(Topology::Replicated { .. }) if node != NodeId(0) => return Some(node),
             Some(Topology::Replicated { .. }) => ("this node is already the master", "该节点已经是主节点"),
             _ => ("there is no replica to promote", "没有可以提升的副本"),
         };
-        problems.add(word.at.clone(), Text::new(en, zh)).hint(tr!(
+        diagnostics.add(input.at.clone(), Text::new(en, zh)).hint(tr!(
             "set `redis = \"replicated\"` in [servers] and use `replica-1` here",
             "在 [servers] 里写 `redis = \"replicated\"`，这里写 `replica-1`"
         ));
@@ -158,147 +161,150 @@ impl Reader<'_> {
     }
 }
 
-fn pause(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    let length = reader.length(problems);
-    let task = reader.fields.one_of("stops", &[("process", false), ("work", true)], problems).unwrap_or(false);
-    if reader.names.find_node(word.text).is_some() {
-        problems
-            .add(word.at.clone(), Text::new("only clients can be paused", "只能暂停客户端"))
+fn pause(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let duration = parser.duration(diagnostics);
+    let task = parser.fields.one_of("stops", &[("process", false), ("work", true)], diagnostics).unwrap_or(false);
+    if parser.names.find_node(input.text).is_some() {
+        diagnostics
+            .add(input.at.clone(), Text::new("only clients can be paused", "只能暂停客户端"))
             .hint(tr!("use `slow`, `crash` or `partition`", "请用 `slow`、`crash` 或 `partition`"));
         return None;
     }
-    Some(vec![FaultKind::Pause { client: reader.names.client(word, problems)?, task, length }])
+    Some(vec![FaultKind::Pause { client: parser.names.client(input, diagnostics)?, task, duration }])
 }
 
-fn crash(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    let restart = reader.fields.span("restart_after", Span::ZERO..=YEAR, problems);
-    let data_kept = reader.fields.one_of("data", &[("kept", true), ("lost", false)], problems);
-    if let Some(node) = reader.names.find_node(word.text) {
+fn crash(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let restart = parser.fields.span("restart_after", Span::ZERO..=YEAR, diagnostics);
+    let data_kept = parser.fields.one_of("data", &[("kept", true), ("lost", false)], diagnostics);
+    if let Some(node) = parser.names.find_node(input.text) {
         return Some(vec![FaultKind::Down { node, restart, data_kept }]);
     }
-    let client = reader.names.client_or_server(word, problems)?;
+    let client = parser.names.client_or_server(input, diagnostics)?;
     if data_kept.is_some() {
-        problems
-            .add(reader.fields.key_at("data"), Text::new("`data` applies only to servers", "`data` 仅适用于服务器"));
+        diagnostics
+            .add(parser.fields.key_range("data"), Text::new("`data` applies only to servers", "`data` 仅适用于服务器"));
     }
     Some(vec![FaultKind::Crash { client, restart }])
 }
 
-fn failover(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    let after = reader.fields.span("after", Span::ZERO..=YEAR, problems).unwrap_or_default();
-    Some(vec![FaultKind::Failover { to: reader.replica(word, problems)?, after }])
+fn failover(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let after = parser.fields.span("after", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
+    Some(vec![FaultKind::Failover { to: parser.replica(input, diagnostics)?, after }])
 }
 
-fn promote(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    Some(vec![FaultKind::Promote { to: reader.replica(word, problems)? }])
+fn promote(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    Some(vec![FaultKind::Promote { to: parser.replica(input, diagnostics)? }])
 }
 
-fn partition(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    let length = reader.length(problems);
-    let from = reader.names.machine(word, problems);
-    let Some(others) = reader.fields.words("from", problems) else {
-        if reader.fields.value("from").is_none() {
-            reader.fields.missing("from", "from = \"redis\"", problems);
+fn partition(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let duration = parser.duration(diagnostics);
+    let from = parser.names.machine(input, diagnostics);
+    let Some(others) = parser.fields.strings("from", diagnostics) else {
+        if parser.fields.value("from").is_none() {
+            parser.fields.report_missing("from", "from = \"redis\"", diagnostics);
         }
         return None;
     };
     let from = from?;
     let mut faults = Vec::new();
     for other in &others {
-        let Some(to) = reader.names.machine(other, problems) else { continue };
-        if network::talk(from, to, other, problems) {
-            faults.push(FaultKind::Cut { from, to, length });
+        let Some(to) = parser.names.machine(other, diagnostics) else { continue };
+        if network::validate_link(from, to, other, diagnostics) {
+            faults.push(FaultKind::Partition { from, to, duration });
         }
     }
     Some(faults)
 }
 
-fn message(reader: &Reader, word: &Word, trouble: Trouble, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    let legs = [("request", Leg::Request), ("reply", Leg::Reply)];
-    let leg = legs.iter().find(|(name, _)| *name == word.text).map(|(_, leg)| *leg);
-    if leg.is_none() {
-        unknown_name(word, ("message direction", "消息方向"), legs.map(|(name, _)| name), problems);
+fn message(
+    parser: &Parser,
+    input: &SpannedStr,
+    fault: MessageFault,
+    diagnostics: &mut Diagnostics,
+) -> Option<Vec<FaultKind>> {
+    let directions = [("request", MessageDirection::Request), ("reply", MessageDirection::Reply)];
+    let direction = directions.iter().find(|(name, _)| *name == input.text).map(|(_, direction)| *direction);
+    if direction.is_none() {
+        unknown_name(input, ("message direction", "消息方向"), directions.map(|(name, _)| name), diagnostics);
     }
-    let client = reader.whose(problems)?;
-    Some(vec![FaultKind::Message { client, leg: leg?, trouble }])
+    let client = parser.message_client(diagnostics)?;
+    Some(vec![FaultKind::Message { client, direction: direction?, fault }])
 }
 
-fn lose(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    message(reader, word, Trouble::Lost, problems)
+fn lose(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    message(parser, input, MessageFault::Lost, diagnostics)
 }
 
-fn delay(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    let by = reader.needed("by", "by = \"2s\"", problems);
-    message(reader, word, Trouble::Delayed(by?), problems)
+fn delay(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let by = parser.required_span("by", "by = \"2s\"", diagnostics);
+    message(parser, input, MessageFault::Delayed(by?), diagnostics)
 }
 
-fn duplicate(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    message(reader, word, Trouble::Doubled, problems)
+fn duplicate(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    message(parser, input, MessageFault::Duplicated, diagnostics)
 }
 
-fn clock_error(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    let machine = reader.names.machine(word, problems);
-    let length = reader.length(problems);
-    let step = reader.fields.word("step", problems);
-    let drift = reader.fields.word("drift", problems);
+fn clock_error(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let machine = parser.names.machine(input, diagnostics);
+    let duration = parser.duration(diagnostics);
+    let step = parser.fields.string("step", diagnostics);
+    let drift = parser.fields.string("drift", diagnostics);
     match (step, drift) {
         (Some(step), None) => {
-            if length.is_some() {
-                problems
+            if duration.is_some() {
+                diagnostics
                     .add(
-                        reader.fields.key_at("for"),
+                        parser.fields.key_range("for"),
                         tr!("`for` does not apply to a clock jump", "`for` 不适用于时钟跳变"),
                     )
                     .hint(tr!("add a second fault to move the clock back", "要跳回去，请再写一个故障"));
             }
-            let by = clock::step(&step, problems)?;
-            Some(vec![FaultKind::Step { machine: machine?, by }])
+            let by = clock::step(&step, diagnostics)?;
+            Some(vec![FaultKind::ClockJump { machine: machine?, by }])
         }
         (None, Some(drift)) => {
-            let ppm = clock::drift(&drift, problems)?;
-            Some(vec![FaultKind::Drift { machine: machine?, ppm, length }])
+            let ppm = clock::drift(&drift, diagnostics)?;
+            Some(vec![FaultKind::ClockDrift { machine: machine?, ppm, duration }])
         }
         (Some(_), Some(_)) => {
-            problems
+            diagnostics
                 .add(
-                    reader.fields.key_at("drift"),
+                    parser.fields.key_range("drift"),
                     Text::new("`step` and `drift` cannot be used together", "`step` 与 `drift` 不能同时写"),
                 )
                 .hint(tr!("use a separate [[fault]] for each", "每种各写一个 [[fault]]"));
             None
         }
         (None, None) => {
-            if reader.fields.value("step").is_none() && reader.fields.value("drift").is_none() {
-                reader.fields.missing("step", "step = \"-30s\"", problems);
+            if parser.fields.value("step").is_none() && parser.fields.value("drift").is_none() {
+                parser.fields.report_missing("step", "step = \"-30s\"", diagnostics);
             }
             None
         }
     }
 }
 
-fn slow(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    let by = reader.needed("by", "by = \"200ms\"", problems);
-    let length = reader.length(problems);
-    Some(vec![FaultKind::Slow { node: reader.names.node(word, problems)?, by: by?, length }])
+fn slow(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let by = parser.required_span("by", "by = \"200ms\"", diagnostics);
+    let duration = parser.duration(diagnostics);
+    Some(vec![FaultKind::Slow { node: parser.names.node(input, diagnostics)?, by: by?, duration }])
 }
 
-fn evict(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    Some(vec![FaultKind::Evict { node: reader.on(problems)?, key: Arc::from(word.text) }])
+fn evict(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    Some(vec![FaultKind::Evict { node: parser.target_node(diagnostics)?, key: Arc::from(input.text) }])
 }
 
-fn flush_scripts(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    Some(vec![FaultKind::FlushScripts { node: reader.names.node(word, problems)? }])
+fn flush_scripts(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    Some(vec![FaultKind::FlushScripts { node: parser.names.node(input, diagnostics)? }])
 }
 
-fn operator(reader: &Reader, word: &Word, problems: &mut Problems) -> Option<Vec<FaultKind>> {
-    let Some(command) = Command::from_line(word.text).filter(|_| word.text.len() <= 1_000) else {
-        problems
-            .add(word.at.clone(), Text::new("invalid command", "命令无效"))
+fn operator(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let Some(command) = Command::parse(input.text).filter(|_| input.text.len() <= 1_000) else {
+        diagnostics
+            .add(input.at.clone(), Text::new("invalid command", "命令无效"))
             .hint(tr!("for example: `operator = \"DEL lock\"`", "例如写成 `operator = \"DEL lock\"`"));
         return None;
     };
-    let node = reader.on(problems)?;
+    let node = parser.target_node(diagnostics)?;
     Some(vec![FaultKind::Operator { node, command: Arc::new(command) }])
 }
-//@ Kind FaultSyntax, with options, Kind.read parse, read parsed, Reader Parser, reader parser, no_single_kind report_invalid_type, length duration, needed required_span, whose message_client, on target_node, named trigger_client, known valid_time, moment time, trouble fault, leg direction, legs directions
-//@ problems diagnostics, word input

@@ -3,32 +3,36 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::lock::Lock;
-use crate::config::{Problems, Word, short, unknown_name};
+use super::lock::ParsedLock;
+use crate::config::{Diagnostics, SpannedStr, excerpt, unknown_name};
 use crate::i18n::Text;
-use crate::locks::{self, Kind, ParamError, Params};
+use crate::locks::{self, LockSpec, ParamError, Params};
 use crate::tr;
 
 /// Resolves `kind` to a built-in lock, or compiles the scenario's inline definition under that name.
-pub(super) fn resolve(kind: &Word, listing: Option<&Word>, problems: &mut Problems) -> Option<Kind> {
-    let Some(listing) = listing else { return shipped(kind, problems) };
-    let given = short(kind.text);
+pub(super) fn resolve(
+    kind: &SpannedStr,
+    definition: Option<&SpannedStr>,
+    diagnostics: &mut Diagnostics,
+) -> Option<LockSpec> {
+    let Some(definition) = definition else { return built_in(kind, diagnostics) };
+    let given = excerpt(kind.text);
     if locks::find(kind.text).is_ok() {
-        problems
+        diagnostics
             .add(kind.at.clone(), tr!("\"{given}\" is the name of a built-in lock", "\"{given}\" 是内置的锁", given))
             .hint(tr!("choose a different name for a custom lock", "请为自定义锁另起一个名称"));
-    } else if !super::is_name(kind.text) {
-        problems
+    } else if !super::is_valid_name(kind.text) {
+        diagnostics
             .add(kind.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
-            .allowed(Text::new(super::NAMES.0, super::NAMES.1));
+            .allowed(Text::new(super::NAME_RULE.0, super::NAME_RULE.1));
     }
-    match Kind::from_listing(kind.text, listing.text) {
+    match LockSpec::from_definition(kind.text, definition.text) {
         Ok(kind) => Some(kind),
         Err(errors) => {
             for error in errors {
-                let at = listing_place(listing.text, error.line, error.column);
-                let problem = problems.add(listing.part(at, problems), error.message());
-                problem.hint = error.hint();
+                let at = token_range(definition.text, error.line, error.column);
+                let diagnostic = diagnostics.add(definition.subrange(at, diagnostics), error.message());
+                diagnostic.hint = error.hint();
             }
             None
         }
@@ -36,12 +40,12 @@ pub(super) fn resolve(kind: &Word, listing: Option<&Word>, problems: &mut Proble
 }
 
 /// Looks up a built-in lock by name or alias.
-pub(super) fn shipped(word: &Word, problems: &mut Problems) -> Option<Kind> {
-    let found = locks::find(word.text);
+pub(super) fn built_in(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<LockSpec> {
+    let found = locks::find(input.text);
     if found.is_err() {
-        let names = locks::kinds().iter().map(|kind| &*kind.name);
-        let problem = unknown_name(word, ("lock", "锁"), names, problems);
-        problem.hint.get_or_insert_with(|| {
+        let names = locks::all_specs().iter().map(|kind| &*kind.name);
+        let diagnostic = unknown_name(input, ("lock", "锁"), names, diagnostics);
+        diagnostic.hint.get_or_insert_with(|| {
             tr!(
                 "to define a custom lock, put its commands in `listing` in [lock]",
                 "要使用自定义锁，请在 [lock] 的 `listing` 中写出它的命令"
@@ -52,24 +56,29 @@ pub(super) fn shipped(word: &Word, problems: &mut Problems) -> Option<Kind> {
 }
 
 /// Validates the parameters for the `selected` locks or, if there are none, for every lock that the scenario names.
-pub(super) fn parameters_suit(lock: &Lock, others: &[Kind], playing: &[&str], problems: &mut Problems) {
+pub(super) fn validate_parameters(
+    lock: &ParsedLock,
+    others: &[LockSpec],
+    selected: &[&str],
+    diagnostics: &mut Diagnostics,
+) {
     let named = || [&lock.kind].into_iter().chain(others.iter().filter(|kind| kind.name != lock.kind.name));
-    let of_name = |name: &&str| if **name == *lock.kind.name { Some(&lock.kind) } else { locks::find(name).ok() };
-    let mut kinds: Vec<&Kind> = playing.iter().filter_map(of_name).collect();
-    if playing.is_empty() {
+    let lookup = |name: &&str| if **name == *lock.kind.name { Some(&lock.kind) } else { locks::find(name).ok() };
+    let mut kinds: Vec<&LockSpec> = selected.iter().filter_map(lookup).collect();
+    if selected.is_empty() {
         kinds.extend(named());
     }
     for kind in &kinds {
         let mut params = params(lock);
         if let Err(error) = kind.check(&params) {
-            let at = lock.places.get(&error.name).cloned().unwrap_or(0..0);
-            complain(at, kind, &error, problems);
+            let at = lock.ranges.get(&error.name).cloned().unwrap_or(0..0);
+            report_param_error(at, kind, &error, diagnostics);
         }
         // `check` stops at the first error, so pass the parameters one at a time.
         for (name, value) in lock.setting.extra.iter().filter(|(name, _)| kind.parameter(name).is_ok()) {
             params.extra = [(name.clone(), value.clone())].into();
             if let Err(error) = kind.check(&params) {
-                complain(lock.places.get(name).cloned().unwrap_or(0..0), kind, &error, problems);
+                report_param_error(lock.ranges.get(name).cloned().unwrap_or(0..0), kind, &error, diagnostics);
             }
         }
     }
@@ -77,12 +86,12 @@ pub(super) fn parameters_suit(lock: &Lock, others: &[Kind], playing: &[&str], pr
     for name in lock.setting.extra.keys() {
         if named().chain(kinds.iter().copied()).all(|kind| kind.parameter(name).is_err()) {
             let kind = kinds.first().copied().unwrap_or(&lock.kind);
-            unknown_parameter(lock.places.get(name).cloned().unwrap_or(0..0), name, kind, problems);
+            unknown_parameter(lock.ranges.get(name).cloned().unwrap_or(0..0), name, kind, diagnostics);
         }
     }
 }
 
-fn params(lock: &Lock) -> Params {
+fn params(lock: &ParsedLock) -> Params {
     let setting = &lock.setting;
     Params {
         key: setting.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
@@ -97,20 +106,21 @@ fn params(lock: &Lock) -> Params {
     }
 }
 
-fn complain(at: Range<usize>, kind: &Kind, error: &ParamError, problems: &mut Problems) {
+fn report_param_error(at: Range<usize>, kind: &LockSpec, error: &ParamError, diagnostics: &mut Diagnostics) {
     let (name, message) = (&kind.name, error.message());
-    problems.add(at, tr!("{message} (lock `{name}`)", "{message}（锁 `{name}`）", message, name)).hint = error.hint();
+    diagnostics.add(at, tr!("{message} (lock `{name}`)", "{message}（锁 `{name}`）", message, name)).hint =
+        error.hint();
 }
 
-fn unknown_parameter(at: Range<usize>, name: &str, kind: &Kind, problems: &mut Problems) {
-    let own = kind.parameters.iter().map(|parameter| parameter.name.as_str());
-    let given = short(name);
+fn unknown_parameter(at: Range<usize>, name: &str, kind: &LockSpec, diagnostics: &mut Diagnostics) {
+    let lock_specific = kind.parameters.iter().map(|parameter| parameter.name.as_str());
+    let given = excerpt(name);
     let kind = &kind.name;
-    let problem = problems
+    let diagnostic = diagnostics
         .add(at, tr!("the lock `{kind}` has no parameter `{given}`", "锁 `{kind}` 没有参数 `{given}`", kind, given));
-    problem.names(&given, super::lock::KEYS.into_iter().chain(own));
-    if let Some(other) = locks::kinds().iter().find(|kind| kind.parameter(name).is_ok()) {
-        problem.hint(tr!(
+    diagnostic.names(&given, super::lock::KEYS.into_iter().chain(lock_specific));
+    if let Some(other) = locks::all_specs().iter().find(|kind| kind.parameter(name).is_ok()) {
+        diagnostic.hint(tr!(
             "this parameter belongs to `{other}`; set `kind` to use that lock",
             "锁 `{other}` 有这个参数：把 `kind` 改成它",
             other = other.name
@@ -119,14 +129,12 @@ fn unknown_parameter(at: Range<usize>, name: &str, kind: &Kind, problems: &mut P
 }
 
 /// Returns the byte range of the token at a line and column (both starting at 1) of a lock definition.
-pub(in crate::scenario) fn listing_place(listing: &str, line: u32, column: u32) -> Range<usize> {
-    let start: usize = listing.split_inclusive('\n').take(line.saturating_sub(1) as usize).map(str::len).sum();
-    let rest = &listing[start.min(listing.len())..];
+pub(in crate::scenario) fn token_range(definition: &str, line: u32, column: u32) -> Range<usize> {
+    let start: usize = definition.split_inclusive('\n').take(line.saturating_sub(1) as usize).map(str::len).sum();
+    let rest = &definition[start.min(definition.len())..];
     let before = rest.chars().take(column.saturating_sub(1) as usize).map(char::len_utf8).sum::<usize>();
     let at = start + before;
-    let word =
+    let length =
         rest[before..].find(|letter: char| letter.is_whitespace() || letter == ',').unwrap_or(rest.len() - before);
-    at..at + word
+    at..at + length
 }
-//@ listing definition, shipped built_in, parameters_suit validate_parameters, playing selected, of_name lookup, complain report_param_error, own lock_specific, listing_place token_range, listing_place.word length
-//@ problems diagnostics, problem diagnostic, word input, letter char

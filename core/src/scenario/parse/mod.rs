@@ -19,27 +19,27 @@ mod steps;
 mod trigger;
 
 pub use fault::fault_keys;
-pub(super) use kind::listing_place;
-pub use network::SLOWEST;
+pub(super) use kind::token_range;
+pub use network::MAX_LATENCY;
 
 use std::ops::Range;
 use std::sync::Arc;
 
 use toml::de::DeTable;
 
-use self::client::{Around, MOST_CLIENTS};
-use self::lock::Lock;
+use self::client::{Context, MAX_CLIENTS};
+use self::lock::ParsedLock;
 use self::names::Names;
-use super::{ClientSetting, Fault, FileErrors, ResourceHome, ResourceSetting, Scenario, Topology};
-use crate::config::{Fields, Problems, YEAR, not_toml, short, table, tables};
+use super::{ClientSettings, Fault, FileErrors, ResourceHome, ResourceSettings, Scenario, Topology};
+use crate::config::{Diagnostics, Fields, YEAR, excerpt, report_syntax_errors, table, tables};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::NodeId;
 
-const LARGEST: usize = 1 << 20;
+const MAX_FILE_BYTES: usize = 1 << 20;
 
-const MOST_FAULTS: usize = 100;
+const MAX_FAULTS: usize = 100;
 
 const KEYS: [&str; 16] = [
     "title", "question", "lesson", "source", "seed", "until", "within", "not_live", "servers", "clocks", "lock",
@@ -61,17 +61,17 @@ pub fn file_keys() -> impl Iterator<Item = &'static str> {
 }
 
 /// Describes valid names, in English and Chinese.
-const NAMES: (&str, &str) =
+const NAME_RULE: (&str, &str) =
     ("1 to 24 letters, digits, - and _, beginning with a letter", "1 到 24 个英文字母、数字、- 或 _，以字母开头");
 
-pub(super) fn is_name(text: &str) -> bool {
+pub(super) fn is_valid_name(text: &str) -> bool {
     text.len() <= 24
         && text.starts_with(|first: char| first.is_ascii_alphabetic())
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_')
 }
 
 /// Detects a lock definition that was passed as a scenario by mistake.
-fn is_listing(text: &str) -> bool {
+fn is_lock_definition(text: &str) -> bool {
     text.lines().any(|line| line.trim_end() == "acquire:")
 }
 
@@ -89,20 +89,21 @@ impl Scenario {
     ///
     /// # Errors
     /// See [`Scenario::parse`].
-    pub fn parse_for(name: &str, text: &str, playing: &[&str]) -> Result<Scenario, FileErrors> {
-        if text.len() > LARGEST {
-            let mut problems = Problems::in_text("");
-            problems.add(0..0, Text::new("the file is too large", "文件太大")).allowed(tr!(
-                "at most {most} bytes",
-                "最多 {most} 字节",
-                most = LARGEST.to_string()
+    pub fn parse_for(name: &str, text: &str, selected: &[&str]) -> Result<Scenario, FileErrors> {
+        if text.len() > MAX_FILE_BYTES {
+            let mut diagnostics = Diagnostics::new("");
+            diagnostics.add(0..0, Text::new("the file is too large", "文件太大")).allowed(tr!(
+                "at most {max} bytes",
+                "最多 {max} 字节",
+                max = MAX_FILE_BYTES.to_string()
             ));
-            return Err(problems.into_errors(name));
+            return Err(diagnostics.into_errors(name));
         }
-        let mut problems = Problems::in_text(text);
+        let mut diagnostics = Diagnostics::new(text);
         let (document, errors) = DeTable::parse_recoverable(text);
-        if let (false, Some(section)) = (errors.is_empty(), text.find("acquire:").filter(|_| is_listing(text))) {
-            problems
+        if let (false, Some(section)) = (errors.is_empty(), text.find("acquire:").filter(|_| is_lock_definition(text)))
+        {
+            diagnostics
                 .add(
                     section..section + "acquire:".len(),
                     tr!("expected a scenario, found a lock definition", "这是锁定义文件，不是场景"),
@@ -111,24 +112,24 @@ impl Scenario {
                     "specify a scenario, and pass this file with --lock",
                     "请指定一个场景，并用 --lock 传入此文件"
                 ));
-            return Err(problems.into_errors(name));
+            return Err(diagnostics.into_errors(name));
         }
         if !errors.is_empty() && text.trim_start().starts_with('{') {
-            problems.add(0..0, tr!("expected a scenario, found JSON", "这是 JSON，不是场景")).hint(tr!(
+            diagnostics.add(0..0, tr!("expected a scenario, found JSON", "这是 JSON，不是场景")).hint(tr!(
                 "scenarios are TOML files; to check a recorded history, use locklab check-history FILE",
                 "场景是 TOML 文件；要检查历史记录，请使用 locklab check-history FILE"
             ));
-            return Err(problems.into_errors(name));
+            return Err(diagnostics.into_errors(name));
         }
-        not_toml(&errors, &mut problems);
+        report_syntax_errors(&errors, &mut diagnostics);
         // Validating a partially parsed document would produce spurious errors.
-        if !problems.is_empty() {
-            return Err(problems.into_errors(name));
+        if !diagnostics.is_empty() {
+            return Err(diagnostics.into_errors(name));
         }
-        let scenario = scenario(name, document.get_ref(), playing, &mut problems);
+        let scenario = scenario(name, document.get_ref(), selected, &mut diagnostics);
         match scenario {
-            Some(scenario) if problems.is_empty() => Ok(scenario),
-            _ => Err(problems.into_errors(name)),
+            Some(scenario) if diagnostics.is_empty() => Ok(scenario),
+            _ => Err(diagnostics.into_errors(name)),
         }
     }
 
@@ -140,54 +141,54 @@ impl Scenario {
         match std::str::from_utf8(bytes) {
             Ok(text) => Scenario::parse(name, text),
             Err(error) => {
-                let good = std::str::from_utf8(&bytes[..error.valid_up_to().min(LARGEST)]).unwrap_or("");
-                let mut problems = Problems::in_text(good);
-                problems
-                    .add(good.len()..good.len(), Text::new("invalid UTF-8", "无效的 UTF-8"))
+                let valid_prefix = std::str::from_utf8(&bytes[..error.valid_up_to().min(MAX_FILE_BYTES)]).unwrap_or("");
+                let mut diagnostics = Diagnostics::new(valid_prefix);
+                diagnostics
+                    .add(valid_prefix.len()..valid_prefix.len(), Text::new("invalid UTF-8", "无效的 UTF-8"))
                     .hint(tr!("a scenario is a TOML file", "场景是一个 TOML 文件"));
-                Err(problems.into_errors(name))
+                Err(diagnostics.into_errors(name))
             }
         }
     }
 }
 
-fn scenario(name: &str, document: &DeTable, playing: &[&str], problems: &mut Problems) -> Option<Scenario> {
-    let root = Fields::open(document, 0..0, "", &KEYS, problems);
-    root.needed("title", "title = \"A pause outlives the lease\"", problems);
-    let title = root.text("title", problems);
-    let question = root.text("question", problems).unwrap_or_default();
-    let lesson = root.text("lesson", problems).unwrap_or_default();
-    let source = root.word("source", problems).map(|word| word.text.to_owned());
-    let seed = root.number("seed", 0..=i64::MAX, problems).map(|seed| seed as u64);
-    let until = root.span("until", Span(1)..=YEAR, problems).map(|until| Time::START + until);
-    let within = root.span("within", Span(1)..=YEAR, problems);
-    let not_live = root.text("not_live", problems);
+fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut Diagnostics) -> Option<Scenario> {
+    let root = Fields::new(document, 0..0, "", &KEYS, diagnostics);
+    root.required("title", "title = \"A pause outlives the lease\"", diagnostics);
+    let title = root.text("title", diagnostics);
+    let question = root.text("question", diagnostics).unwrap_or_default();
+    let lesson = root.text("lesson", diagnostics).unwrap_or_default();
+    let source = root.string("source", diagnostics).map(|input| input.text.to_owned());
+    let seed = root.integer("seed", 0..=i64::MAX, diagnostics).map(|seed| seed as u64);
+    let until = root.span("until", Span(1)..=YEAR, diagnostics).map(|until| Time::START + until);
+    let within = root.span("within", Span(1)..=YEAR, diagnostics);
+    let not_live = root.text("not_live", diagnostics);
 
-    let servers_table = root.section("servers", &servers::KEYS, problems);
-    let resource_table = root.section("resource", &resource::KEYS, problems);
-    let network_table = root.section("network", &network::KEYS, problems);
+    let servers_table = root.section("servers", &servers::KEYS, diagnostics);
+    let resource_table = root.section("resource", &resource::KEYS, diagnostics);
+    let network_table = root.section("network", &network::KEYS, diagnostics);
 
-    let mut servers = servers::servers(servers_table, problems);
-    let home = resource_table.as_ref().map(|fields| fields.key_at("home")).unwrap_or(0..0);
-    let resource = resource::resource(resource_table, problems);
+    let mut servers = servers::servers(servers_table, diagnostics);
+    let home = resource_table.as_ref().map(|fields| fields.key_range("home")).unwrap_or(0..0);
+    let resource = resource::resource(resource_table, diagnostics);
     if resource.home == ResourceHome::Database && servers.topology != Some(Topology::Database) {
-        consistency::resource_needs_database(home.clone(), problems);
+        consistency::resource_needs_database(home.clone(), diagnostics);
     }
     if resource.home == ResourceHome::Redis {
-        consistency::resource_needs_redis(servers.topology.as_ref(), home, problems);
+        consistency::resource_needs_redis(servers.topology.as_ref(), home, diagnostics);
     }
-    let lock = lock(&root, &resource, problems);
-    let (clients, names) = clients(&root, lock.as_ref(), &resource, servers.topology.as_ref(), problems);
-    let network = network::network(network_table, &names, problems);
+    let lock = lock(&root, &resource, diagnostics);
+    let (clients, names) = clients(&root, lock.as_ref(), &resource, servers.topology.as_ref(), diagnostics);
+    let network = network::network(network_table, &names, diagnostics);
     if let Some(value) = root.value("clocks")
-        && let Some(table) = table(value, problems)
+        && let Some(table) = table(value, diagnostics)
     {
-        servers.clocks = clock::clocks(table, &names, problems);
+        servers.clocks = clock::clocks(table, &names, diagnostics);
     }
-    let faults = faults(&root, &names, servers.topology.as_ref(), &clients, until, problems);
-    let (expectations, others) = expect::expectations(&root, lock.as_ref(), &names, faults.len(), problems);
+    let faults = faults(&root, &names, servers.topology.as_ref(), &clients, until, diagnostics);
+    let (expectations, named_locks) = expect::expectations(&root, lock.as_ref(), &names, faults.len(), diagnostics);
     if let Some(lock) = &lock {
-        kind::parameters_suit(lock, &others, playing, problems);
+        kind::validate_parameters(lock, &named_locks, selected, diagnostics);
     }
     Some(Scenario {
         name: Arc::from(name),
@@ -209,53 +210,53 @@ fn scenario(name: &str, document: &DeTable, playing: &[&str], problems: &mut Pro
     })
 }
 
-fn lock(root: &Fields, resource: &ResourceSetting, problems: &mut Problems) -> Option<Lock> {
+fn lock(root: &Fields, resource: &ResourceSettings, diagnostics: &mut Diagnostics) -> Option<ParsedLock> {
     let Some(value) = root.value("lock") else {
-        root.missing("[lock]", "[lock]", problems);
+        root.report_missing("[lock]", "[lock]", diagnostics);
         return None;
     };
-    let table = table(value, problems)?;
+    let table = table(value, diagnostics)?;
     // Accept any key here. Lock-specific parameters are validated after the expectations.
     let keys: Vec<&str> = table.keys().map(|key| key.get_ref().as_ref()).collect();
-    let fields = Fields::open(table, value.span(), "[lock]", &keys, problems);
-    lock::lock(table, &fields, &resource.cells, problems)
+    let fields = Fields::new(table, value.span(), "[lock]", &keys, diagnostics);
+    lock::lock(table, &fields, &resource.cells, diagnostics)
 }
 
 fn clients(
     root: &Fields,
-    lock: Option<&Lock>,
-    resource: &ResourceSetting,
+    lock: Option<&ParsedLock>,
+    resource: &ResourceSettings,
     topology: Option<&Topology>,
-    problems: &mut Problems,
-) -> (Vec<ClientSetting>, Names) {
+    diagnostics: &mut Diagnostics,
+) -> (Vec<ClientSettings>, Names) {
     let Some(value) = root.value("client") else {
-        root.missing("[[client]]", "[[client]]", problems);
+        root.report_missing("[[client]]", "[[client]]", diagnostics);
         return (Vec::new(), Names::new(Vec::new(), nodes(topology)));
     };
     let nodes = nodes(topology);
     let mut names: Vec<Arc<str>> = Vec::new();
     let mut settings = Vec::new();
-    for (table, at) in tables(value, "client", problems) {
+    for (table, at) in tables(value, "client", diagnostics) {
         // The limit is reported once, after the loop.
-        if names.len() > MOST_CLIENTS || problems.is_full() {
+        if names.len() > MAX_CLIENTS || diagnostics.is_full() {
             break;
         }
         for name in client::names(table, &at) {
             let taken = names.contains(&name) || nodes.iter().any(|(node, _)| *node == name);
             if taken {
-                let name = short(&name);
-                problems
+                let name = excerpt(&name);
+                diagnostics
                     .add(at.clone(), tr!("the name \"{name}\" is already in use", "名称 \"{name}\" 已被使用", name));
             }
             names.push(name);
         }
-        settings.extend(client::clients(table, at, &Around { lock, resource }, problems));
+        settings.extend(client::clients(table, at, &Context { lock, resource }, diagnostics));
     }
-    if names.len() > MOST_CLIENTS {
-        problems.add(root.key_at("client"), Text::new("too many clients", "客户端太多")).allowed(tr!(
-            "at most {most}",
-            "最多 {most} 个",
-            most = MOST_CLIENTS.to_string()
+    if names.len() > MAX_CLIENTS {
+        diagnostics.add(root.key_range("client"), Text::new("too many clients", "客户端太多")).allowed(tr!(
+            "at most {max}",
+            "最多 {max} 个",
+            max = MAX_CLIENTS.to_string()
         ));
     }
     // If a client failed to parse, ids no longer match positions in the list.
@@ -288,31 +289,30 @@ fn faults(
     root: &Fields,
     names: &Names,
     topology: Option<&Topology>,
-    clients: &[ClientSetting],
+    clients: &[ClientSettings],
     until: Option<Time>,
-    problems: &mut Problems,
+    diagnostics: &mut Diagnostics,
 ) -> Vec<Fault> {
     let Some(value) = root.value("fault") else { return Vec::new() };
     let mut faults: Vec<(Fault, Range<usize>)> = Vec::new();
-    for (table, at) in tables(value, "fault", problems) {
-        if faults.len() > MOST_FAULTS || problems.is_full() {
+    for (table, at) in tables(value, "fault", diagnostics) {
+        if faults.len() > MAX_FAULTS || diagnostics.is_full() {
             break;
         }
-        let place = table.get("at").map_or(at.clone(), toml::Spanned::span);
-        faults
-            .extend(fault::fault(table, at, names, topology, problems).into_iter().map(|fault| (fault, place.clone())));
+        let range = table.get("at").map_or(at.clone(), toml::Spanned::span);
+        faults.extend(
+            fault::fault(table, at, names, topology, diagnostics).into_iter().map(|fault| (fault, range.clone())),
+        );
     }
-    if faults.len() > MOST_FAULTS {
-        problems.add(root.key_at("fault"), Text::new("too many faults", "故障太多")).allowed(tr!(
-            "at most {most}",
-            "最多 {most} 个",
-            most = MOST_FAULTS.to_string()
+    if faults.len() > MAX_FAULTS {
+        diagnostics.add(root.key_range("fault"), Text::new("too many faults", "故障太多")).allowed(tr!(
+            "at most {max}",
+            "最多 {max} 个",
+            max = MAX_FAULTS.to_string()
         ));
     }
-    if problems.is_empty() {
-        consistency::faults(&faults, clients, until, problems);
+    if diagnostics.is_empty() {
+        consistency::faults(&faults, clients, until, diagnostics);
     }
     faults.into_iter().map(|(fault, _)| fault).collect()
 }
-//@ LARGEST MAX_FILE_BYTES, NAMES NAME_RULE, is_name is_valid_name, is_listing is_lock_definition, playing selected, good valid_prefix, place range, others named_locks
-//@ problems diagnostics, word input, most max, MOST_FAULTS MAX_FAULTS

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::config::{Problems, Word, unknown_name};
+use crate::config::{Diagnostics, SpannedStr, unknown_name};
 use crate::history::Machine;
 use crate::wire::{ClientId, NodeId};
 
@@ -21,7 +21,7 @@ impl Names {
     }
 
     /// Returns a valid `happens` entry, for use in hints.
-    pub(super) fn example(&self) -> String {
+    pub(super) fn example_event(&self) -> String {
         format!("{}.finished", self.clients.last().map_or("B", |name| name))
     }
 
@@ -38,45 +38,45 @@ impl Names {
         resource.or(self.find_client(name).map(Machine::Client)).or(self.find_node(name).map(Machine::Node))
     }
 
-    pub(super) fn only_node(&self) -> Option<NodeId> {
+    pub(super) fn first_node(&self) -> Option<NodeId> {
         self.nodes.first().map(|(_, node)| *node)
     }
 
-    pub(super) fn client(&self, word: &Word, problems: &mut Problems) -> Option<ClientId> {
-        let found = self.find_client(word.text);
+    pub(super) fn client(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientId> {
+        let found = self.find_client(input.text);
         if found.is_none() {
-            unknown_name(word, ("client", "客户端"), self.client_names(), problems);
+            unknown_name(input, ("client", "客户端"), self.client_names(), diagnostics);
         }
         found
     }
 
     /// Resolves a client after a failed server lookup. The error lists both kinds of name.
-    pub(super) fn client_or_server(&self, word: &Word, problems: &mut Problems) -> Option<ClientId> {
-        let found = self.find_client(word.text);
+    pub(super) fn client_or_server(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientId> {
+        let found = self.find_client(input.text);
         if found.is_none() {
             unknown_name(
-                word,
+                input,
                 ("client or server", "客户端或服务器"),
                 self.client_names().chain(self.node_names()),
-                problems,
+                diagnostics,
             );
         }
         found
     }
 
-    pub(super) fn node(&self, word: &Word, problems: &mut Problems) -> Option<NodeId> {
-        let found = self.find_node(word.text);
+    pub(super) fn node(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<NodeId> {
+        let found = self.find_node(input.text);
         if found.is_none() {
-            unknown_name(word, ("server", "服务器"), self.node_names(), problems);
+            unknown_name(input, ("server", "服务器"), self.node_names(), diagnostics);
         }
         found
     }
 
-    pub(super) fn machine(&self, word: &Word, problems: &mut Problems) -> Option<Machine> {
-        let found = self.find_machine(word.text);
+    pub(super) fn machine(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Machine> {
+        let found = self.find_machine(input.text);
         if found.is_none() {
             let names = self.client_names().chain(self.node_names()).chain([RESOURCE]);
-            unknown_name(word, ("machine", "机器"), names, problems);
+            unknown_name(input, ("machine", "机器"), names, diagnostics);
         }
         found
     }
@@ -89,5 +89,3 @@ impl Names {
         self.nodes.iter().map(|(name, _)| &**name)
     }
 }
-//@ only_node first_node, example example_event
-//@ problems diagnostics, word input

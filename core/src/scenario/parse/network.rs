@@ -2,10 +2,10 @@
 
 use super::amount::ratio;
 use super::names::Names;
-use crate::config::{Fields, Problems, Word, short, span, tables};
+use crate::config::{Diagnostics, Fields, SpannedStr, excerpt, span, tables};
 use crate::history::Machine;
 use crate::i18n::Text;
-use crate::scenario::{LinkSetting, NetworkSetting};
+use crate::scenario::{LinkSettings, NetworkSettings};
 use crate::time::Span;
 use crate::tr;
 
@@ -14,90 +14,90 @@ pub(super) const KEYS: [&str; 4] = ["latency", "loss", "duplicates", "link"];
 pub(super) const LINK_KEYS: [&str; 4] = ["between", "latency", "loss", "duplicates"];
 
 /// The maximum one-way latency of a link.
-pub const SLOWEST: Span = Span::from_secs(3_600);
+pub const MAX_LATENCY: Span = Span::from_secs(3_600);
 
 /// Parses the table. The default network has no latency and no loss.
-pub(super) fn network(fields: Option<Fields>, names: &Names, problems: &mut Problems) -> NetworkSetting {
-    let Some(fields) = fields else { return NetworkSetting::default() };
-    let default = link(&fields, LinkSetting::default(), problems);
-    let mut setting = NetworkSetting { default, links: Vec::new() };
-    let links = fields.value("link").map(|value| tables(value, "network.link", problems)).unwrap_or_default();
+pub(super) fn network(fields: Option<Fields>, names: &Names, diagnostics: &mut Diagnostics) -> NetworkSettings {
+    let Some(fields) = fields else { return NetworkSettings::default() };
+    let default = link(&fields, LinkSettings::default(), diagnostics);
+    let mut setting = NetworkSettings { default, links: Vec::new() };
+    let links = fields.value("link").map(|value| tables(value, "network.link", diagnostics)).unwrap_or_default();
     for (table, at) in links {
-        let fields = Fields::open(table, at, "[[network.link]]", &LINK_KEYS, problems);
-        let link = link(&fields, default, problems);
-        let Some(words) = fields.words("between", problems) else {
-            fields.missing("between", "between = [\"A\", \"redis\"]", problems);
+        let fields = Fields::new(table, at, "[[network.link]]", &LINK_KEYS, diagnostics);
+        let link = link(&fields, default, diagnostics);
+        let Some(items) = fields.strings("between", diagnostics) else {
+            fields.report_missing("between", "between = [\"A\", \"redis\"]", diagnostics);
             continue;
         };
-        let Some((from, to)) = pair(&words, &fields, names, problems) else { continue };
+        let Some((from, to)) = endpoints(&items, &fields, names, diagnostics) else { continue };
         if setting.links.iter().any(|(one, other, _)| [(*one, *other), (*other, *one)].contains(&(from, to))) {
-            problems.add(fields.key_at("between"), tr!("duplicate link", "链路重复"));
+            diagnostics.add(fields.key_range("between"), tr!("duplicate link", "链路重复"));
         }
         setting.links.push((from, to, link));
     }
     setting
 }
 
-fn link(fields: &Fields, default: LinkSetting, problems: &mut Problems) -> LinkSetting {
-    let (latency, latency_max) = match fields.word("latency", problems) {
-        Some(word) => latency(&word, problems).unwrap_or_default(),
+fn link(fields: &Fields, default: LinkSettings, diagnostics: &mut Diagnostics) -> LinkSettings {
+    let (latency, latency_max) = match fields.string("latency", diagnostics) {
+        Some(input) => latency(&input, diagnostics).unwrap_or_default(),
         None => (default.latency, default.latency_max),
     };
-    let mut part = |key, default| match fields.word(key, problems) {
-        Some(word) => part(&word, problems).unwrap_or(default),
+    let mut probability = |key, default| match fields.string(key, diagnostics) {
+        Some(input) => probability(&input, diagnostics).unwrap_or(default),
         None => default,
     };
-    let loss_ppm = part("loss", default.loss_ppm);
-    let duplicate_ppm = part("duplicates", default.duplicate_ppm);
-    LinkSetting { latency, latency_max, loss_ppm, duplicate_ppm }
+    let loss_ppm = probability("loss", default.loss_ppm);
+    let duplicate_ppm = probability("duplicates", default.duplicate_ppm);
+    LinkSettings { latency, latency_max, loss_ppm, duplicate_ppm }
 }
 
 /// Parses `"1ms"`, or a range such as `"1ms..5ms"`.
-fn latency(word: &Word, problems: &mut Problems) -> Option<(Span, Span)> {
-    let Some((low, high)) = word.text.split_once("..") else {
-        let latency = span(word, Span::ZERO..=SLOWEST, problems)?;
+fn latency(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<(Span, Span)> {
+    let Some((low, high)) = input.text.split_once("..") else {
+        let latency = span(input, Span::ZERO..=MAX_LATENCY, diagnostics)?;
         return Some((latency, latency));
     };
-    let end = word.text.len();
-    let low = Word { text: low.trim(), at: word.part(0..low.len(), problems) };
-    let high = Word { text: high.trim(), at: word.part(end - high.len()..end, problems) };
-    let low = span(&low, Span::ZERO..=SLOWEST, problems)?;
-    Some((low, span(&high, low..=SLOWEST, problems)?))
+    let end = input.text.len();
+    let low = SpannedStr { text: low.trim(), at: input.subrange(0..low.len(), diagnostics) };
+    let high = SpannedStr { text: high.trim(), at: input.subrange(end - high.len()..end, diagnostics) };
+    let low = span(&low, Span::ZERO..=MAX_LATENCY, diagnostics)?;
+    Some((low, span(&high, low..=MAX_LATENCY, diagnostics)?))
 }
 
-fn part(word: &Word, problems: &mut Problems) -> Option<u32> {
-    let ppm = ratio(word.text);
+fn probability(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<u32> {
+    let ppm = ratio(input.text);
     if ppm.is_none() {
-        let given = short(word.text);
-        problems
-            .add(word.at.clone(), tr!("invalid probability \"{given}\"", "概率 \"{given}\" 无效", given))
+        let given = excerpt(input.text);
+        diagnostics
+            .add(input.at.clone(), tr!("invalid probability \"{given}\"", "概率 \"{given}\" 无效", given))
             .allowed(tr!("\"0.5%\" or \"200ppm\", at most 100%", "\"0.5%\" 或 \"200ppm\"，最多 100%"));
     }
     ppm
 }
 
 /// Resolves the two endpoints of a link.
-pub(super) fn pair(
-    words: &[Word],
+pub(super) fn endpoints(
+    items: &[SpannedStr],
     fields: &Fields,
     names: &Names,
-    problems: &mut Problems,
+    diagnostics: &mut Diagnostics,
 ) -> Option<(Machine, Machine)> {
-    let [from, to] = words else {
-        problems
+    let [from, to] = items else {
+        diagnostics
             .add(
-                fields.key_at("between"),
+                fields.key_range("between"),
                 tr!("`between` must name exactly two machines", "`between` 必须恰好包含两台机器"),
             )
             .hint(tr!("for example: `between = [\"A\", \"redis\"]`", "例如写成 `between = [\"A\", \"redis\"]`"));
         return None;
     };
-    let (from_machine, to_machine) = (names.machine(from, problems)?, names.machine(to, problems)?);
-    talk(from_machine, to_machine, to, problems).then_some((from_machine, to_machine))
+    let (from_machine, to_machine) = (names.machine(from, diagnostics)?, names.machine(to, diagnostics)?);
+    validate_link(from_machine, to_machine, to, diagnostics).then_some((from_machine, to_machine))
 }
 
 /// Returns whether the two machines have a network link, and reports an error if not.
-pub(super) fn talk(from: Machine, to: Machine, word: &Word, problems: &mut Problems) -> bool {
+pub(super) fn validate_link(from: Machine, to: Machine, input: &SpannedStr, diagnostics: &mut Diagnostics) -> bool {
     let (en, zh) = match (from, to) {
         _ if from == to => ("a machine has no network link to itself", "机器与自己通信不经过网络"),
         (Machine::Client(_), Machine::Client(_)) => ("there is no network link between clients", "客户端之间不通信"),
@@ -106,11 +106,9 @@ pub(super) fn talk(from: Machine, to: Machine, word: &Word, problems: &mut Probl
         }
         _ => return true,
     };
-    problems.add(word.at.clone(), Text::new(en, zh)).allowed(tr!(
+    diagnostics.add(input.at.clone(), Text::new(en, zh)).allowed(tr!(
         "a client and a server, a client and the resource, two servers",
         "客户端与服务器、客户端与资源、两台服务器"
     ));
     false
 }
-//@ SLOWEST MAX_LATENCY, part probability, pair endpoints, talk validate_link
-//@ problems diagnostics, word input, words items

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::config::{Fields, Problems, short};
+use crate::config::{Diagnostics, Fields, excerpt};
 use crate::history::{Guard, ResourceKind};
 use crate::i18n::Text;
-use crate::scenario::{ResourceHome, ResourceSetting};
+use crate::scenario::{ResourceHome, ResourceSettings};
 use crate::time::Span;
 use crate::tr;
 
@@ -28,37 +28,37 @@ const GUARDS: [(&str, Guard); 6] = [
 ];
 
 const HOMES: [(&str, ResourceHome); 3] =
-    [("own", ResourceHome::Own), ("redis", ResourceHome::Redis), ("database", ResourceHome::Database)];
+    [("own", ResourceHome::Dedicated), ("redis", ResourceHome::Redis), ("database", ResourceHome::Database)];
 
-const MOST_CELLS: usize = 64;
+const MAX_CELLS: usize = 64;
 
 /// Parses the table. The default resource is a register.
-pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> ResourceSetting {
-    let mut setting = ResourceSetting {
+pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) -> ResourceSettings {
+    let mut setting = ResourceSettings {
         kind: ResourceKind::Register,
         guard: None,
         initial: 0,
         cells: Vec::new(),
-        home: ResourceHome::Own,
+        home: ResourceHome::Dedicated,
         resolution: Span::from_millis(1),
     };
     if let Some(fields) = &fields {
-        let kind = fields.one_of("kind", &KINDS, problems);
+        let kind = fields.one_of("kind", &KINDS, diagnostics);
         setting.kind = kind.unwrap_or_default();
-        setting.guard = fields.one_of("guard", &GUARDS, problems);
-        setting.home = fields.one_of("home", &HOMES, problems).unwrap_or_default();
+        setting.guard = fields.one_of("guard", &GUARDS, diagnostics);
+        setting.home = fields.one_of("home", &HOMES, diagnostics).unwrap_or_default();
         // Skip `initial` if `kind` is invalid, to avoid a follow-up error.
         if kind.is_some() || fields.value("kind").is_none() {
-            setting.initial = initial(setting.kind, fields, problems);
+            setting.initial = initial(setting.kind, fields, diagnostics);
         }
-        setting.cells = cells(fields, problems);
+        setting.cells = cells(fields, diagnostics);
         let range = Span::from_millis(1)..=Span::from_secs(3_600);
-        setting.resolution = fields.span("resolution", range, problems).unwrap_or(setting.resolution);
-        timestamp(&setting, fields, problems);
+        setting.resolution = fields.span("resolution", range, diagnostics).unwrap_or(setting.resolution);
+        validate_timestamp_guard(&setting, fields, diagnostics);
         if setting.home == ResourceHome::Redis && setting.guard.is_some_and(|guard| guard != Guard::None) {
-            problems
+            diagnostics
                 .add(
-                    fields.key_at("guard"),
+                    fields.key_range("guard"),
                     Text::new("guards are not supported for a resource in Redis", "Redis 中的资源不支持防护机制"),
                 )
                 .hint(tr!(
@@ -70,9 +70,9 @@ pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> Resou
             && setting.guard == Some(Guard::UniqueKey)
             && setting.kind != ResourceKind::Job
         {
-            problems
+            diagnostics
                 .add(
-                    fields.key_at("guard"),
+                    fields.key_range("guard"),
                     Text::new(
                         "in a database, the `unique-key` guard requires a job resource",
                         "数据库里的唯一键只能保护 job",
@@ -85,17 +85,17 @@ pub(super) fn resource(fields: Option<Fields>, problems: &mut Problems) -> Resou
         }
     }
     if setting.cells.is_empty() {
-        setting.cells.push(Arc::from(name_of(setting.kind)));
+        setting.cells.push(Arc::from(kind_name(setting.kind)));
     }
     setting
 }
 
-fn timestamp(setting: &ResourceSetting, fields: &Fields, problems: &mut Problems) {
-    let stamped = setting.guard == Some(Guard::Timestamp);
-    if stamped && setting.home != ResourceHome::Database {
-        problems
+fn validate_timestamp_guard(setting: &ResourceSettings, fields: &Fields, diagnostics: &mut Diagnostics) {
+    let uses_timestamps = setting.guard == Some(Guard::Timestamp);
+    if uses_timestamps && setting.home != ResourceHome::Database {
+        diagnostics
             .add(
-                fields.key_at("guard"),
+                fields.key_range("guard"),
                 Text::new(
                     "the `timestamp` guard requires a resource in a database",
                     "`timestamp` 防护要求资源位于数据库中",
@@ -103,21 +103,21 @@ fn timestamp(setting: &ResourceSetting, fields: &Fields, problems: &mut Problems
             )
             .hint(tr!("set `home = \"database\"`", "写 `home = \"database\"`"));
     }
-    if !stamped && fields.value("resolution").is_some() {
-        problems
+    if !uses_timestamps && fields.value("resolution").is_some() {
+        diagnostics
             .add(
-                fields.key_at("resolution"),
+                fields.key_range("resolution"),
                 Text::new("`resolution` requires the `timestamp` guard", "`resolution` 仅适用于 `timestamp` 防护"),
             )
             .hint(tr!("set `guard = \"timestamp\"`", "写 `guard = \"timestamp\"`"));
     }
 }
 
-fn name_of(kind: ResourceKind) -> &'static str {
+fn kind_name(kind: ResourceKind) -> &'static str {
     KINDS.iter().find(|(_, known)| *known == kind).map_or("register", |(name, _)| name)
 }
 
-fn initial(kind: ResourceKind, fields: &Fields, problems: &mut Problems) -> i64 {
+fn initial(kind: ResourceKind, fields: &Fields, diagnostics: &mut Diagnostics) -> i64 {
     if fields.value("initial").is_none() {
         return 0;
     }
@@ -125,38 +125,36 @@ fn initial(kind: ResourceKind, fields: &Fields, problems: &mut Problems) -> i64 
         ResourceKind::Stock => 0..=1_000_000_000,
         ResourceKind::Ledger => -1_000_000_000..=1_000_000_000,
         ResourceKind::Register | ResourceKind::Job => {
-            let name = name_of(kind);
-            problems
-                .add(fields.key_at("initial"), tr!("a {name} has no initial value", "{name} 没有初始值", name))
+            let name = kind_name(kind);
+            diagnostics
+                .add(fields.key_range("initial"), tr!("a {name} has no initial value", "{name} 没有初始值", name))
                 .hint(tr!("`initial` applies only to a stock or a ledger", "`initial` 用于 stock 或 ledger"));
             return 0;
         }
     };
-    fields.number("initial", bounds, problems).unwrap_or(0)
+    fields.integer("initial", bounds, diagnostics).unwrap_or(0)
 }
 
-fn cells(fields: &Fields, problems: &mut Problems) -> Vec<Arc<str>> {
-    let words = fields.words("cells", problems).unwrap_or_default();
+fn cells(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
+    let items = fields.strings("cells", diagnostics).unwrap_or_default();
     let mut cells: Vec<Arc<str>> = Vec::new();
-    if words.len() > MOST_CELLS {
-        problems.add(fields.key_at("cells"), Text::new("too many cells", "单元太多")).allowed(tr!(
-            "at most {most}",
-            "最多 {most} 个",
-            most = MOST_CELLS.to_string()
+    if items.len() > MAX_CELLS {
+        diagnostics.add(fields.key_range("cells"), Text::new("too many cells", "单元太多")).allowed(tr!(
+            "at most {max}",
+            "最多 {max} 个",
+            max = MAX_CELLS.to_string()
         ));
     }
-    for word in words.iter().take(MOST_CELLS) {
-        let given = short(word.text);
-        if !super::is_name(word.text) {
-            problems
-                .add(word.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
-                .allowed(Text::new(super::NAMES.0, super::NAMES.1));
-        } else if cells.iter().any(|cell| **cell == *word.text) {
-            problems.add(word.at.clone(), tr!("duplicate cell \"{given}\"", "单元 \"{given}\" 重复", given));
+    for input in items.iter().take(MAX_CELLS) {
+        let given = excerpt(input.text);
+        if !super::is_valid_name(input.text) {
+            diagnostics
+                .add(input.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
+                .allowed(Text::new(super::NAME_RULE.0, super::NAME_RULE.1));
+        } else if cells.iter().any(|cell| **cell == *input.text) {
+            diagnostics.add(input.at.clone(), tr!("duplicate cell \"{given}\"", "单元 \"{given}\" 重复", given));
         }
-        cells.push(Arc::from(word.text));
+        cells.push(Arc::from(input.text));
     }
     cells
 }
-//@ timestamp validate_timestamp_guard, stamped uses_timestamps, name_of kind_name
-//@ problems diagnostics, word input, words items, most max, MOST_CELLS MAX_CELLS

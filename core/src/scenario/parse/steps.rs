@@ -1,8 +1,8 @@
 //! Parses `steps = ["lock", "read", "3s", "write", "unlock"]` and its shorthand, `work = "3s"`.
 
 use super::client::MODES;
-use super::lock::{Keys, Lock};
-use crate::config::{Fields, Problems, Word, YEAR, short, span};
+use super::lock::{KeyScheme, ParsedLock};
+use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, excerpt, span};
 use crate::history::Mode;
 use crate::i18n::{Text, nearest};
 use crate::time::{Span, SpanError};
@@ -10,27 +10,32 @@ use crate::tr;
 use crate::wire::LockId;
 use crate::worker::Step;
 
-const MOST: usize = 100;
+const MAX_STEPS: usize = 100;
 
-const MOST_LOCKS: usize = 15;
+const MAX_LOCKS: usize = 15;
 
-const WORDS: [&str; 7] = ["lock", "unlock", "check", "read", "write", "atomic", "call"];
+const KEYWORDS: [&str; 7] = ["lock", "unlock", "check", "read", "write", "atomic", "call"];
 
 /// A client's steps.
 pub(super) struct Steps {
     /// The steps, which refer to locks by their index in `slots`.
     pub(super) steps: Vec<Step>,
     /// The distinct lock and mode pairs, in order of first use. `None` is the client's default lock.
-    pub(super) named: Vec<(Option<LockId>, Mode)>,
+    pub(super) slots: Vec<(Option<LockId>, Mode)>,
 }
 
 /// Parses `steps` or `work`. `mode` applies to steps that do not specify one.
-pub(super) fn steps(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut Problems) -> Option<Steps> {
+pub(super) fn steps(
+    fields: &Fields,
+    lock: Option<&ParsedLock>,
+    mode: Mode,
+    diagnostics: &mut Diagnostics,
+) -> Option<Steps> {
     match (fields.value("steps"), fields.value("work")) {
         (Some(_), Some(_)) => {
-            problems
+            diagnostics
                 .add(
-                    fields.key_at("work"),
+                    fields.key_range("work"),
                     Text::new("`work` and `steps` cannot be used together", "`work` 与 `steps` 不能同时写"),
                 )
                 .hint(tr!(
@@ -40,20 +45,20 @@ pub(super) fn steps(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: 
             None
         }
         (None, None) => {
-            fields.missing("work", "work = \"3s\"", problems);
+            fields.report_missing("work", "work = \"3s\"", diagnostics);
             None
         }
-        (None, Some(_)) => short_form(fields, lock, mode, problems),
-        (Some(_), None) => written(fields, lock, mode, problems),
+        (None, Some(_)) => shorthand(fields, lock, mode, diagnostics),
+        (Some(_), None) => explicit_steps(fields, lock, mode, diagnostics),
     }
 }
 
-fn short_form(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut Problems) -> Option<Steps> {
-    let span = fields.span("work", Span::ZERO..=YEAR, problems)?;
-    if lock.is_some_and(|lock| lock.keys == Keys::Named) {
-        problems
+fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics: &mut Diagnostics) -> Option<Steps> {
+    let span = fields.span("work", Span::ZERO..=YEAR, diagnostics)?;
+    if lock.is_some_and(|lock| lock.keys == KeyScheme::Named) {
+        diagnostics
             .add(
-                fields.key_at("work"),
+                fields.key_range("work"),
                 tr!("`work` cannot be used with named lock keys", "使用 `keys` 时不能使用 `work`"),
             )
             .hint(tr!(
@@ -64,126 +69,133 @@ fn short_form(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut P
     }
     let slot = 0;
     let steps = vec![Step::Lock { slot }, Step::Read, Step::Work(span), Step::Write, Step::Unlock { slot }];
-    Some(Steps { steps, named: vec![(None, mode)] })
+    Some(Steps { steps, slots: vec![(None, mode)] })
 }
 
-fn written(fields: &Fields, lock: Option<&Lock>, mode: Mode, problems: &mut Problems) -> Option<Steps> {
-    let words = fields.words("steps", problems)?;
-    if words.is_empty() || words.len() > MOST {
-        problems.add(fields.key_at("steps"), tr!("invalid number of steps", "步骤数量无效")).allowed(tr!(
-            "1 to {most}",
-            "1 到 {most} 步",
-            most = MOST.to_string()
+fn explicit_steps(
+    fields: &Fields,
+    lock: Option<&ParsedLock>,
+    mode: Mode,
+    diagnostics: &mut Diagnostics,
+) -> Option<Steps> {
+    let items = fields.strings("steps", diagnostics)?;
+    if items.is_empty() || items.len() > MAX_STEPS {
+        diagnostics.add(fields.key_range("steps"), tr!("invalid number of steps", "步骤数量无效")).allowed(tr!(
+            "1 to {max}",
+            "1 到 {max} 步",
+            max = MAX_STEPS.to_string()
         ));
         return None;
     }
-    let mut reader = Reader { lock, mode, steps: Vec::new(), named: Vec::new() };
-    for word in &words {
-        if let Some(step) = reader.step(word, problems) {
-            reader.check_order(step, word, problems);
-            reader.steps.push(step);
+    let mut parser = Parser { lock, mode, steps: Vec::new(), slots: Vec::new() };
+    for input in &items {
+        if let Some(step) = parser.step(input, diagnostics) {
+            parser.check_order(step, input, diagnostics);
+            parser.steps.push(step);
         }
     }
-    if reader.named.is_empty() && lock.is_none_or(|lock| lock.keys != Keys::Named) {
+    if parser.slots.is_empty() && lock.is_none_or(|lock| lock.keys != KeyScheme::Named) {
         // A client needs a slot even if it never acquires the lock.
-        reader.named.push((None, mode));
+        parser.slots.push((None, mode));
     }
-    if reader.named.len() > MOST_LOCKS {
-        problems.add(fields.key_at("steps"), Text::new("too many different locks", "用到的锁太多")).allowed(tr!(
-            "at most {most}; a lock used in both shared and exclusive mode counts twice",
-            "最多 {most} 个，同一把锁的读写两种模式算两个",
-            most = MOST_LOCKS.to_string()
+    if parser.slots.len() > MAX_LOCKS {
+        diagnostics.add(fields.key_range("steps"), Text::new("too many different locks", "用到的锁太多")).allowed(tr!(
+            "at most {max}; a lock used in both shared and exclusive mode counts twice",
+            "最多 {max} 个，同一把锁的读写两种模式算两个",
+            max = MAX_LOCKS.to_string()
         ));
         return None;
     }
-    let complete = reader.steps.len() == words.len();
-    complete.then_some(Steps { steps: reader.steps, named: reader.named })
+    let complete = parser.steps.len() == items.len();
+    complete.then_some(Steps { steps: parser.steps, slots: parser.slots })
 }
 
-struct Reader<'a> {
-    lock: Option<&'a Lock>,
+struct Parser<'a> {
+    lock: Option<&'a ParsedLock>,
     mode: Mode,
     steps: Vec<Step>,
-    named: Vec<(Option<LockId>, Mode)>,
+    slots: Vec<(Option<LockId>, Mode)>,
 }
 
-impl Reader<'_> {
-    fn step(&mut self, word: &Word, problems: &mut Problems) -> Option<Step> {
-        let (verb, object) = match word.text.split_once(' ') {
-            Some((verb, object)) => (verb, Some(object.trim())),
-            None => (word.text, None),
+impl Parser<'_> {
+    fn step(&mut self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Step> {
+        let (verb, argument) = match input.text.split_once(' ') {
+            Some((verb, argument)) => (verb, Some(argument.trim())),
+            None => (input.text, None),
         };
-        let plain = match verb {
-            "lock" => return self.slot(word, object, problems).map(|slot| Step::Lock { slot }),
-            "unlock" => return self.slot(word, object, problems).map(|slot| Step::Unlock { slot }),
-            "check" => return self.slot(word, object, problems).map(|slot| Step::Check { slot }),
+        let step = match verb {
+            "lock" => return self.slot(input, argument, diagnostics).map(|slot| Step::Lock { slot }),
+            "unlock" => return self.slot(input, argument, diagnostics).map(|slot| Step::Unlock { slot }),
+            "check" => return self.slot(input, argument, diagnostics).map(|slot| Step::Check { slot }),
             "read" => Step::Read,
             "write" => Step::Write,
             "atomic" => Step::Atomic,
             "call" => Step::Call,
-            _ => return span_or_complaint(word, problems),
+            _ => return work_step(input, diagnostics),
         };
-        if object.is_some() {
-            let given = short(word.text);
-            problems.add(word.at.clone(), tr!("invalid step \"{given}\"", "步骤 \"{given}\" 无效", given)).hint(tr!(
-                "\"{verb}\" takes no argument; set the client's `cell` to choose a cell",
-                "只写 \"{verb}\"；操作哪个单元由客户端的 `cell` 决定",
-                verb
-            ));
+        if argument.is_some() {
+            let given = excerpt(input.text);
+            diagnostics.add(input.at.clone(), tr!("invalid step \"{given}\"", "步骤 \"{given}\" 无效", given)).hint(
+                tr!(
+                    "\"{verb}\" takes no argument; set the client's `cell` to choose a cell",
+                    "只写 \"{verb}\"；操作哪个单元由客户端的 `cell` 决定",
+                    verb
+                ),
+            );
             return None;
         }
-        Some(plain)
+        Some(step)
     }
 
     /// Resolves the argument of `lock`, `lock shared`, `lock NAME` or `lock NAME shared` to a slot.
-    fn slot(&mut self, word: &Word, object: Option<&str>, problems: &mut Problems) -> Option<u8> {
-        let (object, mode) = object.map_or((None, None), split_mode);
+    fn slot(&mut self, input: &SpannedStr, argument: Option<&str>, diagnostics: &mut Diagnostics) -> Option<u8> {
+        let (argument, mode) = argument.map_or((None, None), split_mode);
         let mode = mode.unwrap_or(self.mode);
-        let keys = self.lock.filter(|lock| lock.keys == Keys::Named).map(|lock| &lock.setting.keys);
-        match (keys, object) {
-            (None, None) => Some(self.slot_of(None, mode)),
+        let keys = self.lock.filter(|lock| lock.keys == KeyScheme::Named).map(|lock| &lock.setting.keys);
+        match (keys, argument) {
+            (None, None) => Some(self.intern_slot(None, mode)),
             // `[lock]` is invalid, which has already been reported.
             (None, Some(_)) if self.lock.is_none() => None,
-            (None, Some(object)) => {
-                let given = short(object);
-                problems
-                    .add(word.at.clone(), tr!("unknown lock key \"{given}\"", "没有名为 \"{given}\" 的锁", given))
+            (None, Some(argument)) => {
+                let given = excerpt(argument);
+                diagnostics
+                    .add(input.at.clone(), tr!("unknown lock key \"{given}\"", "没有名为 \"{given}\" 的锁", given))
                     .hint(tr!(
                         "declare the keys in [lock]: `keys = [\"a\", \"b\"]`",
                         "先在 [lock] 里命名：`keys = [\"a\", \"b\"]`"
                     ));
                 None
             }
-            (Some(keys), object) => {
-                let found = object.and_then(|object| keys.iter().position(|key| **key == *object));
+            (Some(keys), argument) => {
+                let found = argument.and_then(|argument| keys.iter().position(|key| **key == *argument));
                 let Some(index) = found else {
-                    let given = short(object.unwrap_or(""));
-                    let message = match object {
+                    let given = excerpt(argument.unwrap_or(""));
+                    let message = match argument {
                         Some(_) => {
                             tr!("unknown lock key \"{given}\"", "没有名为 \"{given}\" 的锁", given)
                         }
                         None => {
-                            tr!("\"{step}\" needs a lock key", "\"{step}\" 缺少锁的键名", step = word.text)
+                            tr!("\"{step}\" needs a lock key", "\"{step}\" 缺少锁的键名", step = input.text)
                         }
                     };
-                    problems.add(word.at.clone(), message).names(&given, keys.iter().map(|key| &**key));
+                    diagnostics.add(input.at.clone(), message).names(&given, keys.iter().map(|key| &**key));
                     return None;
                 };
-                Some(self.slot_of(Some(LockId(index as u8)), mode))
+                Some(self.intern_slot(Some(LockId(index as u8)), mode))
             }
         }
     }
 
-    fn slot_of(&mut self, lock: Option<LockId>, mode: Mode) -> u8 {
-        let slot = self.named.iter().position(|known| *known == (lock, mode)).unwrap_or_else(|| {
-            self.named.push((lock, mode));
-            self.named.len() - 1
+    fn intern_slot(&mut self, lock: Option<LockId>, mode: Mode) -> u8 {
+        let slot = self.slots.iter().position(|known| *known == (lock, mode)).unwrap_or_else(|| {
+            self.slots.push((lock, mode));
+            self.slots.len() - 1
         });
         slot as u8
     }
 
     /// Reports a step whose prerequisite is missing from the preceding steps.
-    fn check_order(&self, step: Step, word: &Word, problems: &mut Problems) {
+    fn check_order(&self, step: Step, input: &SpannedStr, diagnostics: &mut Diagnostics) {
         let held = |slot: u8| {
             let locks = self.steps.iter().filter(|step| **step == Step::Lock { slot }).count();
             let unlocks = self.steps.iter().filter(|step| **step == Step::Unlock { slot }).count();
@@ -210,35 +222,35 @@ impl Reader<'_> {
             ),
             _ => return,
         };
-        problems.add(word.at.clone(), Text::new(en, zh)).hint(Text::new(hint_en, hint_zh));
+        diagnostics.add(input.at.clone(), Text::new(en, zh)).hint(Text::new(hint_en, hint_zh));
     }
 }
 
 /// Splits a trailing `shared` or `exclusive` off a step's argument.
-fn split_mode(object: &str) -> (Option<&str>, Option<Mode>) {
-    let (rest, last) = object.rsplit_once(' ').map_or((None, object), |(rest, last)| (Some(rest.trim()), last));
+fn split_mode(argument: &str) -> (Option<&str>, Option<Mode>) {
+    let (rest, last) = argument.rsplit_once(' ').map_or((None, argument), |(rest, last)| (Some(rest.trim()), last));
     match MODES.iter().find(|(name, _)| *name == last) {
         Some((_, mode)) => (rest, Some(*mode)),
-        None => (Some(object), None),
+        None => (Some(argument), None),
     }
 }
 
-fn span_or_complaint(word: &Word, problems: &mut Problems) -> Option<Step> {
-    let begins_like_one = word.text.starts_with(|first: char| first.is_ascii_digit());
-    if begins_like_one || matches!(word.text.parse::<Span>(), Ok(_) | Err(SpanError::TooLong | SpanError::TooFine)) {
-        return span(word, Span::ZERO..=YEAR, problems).map(Step::Work);
+fn work_step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Step> {
+    let starts_with_digit = input.text.starts_with(|first: char| first.is_ascii_digit());
+    if starts_with_digit
+        || matches!(input.text.parse::<Span>(), Ok(_) | Err(SpanError::TooLong | SpanError::TooPrecise))
+    {
+        return span(input, Span::ZERO..=YEAR, diagnostics).map(Step::Work);
     }
-    let given = short(word.text);
-    let problem = problems.add(word.at.clone(), tr!("invalid step \"{given}\"", "步骤 \"{given}\" 无效", given));
-    if let Some(near) = nearest(&given, WORDS) {
-        problem.meant(near);
+    let given = excerpt(input.text);
+    let diagnostic = diagnostics.add(input.at.clone(), tr!("invalid step \"{given}\"", "步骤 \"{given}\" 无效", given));
+    if let Some(closest) = nearest(&given, KEYWORDS) {
+        diagnostic.suggest(closest);
     }
-    problem.allowed(tr!(
+    diagnostic.allowed(tr!(
         "{keywords}, or a duration such as 3s",
         "{keywords}，或时长（如 3s）",
-        keywords = Text::list(WORDS)
+        keywords = Text::list(KEYWORDS)
     ));
     None
 }
-//@ MOST MAX_STEPS, WORDS KEYWORDS, named slots, short_form shorthand, written explicit_steps, Reader Parser, reader parser, object argument, plain step, slot_of intern_slot, span_or_complaint work_step, begins_like_one starts_with_digit
-//@ problems diagnostics, problem diagnostic, word input, words items, most max, near closest, MOST_LOCKS MAX_LOCKS

@@ -28,11 +28,11 @@ use litemap::LiteMap;
 
 use super::lease::{LeaseId, Leases};
 use super::service::{Delivery, Execution, Outcome, Service};
-use crate::time::{LocalClock, LocalTime, Span, Time, later};
+use crate::time::{LocalClock, LocalTime, Span, Time, add_span};
 use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
 /// The session TTLs that Consul accepts.
-const BOUNDS: std::ops::RangeInclusive<Span> = Span::from_secs(10)..=Span::from_secs(86_400);
+const TTL_RANGE: std::ops::RangeInclusive<Span> = Span::from_secs(10)..=Span::from_secs(86_400);
 
 type SessionId = LeaseId;
 
@@ -44,7 +44,7 @@ pub struct Consul {
     index: u64,
     sessions: Leases<Session>,
     /// The end of each key's lock-delay, in microseconds on the leader's monotonic clock.
-    delays: LiteMap<String, i64>,
+    lock_delays: LiteMap<String, i64>,
     /// Pending blocking queries.
     queries: Vec<Query>,
 }
@@ -74,11 +74,11 @@ struct Query {
 }
 
 impl Consul {
-    fn run(&mut self, now: LocalTime, client: Option<ClientId>, words: &[&str]) -> Option<Outcome> {
-        Some(Outcome::Reply(match *words {
+    fn run(&mut self, now: LocalTime, client: Option<ClientId>, args: &[&str]) -> Option<Outcome> {
+        Some(Outcome::Reply(match *args {
             ["session", "create", ttl, delay] => {
-                let (ttl, lock_delay) = (span(ttl, "-ttl=")?, span(delay, "-lock-delay=")?);
-                if BOUNDS.contains(&ttl) {
+                let (ttl, lock_delay) = (parse_duration(ttl, "-ttl=")?, parse_duration(delay, "-lock-delay=")?);
+                if TTL_RANGE.contains(&ttl) {
                     let session = Session { lock_delay, created_by: client };
                     Reply::bulk(self.sessions.grant(now.monotonic, ttl, session).to_string())
                 } else {
@@ -91,7 +91,7 @@ impl Consul {
             },
             ["session", "destroy", session] => {
                 let id = session.parse().ok()?;
-                if let Some(session) = self.sessions.end(id) {
+                if let Some(session) = self.sessions.revoke(id) {
                     self.release_all(now, id, session.lock_delay);
                 }
                 Reply::ok()
@@ -101,16 +101,16 @@ impl Consul {
                 self.acquire(now, client, session, key, value)
             }
             ["kv", "put", option, key] => self.release(option.strip_prefix("-release=")?.parse().ok()?, key),
-            ["kv", "get", key] => self.shown(key),
+            ["kv", "get", key] => self.get(key),
             ["kv", "get", index, wait, key] => {
-                let (index, wait) = (index.strip_prefix("-index=")?.parse().ok()?, span(wait, "-wait=")?);
-                let has_grown = self.keys.get(key).is_none_or(|entry| entry.modify_index > index);
+                let (index, wait) = (index.strip_prefix("-index=")?.parse().ok()?, parse_duration(wait, "-wait=")?);
+                let has_changed = self.keys.get(key).is_none_or(|entry| entry.modify_index > index);
                 match client {
-                    Some(client) if !has_grown => {
+                    Some(client) if !has_changed => {
                         self.queries.push(Query { client, key: key.to_owned(), index });
                         return Some(Outcome::Blocked { timeout: Some(wait) });
                     }
-                    _ => self.shown(key),
+                    _ => self.get(key),
                 }
             }
             ["kv", "delete", key] => {
@@ -129,17 +129,17 @@ impl Consul {
         key: &str,
         value: &str,
     ) -> Reply {
-        if !self.sessions.is_on(session) {
+        if !self.sessions.is_active(session) {
             return Reply::Error("500 invalid session".into());
         }
-        let is_delayed = self.delays.get(key).is_some_and(|until| *until > now.monotonic);
+        let is_delayed = self.lock_delays.get(key).is_some_and(|until| *until > now.monotonic);
         let holder = self.keys.get(key).and_then(|entry| entry.session);
         if holder.is_some_and(|holder| holder != session) || (holder.is_none() && is_delayed) {
             return Reply::Integer(0);
         }
         self.index += 1;
         let index = self.index;
-        let fresh = || Entry {
+        let new_entry = || Entry {
             value: String::new(),
             session: None,
             lock_index: 0,
@@ -147,7 +147,7 @@ impl Consul {
             created: index,
             created_by: client,
         };
-        let entry = self.keys.entry(key.to_owned()).or_insert_with(fresh);
+        let entry = self.keys.entry(key.to_owned()).or_insert_with(new_entry);
         // Acquiring a key again from the same session only updates the value.
         if entry.session.is_none() {
             entry.lock_index += 1;
@@ -170,18 +170,18 @@ impl Consul {
         for (key, entry) in self.keys.iter_mut().filter(|(_, entry)| entry.session == Some(session)) {
             self.index += 1;
             (entry.session, entry.modify_index) = (None, self.index);
-            self.delays.insert(key.clone(), later(now.monotonic, delay));
+            self.lock_delays.insert(key.clone(), add_span(now.monotonic, delay));
         }
     }
 
-    fn end_overdue(&mut self, now: LocalTime) {
-        for (id, session) in self.sessions.end_overdue(now.monotonic) {
+    fn expire_sessions(&mut self, now: LocalTime) {
+        for (id, session) in self.sessions.remove_expired(now.monotonic) {
             self.release_all(now, id, session.lock_delay);
         }
-        self.delays.retain(|_, until| *until > now.monotonic);
+        self.lock_delays.retain(|_, until| *until > now.monotonic);
     }
 
-    fn shown(&self, key: &str) -> Reply {
+    fn get(&self, key: &str) -> Reply {
         let number = |number: u64| Reply::Integer(i64::try_from(number).unwrap_or(i64::MAX));
         self.keys.get(key).map_or(Reply::Nil, |entry| {
             let session = entry.session.map(|session| session.to_string()).unwrap_or_default();
@@ -191,35 +191,37 @@ impl Consul {
     }
 
     /// Completes the blocking queries whose key has changed.
-    fn answer_queries(&mut self) -> Vec<Delivery> {
-        let has_grown = |query: &Query| self.keys.get(&query.key).is_none_or(|entry| entry.modify_index > query.index);
-        let (due, rest): (Vec<Query>, Vec<Query>) = self.queries.iter().cloned().partition(has_grown);
+    fn complete_queries(&mut self) -> Vec<Delivery> {
+        let has_changed =
+            |query: &Query| self.keys.get(&query.key).is_none_or(|entry| entry.modify_index > query.index);
+        let (due, rest): (Vec<Query>, Vec<Query>) = self.queries.iter().cloned().partition(has_changed);
         self.queries = rest;
-        let answer = |query: Query| Delivery { client: query.client, message: self.shown(&query.key), answers: true };
-        due.into_iter().map(answer).collect()
+        let to_delivery =
+            |query: Query| Delivery { client: query.client, message: self.get(&query.key), is_reply: true };
+        due.into_iter().map(to_delivery).collect()
     }
 }
 
 /// Parses a duration option such as `-ttl=15s`.
-fn span(word: &str, option: &str) -> Option<Span> {
-    word.strip_prefix(option)?.parse().ok()
+fn parse_duration(arg: &str, option: &str) -> Option<Span> {
+    arg.strip_prefix(option)?.parse().ok()
 }
 
 impl Service for Consul {
     fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
-        self.end_overdue(now);
-        let words = command.texts().unwrap_or_default();
+        self.expire_sessions(now);
+        let args = command.str_args().unwrap_or_default();
         let outcome = self
-            .run(now, client, &words)
+            .run(now, client, &args)
             .unwrap_or_else(|| Outcome::Reply(Reply::Error(format!("400 not a command of this model: {command}"))));
-        Execution { outcome, deliveries: self.answer_queries() }
+        Execution { outcome, deliveries: self.complete_queries() }
     }
 
     fn time_out(&mut self, _now: LocalTime, client: ClientId) -> Reply {
-        let place = self.queries.iter().position(|query| query.client == client);
-        place.map_or(Reply::Nil, |place| {
-            let query = self.queries.remove(place);
-            self.shown(&query.key)
+        let position = self.queries.iter().position(|query| query.client == client);
+        position.map_or(Reply::Nil, |position| {
+            let query = self.queries.remove(position);
+            self.get(&query.key)
         })
     }
 
@@ -229,23 +231,23 @@ impl Service for Consul {
     }
 
     fn expire(&mut self, now: LocalTime) -> Vec<Delivery> {
-        self.end_overdue(now);
-        self.answer_queries()
+        self.expire_sessions(now);
+        self.complete_queries()
     }
 
     /// Sessions do not expire while there is no leader.
-    fn down(&mut self, _now: LocalTime) {
+    fn stop(&mut self, _now: LocalTime) {
         self.queries.clear();
-        self.sessions.stop_counting();
+        self.sessions.suspend_expiry();
     }
 
     /// A new leader resets every session's TTL. Lock-delays are not replicated, so they are lost.
-    fn up(&mut self, now: LocalTime, data_kept: bool) {
+    fn restart(&mut self, now: LocalTime, data_kept: bool) {
         if !data_kept {
             *self = Consul::default();
         }
-        self.delays.clear();
-        self.sessions.start_anew(now.monotonic);
+        self.lock_delays.clear();
+        self.sessions.renew_all(now.monotonic);
     }
 
     /// Returns the keys, plus a `session/ID` record for each session.
@@ -259,19 +261,19 @@ impl Service for Consul {
                 ("ModifyIndex", entry.modify_index.to_string()),
             ];
             let fields = fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-            let (created_by, created) = (entry.created_by, entry.created);
-            (key.clone(), Record { value: RecordValue::Fields(fields), gone_at: None, created_by, created })
+            let (created_by, generation) = (entry.created_by, entry.created);
+            (key.clone(), Record { value: RecordValue::Fields(fields), expires_at: None, created_by, generation })
         });
         let sessions = self.sessions.iter().map(|(id, ttl, session)| {
             let value = RecordValue::Text(format!("TTL {ttl}"));
-            let gone_at = self.sessions.ends(id).map(|ends| clock.when_monotonic(now, ends));
-            (format!("session/{id}"), Record { value, gone_at, created_by: session.created_by, created: id })
+            let expires_at = self.sessions.expiry(id).map(|ends| clock.time_at_monotonic(now, ends));
+            (format!("session/{id}"), Record { value, expires_at, created_by: session.created_by, generation: id })
         });
         keys.chain(sessions).collect()
     }
 
-    fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        let Consul { keys, index, sessions, delays, queries } = self;
+    fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+        let Consul { keys, index, sessions, lock_delays, queries } = self;
         for (key, entry) in keys.iter() {
             // `created` only identifies the record to observers. No reply contains it.
             let Entry { value, session, lock_index, modify_index, created: _, created_by } = entry;
@@ -279,8 +281,8 @@ impl Service for Consul {
             modify_index.hash(hasher);
         }
         index.hash(hasher);
-        sessions.remember(now.monotonic, hasher);
-        for (key, until) in delays.iter() {
+        sessions.hash_state(now.monotonic, hasher);
+        for (key, until) in lock_delays.iter() {
             (key, until - now.monotonic).hash(hasher);
         }
         for Query { client, key, index } in queries {
@@ -288,4 +290,3 @@ impl Service for Consul {
         }
     }
 }
-//@ BOUNDS TTL_RANGE, words args, word arg, shown get, has_grown has_changed, fresh new_entry, end_overdue expire_sessions, answer_queries complete_queries, answer to_delivery, span parse_duration, place position, delays lock_delays

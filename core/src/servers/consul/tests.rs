@@ -2,7 +2,7 @@ use super::*;
 use crate::servers::test_support::{A, B, at, execute, run};
 
 /// Returns a cluster in which session 1 holds the key.
-fn held() -> Consul {
+fn cluster_with_holder() -> Consul {
     let mut consul = Consul::default();
     for id in ["\"1\"", "\"2\""] {
         assert_eq!(run(&mut consul, 0, "session create -ttl=15s -lock-delay=15s"), id);
@@ -13,7 +13,7 @@ fn held() -> Consul {
 
 #[test]
 fn session_holds_key_until_release() {
-    let mut consul = held();
+    let mut consul = cluster_with_holder();
     assert_eq!(run(&mut consul, 0, "kv put -acquire=2 lock B"), "(integer) 0");
     assert_eq!(run(&mut consul, 0, "kv get lock"), r#"["A", "1", (integer) 1, (integer) 1]"#);
     assert_eq!(run(&mut consul, 1, "kv put -release=2 lock"), "(integer) 0");
@@ -24,14 +24,14 @@ fn session_holds_key_until_release() {
 
 #[test]
 fn reacquiring_keeps_the_lock_index() {
-    let mut consul = held();
+    let mut consul = cluster_with_holder();
     assert_eq!(run(&mut consul, 0, "kv put -acquire=1 lock again"), "(integer) 1");
     assert_eq!(run(&mut consul, 0, "kv get lock"), r#"["again", "1", (integer) 1, (integer) 2]"#);
 }
 
 #[test]
 fn lock_delay_follows_session_expiry() {
-    let mut consul = held();
+    let mut consul = cluster_with_holder();
     run(&mut consul, 14, "session renew 2");
     assert_eq!(run(&mut consul, 15, "kv get lock"), r#"["A", "", (integer) 1, (integer) 2]"#);
     run(&mut consul, 28, "session renew 2");
@@ -43,7 +43,7 @@ fn lock_delay_follows_session_expiry() {
 
 #[test]
 fn lock_delay_follows_session_destroy() {
-    let mut consul = held();
+    let mut consul = cluster_with_holder();
     assert_eq!(run(&mut consul, 3, "session destroy 1"), "OK");
     assert_eq!(run(&mut consul, 3, "session destroy 1"), "OK");
     assert_eq!(run(&mut consul, 4, "kv put -acquire=2 lock B"), "(integer) 0");
@@ -51,13 +51,13 @@ fn lock_delay_follows_session_destroy() {
 
 #[test]
 fn blocking_query_returns_on_change_or_timeout() {
-    let mut consul = held();
+    let mut consul = cluster_with_holder();
     let wait = Outcome::Blocked { timeout: Some(Span::from_secs(15)) };
     assert_eq!(execute(&mut consul, 0, B, "kv get -index=1 -wait=15s lock").outcome, wait);
-    let told = execute(&mut consul, 1, A, "kv put -release=1 lock").deliveries;
-    assert_eq!(told.len(), 1);
-    assert_eq!((told[0].client, told[0].answers), (B, true));
-    assert_eq!(told[0].message.to_string(), r#"["A", "", (integer) 1, (integer) 2]"#);
+    let deliveries = execute(&mut consul, 1, A, "kv put -release=1 lock").deliveries;
+    assert_eq!(deliveries.len(), 1);
+    assert_eq!((deliveries[0].client, deliveries[0].is_reply), (B, true));
+    assert_eq!(deliveries[0].message.to_string(), r#"["A", "", (integer) 1, (integer) 2]"#);
     assert_eq!(execute(&mut consul, 1, B, "kv get -index=2 -wait=15s lock").outcome, wait);
     assert_eq!(consul.time_out(at(14), B).to_string(), r#"["A", "", (integer) 1, (integer) 2]"#);
     assert_eq!(run(&mut consul, 14, "kv get -index=1 -wait=15s lock"), r#"["A", "", (integer) 1, (integer) 2]"#);
@@ -65,10 +65,10 @@ fn blocking_query_returns_on_change_or_timeout() {
 
 #[test]
 fn session_expiry_completes_blocking_queries() {
-    let mut consul = held();
+    let mut consul = cluster_with_holder();
     execute(&mut consul, 1, B, "kv get -index=1 -wait=60s lock");
     let records = consul.records(&LocalClock::default(), Time(1_000_000));
-    assert_eq!(records["session/1"].gone_at, Some(Time(15_000_000)));
+    assert_eq!(records["session/1"].expires_at, Some(Time(15_000_000)));
     assert!(consul.expire(LocalTime { wall: 0, monotonic: 14_999_999 }).is_empty());
     assert_eq!(consul.expire(at(15)).len(), 1);
 }
@@ -83,25 +83,24 @@ fn out_of_range_ttl_is_rejected() {
 
 #[test]
 fn new_leader_resets_ttls_and_lock_delays() {
-    let mut consul = held();
-    consul.down(at(10));
+    let mut consul = cluster_with_holder();
+    consul.stop(at(10));
     assert!(consul.expire(at(20)).is_empty());
-    consul.up(at(20), true);
+    consul.restart(at(20), true);
     let records = consul.records(&LocalClock::default(), Time(20_000_000));
-    assert_eq!(records["session/1"].gone_at, Some(Time(35_000_000)));
+    assert_eq!(records["session/1"].expires_at, Some(Time(35_000_000)));
     run(&mut consul, 20, "session destroy 1");
-    consul.down(at(21));
-    consul.up(at(21), true);
+    consul.stop(at(21));
+    consul.restart(at(21), true);
     assert_eq!(run(&mut consul, 21, "kv put -acquire=2 lock B"), "(integer) 1");
 }
 
 #[test]
 fn malformed_commands_are_rejected() {
-    let mut consul = held();
+    let mut consul = cluster_with_holder();
     for line in
         ["", "kv get", "kv put lock x", "kv put -cas=1 lock x", "session create -ttl=soon -lock-delay=1s", "lock x"]
     {
         assert!(run(&mut consul, 0, line).starts_with("(error) 400 "), "{line}");
     }
 }
-//@ held cluster_with_holder, told deliveries

@@ -4,7 +4,7 @@ use std::fmt;
 
 /// A UTC date and time. Time zero of a run is 2026-01-01, so that timestamps look realistic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Calendar {
+pub(super) struct DateTime {
     year: i64,
     month: i64,
     day: i64,
@@ -18,9 +18,9 @@ const DAY: i64 = 86_400_000_000;
 /// The Unix time, in microseconds, at which a run's clocks read zero.
 pub const EPOCH: i64 = EPOCH_DAYS * DAY;
 
-impl Calendar {
+impl DateTime {
     /// Converts a wall-clock reading to a proleptic Gregorian date, using 400-year eras.
-    pub(super) fn of(micros: i64) -> Calendar {
+    pub(super) fn from_micros(micros: i64) -> DateTime {
         let days = micros.div_euclid(DAY) + EPOCH_DAYS + 719_468;
         let era = days.div_euclid(146_097);
         let day_of_era = days.rem_euclid(146_097);
@@ -28,7 +28,7 @@ impl Calendar {
         let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
         let shifted = (5 * day_of_year + 2) / 153;
         let month = if shifted < 10 { shifted + 3 } else { shifted - 9 };
-        Calendar {
+        DateTime {
             year: year_of_era + era * 400 + i64::from(month <= 2),
             month,
             day: day_of_year - (153 * shifted + 2) / 5 + 1,
@@ -38,15 +38,15 @@ impl Calendar {
 }
 
 /// `2026-01-01 00:00:10.5+00`
-impl fmt::Display for Calendar {
+impl fmt::Display for DateTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Calendar { year, month, day, micros } = self;
+        let DateTime { year, month, day, micros } = self;
         let seconds = micros / 1_000_000;
         let (hour, minute, second) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
         write!(f, "{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")?;
         match micros % 1_000_000 {
             0 => {}
-            part => f.write_str(format!(".{part:06}").trim_end_matches('0'))?,
+            fraction => f.write_str(format!(".{fraction:06}").trim_end_matches('0'))?,
         }
         f.write_str("+00")
     }
@@ -58,7 +58,7 @@ mod tests {
 
     #[test]
     fn timestamps_use_the_postgresql_format() {
-        let at = |micros| Calendar::of(micros).to_string();
+        let at = |micros| DateTime::from_micros(micros).to_string();
         assert_eq!(at(0), "2026-01-01 00:00:00+00");
         assert_eq!(at(10_500_000), "2026-01-01 00:00:10.5+00");
         assert_eq!(at(-1), "2025-12-31 23:59:59.999999+00");
@@ -67,4 +67,3 @@ mod tests {
         assert_eq!(at((365 * 2 + 59) * DAY), "2028-02-29 00:00:00+00");
     }
 }
-//@ Calendar DateTime, of from_micros, part fraction

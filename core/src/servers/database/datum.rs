@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::SqlError;
-use super::calendar::Calendar;
+use super::calendar::DateTime;
 use crate::wire::Reply;
 
 /// A value of a column or of an expression.
@@ -18,7 +18,7 @@ pub enum Datum {
     /// A `text` value.
     Text(Arc<str>),
     /// A `timestamptz`, in microseconds on the server's wall clock.
-    Instant(i64),
+    Timestamp(i64),
     /// An `interval`, in microseconds.
     Interval(i64),
 }
@@ -31,7 +31,7 @@ pub enum Type {
     /// `text`
     Text,
     /// `timestamptz`
-    Instant,
+    Timestamp,
 }
 
 impl Datum {
@@ -46,7 +46,7 @@ impl Datum {
             Datum::Null => "unknown",
             Datum::Integer(_) => "bigint",
             Datum::Text(_) => "text",
-            Datum::Instant(_) => "timestamp with time zone",
+            Datum::Timestamp(_) => "timestamp with time zone",
             Datum::Interval(_) => "interval",
         }
     }
@@ -55,20 +55,20 @@ impl Datum {
     pub(super) fn compare(&self, other: &Datum, operator: &str) -> Result<Option<Ordering>, SqlError> {
         match (self, other) {
             (Datum::Null, _) | (_, Datum::Null) => Ok(None),
-            (Datum::Integer(one), Datum::Integer(other)) => Ok(Some(one.cmp(other))),
-            (Datum::Text(one), Datum::Text(other)) => Ok(Some(one.cmp(other))),
-            (Datum::Instant(one), Datum::Instant(other)) => Ok(Some(one.cmp(other))),
-            (Datum::Interval(one), Datum::Interval(other)) => Ok(Some(one.cmp(other))),
-            _ => Err(SqlError::no_operator(self, operator, other)),
+            (Datum::Integer(this), Datum::Integer(other)) => Ok(Some(this.cmp(other))),
+            (Datum::Text(this), Datum::Text(other)) => Ok(Some(this.cmp(other))),
+            (Datum::Timestamp(this), Datum::Timestamp(other)) => Ok(Some(this.cmp(other))),
+            (Datum::Interval(this), Datum::Interval(other)) => Ok(Some(this.cmp(other))),
+            _ => Err(SqlError::undefined_operator(self, operator, other)),
         }
     }
 
-    pub(super) fn reply(&self) -> Reply {
+    pub(super) fn to_reply(&self) -> Reply {
         match self {
             Datum::Null => Reply::Nil,
             Datum::Integer(number) => Reply::Integer(*number),
             Datum::Text(text) => Reply::bulk(text.as_bytes()),
-            Datum::Instant(_) | Datum::Interval(_) => Reply::bulk(self.to_string()),
+            Datum::Timestamp(_) | Datum::Interval(_) => Reply::bulk(self.to_string()),
         }
     }
 }
@@ -79,7 +79,7 @@ impl fmt::Display for Datum {
             Datum::Null => f.write_str("NULL"),
             Datum::Integer(number) => number.fmt(f),
             Datum::Text(text) => f.write_str(text),
-            Datum::Instant(micros) => Calendar::of(*micros).fmt(f),
+            Datum::Timestamp(micros) => DateTime::from_micros(*micros).fmt(f),
             Datum::Interval(micros) => write!(f, "{} ms", micros.div_euclid(1_000)),
         }
     }
@@ -91,13 +91,13 @@ impl Type {
         match self {
             Type::Integer => "bigint",
             Type::Text => "text",
-            Type::Instant => "timestamp with time zone",
+            Type::Timestamp => "timestamp with time zone",
         }
     }
 
     /// Parses a string literal as this type. Fails with 22P02 if it is invalid, and with 0A000 for timestamps, which
     /// the model does not parse.
-    pub(super) fn read(self, text: &Arc<str>) -> Result<Datum, SqlError> {
+    pub(super) fn parse_literal(self, text: &Arc<str>) -> Result<Datum, SqlError> {
         match self {
             Type::Text => Ok(Datum::Text(text.clone())),
             Type::Integer => text
@@ -105,17 +105,17 @@ impl Type {
                 .parse()
                 .map(Datum::Integer)
                 .map_err(|_| SqlError::new("22P02", format!("invalid input syntax for type bigint: \"{text}\""))),
-            Type::Instant => Err(SqlError::unsupported("an instant written as text")),
+            Type::Timestamp => Err(SqlError::unsupported("an instant written as text")),
         }
     }
 
     /// Applies the assignment cast to this type. Fails with 42804 if PostgreSQL has no such cast.
-    pub(super) fn store(self, value: Datum, column: &str) -> Result<Datum, SqlError> {
+    pub(super) fn cast(self, value: Datum, column: &str) -> Result<Datum, SqlError> {
         match (self, value) {
             (_, Datum::Null) => Ok(Datum::Null),
             (Type::Integer, value @ Datum::Integer(_))
             | (Type::Text, value @ Datum::Text(_))
-            | (Type::Instant, value @ Datum::Instant(_)) => Ok(value),
+            | (Type::Timestamp, value @ Datum::Timestamp(_)) => Ok(value),
             (Type::Text, value) => Ok(Datum::text(&value.to_string())),
             (_, value) => Err(SqlError::new(
                 "42804",
@@ -128,4 +128,3 @@ impl Type {
         }
     }
 }
-//@ Instant Timestamp, reply to_reply, read parse_literal, store cast, one this

@@ -27,24 +27,24 @@ impl SqlError {
     }
 
     /// PostgreSQL supports the feature, but the model does not.
-    pub(super) fn unsupported(what: &str) -> SqlError {
-        SqlError::new("0A000", format!("{what} is not modelled"))
+    pub(super) fn unsupported(feature: &str) -> SqlError {
+        SqlError::new("0A000", format!("{feature} is not modelled"))
     }
 
-    pub(super) fn no_table(table: &str) -> SqlError {
+    pub(super) fn undefined_table(table: &str) -> SqlError {
         SqlError::new("42P01", format!("relation \"{table}\" does not exist"))
     }
 
-    pub(super) fn no_column(column: &str) -> SqlError {
+    pub(super) fn undefined_column(column: &str) -> SqlError {
         SqlError::new("42703", format!("column \"{column}\" does not exist"))
     }
 
-    pub(super) fn no_operator(one: &Datum, operator: &str, other: &Datum) -> SqlError {
-        let (one, other) = (one.type_name(), other.type_name());
-        SqlError::new("42883", format!("operator does not exist: {one} {operator} {other}"))
+    pub(super) fn undefined_operator(left: &Datum, operator: &str, right: &Datum) -> SqlError {
+        let (left, right) = (left.type_name(), right.type_name());
+        SqlError::new("42883", format!("operator does not exist: {left} {operator} {right}"))
     }
 
-    pub(super) fn duplicate(table: &str) -> SqlError {
+    pub(super) fn unique_violation(table: &str) -> SqlError {
         SqlError::new("23505", format!("duplicate key value violates unique constraint \"{table}_pkey\""))
     }
 
@@ -72,8 +72,7 @@ impl SqlError {
         SqlError::new("25P02", "current transaction is aborted, commands ignored until end of transaction block")
     }
 
-    pub(super) fn reply(&self) -> Reply {
+    pub(super) fn to_reply(&self) -> Reply {
         Reply::Error(self.to_string())
     }
 }
-//@ what feature, one left, other right, no_table undefined_table, no_column undefined_column, no_operator undefined_operator, duplicate unique_violation, reply to_reply

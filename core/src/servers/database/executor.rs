@@ -3,17 +3,17 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::locks::Lockable;
-use super::session::{Kind, Peer, Progress, Session, SessionId, Transaction, Waiting};
+use super::locks::LockTarget;
+use super::session::{LockWait, Peer, Progress, Session, SessionId, Transaction, TransactionKind};
 use super::sql::Statement;
 use super::table::Row;
-use super::{Access, Database, SqlError};
+use super::{ConnectionMode, Database, SqlError};
 use crate::servers::{Delivery, Execution, Outcome};
 use crate::time::LocalTime;
 use crate::wire::{Command, Reply};
 
 /// Processes one event (a statement, disconnect or timer) and resumes the statements that it unblocks.
-pub(super) struct Turn<'a> {
+pub(super) struct Executor<'a> {
     pub database: &'a mut Database,
     pub now: LocalTime,
     /// Sessions that have been granted a lock and are ready to resume.
@@ -25,52 +25,52 @@ pub(super) struct Turn<'a> {
 pub(super) enum Step {
     Done(Reply),
     /// Queued for a lock that another session holds.
-    Wait(Lockable),
+    Wait(LockTarget),
 }
 
-impl<'a> Turn<'a> {
-    pub fn new(database: &'a mut Database, now: LocalTime) -> Turn<'a> {
-        Turn { database, now, woken: VecDeque::new(), deliveries: Vec::new() }
+impl<'a> Executor<'a> {
+    pub fn new(database: &'a mut Database, now: LocalTime) -> Executor<'a> {
+        Executor { database, now, woken: VecDeque::new(), deliveries: Vec::new() }
     }
 
     /// Parses and executes a statement.
     pub fn execute(mut self, peer: Peer, command: &Command) -> Execution {
-        if let Some(error) = self.database.ended.remove(&peer) {
-            return error.reply().into();
+        if let Some(error) = self.database.terminated.remove(&peer) {
+            return error.to_reply().into();
         }
-        let words: Vec<_> = command.words().iter().map(|word| String::from_utf8_lossy(word)).collect();
-        let session = self.session_of(peer);
-        let started = match Statement::parse(&words.join(" ")) {
+        let args: Vec<_> = command.args().iter().map(|word| String::from_utf8_lossy(word)).collect();
+        let session = self.session_for(peer);
+        let started = match Statement::parse(&args.join(" ")) {
             Ok(statement) => self.start(session, Arc::new(statement)),
             Err(error) => Err(error),
         };
-        let reply = self.conclude(session, started);
-        let deliveries = self.settle();
+        let reply = self.finish_statement(session, started);
+        let deliveries = self.resume_woken();
         let outcome = reply.map_or(Outcome::Blocked { timeout: None }, Outcome::Reply);
         Execution { outcome, deliveries }
     }
 
     /// Resumes all woken sessions and returns their replies.
-    pub fn settle(&mut self) -> Vec<Delivery> {
+    pub fn resume_woken(&mut self) -> Vec<Delivery> {
         while let Some(session) = self.woken.pop_front() {
-            let waiting = self.state(session).and_then(|state| state.waiting.take());
-            let Some(Waiting { mut progress, what, .. }) = waiting else { continue };
-            if matches!(what, Lockable::Advisory(_)) {
+            let waiting = self.session_mut(session).and_then(|state| state.waiting.take());
+            let Some(LockWait { mut progress, target, .. }) = waiting else { continue };
+            if matches!(target, LockTarget::Advisory(_)) {
                 progress.done = 1;
             }
-            let step = self.go_on(session, progress);
-            self.answer(session, step);
+            let step = self.run_or_block(session, progress);
+            self.deliver_result(session, step);
         }
         std::mem::take(&mut self.deliveries)
     }
 
     /// Fails a blocked statement with `error`.
     pub fn cancel(&mut self, session: SessionId, error: SqlError) {
-        self.database.locks.stop_waiting(session);
-        if let Some(state) = self.state(session) {
+        self.database.locks.dequeue(session);
+        if let Some(state) = self.session_mut(session) {
             state.waiting = None;
         }
-        self.answer(session, Err(error));
+        self.deliver_result(session, Err(error));
     }
 
     /// Ends a session, rolling back its transaction and releasing its locks.
@@ -79,37 +79,37 @@ impl<'a> Turn<'a> {
         let woken = self.database.locks.end_session(session);
         self.woken.extend(woken);
         self.database.sessions.remove(&session);
-        self.database.bound.retain(|_, bound| *bound != session);
+        self.database.peer_sessions.retain(|_, bound| *bound != session);
         self.database.idle.retain(|idle| *idle != session);
     }
 
     /// Handles a closed connection. A blocked session does not detect it until the lock wait ends.
-    pub fn hang_up(&mut self, session: SessionId) {
-        self.database.bound.retain(|_, bound| *bound != session);
-        match self.state(session) {
+    pub fn disconnect(&mut self, session: SessionId) {
+        self.database.peer_sessions.retain(|_, bound| *bound != session);
+        match self.session_mut(session) {
             Some(state) if state.waiting.is_some() => state.orphaned = true,
             Some(_) => self.end_session(session),
             None => {}
         }
     }
 
-    pub fn state(&mut self, session: SessionId) -> Option<&mut Session> {
+    pub fn session_mut(&mut self, session: SessionId) -> Option<&mut Session> {
         self.database.sessions.get_mut(&session)
     }
 
     /// Returns the peer's session, taking one from the pool or opening one if necessary.
-    fn session_of(&mut self, peer: Peer) -> SessionId {
-        if let Some(session) = self.database.bound.get(&peer) {
+    fn session_for(&mut self, peer: Peer) -> SessionId {
+        if let Some(session) = self.database.peer_sessions.get(&peer) {
             return *session;
         }
         let session = self.database.idle.pop().unwrap_or_else(|| {
-            self.database.opened += 1;
-            let session = SessionId(self.database.opened);
+            self.database.sessions_opened += 1;
+            let session = SessionId(self.database.sessions_opened);
             self.database.sessions.insert(session, Session::new(self.now.monotonic, peer));
             session
         });
-        self.database.bound.insert(peer, session);
-        if let Some(state) = self.state(session) {
+        self.database.peer_sessions.insert(peer, session);
+        if let Some(state) = self.session_mut(session) {
             state.peer = peer;
         }
         session
@@ -117,7 +117,7 @@ impl<'a> Turn<'a> {
 
     fn start(&mut self, session: SessionId, statement: Arc<Statement>) -> Result<Step, SqlError> {
         let (now, wall) = (self.now.monotonic, self.now.wall);
-        let Some(state) = self.state(session) else { return Err(SqlError::aborted()) };
+        let Some(state) = self.session_mut(session) else { return Err(SqlError::aborted()) };
         let kind = state.transaction.as_ref().map(|transaction| transaction.kind);
         if let Some(transaction) = &mut state.transaction {
             transaction.idle_since = None;
@@ -128,7 +128,7 @@ impl<'a> Turn<'a> {
                 self.roll_back(session);
                 done("ROLLBACK")
             }
-            (Statement::Commit, Some(Kind::Aborted)) => {
+            (Statement::Commit, Some(TransactionKind::Aborted)) => {
                 self.roll_back(session);
                 done("ROLLBACK")
             }
@@ -136,9 +136,9 @@ impl<'a> Turn<'a> {
                 self.commit(session);
                 done("COMMIT")
             }
-            (_, Some(Kind::Aborted)) => Err(SqlError::aborted()),
+            (_, Some(TransactionKind::Aborted)) => Err(SqlError::aborted()),
             (Statement::Begin, None) => {
-                state.transaction = Some(Transaction::new(Kind::Block, wall));
+                state.transaction = Some(Transaction::new(TransactionKind::Explicit, wall));
                 done("BEGIN")
             }
             // A nested `BEGIN` is only a warning in PostgreSQL.
@@ -151,40 +151,41 @@ impl<'a> Turn<'a> {
                 done("SET")
             }
             (Statement::Create { table, columns, primary }, None) => {
-                self.create(table, columns, *primary)?;
+                self.create_table(table, columns, *primary)?;
                 done("CREATE TABLE")
             }
             _ => {
-                state.transaction.get_or_insert_with(|| Transaction::new(Kind::Single, wall));
-                let found = self.snapshot(session, &statement)?;
-                let progress = Progress { statement, found, done: 0, count: 0, rows: Vec::new(), started: now };
-                self.go_on(session, progress)
+                state.transaction.get_or_insert_with(|| Transaction::new(TransactionKind::Implicit, wall));
+                let snapshot = self.snapshot(session, &statement)?;
+                let progress = Progress { statement, snapshot, done: 0, count: 0, rows: Vec::new(), started: now };
+                self.run_or_block(session, progress)
             }
         }
     }
 
     /// Advances a statement, and saves its progress in the session if it blocks.
-    fn go_on(&mut self, session: SessionId, mut progress: Progress) -> Result<Step, SqlError> {
+    fn run_or_block(&mut self, session: SessionId, mut progress: Progress) -> Result<Step, SqlError> {
         let step = self.advance(session, &mut progress)?;
-        if let Step::Wait(what) = &step {
-            let waiting = Waiting { progress, what: what.clone(), since: self.now.monotonic, looked: false };
-            if let Some(state) = self.state(session) {
+        if let Step::Wait(target) = &step {
+            let waiting =
+                LockWait { progress, target: target.clone(), since: self.now.monotonic, deadlock_checked: false };
+            if let Some(state) = self.session_mut(session) {
                 state.waiting = Some(waiting);
             }
         }
         Ok(step)
     }
 
-    fn answer(&mut self, session: SessionId, step: Result<Step, SqlError>) {
-        let Some(state) = self.state(session) else { return };
-        let (peer, listens) = (state.peer, !state.orphaned && state.cut.is_none());
-        if let (Some(message), Some(client), true) = (self.conclude(session, step), peer, listens) {
-            self.deliveries.push(Delivery { client, message, answers: true });
+    fn deliver_result(&mut self, session: SessionId, step: Result<Step, SqlError>) {
+        let Some(state) = self.session_mut(session) else { return };
+        let (peer, is_reachable) = (state.peer, !state.orphaned && state.partitioned_at.is_none());
+        if let (Some(message), Some(client), true) = (self.finish_statement(session, step), peer, is_reachable) {
+            self.deliveries.push(Delivery { client, message, is_reply: true });
         }
     }
 
     /// Updates the transaction after a statement and returns the reply, or `None` if the statement is blocked.
-    fn conclude(&mut self, session: SessionId, step: Result<Step, SqlError>) -> Option<Reply> {
+    fn finish_statement(&mut self, session: SessionId, step: Result<Step, SqlError>) -> Option<Reply> {
         let reply = match step {
             Ok(Step::Wait(_)) => return None,
             Ok(Step::Done(reply)) => {
@@ -193,17 +194,17 @@ impl<'a> Turn<'a> {
             }
             Err(error) => {
                 self.after_failure(session);
-                error.reply()
+                error.to_reply()
             }
         };
-        self.leave(session);
+        self.release_session(session);
         Some(reply)
     }
 
     fn after_success(&mut self, session: SessionId) {
         let now = self.now.monotonic;
-        match self.state(session).and_then(|state| state.transaction.as_mut()) {
-            Some(transaction) if transaction.kind == Kind::Single => self.commit(session),
+        match self.session_mut(session).and_then(|state| state.transaction.as_mut()) {
+            Some(transaction) if transaction.kind == TransactionKind::Implicit => self.commit(session),
             Some(transaction) => transaction.idle_since = Some(now),
             None => {}
         }
@@ -212,30 +213,30 @@ impl<'a> Turn<'a> {
     /// PostgreSQL rolls back and releases locks at the error, without waiting for the client's `ROLLBACK`.
     fn after_failure(&mut self, session: SessionId) {
         let (now, wall) = (self.now.monotonic, self.now.wall);
-        let in_block = self.state(session).is_some_and(|state| state.is_in_block());
+        let in_block = self.session_mut(session).is_some_and(|state| state.is_in_block());
         self.roll_back(session);
-        if in_block && let Some(state) = self.state(session) {
-            let mut transaction = Transaction::new(Kind::Aborted, wall);
+        if in_block && let Some(state) = self.session_mut(session) {
+            let mut transaction = Transaction::new(TransactionKind::Aborted, wall);
             transaction.idle_since = Some(now);
             state.transaction = Some(transaction);
         }
     }
 
     /// Ends an orphaned session, or returns a pooled session to the pool if it has no open transaction.
-    fn leave(&mut self, session: SessionId) {
+    fn release_session(&mut self, session: SessionId) {
         let now = self.now.monotonic;
-        let Some(state) = self.state(session) else { return };
+        let Some(state) = self.session_mut(session) else { return };
         if state.orphaned {
             return self.end_session(session);
         }
-        let Access::Pooled { lifetime } = self.database.settings.access else { return };
-        let Some(state) = self.state(session) else { return };
+        let ConnectionMode::Pooled { lifetime } = self.database.settings.connection_mode else { return };
+        let Some(state) = self.session_mut(session) else { return };
         if state.transaction.is_some() {
             return;
         }
-        let old = now - state.opened >= lifetime.micros() as i64;
-        self.database.bound.retain(|_, bound| *bound != session);
-        if old {
+        let is_expired = now - state.opened >= lifetime.micros() as i64;
+        self.database.peer_sessions.retain(|_, bound| *bound != session);
+        if is_expired {
             self.end_session(session);
         } else {
             self.database.idle.push(session);
@@ -244,7 +245,7 @@ impl<'a> Turn<'a> {
 
     fn commit(&mut self, session: SessionId) {
         let wall = self.now.wall;
-        let Some(state) = self.state(session) else { return };
+        let Some(state) = self.session_mut(session) else { return };
         let Some(transaction) = state.transaction.take() else { return };
         let peer = state.peer;
         for (table, key) in &transaction.touched {
@@ -261,18 +262,18 @@ impl<'a> Turn<'a> {
             };
             row.committed = pending.values;
             if is_created {
-                self.database.created += 1;
-                (row.created_by, row.created) = (peer, self.database.created);
+                self.database.rows_created += 1;
+                (row.created_by, row.created) = (peer, self.database.rows_created);
             }
             if pending.is_new {
-                row.inserted = row.created;
+                row.row_id = row.created;
             }
         }
-        self.forget_rows_and_locks(session, &transaction);
+        self.clean_up_transaction(session, &transaction);
     }
 
     pub(super) fn roll_back(&mut self, session: SessionId) {
-        let Some(state) = self.state(session) else { return };
+        let Some(state) = self.session_mut(session) else { return };
         let Some(transaction) = state.transaction.take() else { return };
         for (table, key) in &transaction.touched {
             let row = self.database.tables.get_mut(table).and_then(|table| table.rows.get_mut(key));
@@ -280,10 +281,10 @@ impl<'a> Turn<'a> {
                 row.pending = None;
             }
         }
-        self.forget_rows_and_locks(session, &transaction);
+        self.clean_up_transaction(session, &transaction);
     }
 
-    fn forget_rows_and_locks(&mut self, session: SessionId, transaction: &Transaction) {
+    fn clean_up_transaction(&mut self, session: SessionId, transaction: &Transaction) {
         for (table, key) in &transaction.touched {
             if let Some(table) = self.database.tables.get_mut(table) {
                 let empty = |row: &Row| row.committed.is_none() && row.pending.is_none();
@@ -296,4 +297,3 @@ impl<'a> Turn<'a> {
         self.woken.extend(woken);
     }
 }
-//@ Turn Executor, words args, settle resume_woken, go_on run_or_block, answer deliver_result, what target, hang_up disconnect, Turn.state session_mut, session_of session_for, found snapshot, listens is_reachable, conclude finish_statement, leave release_session, leave.old is_expired, forget_rows_and_locks clean_up_transaction

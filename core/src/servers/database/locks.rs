@@ -11,7 +11,7 @@ use crate::wire::ClientId;
 
 /// The object that an exclusive lock protects.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Lockable {
+pub(super) enum LockTarget {
     /// A table name and primary key. Also covers a row that is being inserted.
     Row(Arc<str>, Datum),
     Advisory(AdvisoryKey),
@@ -27,16 +27,16 @@ pub(super) enum Scope {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Hold {
+pub(super) struct HeldLock {
     pub holder: SessionId,
     /// The reentrancy count at session scope.
     pub depth: u32,
     /// Whether the lock is held at transaction scope.
     pub transaction: bool,
     /// The client whose statement first acquired the lock.
-    pub by: Option<ClientId>,
+    pub client: Option<ClientId>,
     /// A server-wide sequence number that identifies this grant.
-    pub number: u64,
+    pub sequence: u64,
     queue: VecDeque<Waiter>,
 }
 
@@ -44,52 +44,64 @@ pub(super) struct Hold {
 struct Waiter {
     session: SessionId,
     scope: Scope,
-    by: Option<ClientId>,
+    client: Option<ClientId>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Locks {
-    held: BTreeMap<Lockable, Hold>,
-    taken: u64,
+pub(super) struct LockTable {
+    held: BTreeMap<LockTarget, HeldLock>,
+    grant_count: u64,
 }
 
-impl Locks {
+impl LockTable {
     /// Acquires a lock. Returns `false` if another session holds it.
-    pub fn take(&mut self, what: &Lockable, session: SessionId, scope: Scope, by: Option<ClientId>) -> bool {
-        if let Some(hold) = self.held.get_mut(what) {
-            let mine = hold.holder == session;
-            if mine {
+    pub fn try_acquire(
+        &mut self,
+        target: &LockTarget,
+        session: SessionId,
+        scope: Scope,
+        client: Option<ClientId>,
+    ) -> bool {
+        if let Some(hold) = self.held.get_mut(target) {
+            let is_holder = hold.holder == session;
+            if is_holder {
                 hold.add(scope);
             }
-            return mine;
+            return is_holder;
         }
-        self.taken += 1;
-        let mut hold =
-            Hold { holder: session, depth: 0, transaction: false, by, number: self.taken, queue: VecDeque::new() };
+        self.grant_count += 1;
+        let mut hold = HeldLock {
+            holder: session,
+            depth: 0,
+            transaction: false,
+            client,
+            sequence: self.grant_count,
+            queue: VecDeque::new(),
+        };
         hold.add(scope);
-        self.held.insert(what.clone(), hold);
+        self.held.insert(target.clone(), hold);
         true
     }
 
     /// Appends a session to the lock's wait queue.
-    pub fn wait(&mut self, what: &Lockable, session: SessionId, scope: Scope, by: Option<ClientId>) {
-        if let Some(hold) = self.held.get_mut(what) {
-            hold.queue.push_back(Waiter { session, scope, by });
+    pub fn enqueue(&mut self, target: &LockTarget, session: SessionId, scope: Scope, client: Option<ClientId>) {
+        if let Some(hold) = self.held.get_mut(target) {
+            hold.queue.push_back(Waiter { session, scope, client });
         }
     }
 
     /// Removes a session from all wait queues.
-    pub fn stop_waiting(&mut self, session: SessionId) {
+    pub fn dequeue(&mut self, session: SessionId) {
         for hold in self.held.values_mut() {
             hold.queue.retain(|waiter| waiter.session != session);
         }
     }
 
     /// Releases one session-level acquisition. Returns the sessions to wake, or `None` if `session` is not the holder.
-    pub fn give_back(&mut self, what: &Lockable, session: SessionId) -> Option<Vec<SessionId>> {
-        let hold = self.held.get_mut(what).filter(|hold| hold.holder == session && hold.depth > 0)?;
+    pub fn unlock(&mut self, target: &LockTarget, session: SessionId) -> Option<Vec<SessionId>> {
+        let hold = self.held.get_mut(target).filter(|hold| hold.holder == session && hold.depth > 0)?;
         hold.depth -= 1;
-        Some(self.hand_on(|lock, _| lock == what))
+        Some(self.grant_to_waiters(|lock, _| lock == target))
     }
 
     /// Releases all transaction-level locks of a session. Returns the sessions to wake.
@@ -97,7 +109,7 @@ impl Locks {
         for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
             hold.transaction = false;
         }
-        self.hand_on(|_, hold| hold.holder == session)
+        self.grant_to_waiters(|_, hold| hold.holder == session)
     }
 
     /// Releases all session-level locks of a session. Returns the sessions to wake.
@@ -105,28 +117,28 @@ impl Locks {
         for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
             hold.depth = 0;
         }
-        self.hand_on(|_, hold| hold.holder == session)
+        self.grant_to_waiters(|_, hold| hold.holder == session)
     }
 
     /// Releases a row lock that the statement turned out not to need. Returns the sessions to wake.
-    pub fn let_go(&mut self, what: &Lockable, session: SessionId) -> Vec<SessionId> {
-        if let Some(hold) = self.held.get_mut(what).filter(|hold| hold.holder == session) {
+    pub fn release_row(&mut self, target: &LockTarget, session: SessionId) -> Vec<SessionId> {
+        if let Some(hold) = self.held.get_mut(target).filter(|hold| hold.holder == session) {
             hold.transaction = false;
         }
-        self.hand_on(|lock, _| lock == what)
+        self.grant_to_waiters(|lock, _| lock == target)
     }
 
     /// Grants each fully released lock that matches `filter` to its first waiter.
-    fn hand_on(&mut self, concerns: impl Fn(&Lockable, &Hold) -> bool) -> Vec<SessionId> {
+    fn grant_to_waiters(&mut self, filter: impl Fn(&LockTarget, &HeldLock) -> bool) -> Vec<SessionId> {
         let mut woken = Vec::new();
-        let taken = &mut self.taken;
-        self.held.retain(|what, hold| {
-            if hold.depth > 0 || hold.transaction || !concerns(what, hold) {
+        let grant_count = &mut self.grant_count;
+        self.held.retain(|target, hold| {
+            if hold.depth > 0 || hold.transaction || !filter(target, hold) {
                 return true;
             }
-            let Some(Waiter { session, scope, by }) = hold.queue.pop_front() else { return false };
-            *taken += 1;
-            (hold.holder, hold.by, hold.number) = (session, by, *taken);
+            let Some(Waiter { session, scope, client }) = hold.queue.pop_front() else { return false };
+            *grant_count += 1;
+            (hold.holder, hold.client, hold.sequence) = (session, client, *grant_count);
             hold.add(scope);
             woken.push(session);
             true
@@ -142,9 +154,9 @@ impl Locks {
         while let Some(from) = reached.get(next).copied() {
             next += 1;
             for hold in self.held.values() {
-                let Some(place) = hold.queue.iter().position(|waiter| waiter.session == from) else { continue };
-                let before = hold.queue.iter().take(place).map(|waiter| waiter.session).chain([hold.holder]);
-                for blocker in before {
+                let Some(position) = hold.queue.iter().position(|waiter| waiter.session == from) else { continue };
+                let blockers = hold.queue.iter().take(position).map(|waiter| waiter.session).chain([hold.holder]);
+                for blocker in blockers {
                     if blocker == session {
                         return true;
                     }
@@ -157,9 +169,11 @@ impl Locks {
         false
     }
 
-    pub fn advisory(&self, session: SessionId) -> i64 {
-        let mine = |(what, hold): &(&Lockable, &Hold)| hold.holder == session && matches!(what, Lockable::Advisory(_));
-        self.held.iter().filter(mine).count() as i64
+    pub fn advisory_count(&self, session: SessionId) -> i64 {
+        let is_holder = |(target, hold): &(&LockTarget, &HeldLock)| {
+            hold.holder == session && matches!(target, LockTarget::Advisory(_))
+        };
+        self.held.iter().filter(is_holder).count() as i64
     }
 
     pub fn clear(&mut self) {
@@ -167,20 +181,20 @@ impl Locks {
     }
 
     /// Hashes the holders and wait queues.
-    pub fn hash_order(&self, out: &mut impl Hasher) {
+    pub fn hash_state(&self, hasher: &mut impl Hasher) {
         // Grant sequence numbers only identify records to observers. No reply depends on them.
-        let Locks { held, taken: _ } = self;
-        for (what, Hold { holder, depth, transaction, by, number: _, queue }) in held {
-            (what, holder, depth, transaction, by, queue).hash(out);
+        let LockTable { held, grant_count: _ } = self;
+        for (target, HeldLock { holder, depth, transaction, client, sequence: _, queue }) in held {
+            (target, holder, depth, transaction, client, queue).hash(hasher);
         }
     }
 
-    pub fn all(&self) -> impl Iterator<Item = (&Lockable, &Hold)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&LockTarget, &HeldLock)> {
         self.held.iter()
     }
 }
 
-impl Hold {
+impl HeldLock {
     fn add(&mut self, scope: Scope) {
         match scope {
             Scope::Transaction => self.transaction = true,
@@ -188,4 +202,3 @@ impl Hold {
         }
     }
 }
-//@ Lockable LockTarget, Hold HeldLock, Locks LockTable, by client, number sequence, taken grant_count, take try_acquire, what target, mine is_holder, wait enqueue, stop_waiting dequeue, give_back unlock, let_go release_row, hand_on grant_to_waiters, concerns filter, place position, before blockers, advisory advisory_count, hash_order hash_state, out hasher, all iter

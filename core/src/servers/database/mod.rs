@@ -59,12 +59,12 @@ mod tests;
 pub use calendar::EPOCH;
 pub use datum::{Datum, Type};
 pub use error::SqlError;
-pub use settings::{Access, Settings};
+pub use settings::{ConnectionMode, Settings};
 
 use std::sync::Arc;
 
 use litemap::LiteMap;
-use locks::Locks;
+use locks::LockTable;
 use session::{Peer, Session, SessionId};
 use table::Table;
 
@@ -75,16 +75,16 @@ pub struct Database {
     tables: LiteMap<Arc<str>, Table>,
     sessions: LiteMap<SessionId, Session>,
     /// The number of sessions opened so far.
-    opened: u32,
+    sessions_opened: u32,
     /// The session that runs each peer's next statement.
-    bound: LiteMap<Peer, SessionId>,
+    peer_sessions: LiteMap<Peer, SessionId>,
     /// The pooler's idle sessions, most recently used last.
     idle: Vec<SessionId>,
     /// The error that each peer receives next, because the server terminated its session.
-    ended: LiteMap<Peer, SqlError>,
-    locks: Locks,
+    terminated: LiteMap<Peer, SqlError>,
+    locks: LockTable,
     /// The number of rows created so far.
-    created: u64,
+    rows_created: u64,
 }
 
 impl Database {
@@ -93,4 +93,3 @@ impl Database {
         Database { settings, ..Database::default() }
     }
 }
-//@ opened sessions_opened, bound peer_sessions, ended terminated, created rows_created

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Database;
 use super::datum::Datum;
-use super::locks::Lockable;
+use super::locks::LockTarget;
 use super::table::{Row, Table, Values};
 use crate::time::{LocalClock, Time};
 use crate::wire::{Record, RecordValue, Records};
@@ -24,30 +24,29 @@ impl Database {
                 if until.is_some_and(|until| until <= wall) {
                     continue;
                 }
-                let gone_at = until.map(|until| clock.when_wall(now, until));
-                records.insert(format!("{}/{key}", table.name), record_of(table, row, values, gone_at));
+                let gone_at = until.map(|until| clock.time_at_wall(now, until));
+                records.insert(format!("{}/{key}", table.name), row_record(table, row, values, gone_at));
             }
         }
-        for (what, hold) in self.locks.all() {
-            let (key, depth) = match what {
-                Lockable::Row(table, key) => (format!("{table}/{key} FOR UPDATE"), None),
-                Lockable::Advisory(key) => (format!("advisory/{key}"), Some(hold.depth)),
+        for (target, hold) in self.locks.iter() {
+            let (key, depth) = match target {
+                LockTarget::Row(table, key) => (format!("{table}/{key} FOR UPDATE"), None),
+                LockTarget::Advisory(key) => (format!("advisory/{key}"), Some(hold.depth)),
             };
             let session = ("session".to_owned(), hold.holder.0.to_string());
             let depth = depth.map(|depth| ("depth".to_owned(), depth.to_string()));
             let fields = [session].into_iter().chain(depth).collect();
             let value = RecordValue::Fields(fields);
-            records.insert(key, Record { value, gone_at: None, created_by: hold.by, created: hold.number });
+            records.insert(key, Record { value, expires_at: None, created_by: hold.client, generation: hold.sequence });
         }
         records
     }
 }
 
-fn record_of(table: &Table, row: &Row, values: &Values, gone_at: Option<Time>) -> Record {
+fn row_record(table: &Table, row: &Row, values: &Values, expires_at: Option<Time>) -> Record {
     let columns = table.columns.iter().zip(values.iter());
-    let shown = columns.filter(|(_, value)| **value != Datum::Null);
+    let non_null = columns.filter(|(_, value)| **value != Datum::Null);
     let fields: BTreeMap<String, String> =
-        shown.map(|(column, value)| (column.name.to_string(), value.to_string())).collect();
-    Record { value: RecordValue::Fields(fields), gone_at, created_by: row.created_by, created: row.created }
+        non_null.map(|(column, value)| (column.name.to_string(), value.to_string())).collect();
+    Record { value: RecordValue::Fields(fields), expires_at, created_by: row.created_by, generation: row.created }
 }
-//@ what target, record_of row_record, shown non_null

@@ -6,15 +6,15 @@ use litemap::LiteMap;
 
 use super::SqlError;
 use super::datum::Datum;
-use super::executor::{Step, Turn};
-use super::locks::{Lockable, Scope as LockScope};
-use super::session::{Found, Progress, SessionId};
+use super::executor::{Executor, Step};
+use super::locks::{LockTarget, Scope as LockScope};
+use super::session::{Progress, SessionId, SnapshotRow};
 use super::sql::{Advisory, AdvisoryCall, AdvisoryKey, Column, Condition, Expression, Locking, Output, Statement};
-use super::table::{Pending, Scope, Table, Values};
+use super::table::{EvalContext, Pending, Table, Values};
 use crate::wire::Reply;
 
 /// The per-row work of an `UPDATE`, a `DELETE` or a `SELECT ... FOR UPDATE`.
-struct Visit<'a> {
+struct Scan<'a> {
     table: &'a Arc<str>,
     filter: &'a [Condition],
     locking: Locking,
@@ -30,15 +30,15 @@ enum Change<'a> {
 }
 
 /// The result of trying to lock a row.
-enum Reached {
+enum RowLock {
     /// The row is locked and still matches the filter. Contains its current values.
-    Row(Values),
-    Passed,
-    Wait(Lockable),
+    Locked(Values),
+    Skipped,
+    Wait(LockTarget),
 }
 
-impl Turn<'_> {
-    pub(super) fn create(&mut self, name: &Arc<str>, columns: &[Column], primary: usize) -> Result<(), SqlError> {
+impl Executor<'_> {
+    pub(super) fn create_table(&mut self, name: &Arc<str>, columns: &[Column], primary: usize) -> Result<(), SqlError> {
         if self.database.tables.contains_key(name) {
             return Err(SqlError::new("42P07", format!("relation \"{name}\" already exists")));
         }
@@ -51,17 +51,17 @@ impl Turn<'_> {
     }
 
     /// Returns the rows that match a statement when it starts, or the new row of an `INSERT`.
-    pub(super) fn snapshot(&mut self, session: SessionId, statement: &Statement) -> Result<Vec<Found>, SqlError> {
+    pub(super) fn snapshot(&mut self, session: SessionId, statement: &Statement) -> Result<Vec<SnapshotRow>, SqlError> {
         let (table, filter) = match statement {
-            Statement::Update { table, sets, filter, returning } => {
-                let known = self.table(table)?;
-                for (column, expression) in sets {
-                    if known.column(column)? == known.primary {
+            Statement::Update { table, assignments, filter, returning } => {
+                let relation = self.table(table)?;
+                for (column, expression) in assignments {
+                    if relation.column(column)? == relation.primary {
                         return Err(SqlError::unsupported("a change of a primary key"));
                     }
-                    check_names(known, expression)?;
+                    check_names(relation, expression)?;
                 }
-                check_output(known, returning)?;
+                check_output(relation, returning)?;
                 (table, filter)
             }
             Statement::Delete { table, filter, returning: output }
@@ -75,16 +75,16 @@ impl Turn<'_> {
             }
             _ => return Ok(Vec::new()),
         };
-        let known = self.table(table)?;
+        let relation = self.table(table)?;
         for Condition { column, expression, .. } in filter {
-            known.column(column)?;
-            check_names(known, expression)?;
+            relation.column(column)?;
+            check_names(relation, expression)?;
         }
         let mut found = Vec::new();
-        for key in known.rows.keys() {
-            let Some(values) = known.seen(key, session) else { continue };
-            if self.scope(session, known, Some(values)).holds(filter)? {
-                found.push(Found { key: key.clone(), values: values.clone(), inserted: known.inserted(key) });
+        for key in relation.rows.keys() {
+            let Some(values) = relation.visible_row(key, session) else { continue };
+            if self.scope(session, relation, Some(values)).matches(filter)? {
+                found.push(SnapshotRow { key: key.clone(), values: values.clone(), row_id: relation.row_id(key) });
             }
         }
         Ok(found)
@@ -94,34 +94,26 @@ impl Turn<'_> {
     pub(super) fn advance(&mut self, session: SessionId, progress: &mut Progress) -> Result<Step, SqlError> {
         let statement = progress.statement.clone();
         match &*statement {
-            Statement::Insert { table, or_nothing, returning, .. } => {
-                self.insert(session, progress, table, *or_nothing, returning)
+            Statement::Insert { table, ignore_conflict, returning, .. } => {
+                self.insert(session, progress, table, *ignore_conflict, returning)
             }
-            Statement::Update { table, sets, filter, returning } => {
-                let change = Change::Set(sets);
-                self.visit(
-                    session,
-                    progress,
-                    &Visit { table, filter, locking: Locking::Wait, change, output: returning },
-                )
+            Statement::Update { table, assignments, filter, returning } => {
+                let change = Change::Set(assignments);
+                self.scan(session, progress, &Scan { table, filter, locking: Locking::Wait, change, output: returning })
             }
             Statement::Delete { table, filter, returning } => {
                 let change = Change::Delete;
-                self.visit(
-                    session,
-                    progress,
-                    &Visit { table, filter, locking: Locking::Wait, change, output: returning },
-                )
+                self.scan(session, progress, &Scan { table, filter, locking: Locking::Wait, change, output: returning })
             }
             Statement::Select { table, output, filter, locking: Some(locking) } => {
                 let change = Change::Nothing;
-                self.visit(session, progress, &Visit { table, filter, locking: *locking, change, output })
+                self.scan(session, progress, &Scan { table, filter, locking: *locking, change, output })
             }
             Statement::Select { table, output, locking: None, .. } => {
-                let known = self.table(table)?;
-                let seen = progress.found.iter().map(|found| chosen(known, output, &found.values));
-                let rows = seen.collect::<Result<Vec<_>, _>>()?;
-                Ok(Step::Done(reply(output, progress.found.len() as i64, &rows)))
+                let relation = self.table(table)?;
+                let projected = progress.snapshot.iter().map(|found| project(relation, output, &found.values));
+                let rows = projected.collect::<Result<Vec<_>, _>>()?;
+                Ok(Step::Done(reply(output, progress.snapshot.len() as i64, &rows)))
             }
             // The statement was blocked and has now been granted the lock.
             Statement::Advisory(_) if progress.done > 0 => Ok(Step::Done(Reply::bulk(""))),
@@ -135,59 +127,59 @@ impl Turn<'_> {
     }
 
     /// Locks and modifies the remaining rows of the snapshot, in order.
-    fn visit(&mut self, session: SessionId, progress: &mut Progress, visit: &Visit<'_>) -> Result<Step, SqlError> {
-        while let Some(found) = progress.found.get(progress.done).cloned() {
+    fn scan(&mut self, session: SessionId, progress: &mut Progress, scan: &Scan<'_>) -> Result<Step, SqlError> {
+        while let Some(found) = progress.snapshot.get(progress.done).cloned() {
             // PostgreSQL computes and validates the new row before it waits for the lock.
-            self.becomes(session, visit, &found.values)?;
-            match self.reach(session, visit, &found)? {
-                Reached::Wait(what) => return Ok(Step::Wait(what)),
-                Reached::Passed => {}
-                Reached::Row(values) => {
-                    let becomes = self.becomes(session, visit, &values)?;
-                    let shown = becomes.as_ref().unwrap_or(&values);
-                    progress.rows.push(chosen(self.table(visit.table)?, visit.output, shown)?);
+            self.new_values(session, scan, &found.values)?;
+            match self.lock_row(session, scan, &found)? {
+                RowLock::Wait(target) => return Ok(Step::Wait(target)),
+                RowLock::Skipped => {}
+                RowLock::Locked(values) => {
+                    let new_values = self.new_values(session, scan, &values)?;
+                    let returned = new_values.as_ref().unwrap_or(&values);
+                    progress.rows.push(project(self.table(scan.table)?, scan.output, returned)?);
                     progress.count += 1;
-                    match visit.change {
+                    match scan.change {
                         Change::Nothing => {}
-                        Change::Delete | Change::Set(_) => self.put(session, visit.table, &found.key, becomes),
+                        Change::Delete | Change::Set(_) => self.write_row(session, scan.table, &found.key, new_values),
                     }
                 }
             }
             progress.done += 1;
         }
-        Ok(Step::Done(reply(visit.output, progress.count, &progress.rows)))
+        Ok(Step::Done(reply(scan.output, progress.count, &progress.rows)))
     }
 
     /// Returns the row's values after the change, or `None` if it is deleted.
-    fn becomes(&self, session: SessionId, visit: &Visit<'_>, values: &Values) -> Result<Option<Values>, SqlError> {
-        match visit.change {
+    fn new_values(&self, session: SessionId, scan: &Scan<'_>, values: &Values) -> Result<Option<Values>, SqlError> {
+        match scan.change {
             Change::Nothing => Ok(Some(values.clone())),
             Change::Delete => Ok(None),
-            Change::Set(sets) => self.updated(session, visit.table, sets, values).map(Some),
+            Change::Set(assignments) => self.apply_assignments(session, scan.table, assignments, values).map(Some),
         }
     }
 
     /// Locks a row and re-evaluates the filter, because the row may have changed since the snapshot.
-    fn reach(&mut self, session: SessionId, visit: &Visit<'_>, found: &Found) -> Result<Reached, SqlError> {
-        let what = Lockable::Row(visit.table.clone(), found.key.clone());
-        if !self.take(&what, session, LockScope::Transaction) {
-            return match visit.locking {
-                Locking::SkipLocked => Ok(Reached::Passed),
-                Locking::NoWait => Err(SqlError::row_locked(visit.table)),
-                Locking::Wait => Ok(self.wait(what, session, LockScope::Transaction)),
+    fn lock_row(&mut self, session: SessionId, scan: &Scan<'_>, found: &SnapshotRow) -> Result<RowLock, SqlError> {
+        let target = LockTarget::Row(scan.table.clone(), found.key.clone());
+        if !self.try_lock(&target, session, LockScope::Transaction) {
+            return match scan.locking {
+                Locking::SkipLocked => Ok(RowLock::Skipped),
+                Locking::NoWait => Err(SqlError::row_locked(scan.table)),
+                Locking::Wait => Ok(self.wait(target, session, LockScope::Transaction)),
             };
         }
-        let known = self.table(visit.table)?;
+        let relation = self.table(scan.table)?;
         // A row that was deleted and reinserted with the same key is a different row.
-        let is_there = known.inserted(&found.key) == found.inserted;
-        let Some(values) = known.seen(&found.key, session).filter(|_| is_there).cloned() else {
-            let woken = self.database.locks.let_go(&what, session);
+        let exists = relation.row_id(&found.key) == found.row_id;
+        let Some(values) = relation.visible_row(&found.key, session).filter(|_| exists).cloned() else {
+            let woken = self.database.locks.release_row(&target, session);
             self.woken.extend(woken);
-            return Ok(Reached::Passed);
+            return Ok(RowLock::Skipped);
         };
         // As in PostgreSQL, a row that no longer matches stays locked until the transaction ends.
-        let fits = self.scope(session, known, Some(&values)).holds(visit.filter)?;
-        Ok(if fits { Reached::Row(values) } else { Reached::Passed })
+        let matches = self.scope(session, relation, Some(&values)).matches(scan.filter)?;
+        Ok(if matches { RowLock::Locked(values) } else { RowLock::Skipped })
     }
 
     fn insert(
@@ -195,29 +187,33 @@ impl Turn<'_> {
         session: SessionId,
         progress: &mut Progress,
         table: &Arc<str>,
-        or_nothing: bool,
+        ignore_conflict: bool,
         output: &Output,
     ) -> Result<Step, SqlError> {
-        let Found { key, values, .. } =
-            progress.found.first().cloned().expect("the snapshot of an INSERT holds its new row");
-        let known = self.table(table)?;
-        let what = Lockable::Row(table.clone(), key.clone());
-        let foreign = known.rows.get(&key).and_then(|row| row.pending.as_ref()).is_some_and(|by| by.session != session);
+        let SnapshotRow { key, values, .. } =
+            progress.snapshot.first().cloned().expect("the snapshot of an INSERT holds its new row");
+        let relation = self.table(table)?;
+        let target = LockTarget::Row(table.clone(), key.clone());
+        let has_other_writer = relation
+            .rows
+            .get(&key)
+            .and_then(|row| row.pending.as_ref())
+            .is_some_and(|pending| pending.session != session);
         // A row that is merely locked conflicts immediately. With an uncommitted write, the insert must wait.
-        let is_there = known.seen(&key, session).is_some() && !foreign;
-        if !is_there && !self.take(&what, session, LockScope::Transaction) {
-            self.wait(what.clone(), session, LockScope::Transaction);
-            return Ok(Step::Wait(what));
+        let exists = relation.visible_row(&key, session).is_some() && !has_other_writer;
+        if !exists && !self.try_lock(&target, session, LockScope::Transaction) {
+            self.wait(target.clone(), session, LockScope::Transaction);
+            return Ok(Step::Wait(target));
         }
-        let known = self.table(table)?;
-        if known.seen(&key, session).is_none() {
-            progress.rows.push(chosen(known, output, &values)?);
+        let relation = self.table(table)?;
+        if relation.visible_row(&key, session).is_none() {
+            progress.rows.push(project(relation, output, &values)?);
             progress.count = 1;
-            self.put(session, table, &key, Some(values));
-        } else if !or_nothing {
-            return Err(SqlError::duplicate(table));
-        } else if !is_there {
-            let woken = self.database.locks.let_go(&what, session);
+            self.write_row(session, table, &key, Some(values));
+        } else if !ignore_conflict {
+            return Err(SqlError::unique_violation(table));
+        } else if !exists {
+            let woken = self.database.locks.release_row(&target, session);
             self.woken.extend(woken);
         }
         Ok(Step::Done(reply(output, progress.count, &progress.rows)))
@@ -229,109 +225,111 @@ impl Turn<'_> {
         table: &str,
         columns: &[Arc<str>],
         values: &[Expression],
-    ) -> Result<Found, SqlError> {
-        let known = self.table(table)?;
-        let scope = self.scope(session, known, None);
+    ) -> Result<SnapshotRow, SqlError> {
+        let relation = self.table(table)?;
+        let scope = self.scope(session, relation, None);
         for column in columns {
-            known.column(column)?;
+            relation.column(column)?;
         }
         let mut row = Vec::new();
-        for column in &known.columns {
+        for column in &relation.columns {
             let given = columns.iter().position(|name| *name == column.name);
             let expression = given.map_or(&column.default, |index| &values[index]);
-            let value = scope.value(expression, Some(column.kind))?;
-            row.push(column.kind.store(value, &column.name)?);
+            let value = scope.eval(expression, Some(column.kind))?;
+            row.push(column.kind.cast(value, &column.name)?);
         }
-        known.admit(&row)?;
-        Ok(Found { key: row[known.primary].clone(), values: row.into(), inserted: 0 })
+        relation.check_constraints(&row)?;
+        Ok(SnapshotRow { key: row[relation.primary].clone(), values: row.into(), row_id: 0 })
     }
 
-    fn updated(
+    fn apply_assignments(
         &self,
         session: SessionId,
         table: &str,
-        sets: &[(Arc<str>, Expression)],
+        assignments: &[(Arc<str>, Expression)],
         values: &Values,
     ) -> Result<Values, SqlError> {
-        let known = self.table(table)?;
-        let scope = self.scope(session, known, Some(values));
+        let relation = self.table(table)?;
+        let scope = self.scope(session, relation, Some(values));
         let mut row = values.to_vec();
-        for (name, expression) in sets {
-            let index = known.column(name)?;
-            let kind = known.columns[index].kind;
-            row[index] = kind.store(scope.value(expression, Some(kind))?, name)?;
+        for (name, expression) in assignments {
+            let index = relation.column(name)?;
+            let kind = relation.columns[index].kind;
+            row[index] = kind.cast(scope.eval(expression, Some(kind))?, name)?;
         }
-        known.admit(&row)?;
+        relation.check_constraints(&row)?;
         Ok(row.into())
     }
 
-    fn put(&mut self, session: SessionId, table: &Arc<str>, key: &Datum, values: Option<Values>) {
-        if let Some(known) = self.database.tables.get_mut(table) {
-            let is_absent = known.seen(key, session).is_none();
-            let row = known.rows.entry(key.clone()).or_default();
+    fn write_row(&mut self, session: SessionId, table: &Arc<str>, key: &Datum, values: Option<Values>) {
+        if let Some(relation) = self.database.tables.get_mut(table) {
+            let is_absent = relation.visible_row(key, session).is_none();
+            let row = relation.rows.entry(key.clone()).or_default();
             let is_new = is_absent || row.pending.as_ref().is_some_and(|pending| pending.is_new);
             row.pending = Some(Pending { session, values, is_new });
         }
-        if let Some(transaction) = self.state(session).and_then(|state| state.transaction.as_mut()) {
+        if let Some(transaction) = self.session_mut(session).and_then(|state| state.transaction.as_mut()) {
             transaction.touched.insert((table.clone(), key.clone()));
         }
     }
 
     fn advisory(&mut self, session: SessionId, advisory: &Advisory) -> Step {
-        let truth = |yes: bool| Step::Done(Reply::bulk(if yes { "t" } else { "f" }));
-        let nothing = Step::Done(Reply::bulk(""));
+        let boolean = |value: bool| Step::Done(Reply::bulk(if value { "t" } else { "f" }));
+        let void = Step::Done(Reply::bulk(""));
         match advisory {
-            Advisory::Count => Step::Done(Reply::Integer(self.database.locks.advisory(session))),
+            Advisory::Count => Step::Done(Reply::Integer(self.database.locks.advisory_count(session))),
             Advisory::UnlockAll => {
                 let woken = self.database.locks.end_session(session);
                 self.woken.extend(woken);
-                nothing
+                void
             }
             Advisory::Call(call, key) => {
-                let what = Lockable::Advisory(key.clone());
+                let target = LockTarget::Advisory(key.clone());
                 let scope = match call {
                     AdvisoryCall::TransactionLock | AdvisoryCall::TryTransactionLock => LockScope::Transaction,
                     _ => LockScope::Session,
                 };
                 match call {
                     AdvisoryCall::Lock | AdvisoryCall::TransactionLock => {
-                        if self.take(&what, session, scope) {
-                            return nothing;
+                        if self.try_lock(&target, session, scope) {
+                            return void;
                         }
-                        self.wait(what.clone(), session, scope);
-                        Step::Wait(what)
+                        self.wait(target.clone(), session, scope);
+                        Step::Wait(target)
                     }
-                    AdvisoryCall::TryLock | AdvisoryCall::TryTransactionLock => truth(self.take(&what, session, scope)),
+                    AdvisoryCall::TryLock | AdvisoryCall::TryTransactionLock => {
+                        boolean(self.try_lock(&target, session, scope))
+                    }
                     AdvisoryCall::Unlock => {
-                        let woken = self.database.locks.give_back(&what, session);
+                        let woken = self.database.locks.unlock(&target, session);
                         let held = woken.is_some();
                         self.woken.extend(woken.unwrap_or_default());
-                        truth(held)
+                        boolean(held)
                     }
                 }
             }
         }
     }
 
-    fn take(&mut self, what: &Lockable, session: SessionId, scope: LockScope) -> bool {
-        let by = self.state(session).and_then(|state| state.peer);
-        self.database.locks.take(what, session, scope, by)
+    fn try_lock(&mut self, target: &LockTarget, session: SessionId, scope: LockScope) -> bool {
+        let client = self.session_mut(session).and_then(|state| state.peer);
+        self.database.locks.try_acquire(target, session, scope, client)
     }
 
-    fn wait(&mut self, what: Lockable, session: SessionId, scope: LockScope) -> Reached {
-        let by = self.state(session).and_then(|state| state.peer);
-        self.database.locks.wait(&what, session, scope, by);
-        Reached::Wait(what)
+    fn wait(&mut self, target: LockTarget, session: SessionId, scope: LockScope) -> RowLock {
+        let client = self.session_mut(session).and_then(|state| state.peer);
+        self.database.locks.enqueue(&target, session, scope, client);
+        RowLock::Wait(target)
     }
 
     fn table(&self, name: &str) -> Result<&Table, SqlError> {
-        self.database.tables.get(name).ok_or_else(|| SqlError::no_table(name))
+        self.database.tables.get(name).ok_or_else(|| SqlError::undefined_table(name))
     }
 
-    fn scope<'a>(&'a self, session: SessionId, table: &'a Table, row: Option<&'a Values>) -> Scope<'a> {
+    fn scope<'a>(&'a self, session: SessionId, table: &'a Table, row: Option<&'a Values>) -> EvalContext<'a> {
         let transaction = self.database.sessions.get(&session).and_then(|state| state.transaction.as_ref());
         let began = transaction.map_or(self.now.wall, |transaction| transaction.began);
-        Scope { table, row: row.map(|values| &**values), began, clock: self.now.wall }
+        EvalContext { table, row: row.map(|values| &**values), began, clock: self.now.wall }
     }
 }
 
@@ -339,7 +337,7 @@ fn check_names(table: &Table, expression: &Expression) -> Result<(), SqlError> {
     match expression {
         Expression::Column(name) => table.column(name).map(|_| ()),
         Expression::Trim(inner) => check_names(table, inner),
-        Expression::Binary(one, _, other) => check_names(table, one).and_then(|()| check_names(table, other)),
+        Expression::Binary(left, _, right) => check_names(table, left).and_then(|()| check_names(table, right)),
         Expression::Literal(_) | Expression::Quoted(_) | Expression::Now | Expression::Clock => Ok(()),
     }
 }
@@ -352,7 +350,7 @@ fn check_output(table: &Table, output: &Output) -> Result<(), SqlError> {
 }
 
 /// Returns the output columns of a row.
-fn chosen(table: &Table, output: &Output, values: &Values) -> Result<Vec<Datum>, SqlError> {
+fn project(table: &Table, output: &Output, values: &Values) -> Result<Vec<Datum>, SqlError> {
     match output {
         Output::Count | Output::CountRow => Ok(Vec::new()),
         Output::Columns(columns) => {
@@ -365,8 +363,8 @@ fn chosen(table: &Table, output: &Output, values: &Values) -> Result<Vec<Datum>,
 fn reply(output: &Output, count: i64, rows: &[Vec<Datum>]) -> Reply {
     let Output::Columns(_) = output else { return Reply::Integer(count) };
     let row = |values: &Vec<Datum>| match &values[..] {
-        [value] => value.reply(),
-        values => Reply::Array(values.iter().map(Datum::reply).collect()),
+        [value] => value.to_reply(),
+        values => Reply::Array(values.iter().map(Datum::to_reply).collect()),
     };
     match rows {
         [] => Reply::Nil,
@@ -383,4 +381,3 @@ impl std::fmt::Display for AdvisoryKey {
         }
     }
 }
-//@ Visit Scan, visit scan, Reached RowLock, Row Locked, Passed Skipped, known relation, becomes new_values, shown returned, chosen project, reach lock_row, what target, is_there exists, fits matches, foreign has_other_writer, insert.by pending, by client, or_nothing ignore_conflict, updated apply_assignments, sets assignments, put write_row, truth boolean, yes value, nothing void, take try_lock, create create_table, seen projected, one left, other right

@@ -3,52 +3,54 @@
 use std::hash::Hasher;
 
 use super::Database;
-use super::executor::Turn;
+use super::executor::Executor;
 use crate::servers::{Delivery, Execution, Service};
 use crate::time::{LocalClock, LocalTime, Time};
 use crate::wire::{ClientId, Command, Records, Reply};
 
 impl Service for Database {
     fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
-        Turn::new(self, now).execute(client, command)
+        Executor::new(self, now).execute(client, command)
     }
 
     /// Statements block without a timeout, because the server's own timers cancel them.
     fn time_out(&mut self, _now: LocalTime, _client: ClientId) -> Reply {
-        super::SqlError::statement_timeout().reply()
+        super::SqlError::statement_timeout().to_reply()
     }
 
     fn disconnect(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery> {
-        self.ended.remove(&Some(client));
-        let session = self.bound.get(&Some(client)).copied();
-        let mut turn = Turn::new(self, now);
+        self.terminated.remove(&Some(client));
+        let session = self.peer_sessions.get(&Some(client)).copied();
+        let mut executor = Executor::new(self, now);
         if let Some(session) = session {
-            turn.hang_up(session);
+            executor.disconnect(session);
         }
-        turn.settle()
+        executor.resume_woken()
     }
 
     /// The session keeps its transaction and locks until the keepalive timeout.
-    fn cut_off(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery> {
+    fn partition(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery> {
         if self.settings.keep_alive.micros() == 0 {
             return self.disconnect(now, client);
         }
-        self.ended.remove(&Some(client));
-        if let Some(session) = self.bound.remove(&Some(client)).and_then(|session| self.sessions.get_mut(&session)) {
-            session.cut = Some(now.monotonic);
+        self.terminated.remove(&Some(client));
+        if let Some(session) =
+            self.peer_sessions.remove(&Some(client)).and_then(|session| self.sessions.get_mut(&session))
+        {
+            session.partitioned_at = Some(now.monotonic);
         }
         Vec::new()
     }
 
     fn expire(&mut self, now: LocalTime) -> Vec<Delivery> {
-        self.ring(now)
+        self.fire_timers(now)
     }
 
-    fn due(&self, clock: &LocalClock, now: Time) -> Option<Time> {
-        self.next_alarm().map(|at| clock.when_monotonic(now, at))
+    fn next_deadline(&self, clock: &LocalClock, now: Time) -> Option<Time> {
+        self.next_deadline().map(|at| clock.time_at_monotonic(now, at))
     }
 
-    fn down(&mut self, _now: LocalTime) {
+    fn stop(&mut self, _now: LocalTime) {
         for (_, row) in self.tables.iter_mut().flat_map(|(_, table)| &mut table.rows) {
             row.pending = None;
         }
@@ -56,14 +58,14 @@ impl Service for Database {
             table.rows.retain(|_, row| row.committed.is_some());
         }
         self.sessions.clear();
-        self.bound.clear();
+        self.peer_sessions.clear();
         self.idle.clear();
-        self.ended.clear();
+        self.terminated.clear();
         self.locks.clear();
     }
 
     /// Committed rows are durable. If data is lost, the tables remain but are empty.
-    fn up(&mut self, _now: LocalTime, data_kept: bool) {
+    fn restart(&mut self, _now: LocalTime, data_kept: bool) {
         if !data_kept {
             self.tables.iter_mut().for_each(|(_, table)| table.rows.clear());
         }
@@ -73,8 +75,7 @@ impl Service for Database {
         self.all_records(clock, now)
     }
 
-    fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         self.hash_relative(now, hasher);
     }
 }
-//@ turn executor

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::datum::Datum;
-use super::locks::Lockable;
+use super::locks::LockTarget;
 use super::sql::{Setting, Statement};
 use super::table::Values;
 use crate::time::Span;
@@ -24,11 +24,11 @@ pub(super) struct Session {
     pub peer: Peer,
     pub timeouts: Timeouts,
     pub transaction: Option<Transaction>,
-    pub waiting: Option<Waiting>,
+    pub waiting: Option<LockWait>,
     /// The connection was closed while a statement was blocked. The session ends when that statement completes.
     pub orphaned: bool,
     /// The start of a partition, which the server detects after its keepalive timeout.
-    pub cut: Option<i64>,
+    pub partitioned_at: Option<i64>,
 }
 
 /// A zero duration disables the timeout.
@@ -41,7 +41,7 @@ pub(super) struct Timeouts {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Transaction {
-    pub kind: Kind,
+    pub kind: TransactionKind,
     /// The wall-clock start time, as returned by `now()`.
     pub began: i64,
     /// The table and key of each modified row.
@@ -50,11 +50,11 @@ pub(super) struct Transaction {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Kind {
+pub(super) enum TransactionKind {
     /// Wraps a single statement.
-    Single,
+    Implicit,
     /// Started with `BEGIN`.
-    Block,
+    Explicit,
     /// Rolled back after an error. The client must still send `COMMIT` or `ROLLBACK`.
     Aborted,
 }
@@ -64,7 +64,7 @@ pub(super) enum Kind {
 pub(super) struct Progress {
     pub statement: Arc<Statement>,
     /// The matching rows in key order, or the new row of an `INSERT`.
-    pub found: Vec<Found>,
+    pub snapshot: Vec<SnapshotRow>,
     /// The number of rows or advisory locks processed so far.
     pub done: usize,
     /// The number of rows affected.
@@ -76,27 +76,27 @@ pub(super) struct Progress {
 
 /// A row as it was when the statement started.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Found {
+pub(super) struct SnapshotRow {
     pub key: Datum,
     pub values: Values,
     /// Distinguishes this row from a later row with the same key.
-    pub inserted: u64,
+    pub row_id: u64,
 }
 
 /// A statement that is blocked on a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Waiting {
+pub(super) struct LockWait {
     pub progress: Progress,
-    pub what: Lockable,
+    pub target: LockTarget,
     pub since: i64,
     /// The deadlock check runs only once per wait.
-    pub looked: bool,
+    pub deadlock_checked: bool,
 }
 
 impl Session {
     pub fn new(opened: i64, peer: Peer) -> Session {
         let timeouts = Timeouts::default();
-        Session { opened, peer, timeouts, transaction: None, waiting: None, orphaned: false, cut: None }
+        Session { opened, peer, timeouts, transaction: None, waiting: None, orphaned: false, partitioned_at: None }
     }
 
     pub fn set(&mut self, setting: Setting, span: Span) {
@@ -109,13 +109,12 @@ impl Session {
 
     /// Returns whether a transaction block is open, including an aborted one.
     pub fn is_in_block(&self) -> bool {
-        self.transaction.as_ref().is_some_and(|transaction| transaction.kind != Kind::Single)
+        self.transaction.as_ref().is_some_and(|transaction| transaction.kind != TransactionKind::Implicit)
     }
 }
 
 impl Transaction {
-    pub fn new(kind: Kind, began: i64) -> Transaction {
+    pub fn new(kind: TransactionKind, began: i64) -> Transaction {
         Transaction { kind, began, touched: BTreeSet::new(), idle_since: None }
     }
 }
-//@ cut partitioned_at, Kind TransactionKind, Single Implicit, Block Explicit, found snapshot, Found SnapshotRow, inserted row_id, Waiting LockWait, what target, looked deadlock_checked

@@ -6,7 +6,7 @@ use crate::time::Span;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Settings {
     /// Whether clients connect directly or through a pooler.
-    pub access: Access,
+    pub connection_mode: ConnectionMode,
     /// The time that a statement waits for a lock before it checks for a deadlock.
     pub deadlock_timeout: Span,
     /// The time until the server detects a dead connection (`tcp_keepalives_idle` plus the probes).
@@ -15,7 +15,7 @@ pub struct Settings {
 
 /// The mapping from client connections to server sessions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Access {
+pub enum ConnectionMode {
     /// Each connection has a dedicated session.
     Direct,
     /// Each transaction gets the most recently used idle session, or a new one. This matches PgBouncer with `pool_mode
@@ -29,7 +29,10 @@ pub enum Access {
 /// PostgreSQL's defaults, except that dead connections are detected immediately.
 impl Default for Settings {
     fn default() -> Settings {
-        Settings { access: Access::Direct, deadlock_timeout: Span::from_secs(1), keep_alive: Span::ZERO }
+        Settings {
+            connection_mode: ConnectionMode::Direct,
+            deadlock_timeout: Span::from_secs(1),
+            keep_alive: Span::ZERO,
+        }
     }
 }
-//@ Access ConnectionMode, access connection_mode

@@ -3,45 +3,55 @@
 use std::hash::{Hash, Hasher};
 
 use super::datum::Datum;
-use super::session::{Found, Progress, Session, Transaction, Waiting};
+use super::session::{LockWait, Progress, Session, SnapshotRow, Transaction};
 use super::sql::Statement;
 use super::table::{Pending, Row, Table, Values};
-use super::{Access, Database};
+use super::{ConnectionMode, Database};
 use crate::time::LocalTime;
 
 impl Database {
-    pub(super) fn hash_relative(&self, now: LocalTime, out: &mut impl Hasher) {
+    pub(super) fn hash_relative(&self, now: LocalTime, hasher: &mut impl Hasher) {
         // The settings are constant during a run. The row counter only supplies unique ids.
-        let Database { settings, tables, sessions, opened, bound, idle, ended, locks, created: _ } = self;
+        let Database {
+            settings,
+            tables,
+            sessions,
+            sessions_opened,
+            peer_sessions,
+            idle,
+            terminated,
+            locks,
+            rows_created: _,
+        } = self;
         // The name equals the map key, and a table's schema never changes.
         for (name, Table { name: _, columns: _, primary: _, rows }) in tables.iter() {
-            (name, rows.len()).hash(out);
+            (name, rows.len()).hash(hasher);
             // Row ids matter only when compared with a snapshot, which `hash_snapshot` covers.
-            for (key, Row { committed, pending, created_by, created: _, inserted: _ }) in rows.iter() {
-                (key, created_by).hash(out);
-                hash_values(committed.as_ref(), now, out);
+            for (key, Row { committed, pending, created_by, created: _, row_id: _ }) in rows.iter() {
+                (key, created_by).hash(hasher);
+                hash_values(committed.as_ref(), now, hasher);
                 let (writer, values) = pending
                     .as_ref()
                     .map(|Pending { session, values, is_new }| ((session, is_new), values.as_ref()))
                     .unzip();
-                writer.hash(out);
-                hash_values(values.flatten(), now, out);
+                writer.hash(hasher);
+                hash_values(values.flatten(), now, hasher);
             }
         }
         for (id, session) in sessions.iter() {
-            id.hash(out);
-            session.hash_relative(now, settings.access, out);
-            self.hash_found(session, now, out);
+            id.hash(hasher);
+            session.hash_relative(now, settings.connection_mode, hasher);
+            self.hash_snapshot(session, now, hasher);
         }
-        (opened, bound, idle).hash(out);
+        (sessions_opened, peer_sessions, idle).hash(hasher);
         // The stored error is always the idle-in-transaction timeout.
-        ended.keys().for_each(|peer| peer.hash(out));
-        locks.hash_order(out);
+        terminated.keys().for_each(|peer| peer.hash(hasher));
+        locks.hash_state(hasher);
     }
 
     /// Hashes the rows that a blocked statement has yet to visit, and whether each has been replaced since.
-    fn hash_found(&self, session: &Session, now: LocalTime, out: &mut impl Hasher) {
-        let Some(Waiting { progress, .. }) = &session.waiting else { return };
+    fn hash_snapshot(&self, session: &Session, now: LocalTime, hasher: &mut impl Hasher) {
+        let Some(LockWait { progress, .. }) = &session.waiting else { return };
         let (Statement::Insert { table, .. }
         | Statement::Update { table, .. }
         | Statement::Delete { table, .. }
@@ -50,43 +60,42 @@ impl Database {
             return;
         };
         let table = self.tables.get(table);
-        for Found { key, values, inserted } in progress.found.iter().skip(progress.done) {
-            (key, table.map(|table| table.inserted(key) == *inserted)).hash(out);
-            hash_values(Some(values), now, out);
+        for SnapshotRow { key, values, row_id } in progress.snapshot.iter().skip(progress.done) {
+            (key, table.map(|table| table.row_id(key) == *row_id)).hash(hasher);
+            hash_values(Some(values), now, hasher);
         }
     }
 }
 
 impl Session {
-    fn hash_relative(&self, now: LocalTime, access: Access, out: &mut impl Hasher) {
-        let Session { opened, peer, timeouts, transaction, waiting, orphaned, cut } = self;
-        (peer, timeouts, orphaned).hash(out);
-        cut.map(|at| now.monotonic - at).hash(out);
+    fn hash_relative(&self, now: LocalTime, access: ConnectionMode, hasher: &mut impl Hasher) {
+        let Session { opened, peer, timeouts, transaction, waiting, orphaned, partitioned_at } = self;
+        (peer, timeouts, orphaned).hash(hasher);
+        partitioned_at.map(|at| now.monotonic - at).hash(hasher);
         if let Some(Transaction { kind, began, touched, idle_since }) = transaction {
-            (kind, now.wall - began, touched).hash(out);
-            idle_since.map(|at| now.monotonic - at).hash(out);
+            (kind, now.wall - began, touched).hash(hasher);
+            idle_since.map(|at| now.monotonic - at).hash(hasher);
         }
-        if let Some(Waiting { progress, what, since, looked }) = waiting {
+        if let Some(LockWait { progress, target, since, deadlock_checked }) = waiting {
             // `Database::hash_snapshot` covers the snapshot.
-            let Progress { statement, found: _, done, count, rows, started } = progress;
-            (what, now.monotonic - since, looked).hash(out);
-            (statement, done, count, rows).hash(out);
-            (now.monotonic - started).hash(out);
+            let Progress { statement, snapshot: _, done, count, rows, started } = progress;
+            (target, now.monotonic - since, deadlock_checked).hash(hasher);
+            (statement, done, count, rows).hash(hasher);
+            (now.monotonic - started).hash(hasher);
         }
         // Only a pooler acts on the age of a session.
-        if matches!(access, Access::Pooled { .. }) {
-            (now.monotonic - opened).hash(out);
+        if matches!(access, ConnectionMode::Pooled { .. }) {
+            (now.monotonic - opened).hash(hasher);
         }
     }
 }
 
-fn hash_values(values: Option<&Values>, now: LocalTime, out: &mut impl Hasher) {
-    values.is_some().hash(out);
+fn hash_values(values: Option<&Values>, now: LocalTime, hasher: &mut impl Hasher) {
+    values.is_some().hash(hasher);
     for value in values.iter().flat_map(|values| values.iter()) {
         match value {
-            Datum::Instant(at) => (at - now.wall).hash(out),
-            value => value.hash(out),
+            Datum::Timestamp(at) => (at - now.wall).hash(hasher),
+            value => value.hash(hasher),
         }
     }
 }
-//@ hash_found hash_snapshot, out hasher, what target, looked deadlock_checked, cut partitioned_at, ended terminated, bound peer_sessions, inserted row_id

@@ -33,7 +33,7 @@ pub(super) struct Row {
     /// The sequence number of that insert or acquisition.
     pub created: u64,
     /// The sequence number of the insert. Unlike `created`, it does not change with the lease holder.
-    pub inserted: u64,
+    pub row_id: u64,
 }
 
 /// An uncommitted row version.
@@ -48,7 +48,7 @@ pub(super) struct Pending {
 
 /// The context in which an expression is evaluated.
 #[derive(Clone, Copy)]
-pub(super) struct Scope<'a> {
+pub(super) struct EvalContext<'a> {
     pub table: &'a Table,
     /// `None` in a `VALUES` list.
     pub row: Option<&'a [Datum]>,
@@ -60,11 +60,11 @@ pub(super) struct Scope<'a> {
 
 impl Table {
     pub fn column(&self, name: &str) -> Result<usize, SqlError> {
-        self.columns.iter().position(|column| *column.name == *name).ok_or_else(|| SqlError::no_column(name))
+        self.columns.iter().position(|column| *column.name == *name).ok_or_else(|| SqlError::undefined_column(name))
     }
 
     /// Returns the session's uncommitted version of a row if it has one, and the committed version otherwise.
-    pub fn seen(&self, key: &Datum, session: SessionId) -> Option<&Values> {
+    pub fn visible_row(&self, key: &Datum, session: SessionId) -> Option<&Values> {
         let row = self.rows.get(key)?;
         match &row.pending {
             Some(pending) if pending.session == session => pending.values.as_ref(),
@@ -73,123 +73,124 @@ impl Table {
     }
 
     /// Returns the id of the committed row with this key, or 0 if there is none.
-    pub fn inserted(&self, key: &Datum) -> u64 {
-        self.rows.get(key).map_or(0, |row| row.inserted)
+    pub fn row_id(&self, key: &Datum) -> u64 {
+        self.rows.get(key).map_or(0, |row| row.row_id)
     }
 
-    pub fn admit(&self, values: &[Datum]) -> Result<(), SqlError> {
+    pub fn check_constraints(&self, values: &[Datum]) -> Result<(), SqlError> {
         for (column, value) in self.columns.iter().zip(values) {
             if column.not_null && *value == Datum::Null {
                 let (column, table) = (&column.name, &self.name);
-                let said =
+                let message =
                     format!("null value in column \"{column}\" of relation \"{table}\" violates not-null constraint");
-                return Err(SqlError::new("23502", said));
+                return Err(SqlError::new("23502", message));
             }
             let Some(check) = &column.check else { continue };
-            let scope = Scope { table: self, row: Some(values), began: 0, clock: 0 };
+            let scope = EvalContext { table: self, row: Some(values), began: 0, clock: 0 };
             // A `CHECK` that evaluates to `NULL` passes.
-            if scope.truth(check)? == Some(false) {
+            if scope.eval_condition(check)? == Some(false) {
                 let (column, table) = (&column.name, &self.name);
-                let said =
+                let message =
                     format!("new row for relation \"{table}\" violates check constraint \"{table}_{column}_check\"");
-                return Err(SqlError::new("23514", said));
+                return Err(SqlError::new("23514", message));
             }
         }
         Ok(())
     }
 }
 
-impl Scope<'_> {
+impl EvalContext<'_> {
     /// Returns whether the row satisfies all conditions.
-    pub fn holds(&self, filter: &[Condition]) -> Result<bool, SqlError> {
+    pub fn matches(&self, filter: &[Condition]) -> Result<bool, SqlError> {
         for condition in filter {
-            if self.truth(condition)? != Some(true) {
+            if self.eval_condition(condition)? != Some(true) {
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    fn truth(&self, condition: &Condition) -> Result<Option<bool>, SqlError> {
+    fn eval_condition(&self, condition: &Condition) -> Result<Option<bool>, SqlError> {
         let column = self.table.column(&condition.column)?;
         let kind = self.table.columns[column].kind;
-        let row = self.row.ok_or_else(|| SqlError::no_column(&condition.column))?;
-        let other = self.value(&condition.expression, Some(kind))?;
-        let order = row[column].compare(&other, condition.comparison.symbol())?;
+        let row = self.row.ok_or_else(|| SqlError::undefined_column(&condition.column))?;
+        let right = self.eval(&condition.expression, Some(kind))?;
+        let order = row[column].compare(&right, condition.comparison.symbol())?;
         Ok(order.map(|order| match condition.comparison {
             Comparison::Equal => order == Ordering::Equal,
-            Comparison::Unequal => order != Ordering::Equal,
+            Comparison::NotEqual => order != Ordering::Equal,
             Comparison::Less => order == Ordering::Less,
-            Comparison::AtMost => order != Ordering::Greater,
+            Comparison::LessOrEqual => order != Ordering::Greater,
             Comparison::Greater => order == Ordering::Greater,
-            Comparison::AtLeast => order != Ordering::Less,
+            Comparison::GreaterOrEqual => order != Ordering::Less,
         }))
     }
 
     /// Evaluates an expression. A bare string literal is parsed as `expected_type`.
-    pub fn value(&self, expression: &Expression, wanted: Option<Type>) -> Result<Datum, SqlError> {
+    pub fn eval(&self, expression: &Expression, expected_type: Option<Type>) -> Result<Datum, SqlError> {
         match expression {
             Expression::Literal(value) => Ok(value.clone()),
-            Expression::Quoted(text) => wanted.unwrap_or(Type::Text).read(text),
+            Expression::Quoted(text) => expected_type.unwrap_or(Type::Text).parse_literal(text),
             Expression::Column(name) => {
-                let row = self.row.ok_or_else(|| SqlError::no_column(name))?;
+                let row = self.row.ok_or_else(|| SqlError::undefined_column(name))?;
                 Ok(row[self.table.column(name)?].clone())
             }
-            Expression::Now => Ok(Datum::Instant(self.began)),
-            Expression::Clock => Ok(Datum::Instant(self.clock)),
-            Expression::Trim(inner) => match self.value(inner, Some(Type::Text))? {
+            Expression::Now => Ok(Datum::Timestamp(self.began)),
+            Expression::Clock => Ok(Datum::Timestamp(self.clock)),
+            Expression::Trim(inner) => match self.eval(inner, Some(Type::Text))? {
                 Datum::Text(text) => Ok(Datum::text(text.trim_matches(' '))),
                 Datum::Null => Ok(Datum::Null),
-                other => Err(SqlError::new("42883", format!("function btrim({}) does not exist", other.type_name()))),
+                right => Err(SqlError::new("42883", format!("function btrim({}) does not exist", right.type_name()))),
             },
-            Expression::Binary(one, operator, other) => {
-                combine(&self.value(one, None)?, *operator, &self.value(other, None)?)
+            Expression::Binary(left, operator, right) => {
+                eval_binary(&self.eval(left, None)?, *operator, &self.eval(right, None)?)
             }
         }
     }
 }
 
-fn combine(one: &Datum, operator: Operator, other: &Datum) -> Result<Datum, SqlError> {
-    let out_of_range =
-        |what: &str| SqlError::new(if what == "bigint" { "22003" } else { "22008" }, format!("{what} out of range"));
-    let sum = |one: &i64, other: &i64| match operator {
-        Operator::Minus => one.checked_sub(*other),
-        _ => one.checked_add(*other),
+fn eval_binary(left: &Datum, operator: Operator, right: &Datum) -> Result<Datum, SqlError> {
+    let out_of_range = |type_name: &str| {
+        SqlError::new(if type_name == "bigint" { "22003" } else { "22008" }, format!("{type_name} out of range"))
     };
-    match (one, operator, other) {
+    let sum = |left: &i64, right: &i64| match operator {
+        Operator::Minus => left.checked_sub(*right),
+        _ => left.checked_add(*right),
+    };
+    match (left, operator, right) {
         (Datum::Null, _, _) | (_, _, Datum::Null) => Ok(Datum::Null),
-        (Datum::Text(one), Operator::Concat, other) => Ok(Datum::text(&format!("{one}{other}"))),
-        (one, Operator::Concat, Datum::Text(other)) => Ok(Datum::text(&format!("{one}{other}"))),
-        (_, Operator::Concat, _) => Err(SqlError::no_operator(one, operator.symbol(), other)),
-        (Datum::Integer(one), _, Datum::Integer(other)) => {
-            sum(one, other).map(Datum::Integer).ok_or_else(|| out_of_range("bigint"))
+        (Datum::Text(left), Operator::Concat, right) => Ok(Datum::text(&format!("{left}{right}"))),
+        (left, Operator::Concat, Datum::Text(right)) => Ok(Datum::text(&format!("{left}{right}"))),
+        (_, Operator::Concat, _) => Err(SqlError::undefined_operator(left, operator.symbol(), right)),
+        (Datum::Integer(left), _, Datum::Integer(right)) => {
+            sum(left, right).map(Datum::Integer).ok_or_else(|| out_of_range("bigint"))
         }
-        (Datum::Instant(one), _, Datum::Interval(other)) => {
-            sum(one, other).map(Datum::Instant).ok_or_else(|| out_of_range("timestamp"))
+        (Datum::Timestamp(left), _, Datum::Interval(right)) => {
+            sum(left, right).map(Datum::Timestamp).ok_or_else(|| out_of_range("timestamp"))
         }
-        (Datum::Interval(one), _, Datum::Interval(other)) => {
-            sum(one, other).map(Datum::Interval).ok_or_else(|| out_of_range("interval"))
+        (Datum::Interval(left), _, Datum::Interval(right)) => {
+            sum(left, right).map(Datum::Interval).ok_or_else(|| out_of_range("interval"))
         }
-        _ => Err(SqlError::no_operator(one, operator.symbol(), other)),
+        _ => Err(SqlError::undefined_operator(left, operator.symbol(), right)),
     }
 }
 
 /// The column indices of a ShedLock-style lease table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Lease {
+pub(super) struct LeaseColumns {
     locked_by: usize,
     lock_until: usize,
 }
 
 impl Table {
     /// Returns the lease columns if the table has both `locked_by` and `lock_until`.
-    pub fn lease(&self) -> Option<Lease> {
-        let lock_until = self.column("lock_until").ok().filter(|column| self.columns[*column].kind == Type::Instant);
-        Some(Lease { locked_by: self.column("locked_by").ok()?, lock_until: lock_until? })
+    pub fn lease(&self) -> Option<LeaseColumns> {
+        let lock_until = self.column("lock_until").ok().filter(|column| self.columns[*column].kind == Type::Timestamp);
+        Some(LeaseColumns { locked_by: self.column("locked_by").ok()?, lock_until: lock_until? })
     }
 }
 
-impl Lease {
+impl LeaseColumns {
     /// Returns whether an update is a new acquisition rather than a renewal.
     pub fn is_taken_over(self, old: &Values, new: &Values, now: i64) -> bool {
         old[self.locked_by] != new[self.locked_by] || self.until(old) <= Some(now)
@@ -198,9 +199,8 @@ impl Lease {
     /// Returns the expiry time on the server's wall clock.
     pub fn until(self, values: &Values) -> Option<i64> {
         match values[self.lock_until] {
-            Datum::Instant(until) => Some(until),
+            Datum::Timestamp(until) => Some(until),
             _ => None,
         }
     }
 }
-//@ inserted row_id, Scope EvalContext, seen visible_row, admit check_constraints, said message, holds matches, truth eval_condition, Scope.value eval, wanted expected_type, one left, other right, combine eval_binary, what type_name, Lease LeaseColumns

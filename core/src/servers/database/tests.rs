@@ -2,14 +2,14 @@
 
 use expect_test::{Expect, expect};
 
-use super::{Access, Database, Settings};
+use super::{ConnectionMode, Database, Settings};
 use crate::servers::{Delivery, Outcome, Service};
 use crate::time::{LocalClock, LocalTime, Span, Time};
 use crate::wire::{ClientId, Command};
 
 /// Runs a script and returns its transcript. Each line is `A: statement`, `A!` (disconnect), `A?` (partition) or `+1s`
 /// (advance the clock).
-fn play(settings: Settings, text: &str) -> String {
+fn run_script(settings: Settings, text: &str) -> String {
     let mut database = Database::new(settings);
     let mut log = String::new();
     let mut now = 0_i64;
@@ -33,7 +33,7 @@ fn play(settings: Settings, text: &str) -> String {
         if let Some(span) = line.strip_prefix('+') {
             let end = now + span.parse::<Span>().expect("a span").micros() as i64;
             let clock = LocalClock::default();
-            while let Some(due) = database.due(&clock, Time(now as u64)).filter(|due| due.0 as i64 <= end) {
+            while let Some(due) = database.next_deadline(&clock, Time(now as u64)).filter(|due| due.0 as i64 <= end) {
                 now = now.max(due.0 as i64);
                 let deliveries = database.expire(at(now));
                 log += &format!("{line}: at {}\n", Span(now as u64));
@@ -45,7 +45,7 @@ fn play(settings: Settings, text: &str) -> String {
             log += &format!("{line}\n");
             write(&mut log, deliveries);
         } else if line.ends_with('?') {
-            let deliveries = database.cut_off(at(now), client);
+            let deliveries = database.partition(at(now), client);
             log += &format!("{line}\n");
             write(&mut log, deliveries);
         } else {
@@ -62,7 +62,7 @@ fn play(settings: Settings, text: &str) -> String {
 }
 
 fn check(text: &str, expected: Expect) {
-    expected.assert_eq(&play(Settings::default(), text));
+    expected.assert_eq(&run_script(Settings::default(), text));
 }
 
 #[test]
@@ -276,7 +276,7 @@ fn transaction_advisory_lock_is_released_on_commit() {
 #[test]
 fn partitioned_session_rolls_back_after_keepalive() {
     let settings = Settings { keep_alive: Span::from_secs(60), ..Settings::default() };
-    let log = play(
+    let log = run_script(
         settings,
         "A: BEGIN
          A: UPDATE stock SET qty = 1 WHERE id = 'a'
@@ -325,8 +325,11 @@ fn blocked_session_keeps_its_locks_after_disconnect() {
 
 #[test]
 fn pooler_shares_sessions_between_clients() {
-    let settings = Settings { access: Access::Pooled { lifetime: Span::from_secs(3_600) }, ..Settings::default() };
-    let log = play(
+    let settings = Settings {
+        connection_mode: ConnectionMode::Pooled { lifetime: Span::from_secs(3_600) },
+        ..Settings::default()
+    };
+    let log = run_script(
         settings,
         "A: SELECT pg_advisory_lock(hashtext('lock'))
          C: SELECT pg_try_advisory_lock(hashtext('lock'))
@@ -422,7 +425,7 @@ fn lease_row_uses_the_server_clock() {
 
 #[test]
 fn invalid_statements_return_postgresql_error_codes() {
-    let wrong = [
+    let invalid = [
         "SELEKT 1",
         "SELECT qty FROM stock",
         "SELECT qty FROM stocks WHERE id = 'a'",
@@ -441,7 +444,7 @@ fn invalid_statements_return_postgresql_error_codes() {
         "SAVEPOINT s",
         "",
     ];
-    let text: Vec<String> = wrong.iter().map(|statement| format!("A: {statement} ")).collect();
+    let text: Vec<String> = invalid.iter().map(|statement| format!("A: {statement} ")).collect();
     let mut database = Database::default();
     database.execute(
         LocalTime::default(),
@@ -489,15 +492,14 @@ fn crash_keeps_only_committed_data() {
     sql(&mut database, 1, "BEGIN");
     sql(&mut database, 1, "UPDATE stock SET qty = 4 WHERE id = 'a'");
     sql(&mut database, 1, "INSERT INTO stock (id, qty) VALUES ('b', 1)");
-    database.down(now);
-    database.up(now, true);
+    database.stop(now);
+    database.restart(now, true);
     assert_eq!(
         sql(&mut database, 1, "SELECT id, qty FROM stock WHERE qty > 0").as_deref(),
         Some("[\"a\", (integer) 5]")
     );
     assert_eq!(sql(&mut database, 1, "SELECT pg_try_advisory_lock(1)").as_deref(), Some("\"t\""));
-    database.down(now);
-    database.up(now, false);
+    database.stop(now);
+    database.restart(now, false);
     assert_eq!(sql(&mut database, 1, "SELECT count(*) FROM stock WHERE qty > 0").as_deref(), Some("(integer) 0"));
 }
-//@ play run_script, wrong invalid

@@ -38,10 +38,10 @@ pub use parse::{Operation, Request};
 use store::Store;
 
 /// 1.5 times the election timeout of 1 s, rounded up.
-const SHORTEST: i64 = 2;
+const MIN_TTL_SECONDS: i64 = 2;
 
 /// etcd's upper limit.
-const LONGEST: i64 = 9_000_000_000;
+const MAX_TTL_SECONDS: i64 = 9_000_000_000;
 
 /// An etcd cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -55,34 +55,34 @@ impl Etcd {
     fn run(&mut self, now: LocalTime, client: Option<ClientId>, request: Request<'_>) -> Outcome {
         let reply = match request {
             Request::Grant { seconds } => {
-                let seconds = seconds.clamp(SHORTEST, LONGEST);
+                let seconds = seconds.clamp(MIN_TTL_SECONDS, MAX_TTL_SECONDS);
                 let lease = self.leases.grant(now.monotonic, Span::from_secs(seconds.cast_unsigned()), ());
                 Reply::Array(vec![Reply::bulk(lease.to_string()), Reply::Integer(seconds)])
             }
             Request::KeepAlive { lease } => {
-                let seconds = |length: Span| Reply::Integer((length.as_millis() / 1_000).cast_signed());
-                self.leases.renew(now.monotonic, lease).map_or_else(no_lease, seconds)
+                let seconds = |ttl: Span| Reply::Integer((ttl.as_millis() / 1_000).cast_signed());
+                self.leases.renew(now.monotonic, lease).map_or_else(lease_not_found, seconds)
             }
-            Request::Revoke { lease } if self.leases.end(lease).is_some() => {
-                self.store.delete_all(lease);
+            Request::Revoke { lease } if self.leases.revoke(lease).is_some() => {
+                self.store.delete_attached(lease);
                 Reply::ok()
             }
-            Request::Revoke { .. } => no_lease(),
+            Request::Revoke { .. } => lease_not_found(),
             Request::Watch { key, revision } => match client {
-                Some(client) if self.store.stands_since(key, revision) => {
-                    return self.watches.wait(client, key);
+                Some(client) if self.store.exists_since(key, revision) => {
+                    return self.watches.register(client, key);
                 }
-                _ => watch::notice(DELETED, key),
+                _ => watch::notification(DELETE_EVENT, key),
             },
-            Request::Single(operation) => match self.refusal(&[operation]) {
-                Some(refusal) => refusal,
+            Request::Single(operation) => match self.check_leases(&[operation]) {
+                Some(error) => error,
                 None => {
                     let revision = self.store.next_revision();
                     self.store.apply(operation, client, revision)
                 }
             },
             Request::Transaction { key, created, then, otherwise } => {
-                let succeeded = self.store.created(key) == created;
+                let succeeded = self.store.create_revision(key) == created;
                 self.transact(client, succeeded, if succeeded { &then } else { &otherwise })
             }
         };
@@ -91,8 +91,8 @@ impl Etcd {
 
     /// Applies the operations atomically, at a single revision.
     fn transact(&mut self, client: Option<ClientId>, succeeded: bool, operations: &[Operation<'_>]) -> Reply {
-        if let Some(refusal) = self.refusal(operations) {
-            return refusal;
+        if let Some(error) = self.check_leases(operations) {
+            return error;
         }
         let revision = self.store.next_revision();
         let mut replies = vec![Reply::Integer(i64::from(succeeded))];
@@ -103,90 +103,89 @@ impl Etcd {
     }
 
     /// Returns an error reply if any `put` refers to a lease that does not exist.
-    fn refusal(&self, operations: &[Operation<'_>]) -> Option<Reply> {
+    fn check_leases(&self, operations: &[Operation<'_>]) -> Option<Reply> {
         let missing = |operation: &Operation<'_>| match operation {
-            Operation::Put { lease: Some(lease), .. } => !self.leases.is_on(*lease),
+            Operation::Put { lease: Some(lease), .. } => !self.leases.is_active(*lease),
             _ => false,
         };
-        operations.iter().any(missing).then(no_lease)
+        operations.iter().any(missing).then(lease_not_found)
     }
 
-    fn end_leases(&mut self, now: LocalTime) {
-        for (lease, ()) in self.leases.end_overdue(now.monotonic) {
-            self.store.delete_all(lease);
+    fn expire_leases(&mut self, now: LocalTime) {
+        for (lease, ()) in self.leases.remove_expired(now.monotonic) {
+            self.store.delete_attached(lease);
         }
     }
 
     /// Completes the watches on deleted keys.
-    fn tell_watchers(&mut self) -> Vec<Delivery> {
-        self.watches.answer(DELETED, |key| self.store.created(key) > 0)
+    fn notify_watchers(&mut self) -> Vec<Delivery> {
+        self.watches.notify_deleted(DELETE_EVENT, |key| self.store.create_revision(key) > 0)
     }
 }
 
-const DELETED: &str = "DELETE";
+const DELETE_EVENT: &str = "DELETE";
 
-fn no_lease() -> Reply {
+fn lease_not_found() -> Reply {
     Reply::Error("NotFound requested lease not found".into())
 }
 
 impl Service for Etcd {
     fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
-        self.end_leases(now);
-        let words = command.texts().unwrap_or_default();
-        let outcome = match Request::read(&words) {
+        self.expire_leases(now);
+        let args = command.str_args().unwrap_or_default();
+        let outcome = match Request::parse(&args) {
             Some(request) => self.run(now, client, request),
             None => Outcome::Reply(Reply::Error(format!("InvalidArgument not a command of this model: {command}"))),
         };
-        Execution { outcome, deliveries: self.tell_watchers() }
+        Execution { outcome, deliveries: self.notify_watchers() }
     }
 
     fn time_out(&mut self, _now: LocalTime, client: ClientId) -> Reply {
-        self.watches.forget(client);
+        self.watches.cancel(client);
         Reply::Nil
     }
 
     fn disconnect(&mut self, _now: LocalTime, client: ClientId) -> Vec<Delivery> {
-        self.watches.forget(client);
+        self.watches.cancel(client);
         Vec::new()
     }
 
     fn expire(&mut self, now: LocalTime) -> Vec<Delivery> {
-        self.end_leases(now);
-        self.tell_watchers()
+        self.expire_leases(now);
+        self.notify_watchers()
     }
 
     /// Leases do not expire while there is no leader.
-    fn down(&mut self, _now: LocalTime) {
+    fn stop(&mut self, _now: LocalTime) {
         self.watches.clear();
-        self.leases.stop_counting();
+        self.leases.suspend_expiry();
     }
 
-    fn up(&mut self, now: LocalTime, data_kept: bool) {
+    fn restart(&mut self, now: LocalTime, data_kept: bool) {
         if !data_kept {
             *self = Etcd::default();
         }
-        self.leases.start_anew(now.monotonic);
+        self.leases.renew_all(now.monotonic);
     }
 
     fn records(&self, clock: &LocalClock, now: Time) -> Records {
-        let shown = self.store.keys().map(|(key, entry)| {
-            let ends = entry.lease.and_then(|lease| self.leases.ends(lease));
-            let gone_at = ends.map(|ends| clock.when_monotonic(now, ends));
+        let records = self.store.keys().map(|(key, entry)| {
+            let expiry = entry.lease.and_then(|lease| self.leases.expiry(lease));
+            let expires_at = expiry.map(|expiry| clock.time_at_monotonic(now, expiry));
             let value = RecordValue::Text(entry.value.clone());
-            (key.clone(), Record { value, gone_at, created_by: entry.created_by, created: entry.created })
+            (key.clone(), Record { value, expires_at, created_by: entry.created_by, generation: entry.create_revision })
         });
-        shown.collect()
+        records.collect()
     }
 
-    fn lapses(&self, clock: &LocalClock, now: Time) -> Vec<Time> {
-        self.leases.all_ends().map(|ends| clock.when_monotonic(now, ends)).collect()
+    fn hidden_expiries(&self, clock: &LocalClock, now: Time) -> Vec<Time> {
+        self.leases.expiries().map(|expiry| clock.time_at_monotonic(now, expiry)).collect()
     }
 
-    fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Etcd { store, leases, watches } = self;
-        store.remember(hasher);
-        leases.remember(now.monotonic, hasher);
+        store.hash_state(hasher);
+        leases.hash_state(now.monotonic, hasher);
         watches.hash(hasher);
     }
 }
-//@ SHORTEST MIN_TTL_SECONDS, LONGEST MAX_TTL_SECONDS, Etcd.refusal check_leases, refusal error, end_leases expire_leases, tell_watchers notify_watchers, DELETED DELETE_EVENT, no_lease lease_not_found, words args, shown records, ends expiry, length ttl

@@ -78,22 +78,22 @@ pub enum Operation<'a> {
 
 impl<'a> Request<'a> {
     /// Parses a command. Returns `None` if it is malformed or unsupported.
-    pub fn read(words: &[&'a str]) -> Option<Request<'a>> {
-        Some(match *words {
+    pub fn parse(args: &[&'a str]) -> Option<Request<'a>> {
+        Some(match *args {
             ["lease", "grant", seconds] => Request::Grant { seconds: seconds.parse().ok()? },
             ["lease", "keep-alive", lease] => Request::KeepAlive { lease: lease.parse().ok()? },
             ["lease", "revoke", lease] => Request::Revoke { lease: lease.parse().ok()? },
-            ["watch", key, revision] => Request::Watch { key, revision: flag(revision, "--rev=")? },
+            ["watch", key, revision] => Request::Watch { key, revision: parse_flag(revision, "--rev=")? },
             ["txn", "if", condition, "then", ref rest @ ..] => {
                 let (key, created) = condition.strip_prefix("create(")?.split_once(")=")?;
-                let (then, otherwise) = match rest.iter().position(|word| *word == "else") {
-                    Some(place) => (&rest[..place], &rest[place + 1..]),
+                let (then, otherwise) = match rest.iter().position(|arg| *arg == "else") {
+                    Some(index) => (&rest[..index], &rest[index + 1..]),
                     None => (rest, &[][..]),
                 };
                 let (then, otherwise) = (operations(then)?, operations(otherwise)?);
                 Request::Transaction { key, created: created.parse().ok()?, then, otherwise }
             }
-            _ => match Operation::read(words)? {
+            _ => match Operation::parse(args)? {
                 (operation, []) => Request::Single(operation),
                 _ => return None,
             },
@@ -103,16 +103,16 @@ impl<'a> Request<'a> {
 
 impl<'a> Operation<'a> {
     /// Parses one operation and returns it with the remaining arguments.
-    fn read<'w>(words: &'w [&'a str]) -> Option<(Operation<'a>, &'w [&'a str])> {
-        Some(match words {
+    fn parse<'w>(args: &'w [&'a str]) -> Option<(Operation<'a>, &'w [&'a str])> {
+        Some(match args {
             ["put", key, value, lease, rest @ ..] if lease.starts_with("--lease=") => {
-                (Operation::Put { key, value, lease: Some(flag(lease, "--lease=")?) }, rest)
+                (Operation::Put { key, value, lease: Some(parse_flag(lease, "--lease=")?) }, rest)
             }
             ["put", key, value, rest @ ..] => (Operation::Put { key, value, lease: None }, rest),
             ["del", key, rest @ ..] => (Operation::Delete { key }, rest),
             ["get", prefix, "--first", rest @ ..] => (Operation::First { prefix }, rest),
             ["get", prefix, revision, rest @ ..] if revision.starts_with("--") => {
-                (Operation::LastBefore { prefix, revision: flag(revision, "--last-before=")? }, rest)
+                (Operation::LastBefore { prefix, revision: parse_flag(revision, "--last-before=")? }, rest)
             }
             ["get", key, rest @ ..] => (Operation::Get { key }, rest),
             _ => return None,
@@ -120,17 +120,16 @@ impl<'a> Operation<'a> {
     }
 }
 
-fn operations<'a>(mut words: &[&'a str]) -> Option<Vec<Operation<'a>>> {
+fn operations<'a>(mut args: &[&'a str]) -> Option<Vec<Operation<'a>>> {
     let mut operations = Vec::new();
-    while !words.is_empty() {
-        let (operation, rest) = Operation::read(words)?;
+    while !args.is_empty() {
+        let (operation, rest) = Operation::parse(args)?;
         operations.push(operation);
-        words = rest;
+        args = rest;
     }
     Some(operations)
 }
 
-fn flag(word: &str, name: &str) -> Option<u64> {
-    word.strip_prefix(name)?.parse().ok()
+fn parse_flag(arg: &str, name: &str) -> Option<u64> {
+    arg.strip_prefix(name)?.parse().ok()
 }
-//@ read parse, words args, word arg, place index, flag parse_flag

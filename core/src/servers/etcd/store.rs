@@ -24,8 +24,8 @@ impl Default for Store {
 pub(super) struct Entry {
     pub value: String,
     /// Locks use this as their fencing token.
-    pub created: u64,
-    pub written: u64,
+    pub create_revision: u64,
+    pub mod_revision: u64,
     pub lease: Option<u64>,
     pub created_by: Option<ClientId>,
 }
@@ -40,13 +40,13 @@ impl Store {
     }
 
     /// Returns the key's create revision, or 0 if it does not exist.
-    pub fn created(&self, key: &str) -> u64 {
-        self.keys.get(key).map_or(0, |entry| entry.created)
+    pub fn create_revision(&self, key: &str) -> u64 {
+        self.keys.get(key).map_or(0, |entry| entry.create_revision)
     }
 
     /// Returns whether the key has existed continuously since `revision`.
-    pub fn stands_since(&self, key: &str, revision: u64) -> bool {
-        (1..=revision).contains(&self.created(key))
+    pub fn exists_since(&self, key: &str, revision: u64) -> bool {
+        (1..=revision).contains(&self.create_revision(key))
     }
 
     /// Applies an operation. Writes use `revision`.
@@ -63,28 +63,31 @@ impl Store {
                 }
                 Reply::Integer(i64::from(found))
             }
-            Operation::Get { key } => self.keys.get_key_value(key).map_or(Reply::Nil, shown),
+            Operation::Get { key } => self.keys.get_key_value(key).map_or(Reply::Nil, entry_reply),
             Operation::First { prefix } => {
-                self.below(prefix).min_by_key(|(_, entry)| entry.created).map_or(Reply::Nil, shown)
+                self.with_prefix(prefix).min_by_key(|(_, entry)| entry.create_revision).map_or(Reply::Nil, entry_reply)
             }
             Operation::LastBefore { prefix, revision } => {
-                let earlier = self.below(prefix).filter(|(_, entry)| entry.created < revision);
-                earlier.max_by_key(|(_, entry)| entry.created).map_or(Reply::Nil, shown)
+                let earlier = self.with_prefix(prefix).filter(|(_, entry)| entry.create_revision < revision);
+                earlier.max_by_key(|(_, entry)| entry.create_revision).map_or(Reply::Nil, entry_reply)
             }
         }
     }
 
     fn put(&mut self, key: &str, value: &str, lease: Option<u64>, created_by: Option<ClientId>, revision: u64) {
         self.revision = revision;
-        let fresh = Entry { value: value.to_owned(), created: revision, written: revision, lease, created_by };
+        let new_entry =
+            Entry { value: value.to_owned(), create_revision: revision, mod_revision: revision, lease, created_by };
         match self.keys.get_mut(key) {
-            Some(entry) => *entry = Entry { created: entry.created, created_by: entry.created_by, ..fresh },
-            None => drop(self.keys.insert(key.to_owned(), fresh)),
+            Some(entry) => {
+                *entry = Entry { create_revision: entry.create_revision, created_by: entry.created_by, ..new_entry }
+            }
+            None => drop(self.keys.insert(key.to_owned(), new_entry)),
         }
     }
 
     /// Deletes all keys attached to a lease, in a single revision.
-    pub fn delete_all(&mut self, lease: u64) {
+    pub fn delete_attached(&mut self, lease: u64) {
         let before = self.keys.len();
         self.keys.retain(|_, entry| entry.lease != Some(lease));
         if self.keys.len() < before {
@@ -92,24 +95,28 @@ impl Store {
         }
     }
 
-    fn below<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a String, &'a Entry)> {
+    fn with_prefix<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a String, &'a Entry)> {
         self.keys.iter().filter(move |(key, _)| key.starts_with(prefix))
     }
 
     /// Revisions are hashed unchanged, because clients and the resource compare them with values that they hold.
-    pub fn remember<H: Hasher>(&self, hasher: &mut H) {
+    pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
         let Store { revision, keys } = self;
         revision.hash(hasher);
-        for (key, Entry { value, created, written, lease, created_by }) in keys {
-            (key, value, created, written, lease, created_by).hash(hasher);
+        for (key, Entry { value, create_revision, mod_revision, lease, created_by }) in keys {
+            (key, value, create_revision, mod_revision, lease, created_by).hash(hasher);
         }
         hasher.write_u8(0xff);
     }
 }
 
 /// Builds the reply to `get`.
-fn shown((key, entry): (&String, &Entry)) -> Reply {
+fn entry_reply((key, entry): (&String, &Entry)) -> Reply {
     let number = |revision: u64| Reply::Integer(i64::try_from(revision).unwrap_or(i64::MAX));
-    Reply::Array(vec![Reply::bulk(key), Reply::bulk(&entry.value), number(entry.created), number(entry.written)])
+    Reply::Array(vec![
+        Reply::bulk(key),
+        Reply::bulk(&entry.value),
+        number(entry.create_revision),
+        number(entry.mod_revision),
+    ])
 }
-//@ created create_revision, written mod_revision, stands_since exists_since, shown entry_reply, below with_prefix, fresh new_entry, remember hash_state, delete_all delete_attached

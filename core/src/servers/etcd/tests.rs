@@ -42,7 +42,7 @@ fn lease_expiry_deletes_keys_exactly_on_time() {
     run(&mut etcd, 0, "put k A --lease=1");
     assert!(etcd.expire(LocalTime { wall: 0, monotonic: 9_999_999 }).is_empty());
     assert!(run(&mut etcd, 9, "get k").starts_with(r#"["k""#));
-    let gone_at = etcd.records(&LocalClock::default(), Time(0))["k"].gone_at;
+    let gone_at = etcd.records(&LocalClock::default(), Time(0))["k"].expires_at;
     assert_eq!(gone_at, Some(Time(10_000_000)));
     assert_eq!(run(&mut etcd, 10, "get k"), "(nil)");
     assert!(run(&mut etcd, 10, "lease keep-alive 1").starts_with("(error) NotFound "));
@@ -72,8 +72,8 @@ fn watch_reports_future_and_past_deletions() {
     let mut etcd = Etcd::default();
     run(&mut etcd, 0, "put k A");
     assert_eq!(execute(&mut etcd, 0, B, "watch k --rev=2").outcome, Outcome::Blocked { timeout: None });
-    let told = execute(&mut etcd, 1, A, "del k").deliveries;
-    assert_eq!(told, [Delivery { client: B, message: watch::notice(DELETED, "k"), answers: true }]);
+    let deliveries = execute(&mut etcd, 1, A, "del k").deliveries;
+    assert_eq!(deliveries, [Delivery { client: B, message: watch::notification(DELETE_EVENT, "k"), is_reply: true }]);
     assert_eq!(run(&mut etcd, 1, "watch k --rev=2"), r#"["DELETE", "k"]"#);
     run(&mut etcd, 2, "put k A");
     assert_eq!(run(&mut etcd, 2, "watch k --rev=2"), r#"["DELETE", "k"]"#, "the key was deleted and recreated");
@@ -85,7 +85,10 @@ fn lease_expiry_notifies_watchers() {
     run(&mut etcd, 0, "lease grant 10");
     run(&mut etcd, 0, "put k A --lease=1");
     execute(&mut etcd, 0, B, "watch k --rev=2");
-    assert_eq!(etcd.expire(at(10)), [Delivery { client: B, message: watch::notice(DELETED, "k"), answers: true }]);
+    assert_eq!(
+        etcd.expire(at(10)),
+        [Delivery { client: B, message: watch::notification(DELETE_EVENT, "k"), is_reply: true }]
+    );
 }
 
 #[test]
@@ -102,11 +105,11 @@ fn new_leader_resets_lease_ttls() {
     let mut etcd = Etcd::default();
     run(&mut etcd, 0, "lease grant 10");
     run(&mut etcd, 0, "put k A --lease=1");
-    etcd.down(at(6));
-    assert_eq!(etcd.records(&LocalClock::default(), Time(6_000_000))["k"].gone_at, None, "expiry is suspended");
+    etcd.stop(at(6));
+    assert_eq!(etcd.records(&LocalClock::default(), Time(6_000_000))["k"].expires_at, None, "expiry is suspended");
     assert!(etcd.expire(at(11)).is_empty());
-    etcd.up(at(12), true);
-    assert_eq!(etcd.records(&LocalClock::default(), Time(12_000_000))["k"].gone_at, Some(Time(22_000_000)));
+    etcd.restart(at(12), true);
+    assert_eq!(etcd.records(&LocalClock::default(), Time(12_000_000))["k"].expires_at, Some(Time(22_000_000)));
     assert!(run(&mut etcd, 21, "get k").starts_with(r#"["k""#));
     assert_eq!(run(&mut etcd, 22, "get k"), "(nil)");
 }
@@ -136,4 +139,3 @@ fn malformed_commands_are_rejected() {
         assert!(run(&mut etcd, 0, line).starts_with("(error) InvalidArgument "), "{line}");
     }
 }
-//@ told deliveries

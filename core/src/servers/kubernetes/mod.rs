@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
 use super::service::{Delivery, Execution, Service};
-use crate::time::{LocalClock, LocalTime, Time, between};
+use crate::time::{LocalClock, LocalTime, Time, span_between};
 use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
 /// An API server and its Leases.
@@ -43,19 +43,19 @@ struct Lease {
     written: i64,
 }
 
-const VERSION: &str = "resourceVersion";
+const VERSION_FIELD: &str = "resourceVersion";
 
 /// The time of the last write, as in `managedFields`. It appears in records but not in replies.
-const WRITTEN: &str = "written";
+const WRITTEN_FIELD: &str = "written";
 
 impl Kubernetes {
     fn run(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Reply {
-        let words = command.texts().unwrap_or_default();
-        let [verb, "lease" | "leases", name, ref fields @ ..] = words[..] else {
+        let args = command.str_args().unwrap_or_default();
+        let [verb, "lease" | "leases", name, ref fields @ ..] = args[..] else {
             return Reply::Error(format!("BadRequest the server does not know this request: {command}"));
         };
         match (verb, fields) {
-            ("get", []) => self.leases.get(name).map_or(Reply::Nil, Lease::shown),
+            ("get", []) => self.leases.get(name).map_or(Reply::Nil, Lease::to_reply),
             ("create", fields) => self.create(now, client, name, fields),
             ("replace", fields) => self.replace(now, name, fields),
             ("delete", []) => match self.leases.remove(name) {
@@ -67,35 +67,35 @@ impl Kubernetes {
     }
 
     fn create(&mut self, now: LocalTime, client: Option<ClientId>, name: &str, fields: &[&str]) -> Reply {
-        let Some((None, fields)) = read(fields) else { return bad_fields() };
+        let Some((None, fields)) = parse_fields(fields) else { return bad_fields() };
         if self.leases.contains_key(name) {
             return Reply::Error(format!("AlreadyExists leases \"{name}\" already exists"));
         }
         self.version += 1;
         let version = self.version;
         let lease = Lease { fields, version, created: version, created_by: client, written: now.monotonic };
-        let reply = lease.shown();
+        let reply = lease.to_reply();
         self.leases.insert(name.to_owned(), lease);
         reply
     }
 
     fn replace(&mut self, now: LocalTime, name: &str, fields: &[&str]) -> Reply {
-        let Some((known, fields)) = read(fields) else { return bad_fields() };
+        let Some((expected_version, fields)) = parse_fields(fields) else { return bad_fields() };
         let Some(lease) = self.leases.get_mut(name) else { return not_found(name) };
         // Without a version, the update is unconditional.
-        if known.is_some_and(|known| known != lease.version) {
+        if expected_version.is_some_and(|expected_version| expected_version != lease.version) {
             let text = "the object has been modified; please apply your changes to the latest version and try again";
             return Reply::Error(format!("Conflict {text}"));
         }
         self.version += 1;
         (lease.fields, lease.version, lease.written) = (fields, self.version, now.monotonic);
-        lease.shown()
+        lease.to_reply()
     }
 }
 
 impl Lease {
-    fn shown(&self) -> Reply {
-        let version = (VERSION, self.version.to_string());
+    fn to_reply(&self) -> Reply {
+        let version = (VERSION_FIELD, self.version.to_string());
         let fields = self.fields.iter().map(|(name, value)| (name.as_str(), value.clone()));
         Reply::Array(
             fields.chain([version]).flat_map(|(name, value)| [Reply::bulk(name), Reply::bulk(value)]).collect(),
@@ -104,13 +104,13 @@ impl Lease {
 }
 
 /// Parses `NAME=VALUE` arguments into the optional `resourceVersion` and the other fields.
-fn read(words: &[&str]) -> Option<(Option<u64>, BTreeMap<String, String>)> {
+fn parse_fields(args: &[&str]) -> Option<(Option<u64>, BTreeMap<String, String>)> {
     let mut fields = BTreeMap::new();
-    for word in words {
-        let (name, value) = word.split_once('=')?;
+    for arg in args {
+        let (name, value) = arg.split_once('=')?;
         fields.insert(name.to_owned(), value.to_owned());
     }
-    match fields.remove(VERSION) {
+    match fields.remove(VERSION_FIELD) {
         Some(version) => Some((Some(version.parse().ok()?), fields)),
         None => Some((None, fields)),
     }
@@ -143,9 +143,9 @@ impl Service for Kubernetes {
         Vec::new()
     }
 
-    fn down(&mut self, _now: LocalTime) {}
+    fn stop(&mut self, _now: LocalTime) {}
 
-    fn up(&mut self, _now: LocalTime, data_kept: bool) {
+    fn restart(&mut self, _now: LocalTime, data_kept: bool) {
         if !data_kept {
             self.leases.clear();
         }
@@ -153,18 +153,18 @@ impl Service for Kubernetes {
 
     /// Returns the Leases. `written` is the simulation time of the last write, from which observers compute expiry.
     fn records(&self, clock: &LocalClock, now: Time) -> Records {
-        let elapsed = |since: i64| between(since, clock.read(now).monotonic);
-        let shown = self.leases.iter().map(|(name, lease)| {
+        let elapsed = |since: i64| span_between(since, clock.read(now).monotonic);
+        let records = self.leases.iter().map(|(name, lease)| {
             let mut fields = lease.fields.clone();
-            fields.insert(VERSION.to_owned(), lease.version.to_string());
-            fields.insert(WRITTEN.to_owned(), (now - elapsed(lease.written)).to_string());
-            let (created_by, created) = (lease.created_by, lease.created);
-            (name.clone(), Record { value: RecordValue::Fields(fields), gone_at: None, created_by, created })
+            fields.insert(VERSION_FIELD.to_owned(), lease.version.to_string());
+            fields.insert(WRITTEN_FIELD.to_owned(), (now - elapsed(lease.written)).to_string());
+            let (created_by, generation) = (lease.created_by, lease.created);
+            (name.clone(), Record { value: RecordValue::Fields(fields), expires_at: None, created_by, generation })
         });
-        shown.collect()
+        records.collect()
     }
 
-    fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Kubernetes { leases, version } = self;
         version.hash(hasher);
         // `created` only identifies the record to observers. No reply contains it.
@@ -177,4 +177,3 @@ impl Service for Kubernetes {
 
 #[cfg(test)]
 mod tests;
-//@ VERSION VERSION_FIELD, WRITTEN WRITTEN_FIELD, words args, word arg, Lease.shown to_reply, shown records, read parse_fields, known expected_version

@@ -33,7 +33,7 @@ fn leases_never_expire_and_record_their_write_time() {
     assert!(server.expire(at(1_000)).is_empty());
     let records = server.records(&LocalClock::default(), Time(1_000_000_000));
     let record = &records["lock"];
-    assert_eq!(record.gone_at, None);
+    assert_eq!(record.expires_at, None);
     let RecordValue::Fields(fields) = &record.value else { panic!("an object has fields") };
     assert_eq!(fields["written"], "3s");
 }

@@ -3,8 +3,8 @@
 //! Commands modify the keyspace through [`Call`], so that every change is replicated and invalidates WATCH.
 
 use super::data::{Bytes, Entry, Value};
-use super::effect::{Cause, Change, Effect};
-use super::error::Refusal;
+use super::effect::{Change, DeleteCause, Effect};
+use super::error::CommandError;
 use super::keyspace::Slot;
 use super::outcome::{Delivery, Execution, Outcome};
 use super::session::Caller;
@@ -13,9 +13,9 @@ use crate::time::LocalTime;
 use crate::wire::{ClientId, Command, Reply};
 
 /// The arguments of a command. As in Redis's `argv`, the first is the command name.
-pub(super) type Words<'a> = &'a [Bytes];
+pub(super) type Args<'a> = &'a [Bytes];
 
-pub(super) type Answer = Result<Reply, Refusal>;
+pub(super) type CommandResult = Result<Reply, CommandError>;
 
 /// The origin of a command. Only direct commands can block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,48 +56,48 @@ impl<'a> Call<'a> {
     /// Serves clients blocked on lists and returns the result of the call.
     pub(super) fn finish(mut self, outcome: Outcome) -> Execution {
         if !self.redis.waiting.is_empty() {
-            self.serve_waiting();
+            self.serve_blocked_clients();
         }
         if !self.redis.replicas.is_empty() {
-            self.note_written();
+            self.record_write_offset();
         }
         Execution { outcome, effects: self.effects, deliveries: self.deliveries }
     }
 
     /// Records the replication offset that the caller's next WAIT must wait for.
-    fn note_written(&mut self) {
+    fn record_write_offset(&mut self) {
         let (caller, offset) = (self.caller, self.redis.offset);
-        match self.redis.written.binary_search_by_key(&caller, |(owner, _)| *owner) {
-            Ok(index) => self.redis.written[index].1 = offset,
-            Err(index) => self.redis.written.insert(index, (caller, offset)),
+        match self.redis.write_offsets.binary_search_by_key(&caller, |(owner, _)| *owner) {
+            Ok(index) => self.redis.write_offsets[index].1 = offset,
+            Err(index) => self.redis.write_offsets.insert(index, (caller, offset)),
         }
     }
 
     /// Looks up a key with lazy expiry: a master deletes an expired key, while a replica only hides it.
-    pub(super) fn locate(&mut self, key: &[u8]) -> Slot {
+    pub(super) fn lookup(&mut self, key: &[u8]) -> Slot {
         let slot = self.redis.keys.find(key);
-        let Slot::Taken(index) = slot else { return slot };
+        let Slot::Occupied(index) = slot else { return slot };
         if !self.redis.keys.entry(index).is_expired(self.now_ms) {
             return slot;
         }
         if self.redis.role == Role::Master {
-            self.remove(index, Cause::Expired);
+            self.remove(index, DeleteCause::Expired);
         }
-        Slot::Free(index)
+        Slot::Vacant(index)
     }
 
     /// Returns the entry at `key`, unless it is missing or expired.
     pub(super) fn entry(&mut self, key: &[u8]) -> Option<&Entry> {
-        let index = self.locate(key).taken()?;
+        let index = self.lookup(key).occupied()?;
         Some(self.redis.keys.entry(index))
     }
 
     /// Returns the string at `key`. Fails with WRONGTYPE for other types.
-    pub(super) fn text(&mut self, key: &[u8]) -> Result<Option<Bytes>, Refusal> {
+    pub(super) fn text(&mut self, key: &[u8]) -> Result<Option<Bytes>, CommandError> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(None),
             Some(Value::Text(text)) => Ok(Some(text.clone())),
-            Some(_) => Err(Refusal::WRONG_TYPE),
+            Some(_) => Err(CommandError::WRONG_TYPE),
         }
     }
 
@@ -105,28 +105,28 @@ impl<'a> Call<'a> {
     pub(super) fn set_text(&mut self, slot: Slot, key: &Bytes, text: Bytes, expires_at: Option<i64>) {
         let value = Value::Text(text.clone());
         let key = match slot {
-            Slot::Taken(index) => {
+            Slot::Occupied(index) => {
                 let entry = self.redis.keys.entry_mut(index);
                 entry.value = value;
                 entry.expires_at = expires_at;
                 self.redis.keys.key(index).clone()
             }
-            Slot::Free(index) => self.create(index, key, value, expires_at),
+            Slot::Vacant(index) => self.create(index, key, value, expires_at),
         };
         self.record(Change::Set { key, value: text, expires_at });
     }
 
     /// Stores a modified collection and keeps its expiry. Deletes the key if the collection is empty.
-    pub(super) fn keep(&mut self, slot: Slot, key: &Bytes, value: Value, words: Words<'_>) {
-        let command: Command = words.iter().cloned().collect();
+    pub(super) fn store(&mut self, slot: Slot, key: &Bytes, value: Value, args: Args<'_>) {
+        let command: Command = args.iter().cloned().collect();
         let (key, value) = match slot {
-            Slot::Taken(index) if value.is_empty() => (self.redis.keys.remove(index).0, None),
-            Slot::Taken(index) => {
+            Slot::Occupied(index) if value.is_empty() => (self.redis.keys.remove(index).0, None),
+            Slot::Occupied(index) => {
                 self.redis.keys.entry_mut(index).value = value.clone();
                 (self.redis.keys.key(index).clone(), Some(value))
             }
-            Slot::Free(_) if value.is_empty() => return,
-            Slot::Free(index) => (self.create(index, key, value.clone(), None), Some(value)),
+            Slot::Vacant(_) if value.is_empty() => return,
+            Slot::Vacant(index) => (self.create(index, key, value.clone(), None), Some(value)),
         };
         self.record(Change::Edit { key, value, command });
     }
@@ -150,17 +150,17 @@ impl<'a> Call<'a> {
     }
 
     /// Deletes an existing key.
-    pub(super) fn remove(&mut self, index: usize, cause: Cause) -> Entry {
+    pub(super) fn remove(&mut self, index: usize, cause: DeleteCause) -> Entry {
         let (key, entry) = self.redis.keys.remove(index);
         self.record(Change::Delete { key, cause });
         entry
     }
 
     pub(super) fn evict(&mut self, key: &[u8]) {
-        if let Slot::Taken(index) = self.redis.keys.find(key)
+        if let Slot::Occupied(index) = self.redis.keys.find(key)
             && self.redis.role == Role::Master
         {
-            self.remove(index, Cause::Evicted);
+            self.remove(index, DeleteCause::Evicted);
         }
     }
 
@@ -170,7 +170,7 @@ impl<'a> Call<'a> {
         }
         for index in (0..self.redis.keys.len()).rev() {
             if self.redis.keys.entry(index).is_expired(self.now_ms) {
-                self.remove(index, Cause::Expired);
+                self.remove(index, DeleteCause::Expired);
             }
         }
     }
@@ -182,19 +182,17 @@ impl<'a> Call<'a> {
                 Change::Flush => self.redis.sessions.touch(None, false),
                 change => {
                     if let Some(key) = change.key() {
-                        let is_there = self.redis.keys.find(key).taken().is_some();
-                        self.redis.sessions.touch(Some(key), is_there);
+                        let exists = self.redis.keys.find(key).occupied().is_some();
+                        self.redis.sessions.touch(Some(key), exists);
                     }
                 }
             }
         }
         self.redis.offset += 1;
         let by = match &change {
-            Change::Delete { cause: Cause::Expired | Cause::Evicted, .. } => None,
+            Change::Delete { cause: DeleteCause::Expired | DeleteCause::Evicted, .. } => None,
             _ => self.caller,
         };
         self.effects.push(Effect { by, change });
     }
 }
-//@ Words Args, Answer CommandResult, note_written record_write_offset, locate lookup, keep store, is_there exists
-//@ words args

@@ -1,6 +1,6 @@
 //! The supported commands with their arity and flags, as in the Redis command table (`COMMAND INFO`).
 
-use super::call::Words;
+use super::call::Args;
 
 /// Command flags. Each accessor names the corresponding Redis flag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,12 +22,12 @@ impl Flags {
     }
 
     /// The command may increase memory usage (`denyoom`).
-    pub(super) fn grows(self) -> bool {
+    pub(super) fn denies_oom(self) -> bool {
         self.0 & Self::DENY_OOM != 0
     }
 
     /// The command cannot be called from a script (`noscript`).
-    pub(super) fn is_barred_from_scripts(self) -> bool {
+    pub(super) fn is_noscript(self) -> bool {
         self.0 & Self::NO_SCRIPT != 0
     }
 
@@ -65,7 +65,7 @@ pub(super) struct Spec {
 
 impl Spec {
     /// Returns whether `count` arguments, including the command name, satisfy the arity.
-    pub(super) fn takes(&self, count: usize) -> bool {
+    pub(super) fn accepts_arity(&self, count: usize) -> bool {
         let arity = usize::from(self.arity.unsigned_abs());
         if self.arity < 0 { count >= arity } else { count == arity }
     }
@@ -243,23 +243,23 @@ static SUBCOMMANDS: &[(Verb, &[(&str, i8)])] = &[
 ];
 
 /// An invalid subcommand call.
-pub(super) enum Subcommand {
+pub(super) enum SubcommandError {
     /// There is no such subcommand.
     Unknown,
     /// Wrong number of arguments. Holds the subcommand name in lower case.
-    WrongCount(String),
+    WrongArity(String),
 }
 
 /// Validates the subcommand name and arity of a container command.
-pub(super) fn check_subcommand(spec: &Spec, words: Words<'_>) -> Result<(), Subcommand> {
+pub(super) fn check_subcommand(spec: &Spec, args: Args<'_>) -> Result<(), SubcommandError> {
     let Some((_, subcommands)) = SUBCOMMANDS.iter().find(|(verb, _)| *verb == spec.verb) else { return Ok(()) };
-    let Some(word) = words.get(1) else { return Err(Subcommand::Unknown) };
-    let Some((name, arity)) = subcommands.iter().find(|(name, _)| word.eq_ignore_ascii_case(name.as_bytes())) else {
-        return Err(Subcommand::Unknown);
+    let Some(arg) = args.get(1) else { return Err(SubcommandError::Unknown) };
+    let Some((name, arity)) = subcommands.iter().find(|(name, _)| arg.eq_ignore_ascii_case(name.as_bytes())) else {
+        return Err(SubcommandError::Unknown);
     };
-    let least = usize::from(arity.unsigned_abs());
-    let fits = if *arity < 0 { words.len() >= least } else { words.len() == least };
-    if fits { Ok(()) } else { Err(Subcommand::WrongCount(name.to_ascii_lowercase())) }
+    let min = usize::from(arity.unsigned_abs());
+    let fits = if *arity < 0 { args.len() >= min } else { args.len() == min };
+    if fits { Ok(()) } else { Err(SubcommandError::WrongArity(name.to_ascii_lowercase())) }
 }
 
 #[cfg(test)]
@@ -267,7 +267,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_is_in_order_and_finds_every_name_in_any_case() {
+    fn table_is_sorted_and_lookup_ignores_case() {
         assert!(TABLE.windows(2).all(|pair| pair[0].name < pair[1].name));
         for spec in TABLE {
             assert_eq!(Spec::find(spec.name.to_lowercase().as_bytes()).map(|found| found.verb), Some(spec.verb));
@@ -282,5 +282,3 @@ mod tests {
         }
     }
 }
-//@ grows denies_oom, is_barred_from_scripts is_noscript, takes accepts_arity, Subcommand SubcommandError, WrongCount WrongArity, the_table_is_in_order_and_finds_every_name_in_any_case table_is_sorted_and_lookup_ignores_case
-//@ least min, words args, word arg

@@ -26,7 +26,7 @@ impl Score {
 
 impl fmt::Display for Score {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&number::print_double(self.value()))
+        f.write_str(&number::format_double(self.value()))
     }
 }
 
@@ -48,7 +48,7 @@ pub enum Value {
     /// A set.
     Set(Arc<BTreeSet<Bytes>>),
     /// A sorted set, ordered by score and then by member.
-    Sorted(Arc<Vec<(Score, Bytes)>>),
+    SortedSet(Arc<Vec<(Score, Bytes)>>),
 }
 
 impl Value {
@@ -59,7 +59,7 @@ impl Value {
             Value::Hash(_) => "hash",
             Value::List(_) => "list",
             Value::Set(_) => "set",
-            Value::Sorted(_) => "zset",
+            Value::SortedSet(_) => "zset",
         }
     }
 
@@ -69,7 +69,7 @@ impl Value {
             Value::Hash(fields) => fields.is_empty(),
             Value::List(items) => items.is_empty(),
             Value::Set(members) => members.is_empty(),
-            Value::Sorted(members) => members.is_empty(),
+            Value::SortedSet(members) => members.is_empty(),
         }
     }
 }
@@ -93,4 +93,3 @@ impl Entry {
         self.expires_at.is_some_and(|expiry| now > expiry)
     }
 }
-//@ Sorted SortedSet

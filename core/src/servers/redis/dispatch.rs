@@ -3,10 +3,10 @@
 //! Checks run in the same order as in Redis: arity, authentication, server state, then queueing. A command that is
 //! rejected after MULTI also makes EXEC fail.
 
-use super::call::{Answer, Call, Context, Words};
-use super::command_table::{Spec, Subcommand, Verb, check_subcommand};
+use super::call::{Args, Call, CommandResult, Context};
+use super::command_table::{Spec, SubcommandError, Verb, check_subcommand};
 use super::data::Bytes;
-use super::error::Refusal;
+use super::error::CommandError;
 use super::outcome::Outcome;
 use super::session::Session;
 use super::settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
@@ -15,47 +15,48 @@ use crate::wire::{Command, Reply};
 
 impl Call<'_> {
     /// Executes, queues or rejects a command.
-    pub(super) fn process(&mut self, words: Words<'_>) -> Outcome {
-        match self.admit(words) {
-            Err(refusal) => {
+    pub(super) fn process(&mut self, args: Args<'_>) -> Outcome {
+        match self.validate(args) {
+            Err(error) => {
                 if let Some(transaction) = self.session_mut().and_then(|session| session.transaction.as_mut()) {
                     transaction.is_aborted = true;
                 }
-                if words.first().is_some_and(|name| name.eq_ignore_ascii_case(b"EXEC")) {
+                if args.first().is_some_and(|name| name.eq_ignore_ascii_case(b"EXEC")) {
                     self.end_transaction();
-                    let reason = refusal.0.strip_prefix("ERR ").unwrap_or(&refusal.0);
+                    let reason = error.0.strip_prefix("ERR ").unwrap_or(&error.0);
                     let text = format!("EXECABORT Transaction discarded because of: {reason}");
                     return Outcome::Reply(Reply::Error(text));
                 }
-                Outcome::Reply(refusal.reply())
+                Outcome::Reply(error.into_reply())
             }
             Ok(spec) if self.in_transaction() && is_queued(spec.verb) => {
-                let command: Command = words.iter().cloned().collect();
+                let command: Command = args.iter().cloned().collect();
                 let transaction = self.session_mut().and_then(|session| session.transaction.as_mut());
                 transaction.expect("the caller is in a transaction").queue.push(command);
                 Outcome::Reply(Reply::Status("QUEUED".into()))
             }
-            Ok(spec) => self.run(spec, words).unwrap_or_else(|refusal| Outcome::Reply(refusal.reply())),
+            Ok(spec) => self.run(spec, args).unwrap_or_else(|error| Outcome::Reply(error.into_reply())),
         }
     }
 
     /// Looks up the command and checks that it is allowed in the current state.
-    fn admit(&mut self, words: Words<'_>) -> Result<&'static Spec, Refusal> {
-        let spec = look_up(words)?;
+    fn validate(&mut self, args: Args<'_>) -> Result<&'static Spec, CommandError> {
+        let spec = look_up(args)?;
         if self.redis.settings.password.is_some()
             && !spec.flags.is_allowed_without_password()
             && !self.session().is_some_and(|session| session.is_authenticated)
         {
-            return Err(Refusal::NO_AUTH);
+            return Err(CommandError::NO_AUTH);
         }
-        let (writes, grows) = self.what_it_does(spec);
-        if self.redis.settings.memory == Memory::Full && (grows || (self.in_transaction() && is_queued(spec.verb))) {
-            return Err(Refusal::OUT_OF_MEMORY);
+        let (writes, denies_oom) = self.effective_flags(spec);
+        if self.redis.settings.memory == Memory::Full && (denies_oom || (self.in_transaction() && is_queued(spec.verb)))
+        {
+            return Err(CommandError::OUT_OF_MEMORY);
         }
         if writes {
             self.check_write()?;
         } else if spec.verb == Verb::Ping && self.redis.settings.snapshots == Snapshots::Failing {
-            return Err(Refusal::SNAPSHOT_FAILED);
+            return Err(CommandError::SNAPSHOT_FAILED);
         }
         if self.redis.settings.subscriptions == Subscriptions::SameConnection
             && !spec.flags.is_allowed_while_subscribed()
@@ -68,144 +69,146 @@ impl Call<'_> {
             .into());
         }
         if let Role::Replica { link: Link::Down, .. } = self.redis.role
-            && self.redis.settings.stale_reads == StaleReads::Refused
+            && self.redis.settings.stale_reads == StaleReads::Rejected
             && !spec.flags.is_allowed_while_stale()
         {
-            return Err(Refusal::MASTER_DOWN);
+            return Err(CommandError::MASTER_DOWN);
         }
         Ok(spec)
     }
 
     /// Rejects writes if snapshots are failing, the server is a replica, or too few replicas are connected.
-    pub(super) fn check_write(&self) -> Result<(), Refusal> {
+    pub(super) fn check_write(&self) -> Result<(), CommandError> {
         let Settings { snapshots, min_replicas_to_write, .. } = self.redis.settings;
         if snapshots == Snapshots::Failing {
-            Err(Refusal::SNAPSHOT_FAILED)
+            Err(CommandError::SNAPSHOT_FAILED)
         } else if self.redis.role != Role::Master {
-            Err(Refusal::READ_ONLY)
+            Err(CommandError::READ_ONLY)
         } else if self.redis.replicas.len() < usize::from(min_replicas_to_write) {
-            Err(Refusal::NO_REPLICAS)
+            Err(CommandError::NO_REPLICAS)
         } else {
             Ok(())
         }
     }
 
     /// Returns the command's `write` and `denyoom` flags. EXEC inherits them from the queued commands.
-    fn what_it_does(&self, spec: &Spec) -> (bool, bool) {
+    fn effective_flags(&self, spec: &Spec) -> (bool, bool) {
         if spec.verb != Verb::Exec {
-            return (spec.flags.writes(), spec.flags.grows());
+            return (spec.flags.writes(), spec.flags.denies_oom());
         }
         let queue =
             self.session().and_then(|session| session.transaction.as_ref()).map(|transaction| &transaction.queue);
-        let specs = queue.into_iter().flatten().filter_map(|command| Spec::find(&command.words()[0]));
-        specs.fold((false, false), |(writes, grows), spec| (writes || spec.flags.writes(), grows || spec.flags.grows()))
+        let specs = queue.into_iter().flatten().filter_map(|command| Spec::find(&command.args()[0]));
+        specs.fold((false, false), |(writes, denies_oom), spec| {
+            (writes || spec.flags.writes(), denies_oom || spec.flags.denies_oom())
+        })
     }
 
     /// Executes a validated command.
-    pub(super) fn run(&mut self, spec: &Spec, words: Words<'_>) -> Result<Outcome, Refusal> {
+    pub(super) fn run(&mut self, spec: &Spec, args: Args<'_>) -> Result<Outcome, CommandError> {
         match spec.verb {
-            Verb::Blpop | Verb::Brpop => self.blocking_pop(spec.verb, words),
-            Verb::Wait => self.wait(words),
-            Verb::Subscribe | Verb::Psubscribe => self.subscribe(spec.verb, words),
-            Verb::Unsubscribe | Verb::Punsubscribe => self.unsubscribe(spec.verb, words),
-            _ => self.answer(spec, words).map(Outcome::Reply),
+            Verb::Blpop | Verb::Brpop => self.blocking_pop(spec.verb, args),
+            Verb::Wait => self.wait(args),
+            Verb::Subscribe | Verb::Psubscribe => self.subscribe(spec.verb, args),
+            Verb::Unsubscribe | Verb::Punsubscribe => self.unsubscribe(spec.verb, args),
+            _ => self.run_simple(spec, args).map(Outcome::Reply),
         }
     }
 
     /// Executes a command that always returns a single reply immediately.
-    pub(super) fn answer(&mut self, spec: &Spec, words: Words<'_>) -> Answer {
+    pub(super) fn run_simple(&mut self, spec: &Spec, args: Args<'_>) -> CommandResult {
         let verb = spec.verb;
         match verb {
-            Verb::Set => self.set(words),
-            Verb::Get => self.get(words),
-            Verb::Del | Verb::Unlink => self.del(words),
-            Verb::Eval | Verb::EvalRo | Verb::Evalsha | Verb::EvalshaRo => self.eval(verb, words),
-            Verb::Setnx => self.setnx(words),
-            Verb::Setex | Verb::Psetex => self.setex(verb, words),
-            Verb::Getset => self.getset(words),
-            Verb::Getdel => self.getdel(words),
-            Verb::Getex => self.getex(words),
-            Verb::Mget => self.mget(words),
-            Verb::Mset | Verb::Msetnx => self.mset(verb, words),
-            Verb::Append => self.append(words),
-            Verb::Strlen => self.strlen(words),
-            Verb::Getrange | Verb::Substr => self.getrange(words),
-            Verb::Setrange => self.setrange(words),
-            Verb::Incr | Verb::Decr | Verb::Incrby | Verb::Decrby => self.incr(verb, words),
-            Verb::Incrbyfloat => self.incrbyfloat(words),
-            Verb::Expire | Verb::Pexpire | Verb::Expireat | Verb::Pexpireat => self.expire(verb, words),
-            Verb::Ttl | Verb::Pttl | Verb::Expiretime | Verb::Pexpiretime => self.ttl(verb, words),
-            Verb::Persist => self.persist(words),
-            Verb::Exists | Verb::Touch => self.exists(words),
-            Verb::Type => self.type_of(words),
-            Verb::Keys => self.keys(words),
+            Verb::Set => self.set(args),
+            Verb::Get => self.get(args),
+            Verb::Del | Verb::Unlink => self.del(args),
+            Verb::Eval | Verb::EvalRo | Verb::Evalsha | Verb::EvalshaRo => self.eval(verb, args),
+            Verb::Setnx => self.setnx(args),
+            Verb::Setex | Verb::Psetex => self.setex(verb, args),
+            Verb::Getset => self.getset(args),
+            Verb::Getdel => self.getdel(args),
+            Verb::Getex => self.getex(args),
+            Verb::Mget => self.mget(args),
+            Verb::Mset | Verb::Msetnx => self.mset(verb, args),
+            Verb::Append => self.append(args),
+            Verb::Strlen => self.strlen(args),
+            Verb::Getrange | Verb::Substr => self.getrange(args),
+            Verb::Setrange => self.setrange(args),
+            Verb::Incr | Verb::Decr | Verb::Incrby | Verb::Decrby => self.incr(verb, args),
+            Verb::Incrbyfloat => self.incrbyfloat(args),
+            Verb::Expire | Verb::Pexpire | Verb::Expireat | Verb::Pexpireat => self.expire(verb, args),
+            Verb::Ttl | Verb::Pttl | Verb::Expiretime | Verb::Pexpiretime => self.ttl(verb, args),
+            Verb::Persist => self.persist(args),
+            Verb::Exists | Verb::Touch => self.exists(args),
+            Verb::Type => self.type_of(args),
+            Verb::Keys => self.keys(args),
             Verb::Dbsize => Ok(Reply::Integer(self.redis.keys.len() as i64)),
             Verb::Randomkey => self.randomkey(),
-            Verb::Rename | Verb::Renamenx => self.rename(verb, words),
-            Verb::Copy => self.copy(words),
-            Verb::Object => self.object(words),
-            Verb::Flushall | Verb::Flushdb => self.flush(words),
-            Verb::Hset | Verb::Hmset => self.hset(verb, words),
-            Verb::Hsetnx => self.hsetnx(words),
-            Verb::Hget => self.hget(words),
-            Verb::Hmget => self.hmget(words),
-            Verb::Hgetall | Verb::Hkeys | Verb::Hvals => self.hgetall(verb, words),
-            Verb::Hscan => self.hscan(words),
-            Verb::Hlen => self.hlen(words),
-            Verb::Hexists => self.hexists(words),
-            Verb::Hstrlen => self.hstrlen(words),
-            Verb::Hdel => self.hdel(words),
-            Verb::Hincrby => self.hincrby(words),
-            Verb::Hincrbyfloat => self.hincrbyfloat(words),
-            Verb::Lpush | Verb::Rpush | Verb::Lpushx | Verb::Rpushx => self.push(verb, words),
-            Verb::Lpop | Verb::Rpop => self.pop(verb, words),
-            Verb::Llen => self.llen(words),
-            Verb::Lindex => self.lindex(words),
-            Verb::Lrange => self.lrange(words),
-            Verb::Lrem => self.lrem(words),
-            Verb::Lset => self.lset(words),
-            Verb::Ltrim => self.ltrim(words),
-            Verb::Lpos => self.lpos(words),
-            Verb::Linsert => self.linsert(words),
-            Verb::Lmove | Verb::Rpoplpush => self.lmove(verb, words),
-            Verb::Sadd => self.sadd(words),
-            Verb::Srem => self.srem(words),
-            Verb::Scard => self.scard(words),
-            Verb::Sismember => self.sismember(words),
-            Verb::Smismember => self.smismember(words),
-            Verb::Smembers => self.smembers(words),
-            Verb::Spop | Verb::Srandmember => self.spop(verb, words),
-            Verb::Zadd => self.zadd(words),
-            Verb::Zincrby => self.zincrby(words),
-            Verb::Zrem => self.zrem(words),
-            Verb::Zcard => self.zcard(words),
-            Verb::Zscore => self.zscore(words),
-            Verb::Zrank | Verb::Zrevrank => self.zrank(verb, words),
-            Verb::Zcount => self.zcount(words),
-            Verb::Zrange | Verb::Zrevrange | Verb::Zrangebyscore | Verb::Zrevrangebyscore => self.zrange(verb, words),
-            Verb::Zremrangebyrank | Verb::Zremrangebyscore => self.zremrange(verb, words),
-            Verb::Zpopmin | Verb::Zpopmax => self.zpop(verb, words),
+            Verb::Rename | Verb::Renamenx => self.rename(verb, args),
+            Verb::Copy => self.copy(args),
+            Verb::Object => self.object(args),
+            Verb::Flushall | Verb::Flushdb => self.flush(args),
+            Verb::Hset | Verb::Hmset => self.hset(verb, args),
+            Verb::Hsetnx => self.hsetnx(args),
+            Verb::Hget => self.hget(args),
+            Verb::Hmget => self.hmget(args),
+            Verb::Hgetall | Verb::Hkeys | Verb::Hvals => self.hgetall(verb, args),
+            Verb::Hscan => self.hscan(args),
+            Verb::Hlen => self.hlen(args),
+            Verb::Hexists => self.hexists(args),
+            Verb::Hstrlen => self.hstrlen(args),
+            Verb::Hdel => self.hdel(args),
+            Verb::Hincrby => self.hincrby(args),
+            Verb::Hincrbyfloat => self.hincrbyfloat(args),
+            Verb::Lpush | Verb::Rpush | Verb::Lpushx | Verb::Rpushx => self.push(verb, args),
+            Verb::Lpop | Verb::Rpop => self.pop(verb, args),
+            Verb::Llen => self.llen(args),
+            Verb::Lindex => self.lindex(args),
+            Verb::Lrange => self.lrange(args),
+            Verb::Lrem => self.lrem(args),
+            Verb::Lset => self.lset(args),
+            Verb::Ltrim => self.ltrim(args),
+            Verb::Lpos => self.lpos(args),
+            Verb::Linsert => self.linsert(args),
+            Verb::Lmove | Verb::Rpoplpush => self.lmove(verb, args),
+            Verb::Sadd => self.sadd(args),
+            Verb::Srem => self.srem(args),
+            Verb::Scard => self.scard(args),
+            Verb::Sismember => self.sismember(args),
+            Verb::Smismember => self.smismember(args),
+            Verb::Smembers => self.smembers(args),
+            Verb::Spop | Verb::Srandmember => self.spop(verb, args),
+            Verb::Zadd => self.zadd(args),
+            Verb::Zincrby => self.zincrby(args),
+            Verb::Zrem => self.zrem(args),
+            Verb::Zcard => self.zcard(args),
+            Verb::Zscore => self.zscore(args),
+            Verb::Zrank | Verb::Zrevrank => self.zrank(verb, args),
+            Verb::Zcount => self.zcount(args),
+            Verb::Zrange | Verb::Zrevrange | Verb::Zrangebyscore | Verb::Zrevrangebyscore => self.zrange(verb, args),
+            Verb::Zremrangebyrank | Verb::Zremrangebyscore => self.zremrange(verb, args),
+            Verb::Zpopmin | Verb::Zpopmax => self.zpop(verb, args),
             Verb::Multi => self.multi(),
             Verb::Exec => self.exec(),
             Verb::Discard => self.discard(),
-            Verb::Watch => self.watch(words),
+            Verb::Watch => self.watch(args),
             Verb::Unwatch => self.unwatch(),
-            Verb::Publish | Verb::Spublish => self.publish(verb, words),
-            Verb::Pubsub => self.pubsub(words),
-            Verb::Script => self.script(words),
-            Verb::Replicaof | Verb::Slaveof => self.replicaof(words),
+            Verb::Publish | Verb::Spublish => self.publish(verb, args),
+            Verb::Pubsub => self.pubsub(args),
+            Verb::Script => self.script(args),
+            Verb::Replicaof | Verb::Slaveof => self.replicaof(args),
             Verb::Role => self.role(),
-            Verb::Auth => self.auth(words),
-            Verb::Client => self.client(words),
-            Verb::Config => self.config(words),
-            Verb::Debug => self.debug(words),
-            Verb::Echo => Ok(Reply::bulk(&words[1])),
-            Verb::Hello => self.hello(words),
-            Verb::Info => self.info(words),
-            Verb::Ping => self.ping(words),
+            Verb::Auth => self.auth(args),
+            Verb::Client => self.client(args),
+            Verb::Config => self.config(args),
+            Verb::Debug => self.debug(args),
+            Verb::Echo => Ok(Reply::bulk(&args[1])),
+            Verb::Hello => self.hello(args),
+            Verb::Info => self.info(args),
+            Verb::Ping => self.ping(args),
             Verb::Quit => Ok(Reply::ok()),
             Verb::Reset => self.reset(),
-            Verb::Select => self.select(words),
+            Verb::Select => self.select(args),
             Verb::Time => self.time(),
             Verb::Blpop
             | Verb::Brpop
@@ -232,40 +235,40 @@ impl Call<'_> {
 }
 
 /// Looks up a command and checks its arity.
-pub(super) fn look_up(words: Words<'_>) -> Result<&'static Spec, Refusal> {
-    let Some(spec) = words.first().and_then(|name| Spec::find(name)) else { return Err(unknown_command(words)) };
-    if spec.flags.is_container() && words.len() > 1 {
-        match check_subcommand(spec, words) {
+pub(super) fn look_up(args: Args<'_>) -> Result<&'static Spec, CommandError> {
+    let Some(spec) = args.first().and_then(|name| Spec::find(name)) else { return Err(unknown_command(args)) };
+    if spec.flags.is_container() && args.len() > 1 {
+        match check_subcommand(spec, args) {
             Ok(()) => {}
-            Err(Subcommand::Unknown) => {
-                let subcommand = String::from_utf8_lossy(&words[1]);
+            Err(SubcommandError::Unknown) => {
+                let subcommand = String::from_utf8_lossy(&args[1]);
                 let subcommand: String = subcommand.chars().take(128).collect();
                 return Err(format!("ERR unknown subcommand '{subcommand}'. Try {} HELP.", spec.name).into());
             }
-            Err(Subcommand::WrongCount(subcommand)) => {
-                return Err(Refusal::wrong_count(&format!("{}|{subcommand}", spec.name.to_ascii_lowercase())));
+            Err(SubcommandError::WrongArity(subcommand)) => {
+                return Err(CommandError::wrong_arity(&format!("{}|{subcommand}", spec.name.to_ascii_lowercase())));
             }
         }
     }
-    if !spec.takes(words.len()) {
-        return Err(Refusal::wrong_count(&spec.name.to_ascii_lowercase()));
+    if !spec.accepts_arity(args.len()) {
+        return Err(CommandError::wrong_arity(&spec.name.to_ascii_lowercase()));
     }
     Ok(spec)
 }
 
 /// Builds the unknown-command error. Redis truncates the name and the argument list to 128 bytes each.
-fn unknown_command(words: Words<'_>) -> Refusal {
-    let shown = |word: &[u8], most: usize| Bytes::from(&word[..word.len().min(most)]).text();
-    let name = words.first().map(|name| shown(name, 128)).unwrap_or_default();
-    let mut arguments = String::new();
-    for word in words.iter().skip(1) {
-        if arguments.len() >= 128 {
+fn unknown_command(args: Args<'_>) -> CommandError {
+    let truncate = |arg: &[u8], max: usize| Bytes::from(&arg[..arg.len().min(max)]).to_string_lossy();
+    let name = args.first().map(|name| truncate(name, 128)).unwrap_or_default();
+    let mut quoted = String::new();
+    for arg in args.iter().skip(1) {
+        if quoted.len() >= 128 {
             break;
         }
-        arguments += &format!("'{}' ", shown(word, 128 - arguments.len()));
+        quoted += &format!("'{}' ", truncate(arg, 128 - quoted.len()));
     }
     // RESP errors cannot contain line breaks.
-    let text = format!("ERR unknown command '{name}', with args beginning with: {arguments}");
+    let text = format!("ERR unknown command '{name}', with args beginning with: {quoted}");
     text.replace(['\r', '\n'], " ").into()
 }
 
@@ -273,5 +276,3 @@ fn unknown_command(words: Words<'_>) -> Refusal {
 fn is_queued(verb: Verb) -> bool {
     !matches!(verb, Verb::Exec | Verb::Discard | Verb::Multi | Verb::Watch | Verb::Quit | Verb::Reset)
 }
-//@ admit validate, what_it_does effective_flags, grows denies_oom, answer run_simple, shown truncate, arguments quoted
-//@ most max, words args, word arg, refusal error

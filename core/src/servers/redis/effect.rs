@@ -25,12 +25,12 @@ pub struct Effect {
 
 impl Effect {
     /// Hashes the effect with expiries relative to `now`.
-    pub(crate) fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+    pub(crate) fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Effect { by, change } = self;
         by.hash(hasher);
         match change {
-            Change::Set { key, value, expires_at } => (key, value, left(*expires_at, now)).hash(hasher),
-            Change::ExpireAt { key, at } => (key, left(Some(*at), now)).hash(hasher),
+            Change::Set { key, value, expires_at } => (key, value, micros_until(*expires_at, now)).hash(hasher),
+            Change::ExpireAt { key, at } => (key, micros_until(Some(*at), now)).hash(hasher),
             // These contain no expiry, so the derived hash is already canonical.
             Change::Edit { key: _, value: _, command: _ }
             | Change::Persist { key: _ }
@@ -42,13 +42,13 @@ impl Effect {
 }
 
 /// Returns the microseconds from `now` until `expires_at`, a wall-clock time in milliseconds.
-pub(super) fn left(expires_at: Option<i64>, now: LocalTime) -> Option<i64> {
+pub(super) fn micros_until(expires_at: Option<i64>, now: LocalTime) -> Option<i64> {
     expires_at.map(|at| at.saturating_mul(1_000).saturating_sub(now.wall))
 }
 
 /// The reason for a key's deletion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Cause {
+pub enum DeleteCause {
     /// A command deleted the key.
     Command,
     /// The key expired.
@@ -95,7 +95,7 @@ pub enum Change {
         /// The key.
         key: Bytes,
         /// The reason.
-        cause: Cause,
+        cause: DeleteCause,
     },
     /// All keys were deleted.
     Flush,
@@ -144,4 +144,3 @@ impl fmt::Display for Effect {
         self.change.command().fmt(f)
     }
 }
-//@ remember hash_state, left micros_until, Cause DeleteCause

@@ -2,10 +2,10 @@
 //!
 //! An expiry is an absolute time on the server's wall clock. Setting one that is not in the future deletes the key.
 
-use super::call::{Answer, Call, Words};
+use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
-use super::effect::Cause;
-use super::error::Refusal;
+use super::effect::DeleteCause;
+use super::error::CommandError;
 use super::number;
 use crate::wire::Reply;
 
@@ -19,15 +19,15 @@ struct Conditions {
 }
 
 impl Conditions {
-    fn parse(words: Words<'_>) -> Result<Conditions, Refusal> {
+    fn parse(args: Args<'_>) -> Result<Conditions, CommandError> {
         let mut conditions = Conditions::default();
-        for word in words {
-            let condition = match word.to_ascii_uppercase().as_slice() {
+        for arg in args {
+            let condition = match arg.to_ascii_uppercase().as_slice() {
                 b"NX" => &mut conditions.if_none,
                 b"XX" => &mut conditions.if_some,
                 b"GT" => &mut conditions.if_later,
                 b"LT" => &mut conditions.if_earlier,
-                _ => return Err(format!("ERR Unsupported option {}", String::from_utf8_lossy(word)).into()),
+                _ => return Err(format!("ERR Unsupported option {}", String::from_utf8_lossy(arg)).into()),
             };
             *condition = true;
         }
@@ -51,24 +51,25 @@ impl Conditions {
 }
 
 impl Call<'_> {
-    pub(super) fn expire(&mut self, verb: Verb, words: Words<'_>) -> Answer {
+    pub(super) fn expire(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let (name, seconds, relative) = match verb {
             Verb::Expire => ("expire", true, true),
             Verb::Pexpire => ("pexpire", false, true),
             Verb::Expireat => ("expireat", true, false),
             _ => ("pexpireat", false, false),
         };
-        let conditions = Conditions::parse(&words[3..])?;
-        let number = number::integer(&words[2]).ok_or(Refusal::NOT_INTEGER)?;
+        let conditions = Conditions::parse(&args[3..])?;
+        let number = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
         let millis = if seconds { number.checked_mul(1_000) } else { Some(number) };
-        let since = if relative { self.now_ms } else { 0 };
-        let at = millis.and_then(|millis| millis.checked_add(since)).ok_or_else(|| Refusal::invalid_expiry(name))?;
-        let Some(index) = self.locate(&words[1]).taken() else { return Ok(Reply::Integer(0)) };
+        let base = if relative { self.now_ms } else { 0 };
+        let at =
+            millis.and_then(|millis| millis.checked_add(base)).ok_or_else(|| CommandError::invalid_expiry(name))?;
+        let Some(index) = self.lookup(&args[1]).occupied() else { return Ok(Reply::Integer(0)) };
         if !conditions.allow(self.redis.keys.entry(index).expires_at, at) {
             return Ok(Reply::Integer(0));
         }
         if at <= self.now_ms {
-            self.remove(index, Cause::Command);
+            self.remove(index, DeleteCause::Command);
         } else {
             self.set_expiry(index, Some(at));
         }
@@ -76,21 +77,21 @@ impl Call<'_> {
     }
 
     /// TTL rounds to the nearest second, so the last half second reads as 0.
-    pub(super) fn ttl(&mut self, verb: Verb, words: Words<'_>) -> Answer {
+    pub(super) fn ttl(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let now = self.now_ms;
-        let Some(entry) = self.entry(&words[1]) else { return Ok(Reply::Integer(-2)) };
+        let Some(entry) = self.entry(&args[1]) else { return Ok(Reply::Integer(-2)) };
         let Some(at) = entry.expires_at else { return Ok(Reply::Integer(-1)) };
-        let left = at.saturating_sub(now).max(0);
+        let remaining = at.saturating_sub(now).max(0);
         Ok(Reply::Integer(match verb {
-            Verb::Ttl => left.saturating_add(500) / 1_000,
-            Verb::Pttl => left,
+            Verb::Ttl => remaining.saturating_add(500) / 1_000,
+            Verb::Pttl => remaining,
             Verb::Expiretime => at.saturating_add(500) / 1_000,
             _ => at,
         }))
     }
 
-    pub(super) fn persist(&mut self, words: Words<'_>) -> Answer {
-        match self.locate(&words[1]).taken() {
+    pub(super) fn persist(&mut self, args: Args<'_>) -> CommandResult {
+        match self.lookup(&args[1]).occupied() {
             Some(index) if self.redis.keys.entry(index).expires_at.is_some() => {
                 self.set_expiry(index, None);
                 Ok(Reply::Integer(1))
@@ -99,5 +100,3 @@ impl Call<'_> {
         }
     }
 }
-//@ left remaining, since base
-//@ words args, word arg

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::call::{Answer, Call, Words};
+use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
 use super::data::{Bytes, Value};
-use super::error::Refusal;
+use super::error::CommandError;
 use super::number::{self, Decimal};
 use crate::wire::Reply;
 
@@ -32,53 +32,53 @@ fn put(fields: &mut Fields, field: &[u8], value: Bytes) -> bool {
 
 impl Call<'_> {
     /// Returns the hash at `key`, or an empty one if the key is missing.
-    fn hash(&mut self, key: &[u8]) -> Result<Fields, Refusal> {
+    fn hash(&mut self, key: &[u8]) -> Result<Fields, CommandError> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Fields::default()),
             Some(Value::Hash(fields)) => Ok(fields.clone()),
-            Some(_) => Err(Refusal::WRONG_TYPE),
+            Some(_) => Err(CommandError::WRONG_TYPE),
         }
     }
 
-    fn keep_hash(&mut self, fields: Fields, words: Words<'_>) {
-        let slot = self.locate(&words[1]);
-        self.keep(slot, &words[1], Value::Hash(fields), words);
+    fn store_hash(&mut self, fields: Fields, args: Args<'_>) {
+        let slot = self.lookup(&args[1]);
+        self.store(slot, &args[1], Value::Hash(fields), args);
     }
 
-    pub(super) fn hset(&mut self, verb: Verb, words: Words<'_>) -> Answer {
-        let pairs = words[2..].chunks_exact(2);
+    pub(super) fn hset(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        let pairs = args[2..].chunks_exact(2);
         if !pairs.remainder().is_empty() {
-            return Err(Refusal::wrong_count(if verb == Verb::Hset { "hset" } else { "hmset" }));
+            return Err(CommandError::wrong_arity(if verb == Verb::Hset { "hset" } else { "hmset" }));
         }
-        let mut fields = self.hash(&words[1])?;
+        let mut fields = self.hash(&args[1])?;
         let created = pairs.filter(|pair| put(&mut fields, &pair[0], pair[1].clone())).count();
-        self.keep_hash(fields, words);
+        self.store_hash(fields, args);
         Ok(if verb == Verb::Hset { Reply::Integer(created as i64) } else { Reply::ok() })
     }
 
-    pub(super) fn hsetnx(&mut self, words: Words<'_>) -> Answer {
-        let mut fields = self.hash(&words[1])?;
-        if value_of(&fields, &words[2]).is_some() {
+    pub(super) fn hsetnx(&mut self, args: Args<'_>) -> CommandResult {
+        let mut fields = self.hash(&args[1])?;
+        if value_of(&fields, &args[2]).is_some() {
             return Ok(Reply::Integer(0));
         }
-        put(&mut fields, &words[2], words[3].clone());
-        self.keep_hash(fields, words);
+        put(&mut fields, &args[2], args[3].clone());
+        self.store_hash(fields, args);
         Ok(Reply::Integer(1))
     }
 
-    pub(super) fn hget(&mut self, words: Words<'_>) -> Answer {
-        let fields = self.hash(&words[1])?;
-        Ok(value_of(&fields, &words[2]).map_or(Reply::Nil, |value| Reply::bulk(&**value)))
+    pub(super) fn hget(&mut self, args: Args<'_>) -> CommandResult {
+        let fields = self.hash(&args[1])?;
+        Ok(value_of(&fields, &args[2]).map_or(Reply::Nil, |value| Reply::bulk(&**value)))
     }
 
-    pub(super) fn hmget(&mut self, words: Words<'_>) -> Answer {
-        let fields = self.hash(&words[1])?;
-        let values = words[2..].iter().map(|field| value_of(&fields, field));
+    pub(super) fn hmget(&mut self, args: Args<'_>) -> CommandResult {
+        let fields = self.hash(&args[1])?;
+        let values = args[2..].iter().map(|field| value_of(&fields, field));
         Ok(Reply::Array(values.map(|value| value.map_or(Reply::Nil, |value| Reply::bulk(&**value))).collect()))
     }
 
-    pub(super) fn hgetall(&mut self, verb: Verb, words: Words<'_>) -> Answer {
-        let fields = self.hash(&words[1])?;
+    pub(super) fn hgetall(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        let fields = self.hash(&args[1])?;
         let (names, values) = match verb {
             Verb::Hkeys => (true, false),
             Verb::Hvals => (false, true),
@@ -89,78 +89,76 @@ impl Call<'_> {
     }
 
     /// Returns all fields in one iteration, as Redis does for small hashes.
-    pub(super) fn hscan(&mut self, words: Words<'_>) -> Answer {
-        let cursor = std::str::from_utf8(&words[2]).ok().and_then(|cursor| cursor.parse::<u64>().ok());
+    pub(super) fn hscan(&mut self, args: Args<'_>) -> CommandResult {
+        let cursor = std::str::from_utf8(&args[2]).ok().and_then(|cursor| cursor.parse::<u64>().ok());
         if cursor.is_none() {
             return Err("ERR invalid cursor".into());
         }
-        if words.len() > 3 {
+        if args.len() > 3 {
             return Err("ERR options of HSCAN are not modelled".into());
         }
-        let all = self.hgetall(Verb::Hgetall, words)?;
+        let all = self.hgetall(Verb::Hgetall, args)?;
         Ok(Reply::Array(vec![Reply::bulk("0"), all]))
     }
 
-    pub(super) fn hlen(&mut self, words: Words<'_>) -> Answer {
-        Ok(Reply::Integer(self.hash(&words[1])?.len() as i64))
+    pub(super) fn hlen(&mut self, args: Args<'_>) -> CommandResult {
+        Ok(Reply::Integer(self.hash(&args[1])?.len() as i64))
     }
 
-    pub(super) fn hexists(&mut self, words: Words<'_>) -> Answer {
-        let fields = self.hash(&words[1])?;
-        Ok(Reply::Integer(value_of(&fields, &words[2]).is_some().into()))
+    pub(super) fn hexists(&mut self, args: Args<'_>) -> CommandResult {
+        let fields = self.hash(&args[1])?;
+        Ok(Reply::Integer(value_of(&fields, &args[2]).is_some().into()))
     }
 
-    pub(super) fn hstrlen(&mut self, words: Words<'_>) -> Answer {
-        let fields = self.hash(&words[1])?;
-        Ok(Reply::Integer(value_of(&fields, &words[2]).map_or(0, |value| value.len() as i64)))
+    pub(super) fn hstrlen(&mut self, args: Args<'_>) -> CommandResult {
+        let fields = self.hash(&args[1])?;
+        Ok(Reply::Integer(value_of(&fields, &args[2]).map_or(0, |value| value.len() as i64)))
     }
 
-    pub(super) fn hdel(&mut self, words: Words<'_>) -> Answer {
-        let mut fields = self.hash(&words[1])?;
+    pub(super) fn hdel(&mut self, args: Args<'_>) -> CommandResult {
+        let mut fields = self.hash(&args[1])?;
         let before = fields.len();
-        for field in &words[2..] {
+        for field in &args[2..] {
             if let Some(index) = fields.iter().position(|(name, _)| name.as_slice() == &**field) {
                 Arc::make_mut(&mut fields).remove(index);
             }
         }
         let deleted = before - fields.len();
         if deleted > 0 {
-            self.keep_hash(fields, words);
+            self.store_hash(fields, args);
         }
         Ok(Reply::Integer(deleted as i64))
     }
 
-    pub(super) fn hincrby(&mut self, words: Words<'_>) -> Answer {
-        let amount = number::integer(&words[3]).ok_or(Refusal::NOT_INTEGER)?;
-        let mut fields = self.hash(&words[1])?;
-        let value = match value_of(&fields, &words[2]) {
+    pub(super) fn hincrby(&mut self, args: Args<'_>) -> CommandResult {
+        let amount = number::parse_integer(&args[3]).ok_or(CommandError::NOT_INTEGER)?;
+        let mut fields = self.hash(&args[1])?;
+        let value = match value_of(&fields, &args[2]) {
             None => 0,
-            Some(value) => number::integer(value).ok_or("ERR hash value is not an integer")?,
+            Some(value) => number::parse_integer(value).ok_or("ERR hash value is not an integer")?,
         };
-        let sum = value.checked_add(amount).ok_or(Refusal::OVERFLOW)?;
-        put(&mut fields, &words[2], sum.to_string().into());
-        self.keep_hash(fields, words);
+        let sum = value.checked_add(amount).ok_or(CommandError::OVERFLOW)?;
+        put(&mut fields, &args[2], sum.to_string().into());
+        self.store_hash(fields, args);
         Ok(Reply::Integer(sum))
     }
 
-    pub(super) fn hincrbyfloat(&mut self, words: Words<'_>) -> Answer {
-        if number::is_infinite(&words[3]) {
+    pub(super) fn hincrbyfloat(&mut self, args: Args<'_>) -> CommandResult {
+        if number::is_infinite(&args[3]) {
             return Err("ERR value is NaN or Infinity".into());
         }
-        let amount = Decimal::parse(&words[3]).ok_or(Refusal::NOT_FLOAT)?;
-        let mut fields = self.hash(&words[1])?;
-        let value = match value_of(&fields, &words[2]) {
+        let amount = Decimal::parse(&args[3]).ok_or(CommandError::NOT_FLOAT)?;
+        let mut fields = self.hash(&args[1])?;
+        let value = match value_of(&fields, &args[2]) {
             None => Decimal::parse(b"0"),
             Some(value) => Decimal::parse(value),
         };
         let sum = value
             .ok_or("ERR hash value is not a float")?
-            .plus(amount)
+            .checked_add(amount)
             .ok_or("ERR increment would produce NaN or Infinity")?;
-        put(&mut fields, &words[2], sum.to_string().into());
-        self.keep_hash(fields, words);
+        put(&mut fields, &args[2], sum.to_string().into());
+        self.store_hash(fields, args);
         Ok(Reply::bulk(sum.to_string()))
     }
 }
-//@ keep_hash store_hash
-//@ words args

@@ -1,121 +1,122 @@
 //! Generic key commands such as DEL, EXISTS, RENAME, COPY, KEYS, OBJECT and FLUSHALL.
 
-use super::call::{Answer, Call, Words};
+use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
 use super::data::{Bytes, Value};
-use super::effect::{Cause, Change};
-use super::error::Refusal;
+use super::effect::{Change, DeleteCause};
+use super::error::CommandError;
 use super::keyspace::{Keyspace, Slot};
 use super::number;
 use crate::wire::Reply;
 
 impl Call<'_> {
-    pub(super) fn del(&mut self, words: Words<'_>) -> Answer {
+    pub(super) fn del(&mut self, args: Args<'_>) -> CommandResult {
         let mut deleted = 0;
-        for key in &words[1..] {
-            if let Slot::Taken(index) = self.locate(key) {
-                self.remove(index, Cause::Command);
+        for key in &args[1..] {
+            if let Slot::Occupied(index) = self.lookup(key) {
+                self.remove(index, DeleteCause::Command);
                 deleted += 1;
             }
         }
         Ok(Reply::Integer(deleted))
     }
 
-    pub(super) fn exists(&mut self, words: Words<'_>) -> Answer {
-        let present = words[1..].iter().filter(|key| self.locate(key).taken().is_some());
+    pub(super) fn exists(&mut self, args: Args<'_>) -> CommandResult {
+        let present = args[1..].iter().filter(|key| self.lookup(key).occupied().is_some());
         Ok(Reply::Integer(present.count() as i64))
     }
 
-    pub(super) fn type_of(&mut self, words: Words<'_>) -> Answer {
-        let name = self.entry(&words[1]).map_or("none", |entry| entry.value.type_name());
+    pub(super) fn type_of(&mut self, args: Args<'_>) -> CommandResult {
+        let name = self.entry(&args[1]).map_or("none", |entry| entry.value.type_name());
         Ok(Reply::Status(name.into()))
     }
 
-    pub(super) fn keys(&mut self, words: Words<'_>) -> Answer {
+    pub(super) fn keys(&mut self, args: Args<'_>) -> CommandResult {
         let keys = self.present_keys();
-        let matching = keys.into_iter().filter(|key| glob(&words[1], key));
+        let matching = keys.into_iter().filter(|key| glob(&args[1], key));
         Ok(Reply::Array(matching.map(|key| Reply::bulk(&*key)).collect()))
     }
 
-    pub(super) fn randomkey(&mut self) -> Answer {
+    pub(super) fn randomkey(&mut self) -> CommandResult {
         Ok(self.present_keys().first().map_or(Reply::Nil, |key| Reply::bulk(&**key)))
     }
 
     /// Returns the unexpired keys. A master deletes the expired ones.
     fn present_keys(&mut self) -> Vec<Bytes> {
         let all: Vec<Bytes> = self.redis.keys.iter().map(|(key, _)| key.clone()).collect();
-        all.into_iter().filter(|key| self.locate(key).taken().is_some()).collect()
+        all.into_iter().filter(|key| self.lookup(key).occupied().is_some()).collect()
     }
 
     /// Moves a key's value and expiry. RENAME overwrites the destination, while RENAMENX does not.
-    pub(super) fn rename(&mut self, verb: Verb, words: Words<'_>) -> Answer {
-        let Some(index) = self.locate(&words[1]).taken() else { return Err(Refusal::NO_SUCH_KEY) };
+    pub(super) fn rename(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        let Some(index) = self.lookup(&args[1]).occupied() else { return Err(CommandError::NO_SUCH_KEY) };
         let only_if_free = verb == Verb::Renamenx;
-        if words[1] == words[2] {
+        if args[1] == args[2] {
             return Ok(if only_if_free { Reply::Integer(0) } else { Reply::ok() });
         }
         let entry = self.redis.keys.entry(index).clone();
-        if let Slot::Taken(target) = self.locate(&words[2]) {
+        if let Slot::Occupied(target) = self.lookup(&args[2]) {
             if only_if_free {
                 return Ok(Reply::Integer(0));
             }
-            self.remove(target, Cause::Command);
+            self.remove(target, DeleteCause::Command);
         }
-        let index = self.locate(&words[1]).taken().expect("the key was just read");
-        self.remove(index, Cause::Command);
-        self.put(&words[2], entry.value, entry.expires_at, words);
+        let index = self.lookup(&args[1]).occupied().expect("the key was just read");
+        self.remove(index, DeleteCause::Command);
+        self.put(&args[2], entry.value, entry.expires_at, args);
         Ok(if only_if_free { Reply::Integer(1) } else { Reply::ok() })
     }
 
-    pub(super) fn copy(&mut self, words: Words<'_>) -> Answer {
+    pub(super) fn copy(&mut self, args: Args<'_>) -> CommandResult {
         let mut replace = false;
-        let mut rest = words[3..].iter();
-        while let Some(word) = rest.next() {
-            if word.eq_ignore_ascii_case(b"REPLACE") {
+        let mut rest = args[3..].iter();
+        while let Some(arg) = rest.next() {
+            if arg.eq_ignore_ascii_case(b"REPLACE") {
                 replace = true;
-            } else if word.eq_ignore_ascii_case(b"DB") && rest.len() > 0 {
-                let database = rest.next().and_then(|word| number::integer(word)).ok_or(Refusal::NOT_INTEGER)?;
+            } else if arg.eq_ignore_ascii_case(b"DB") && rest.len() > 0 {
+                let database =
+                    rest.next().and_then(|arg| number::parse_integer(arg)).ok_or(CommandError::NOT_INTEGER)?;
                 if database != 0 {
                     return Err("ERR DB index is out of range".into());
                 }
             } else {
-                return Err(Refusal::SYNTAX);
+                return Err(CommandError::SYNTAX);
             }
         }
-        if words[1] == words[2] {
+        if args[1] == args[2] {
             return Err("ERR source and destination objects are the same".into());
         }
-        let Some(entry) = self.entry(&words[1]).cloned() else { return Ok(Reply::Integer(0)) };
-        if let Slot::Taken(target) = self.locate(&words[2]) {
+        let Some(entry) = self.entry(&args[1]).cloned() else { return Ok(Reply::Integer(0)) };
+        if let Slot::Occupied(target) = self.lookup(&args[2]) {
             if !replace {
                 return Ok(Reply::Integer(0));
             }
-            self.remove(target, Cause::Command);
+            self.remove(target, DeleteCause::Command);
         }
-        self.put(&words[2], entry.value, entry.expires_at, words);
+        self.put(&args[2], entry.value, entry.expires_at, args);
         Ok(Reply::Integer(1))
     }
 
     /// Stores a value of any type at a key that does not exist.
-    fn put(&mut self, key: &Bytes, value: Value, expires_at: Option<i64>, words: Words<'_>) {
-        let slot = self.locate(key);
+    fn put(&mut self, key: &Bytes, value: Value, expires_at: Option<i64>, args: Args<'_>) {
+        let slot = self.lookup(key);
         match value {
             Value::Text(text) => self.set_text(slot, key, text, expires_at),
             value => {
-                self.keep(slot, key, value, words);
-                if let (Some(at), Some(index)) = (expires_at, self.redis.keys.find(key).taken()) {
+                self.store(slot, key, value, args);
+                if let (Some(at), Some(index)) = (expires_at, self.redis.keys.find(key).occupied()) {
                     self.set_expiry(index, Some(at));
                 }
             }
         }
     }
 
-    pub(super) fn object(&mut self, words: Words<'_>) -> Answer {
-        match words[1].to_ascii_uppercase().as_slice() {
-            b"ENCODING" => Ok(self.entry(&words[2]).map_or(Reply::Nil, |entry| Reply::bulk(encoding(&entry.value)))),
-            b"REFCOUNT" => Ok(self.entry(&words[2]).map_or(Reply::Nil, |_| Reply::Integer(1))),
-            b"IDLETIME" => Ok(self.entry(&words[2]).map_or(Reply::Nil, |_| Reply::Integer(0))),
-            b"FREQ" if self.entry(&words[2]).is_none() => Ok(Reply::Nil),
+    pub(super) fn object(&mut self, args: Args<'_>) -> CommandResult {
+        match args[1].to_ascii_uppercase().as_slice() {
+            b"ENCODING" => Ok(self.entry(&args[2]).map_or(Reply::Nil, |entry| Reply::bulk(encoding(&entry.value)))),
+            b"REFCOUNT" => Ok(self.entry(&args[2]).map_or(Reply::Nil, |_| Reply::Integer(1))),
+            b"IDLETIME" => Ok(self.entry(&args[2]).map_or(Reply::Nil, |_| Reply::Integer(0))),
+            b"FREQ" if self.entry(&args[2]).is_none() => Ok(Reply::Nil),
             b"FREQ" => Err("ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching \
                             between policies at runtime LRU and LFU data will take some time to adjust."
                 .into()),
@@ -123,10 +124,10 @@ impl Call<'_> {
         }
     }
 
-    pub(super) fn flush(&mut self, words: Words<'_>) -> Answer {
-        match words.get(1).map(|word| word.to_ascii_uppercase()).as_deref() {
-            None | Some(b"ASYNC" | b"SYNC") if words.len() <= 2 => {}
-            _ => return Err(Refusal::SYNTAX),
+    pub(super) fn flush(&mut self, args: Args<'_>) -> CommandResult {
+        match args.get(1).map(|arg| arg.to_ascii_uppercase()).as_deref() {
+            None | Some(b"ASYNC" | b"SYNC") if args.len() <= 2 => {}
+            _ => return Err(CommandError::SYNTAX),
         }
         self.redis.keys = Keyspace::default();
         self.record(Change::Flush);
@@ -137,12 +138,12 @@ impl Call<'_> {
 /// Returns the OBJECT ENCODING of Redis 7.0, assuming that collections are small.
 fn encoding(value: &Value) -> &'static str {
     match value {
-        Value::Text(text) if number::integer(text).is_some() => "int",
+        Value::Text(text) if number::parse_integer(text).is_some() => "int",
         Value::Text(text) if text.len() <= 44 => "embstr",
         Value::Text(_) => "raw",
-        Value::Hash(_) | Value::Sorted(_) => "listpack",
+        Value::Hash(_) | Value::SortedSet(_) => "listpack",
         Value::List(_) => "quicklist",
-        Value::Set(members) if members.iter().all(|member| number::integer(member).is_some()) => "intset",
+        Value::Set(members) if members.iter().all(|member| number::parse_integer(member).is_some()) => "intset",
         Value::Set(_) => "hashtable",
     }
 }
@@ -212,4 +213,3 @@ mod tests {
         }
     }
 }
-//@ words args, word arg

@@ -16,17 +16,17 @@ pub(super) struct Keyspace {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Slot {
     /// The key is at this index.
-    Taken(usize),
+    Occupied(usize),
     /// The key is absent; it would be inserted at this index.
-    Free(usize),
+    Vacant(usize),
 }
 
 impl Slot {
     /// Returns the index if the key exists.
-    pub(super) fn taken(self) -> Option<usize> {
+    pub(super) fn occupied(self) -> Option<usize> {
         match self {
-            Slot::Taken(index) => Some(index),
-            Slot::Free(_) => None,
+            Slot::Occupied(index) => Some(index),
+            Slot::Vacant(_) => None,
         }
     }
 }
@@ -34,8 +34,8 @@ impl Slot {
 impl Keyspace {
     pub(super) fn find(&self, key: &[u8]) -> Slot {
         match self.entries.binary_search_by(|(name, _)| name.as_slice().cmp(key)) {
-            Ok(index) => Slot::Taken(index),
-            Err(index) => Slot::Free(index),
+            Ok(index) => Slot::Occupied(index),
+            Err(index) => Slot::Vacant(index),
         }
     }
 
@@ -67,4 +67,3 @@ impl Keyspace {
         Arc::make_mut(&mut self.entries).remove(index)
     }
 }
-//@ Taken Occupied, Free Vacant, taken occupied

@@ -65,9 +65,9 @@ mod strings;
 mod transaction;
 
 pub use data::{Bytes, Entry, Score, Value};
-pub use effect::{Cause, Change, Effect};
+pub use effect::{Change, DeleteCause, Effect};
 pub use outcome::{Blocked, Delivery, Execution, Outcome};
-pub use replication::{Image, Kept, Link, Role};
+pub use replication::{Link, Persisted, Role, Snapshot};
 pub use script::{ScriptBudget, Scripting, was_killed};
 pub use settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
 
@@ -80,7 +80,7 @@ use crate::time::LocalTime;
 use crate::wire::{ClientId, Command, NodeId};
 use call::Call;
 use keyspace::Keyspace;
-use lists::Waiting;
+use lists::BlockedPop;
 use session::{Caller, Sessions};
 
 /// The state of one redis-server process: keys, scripts, connections and replication role.
@@ -97,10 +97,10 @@ pub struct Redis {
     /// The connected replicas and the offset that each has acknowledged.
     replicas: Vec<(NodeId, u64)>,
     /// The offset after each caller's latest command, for WAIT. Only tracked while replicas are attached.
-    written: Vec<(Caller, u64)>,
+    write_offsets: Vec<(Caller, u64)>,
     sessions: Sessions,
     /// The clients blocked on a list, in arrival order.
-    waiting: Vec<Waiting>,
+    waiting: Vec<BlockedPop>,
     /// The script cache, from hexadecimal SHA-1 digest to source.
     scripts: Arc<LiteMap<Bytes, Bytes>>,
     settings: Settings,
@@ -116,7 +116,7 @@ impl Redis {
     /// Executes a command at the server's local time `now`. `client` is `None` for an operator.
     pub fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
         let mut call = Call::new(self, now, client);
-        let outcome = call.process(command.words());
+        let outcome = call.process(command.args());
         call.finish(outcome)
     }
 
@@ -158,14 +158,14 @@ impl Redis {
     /// Hashes the state for a search, with expiries relative to `now` and counters relative to their latest value.
     ///
     /// Timestamps stored in values are not normalized.
-    pub fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+    pub fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Redis {
             keys,
             created: last_created,
             offset,
             role,
             replicas,
-            written,
+            write_offsets,
             sessions,
             waiting,
             scripts,
@@ -173,14 +173,14 @@ impl Redis {
             scripting: _, // A cache.
         } = self;
         for (key, Entry { value, expires_at, created_by, created }) in keys.iter() {
-            (key, value, created_by, effect::left(*expires_at, now), last_created - created).hash(hasher);
+            (key, value, created_by, effect::micros_until(*expires_at, now), last_created - created).hash(hasher);
         }
         hasher.write_u8(0xff);
         role.hash(hasher);
         for (replica, acknowledged) in replicas {
             (replica, offset.wrapping_sub(*acknowledged)).hash(hasher);
         }
-        for (caller, write_offset) in written {
+        for (caller, write_offset) in write_offsets {
             (caller, offset.wrapping_sub(*write_offset)).hash(hasher);
         }
         sessions.hash(hasher);
@@ -199,7 +199,7 @@ impl Hash for Redis {
             offset,
             role,
             replicas,
-            written,
+            write_offsets,
             sessions,
             waiting,
             scripts,
@@ -211,7 +211,7 @@ impl Hash for Redis {
         offset.hash(state);
         role.hash(state);
         replicas.hash(state);
-        written.hash(state);
+        write_offsets.hash(state);
         sessions.hash(state);
         waiting.hash(state);
         // Script sources are too expensive to hash.
@@ -219,4 +219,3 @@ impl Hash for Redis {
         settings.hash(state);
     }
 }
-//@ remember hash_state, written write_offsets

@@ -1,8 +1,8 @@
 //! Redis-compatible number parsing and formatting.
 
 /// Parses an integer as strictly as Redis: no leading zeros, whitespace or plus sign.
-pub(super) fn integer(word: &[u8]) -> Option<i64> {
-    let (negative, digits) = match word {
+pub(super) fn parse_integer(arg: &[u8]) -> Option<i64> {
+    let (negative, digits) = match arg {
         [b'-', digits @ ..] => (true, digits),
         digits => (false, digits),
     };
@@ -23,22 +23,22 @@ pub(super) fn integer(word: &[u8]) -> Option<i64> {
 }
 
 /// Parses a double like `strtod`, but rejects NaN, whitespace and trailing characters.
-pub(super) fn double(word: &[u8]) -> Option<f64> {
-    let text = std::str::from_utf8(word).ok()?;
+pub(super) fn parse_double(arg: &[u8]) -> Option<f64> {
+    let text = std::str::from_utf8(arg).ok()?;
     let value: f64 = text.parse().ok()?;
     (!value.is_nan()).then_some(value)
 }
 
 /// Formats a double as Redis 7.0 formats scores (C's `%.17g`).
-pub(super) fn print_double(value: f64) -> String {
+pub(super) fn format_double(value: f64) -> String {
     if value.is_infinite() {
         return if value > 0.0 { "inf" } else { "-inf" }.into();
     }
-    general(value, 17)
+    format_general(value, 17)
 }
 
 /// Formats a double like C's `%.{digits}g`.
-pub(super) fn general(value: f64, digits: usize) -> String {
+pub(super) fn format_general(value: f64, digits: usize) -> String {
     if value == 0.0 {
         return if value.is_sign_negative() { "-0" } else { "0" }.into();
     }
@@ -58,8 +58,8 @@ fn trim_zeros(text: &str) -> &str {
 }
 
 /// Returns whether the argument parses as an infinite float.
-pub(super) fn is_infinite(word: &[u8]) -> bool {
-    double(word).is_some_and(f64::is_infinite)
+pub(super) fn is_infinite(arg: &[u8]) -> bool {
+    parse_double(arg).is_some_and(f64::is_infinite)
 }
 
 /// A fixed-point number with 17 decimal places, for INCRBYFLOAT.
@@ -74,8 +74,8 @@ impl Decimal {
     const ONE: i128 = 10_i128.pow(Self::PLACES);
 
     /// Parses a number with an optional fraction and exponent. Returns `None` if it is invalid or above about 10^20.
-    pub(super) fn parse(word: &[u8]) -> Option<Decimal> {
-        let text = std::str::from_utf8(word).ok()?;
+    pub(super) fn parse(arg: &[u8]) -> Option<Decimal> {
+        let text = std::str::from_utf8(arg).ok()?;
         let (number, exponent) = match text.split_once(['e', 'E']) {
             Some((number, exponent)) => (number, exponent.parse::<i32>().ok()?),
             None => (text, 0),
@@ -89,16 +89,16 @@ impl Decimal {
             return None;
         }
         let mut value: i128 = 0;
-        let mut place = Self::PLACES as i32 + exponent;
+        let mut shift = Self::PLACES as i32 + exponent;
         for digit in whole.bytes().chain(fraction.bytes()) {
             if !digit.is_ascii_digit() {
                 return None;
             }
             value = value.checked_mul(10)?.checked_add(i128::from(digit - b'0'))?;
         }
-        place -= fraction.len() as i32;
-        let scale = 10_i128.checked_pow(place.unsigned_abs());
-        value = match (place >= 0, scale) {
+        shift -= fraction.len() as i32;
+        let scale = 10_i128.checked_pow(shift.unsigned_abs());
+        value = match (shift >= 0, scale) {
             _ if value == 0 => 0,
             (true, Some(scale)) => value.checked_mul(scale)?,
             (false, Some(scale)) => value / scale,
@@ -109,7 +109,7 @@ impl Decimal {
     }
 
     /// Returns the sum, or `None` on overflow.
-    pub(super) fn plus(self, other: Decimal) -> Option<Decimal> {
+    pub(super) fn checked_add(self, other: Decimal) -> Option<Decimal> {
         self.0.checked_add(other.0).map(Decimal)
     }
 }
@@ -132,8 +132,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn integers_are_read_as_strictly_as_redis_reads_them() {
-        for (word, value) in [
+    fn integer_parsing_is_as_strict_as_redis() {
+        for (arg, value) in [
             ("0", Some(0)),
             ("-1", Some(-1)),
             ("9223372036854775807", Some(i64::MAX)),
@@ -147,7 +147,7 @@ mod tests {
             ("", None),
             ("-", None),
         ] {
-            assert_eq!(integer(word.as_bytes()), value, "{word}");
+            assert_eq!(parse_integer(arg.as_bytes()), value, "{arg}");
         }
     }
 
@@ -162,14 +162,18 @@ mod tests {
             (1e-7, "9.9999999999999995e-08"),
             (f64::NEG_INFINITY, "-inf"),
         ] {
-            assert_eq!(print_double(value), text);
+            assert_eq!(format_double(value), text);
         }
     }
 
     #[test]
     fn decimals_add_without_rounding() {
         let sum = |a: &str, b: &str| {
-            Decimal::parse(a.as_bytes()).unwrap().plus(Decimal::parse(b.as_bytes()).unwrap()).unwrap().to_string()
+            Decimal::parse(a.as_bytes())
+                .unwrap()
+                .checked_add(Decimal::parse(b.as_bytes()).unwrap())
+                .unwrap()
+                .to_string()
         };
         assert_eq!(sum("0.1", "0.2"), "0.3");
         assert_eq!(sum("8", "0.5"), "8.5");
@@ -178,5 +182,3 @@ mod tests {
         assert_eq!(Decimal::parse(b"1.x"), None);
     }
 }
-//@ integer parse_integer, double parse_double, print_double format_double, general format_general, plus checked_add, place shift, integers_are_read_as_strictly_as_redis_reads_them integer_parsing_is_as_strict_as_redis
-//@ word arg

@@ -9,21 +9,22 @@ use crate::wire::{Record, RecordValue, Records};
 impl Redis {
     /// Returns the unexpired keys at global time `now`, given the server's `clock`.
     pub fn records(&self, clock: &LocalClock, now: Time) -> Records {
-        let shown = self.keys.iter().filter_map(|(key, entry)| Some((key.text(), record(entry, clock, now)?)));
-        shown.collect()
+        let visible =
+            self.keys.iter().filter_map(|(key, entry)| Some((key.to_string_lossy(), record(entry, clock, now)?)));
+        visible.collect()
     }
 
     /// Returns one of the [`Redis::records`], or `None` if the key is missing or expired.
     pub fn record(&self, clock: &LocalClock, now: Time, key: &[u8]) -> Option<Record> {
-        let index = self.keys.find(key).taken()?;
+        let index = self.keys.find(key).occupied()?;
         record(self.keys.entry(index), clock, now)
     }
 
     /// Returns the entry at `key`, even if it has expired.
     pub fn entry(&self, key: &[u8]) -> Option<&Entry> {
         match self.keys.find(key) {
-            Slot::Taken(index) => Some(self.keys.entry(index)),
-            Slot::Free(_) => None,
+            Slot::Occupied(index) => Some(self.keys.entry(index)),
+            Slot::Vacant(_) => None,
         }
     }
 
@@ -38,32 +39,33 @@ fn record(entry: &Entry, clock: &LocalClock, now: Time) -> Option<Record> {
         return None;
     }
     Some(Record {
-        value: shown(&entry.value),
-        gone_at: entry.expires_at.map(|expiry| gone_at(expiry, clock, now)),
+        value: record_value(&entry.value),
+        expires_at: entry.expires_at.map(|expiry| global_expiry(expiry, clock, now)),
         created_by: entry.created_by,
-        created: entry.created,
+        generation: entry.created,
     })
 }
 
 /// Returns the global time at which a key disappears: the start of the millisecond after its expiry.
-fn gone_at(expiry: i64, clock: &LocalClock, now: Time) -> Time {
+fn global_expiry(expiry: i64, clock: &LocalClock, now: Time) -> Time {
     /// About 146,000 years. Later expiries are treated as never.
-    const BEYOND: i64 = i64::MAX / 2;
+    const MAX_WALL_MICROS: i64 = i64::MAX / 2;
     match expiry.checked_add(1).and_then(|millis| millis.checked_mul(1_000)) {
-        Some(wall) if wall < BEYOND => clock.when_wall(now, wall),
+        Some(wall) if wall < MAX_WALL_MICROS => clock.time_at_wall(now, wall),
         _ => Time::NEVER,
     }
 }
 
-fn shown(value: &Value) -> RecordValue {
+fn record_value(value: &Value) -> RecordValue {
     match value {
-        Value::Text(text) => RecordValue::Text(text.text()),
-        Value::Hash(fields) => {
-            RecordValue::Fields(fields.iter().map(|(field, value)| (field.text(), value.text())).collect())
+        Value::Text(text) => RecordValue::Text(text.to_string_lossy()),
+        Value::Hash(fields) => RecordValue::Fields(
+            fields.iter().map(|(field, value)| (field.to_string_lossy(), value.to_string_lossy())).collect(),
+        ),
+        Value::List(items) => RecordValue::List(items.iter().map(Bytes::to_string_lossy).collect()),
+        Value::Set(members) => RecordValue::List(members.iter().map(Bytes::to_string_lossy).collect()),
+        Value::SortedSet(members) => {
+            RecordValue::List(members.iter().map(|(_, member)| member.to_string_lossy()).collect())
         }
-        Value::List(items) => RecordValue::List(items.iter().map(Bytes::text).collect()),
-        Value::Set(members) => RecordValue::List(members.iter().map(Bytes::text).collect()),
-        Value::Sorted(members) => RecordValue::List(members.iter().map(|(_, member)| member.text()).collect()),
     }
 }
-//@ records.shown visible, shown record_value, gone_at global_expiry, BEYOND MAX_WALL_MICROS

@@ -69,6 +69,5 @@ pub enum Delivery {
     /// A pub/sub message.
     Message(Reply),
     /// The reply to a blocked command.
-    Answer(Reply),
+    Reply(Reply),
 }
-//@ Answer Reply

@@ -2,19 +2,19 @@
 //!
 //! Delivery is at most once, and only to clients that are subscribed when the message is published.
 
-use super::call::{Answer, Call, Words};
+use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
 use super::data::Bytes;
 use super::effect::Change;
-use super::error::Refusal;
+use super::error::CommandError;
 use super::keys::glob;
 use super::outcome::{Delivery, Outcome};
 use super::session::Session;
 use crate::wire::Reply;
 
 impl Call<'_> {
-    pub(super) fn publish(&mut self, verb: Verb, words: Words<'_>) -> Answer {
-        let (channel, message) = (&words[1], &words[2]);
+    pub(super) fn publish(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        let (channel, message) = (&args[1], &args[2]);
         // Cluster mode is not supported, so shard channels have no subscribers.
         let receivers = if verb == Verb::Publish { self.deliver(channel, message) } else { 0 };
         let (channel, message) = (channel.clone(), message.clone());
@@ -24,7 +24,7 @@ impl Call<'_> {
 
     /// Delivers a message and returns the number of matching subscriptions.
     pub(super) fn deliver(&mut self, channel: &[u8], message: &[u8]) -> i64 {
-        let mut copies = 0;
+        let mut receivers = 0;
         for (caller, session) in self.redis.sessions.iter() {
             let exact = session.channels.iter().filter(|name| name.as_slice() == channel);
             let exact = exact.map(|_| vec![Reply::bulk("message"), Reply::bulk(channel), Reply::bulk(message)]);
@@ -33,71 +33,72 @@ impl Call<'_> {
                 vec![Reply::bulk("pmessage"), Reply::bulk(&**pattern), Reply::bulk(channel), Reply::bulk(message)]
             });
             for items in exact.chain(patterns) {
-                copies += 1;
+                receivers += 1;
                 if let Some(client) = caller {
                     self.deliveries.push((client, Delivery::Message(Reply::Array(items))));
                 }
             }
         }
-        copies
+        receivers
     }
 
-    pub(super) fn subscribe(&mut self, verb: Verb, words: Words<'_>) -> Result<Outcome, Refusal> {
+    pub(super) fn subscribe(&mut self, verb: Verb, args: Args<'_>) -> Result<Outcome, CommandError> {
         let (kind, is_pattern) = match verb {
             Verb::Subscribe => ("subscribe", false),
             _ => ("psubscribe", true),
         };
         let session = self.redis.sessions.open(self.caller);
-        let mut confirmations = Vec::with_capacity(words.len() - 1);
-        for word in &words[1..] {
+        let mut confirmations = Vec::with_capacity(args.len() - 1);
+        for arg in &args[1..] {
             let names = names(session, is_pattern);
-            if !names.iter().any(|name| name.as_slice() == &**word) {
-                names.push(word.clone());
+            if !names.iter().any(|name| name.as_slice() == &**arg) {
+                names.push(arg.clone());
             }
-            confirmations.push(confirmation(kind, Some(word), session));
+            confirmations.push(confirmation(kind, Some(arg), session));
         }
         Ok(Outcome::Subscribed(confirmations))
     }
 
     /// Unsubscribes from the given channels or patterns, or from all if none are given.
-    pub(super) fn unsubscribe(&mut self, verb: Verb, words: Words<'_>) -> Result<Outcome, Refusal> {
+    pub(super) fn unsubscribe(&mut self, verb: Verb, args: Args<'_>) -> Result<Outcome, CommandError> {
         let (kind, is_pattern) = match verb {
             Verb::Unsubscribe => ("unsubscribe", false),
             _ => ("punsubscribe", true),
         };
         let session = self.redis.sessions.open(self.caller);
-        let doomed: Vec<Bytes> = match &words[1..] {
+        let to_remove: Vec<Bytes> = match &args[1..] {
             [] => names(session, is_pattern).clone(),
             named => named.to_vec(),
         };
-        let mut confirmations = Vec::with_capacity(doomed.len().max(1));
-        for doomed in &doomed {
-            names(session, is_pattern).retain(|name| name != doomed);
-            confirmations.push(confirmation(kind, Some(doomed), session));
+        let mut confirmations = Vec::with_capacity(to_remove.len().max(1));
+        for to_remove in &to_remove {
+            names(session, is_pattern).retain(|name| name != to_remove);
+            confirmations.push(confirmation(kind, Some(to_remove), session));
         }
         if confirmations.is_empty() {
             confirmations.push(confirmation(kind, None, session));
         }
-        self.redis.sessions.tidy(self.caller);
+        self.redis.sessions.remove_if_default(self.caller);
         Ok(Outcome::Subscribed(confirmations))
     }
 
-    pub(super) fn pubsub(&mut self, words: Words<'_>) -> Answer {
+    pub(super) fn pubsub(&mut self, args: Args<'_>) -> CommandResult {
         let sessions = &self.redis.sessions;
-        match words[1].to_ascii_uppercase().as_slice() {
+        match args[1].to_ascii_uppercase().as_slice() {
             b"CHANNELS" => {
                 let mut channels: Vec<&Bytes> = sessions.iter().flat_map(|(_, session)| &session.channels).collect();
                 channels.sort_unstable();
                 channels.dedup();
-                let wanted = channels.into_iter().filter(|name| words.get(2).is_none_or(|pattern| glob(pattern, name)));
-                Ok(Reply::Array(wanted.map(|name| Reply::bulk(&**name)).collect()))
+                let matching =
+                    channels.into_iter().filter(|name| args.get(2).is_none_or(|pattern| glob(pattern, name)));
+                Ok(Reply::Array(matching.map(|name| Reply::bulk(&**name)).collect()))
             }
             b"NUMSUB" => {
                 let count = |channel: &[u8]| {
                     let all = sessions.iter().flat_map(|(_, session)| &session.channels);
                     all.filter(|name| name.as_slice() == channel).count() as i64
                 };
-                let items = words[2..].iter().flat_map(|word| [Reply::bulk(word), Reply::Integer(count(word))]);
+                let items = args[2..].iter().flat_map(|arg| [Reply::bulk(arg), Reply::Integer(count(arg))]);
                 Ok(Reply::Array(items.collect()))
             }
             b"NUMPAT" => {
@@ -119,5 +120,3 @@ fn confirmation(kind: &str, name: Option<&[u8]>, session: &Session) -> Reply {
     let name = name.map_or(Reply::Nil, Reply::bulk);
     Reply::Array(vec![Reply::bulk(kind), name, Reply::Integer(session.subscriptions() as i64)])
 }
-//@ doomed to_remove, wanted matching, copies receivers
-//@ words args, word arg

@@ -4,10 +4,10 @@
 //! transports both and may delay or drop them. Only WAIT blocks on replication, and it counts only connected replicas.
 
 use super::Redis;
-use super::call::{Answer, Call, Context, Words};
+use super::call::{Args, Call, CommandResult, Context};
 use super::data::{Bytes, Entry, Value};
 use super::effect::{Change, Effect};
-use super::error::Refusal;
+use super::error::CommandError;
 use super::keyspace::{Keyspace, Slot};
 use super::number;
 use super::outcome::{Blocked, Delivery, Outcome};
@@ -42,20 +42,20 @@ pub enum Link {
 
 /// A point-in-time copy of the keyspace. Models an RDB file, a prefix of the AOF or a full synchronization.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Image {
+pub struct Snapshot {
     keys: Keyspace,
     offset: u64,
 }
 
 /// The data that survives a restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Kept {
+pub enum Persisted {
     /// No data, because persistence is disabled.
     Nothing,
     /// All data, as with an AOF and no power loss.
     Everything,
     /// An earlier state, as with an RDB file or an AOF that lost its tail in a power failure.
-    Image(Image),
+    Snapshot(Snapshot),
 }
 
 impl Redis {
@@ -70,21 +70,21 @@ impl Redis {
     }
 
     /// Takes a constant-time snapshot for [`Redis::restart`] or [`Redis::load`].
-    pub fn image(&self) -> Image {
-        Image { keys: self.keys.clone(), offset: self.offset }
+    pub fn snapshot(&self) -> Snapshot {
+        Snapshot { keys: self.keys.clone(), offset: self.offset }
     }
 
     /// Restarts the server, dropping all connection state and the script cache. Downtime counts against key TTLs.
-    pub fn restart(&mut self, kept: Kept) {
-        match kept {
-            Kept::Nothing => self.load(&Image { keys: Keyspace::default(), offset: self.offset }),
-            Kept::Everything => {}
-            Kept::Image(image) => self.load(&image),
+    pub fn restart(&mut self, persisted: Persisted) {
+        match persisted {
+            Persisted::Nothing => self.load(&Snapshot { keys: Keyspace::default(), offset: self.offset }),
+            Persisted::Everything => {}
+            Persisted::Snapshot(snapshot) => self.load(&snapshot),
         }
         self.sessions.clear();
         self.waiting.clear();
         self.replicas.clear();
-        self.written.clear();
+        self.write_offsets.clear();
         self.flush_scripts();
         if let Role::Replica { link, .. } = &mut self.role {
             *link = Link::Down;
@@ -100,7 +100,7 @@ impl Redis {
     pub fn replicate_from(&mut self, node: NodeId) {
         self.role = Role::Replica { host: Bytes::from(HOST.as_bytes()), port: port_of(node), link: Link::Down };
         self.replicas.clear();
-        self.written.clear();
+        self.write_offsets.clear();
     }
 
     /// Sets the state of a replica's link to its master. Does nothing on a master.
@@ -111,9 +111,9 @@ impl Redis {
     }
 
     /// Replaces the keyspace with a snapshot, as a full synchronization does.
-    pub fn load(&mut self, image: &Image) {
-        self.keys = image.keys.clone();
-        self.offset = image.offset;
+    pub fn load(&mut self, snapshot: &Snapshot) {
+        self.keys = snapshot.keys.clone();
+        self.offset = snapshot.offset;
         self.created = self.created.max(self.keys.iter().map(|(_, entry)| entry.created).max().unwrap_or(0));
         self.sessions.touch(None, false);
     }
@@ -128,7 +128,7 @@ impl Redis {
             }
             Change::Edit { key, value: Some(value), .. } => self.put(key, effect.by, value.clone()),
             Change::Edit { key, value: None, .. } | Change::Delete { key, .. } => {
-                if let Slot::Taken(index) = self.keys.find(key) {
+                if let Slot::Occupied(index) = self.keys.find(key) {
                     self.keys.remove(index);
                 }
             }
@@ -141,15 +141,15 @@ impl Redis {
                 return call.deliveries;
             }
         }
-        let is_there = effect.change.key().is_some_and(|key| self.keys.find(key).taken().is_some());
-        self.sessions.touch(effect.change.key(), is_there);
+        let exists = effect.change.key().is_some_and(|key| self.keys.find(key).occupied().is_some());
+        self.sessions.touch(effect.change.key(), exists);
         Vec::new()
     }
 
     fn put(&mut self, key: &Bytes, created_by: Option<ClientId>, value: Value) {
         match self.keys.find(key) {
-            Slot::Taken(index) => self.keys.entry_mut(index).value = value,
-            Slot::Free(index) => {
+            Slot::Occupied(index) => self.keys.entry_mut(index).value = value,
+            Slot::Vacant(index) => {
                 self.created += 1;
                 let entry = Entry { value, expires_at: None, created_by, created: self.created };
                 self.keys.insert(index, key.clone(), entry);
@@ -158,7 +158,7 @@ impl Redis {
     }
 
     fn put_expiry(&mut self, key: &Bytes, expires_at: Option<i64>) {
-        if let Slot::Taken(index) = self.keys.find(key) {
+        if let Slot::Occupied(index) = self.keys.find(key) {
             self.keys.entry_mut(index).expires_at = expires_at;
         }
     }
@@ -197,46 +197,47 @@ fn port_of(node: NodeId) -> u16 {
 
 impl Call<'_> {
     /// Replies immediately if enough replicas have acknowledged the caller's writes, and blocks otherwise.
-    pub(super) fn wait(&mut self, words: Words<'_>) -> Result<Outcome, Refusal> {
+    pub(super) fn wait(&mut self, args: Args<'_>) -> Result<Outcome, CommandError> {
         if matches!(self.redis.role, Role::Replica { .. }) {
             return Err("ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured \
                         to be writable (which is not the default) writes to replicas are just local and are not propagated."
                 .into());
         }
-        let replicas = number::integer(&words[1]).ok_or(Refusal::NOT_INTEGER)?;
-        let timeout = number::integer(&words[2]).ok_or("ERR timeout is not an integer or out of range")?;
+        let replicas = number::parse_integer(&args[1]).ok_or(CommandError::NOT_INTEGER)?;
+        let timeout = number::parse_integer(&args[2]).ok_or("ERR timeout is not an integer or out of range")?;
         if timeout < 0 {
             return Err("ERR timeout is negative".into());
         }
-        let written = &self.redis.written;
+        let written = &self.redis.write_offsets;
         let offset = written.iter().find(|(caller, _)| *caller == self.caller).map_or(0, |(_, offset)| *offset);
         let acknowledged = self.redis.acknowledged(offset);
-        let wanted = u64::try_from(replicas).unwrap_or(0);
-        if acknowledged >= wanted || self.context != Context::Direct {
+        let required = u64::try_from(replicas).unwrap_or(0);
+        if acknowledged >= required || self.context != Context::Direct {
             return Ok(Outcome::Reply(Reply::Integer(acknowledged as i64)));
         }
         let timeout = (timeout > 0).then(|| Span((timeout as u64).saturating_mul(1_000)));
-        Ok(Outcome::Blocked(Blocked::Wait { replicas: wanted, timeout, offset }))
+        Ok(Outcome::Blocked(Blocked::Wait { replicas: required, timeout, offset }))
     }
 
-    pub(super) fn replicaof(&mut self, words: Words<'_>) -> Answer {
-        if words[1].eq_ignore_ascii_case(b"NO") && words[2].eq_ignore_ascii_case(b"ONE") {
+    pub(super) fn replicaof(&mut self, args: Args<'_>) -> CommandResult {
+        if args[1].eq_ignore_ascii_case(b"NO") && args[2].eq_ignore_ascii_case(b"ONE") {
             self.redis.promote();
             return Ok(Reply::ok());
         }
-        let port = number::integer(&words[2]).and_then(|port| u16::try_from(port).ok());
+        let port = number::parse_integer(&args[2]).and_then(|port| u16::try_from(port).ok());
         let port = port.ok_or("ERR Invalid master port")?;
-        let host = words[1].clone();
-        if matches!(&self.redis.role, Role::Replica { host: old, port: same, .. } if *old == host && *same == port) {
+        let host = args[1].clone();
+        if matches!(&self.redis.role, Role::Replica { host: old_host, port: old_port, .. } if *old_host == host && *old_port == port)
+        {
             return Ok(Reply::Status("OK Already connected to specified master".into()));
         }
         self.redis.role = Role::Replica { host, port, link: Link::Down };
         self.redis.replicas.clear();
-        self.redis.written.clear();
+        self.redis.write_offsets.clear();
         Ok(Reply::ok())
     }
 
-    pub(super) fn role(&mut self) -> Answer {
+    pub(super) fn role(&mut self) -> CommandResult {
         let redis = &self.redis;
         Ok(Reply::Array(match &redis.role {
             Role::Master => {
@@ -259,5 +260,3 @@ impl Call<'_> {
         }))
     }
 }
-//@ Image Snapshot, image snapshot, Kept Persisted, kept persisted, is_there exists, wanted required, old old_host, same old_port
-//@ words args

@@ -1,8 +1,8 @@
 //! Server and connection commands such as PING, TIME, AUTH, CLIENT, CONFIG and INFO.
 
-use super::call::{Answer, Call, Words};
+use super::call::{Args, Call, CommandResult};
 use super::data::Bytes;
-use super::error::Refusal;
+use super::error::CommandError;
 use super::keys::glob;
 use super::number;
 use super::settings::{Memory, StaleReads, Subscriptions};
@@ -21,11 +21,11 @@ impl Redis {
 }
 
 impl Call<'_> {
-    pub(super) fn ping(&mut self, words: Words<'_>) -> Answer {
-        if words.len() > 2 {
-            return Err(Refusal::wrong_count("ping"));
+    pub(super) fn ping(&mut self, args: Args<'_>) -> CommandResult {
+        if args.len() > 2 {
+            return Err(CommandError::wrong_arity("ping"));
         }
-        let text = words.get(1);
+        let text = args.get(1);
         let same_connection = self.redis.settings.subscriptions == Subscriptions::SameConnection;
         if same_connection && self.session().is_some_and(|session| session.subscriptions() > 0) {
             let text = text.map_or(Reply::bulk(""), Reply::bulk);
@@ -34,16 +34,16 @@ impl Call<'_> {
         Ok(text.map_or_else(|| Reply::Status("PONG".into()), Reply::bulk))
     }
 
-    pub(super) fn time(&mut self) -> Answer {
+    pub(super) fn time(&mut self) -> CommandResult {
         let (seconds, micros) = (self.now.wall.div_euclid(1_000_000), self.now.wall.rem_euclid(1_000_000));
         Ok(Reply::Array(vec![Reply::bulk(seconds.to_string()), Reply::bulk(micros.to_string())]))
     }
 
-    pub(super) fn auth(&mut self, words: Words<'_>) -> Answer {
-        let (user, password) = match words {
+    pub(super) fn auth(&mut self, args: Args<'_>) -> CommandResult {
+        let (user, password) = match args {
             [_, password] => (None, password),
             [_, user, password] => (Some(user), password),
-            _ => return Err(Refusal::SYNTAX),
+            _ => return Err(CommandError::SYNTAX),
         };
         let is_default_user = user.is_none_or(|user| &**user == b"default");
         match &self.redis.settings.password {
@@ -53,56 +53,59 @@ impl Call<'_> {
                     .into())
             }
             None if is_default_user => Ok(Reply::ok()),
-            Some(wanted) if is_default_user && wanted.as_slice() == &**password => {
+            Some(expected) if is_default_user && expected.as_slice() == &**password => {
                 self.redis.sessions.open(self.caller).is_authenticated = true;
                 Ok(Reply::ok())
             }
-            _ => Err(Refusal::WRONG_PASSWORD),
+            _ => Err(CommandError::WRONG_PASSWORD),
         }
     }
 
-    pub(super) fn client(&mut self, words: Words<'_>) -> Answer {
+    pub(super) fn client(&mut self, args: Args<'_>) -> CommandResult {
         let id = self.caller.map_or(0, |client| i64::from(client.0) + 1);
-        match words[1].to_ascii_uppercase().as_slice() {
+        match args[1].to_ascii_uppercase().as_slice() {
             b"ID" => Ok(Reply::Integer(id)),
             b"GETNAME" => {
                 let name = self.session().and_then(|session| session.name.as_ref());
                 Ok(name.map_or(Reply::Nil, |name| Reply::bulk(&**name)))
             }
             b"SETNAME" => {
-                if !words[2].iter().all(u8::is_ascii_graphic) {
+                if !args[2].iter().all(u8::is_ascii_graphic) {
                     return Err("ERR Client names cannot contain spaces, newlines or special characters.".into());
                 }
-                let name = (!words[2].is_empty()).then(|| words[2].clone());
+                let name = (!args[2].is_empty()).then(|| args[2].clone());
                 self.redis.sessions.open(self.caller).name = name;
-                self.redis.sessions.tidy(self.caller);
+                self.redis.sessions.remove_if_default(self.caller);
                 Ok(Reply::ok())
             }
             b"INFO" => {
-                let name =
-                    self.session().and_then(|session| session.name.as_ref()).map(Bytes::text).unwrap_or_default();
+                let name = self
+                    .session()
+                    .and_then(|session| session.name.as_ref())
+                    .map(Bytes::to_string_lossy)
+                    .unwrap_or_default();
                 Ok(Reply::bulk(format!("id={id} name={name} db=0 user=default resp=2\n")))
             }
-            b"NO-EVICT" if [b"on".as_slice(), b"off"].iter().any(|word| words[2].eq_ignore_ascii_case(word)) => {
+            b"NO-EVICT" if [b"on".as_slice(), b"off"].iter().any(|arg| args[2].eq_ignore_ascii_case(arg)) => {
                 Ok(Reply::ok())
             }
-            b"NO-EVICT" => Err(Refusal::SYNTAX),
+            b"NO-EVICT" => Err(CommandError::SYNTAX),
             _ => Err("ERR this CLIENT subcommand is not modelled".into()),
         }
     }
 
-    pub(super) fn config(&mut self, words: Words<'_>) -> Answer {
-        match words[1].to_ascii_uppercase().as_slice() {
+    pub(super) fn config(&mut self, args: Args<'_>) -> CommandResult {
+        match args[1].to_ascii_uppercase().as_slice() {
             b"GET" => {
                 let items = self.configuration().into_iter().filter(|(name, _)| {
-                    words[2..].iter().any(|pattern| glob(&pattern.to_ascii_lowercase(), name.as_bytes()))
+                    args[2..].iter().any(|pattern| glob(&pattern.to_ascii_lowercase(), name.as_bytes()))
                 });
                 Ok(Reply::Array(items.flat_map(|(name, value)| [Reply::bulk(name), Reply::bulk(value)]).collect()))
             }
             b"SET" => {
-                let pairs = words[2..].chunks_exact(2);
+                let pairs = args[2..].chunks_exact(2);
                 if !pairs.remainder().is_empty() {
-                    return Err(Refusal::wrong_count("config|set"));
+                    return Err(CommandError::wrong_arity("config|set"));
                 }
                 for pair in pairs {
                     self.configure(&pair[0], &pair[1])?;
@@ -119,7 +122,7 @@ impl Call<'_> {
         let settings = &self.redis.settings;
         let memory = if settings.memory == Memory::Full { "1" } else { "0" };
         let stale = if settings.stale_reads == StaleReads::Served { "yes" } else { "no" };
-        let password = settings.password.as_ref().map(Bytes::text).unwrap_or_default();
+        let password = settings.password.as_ref().map(Bytes::to_string_lossy).unwrap_or_default();
         vec![
             ("databases", "1".into()),
             ("maxmemory", memory.into()),
@@ -130,28 +133,28 @@ impl Call<'_> {
         ]
     }
 
-    fn configure(&mut self, name: &[u8], value: &[u8]) -> Result<(), Refusal> {
+    fn configure(&mut self, name: &[u8], value: &[u8]) -> Result<(), CommandError> {
         let settings = &mut self.redis.settings;
-        let name = Bytes::from(name).text().to_ascii_lowercase();
+        let name = Bytes::from(name).to_string_lossy().to_ascii_lowercase();
         let failed =
             |reason: &str| format!("ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}").into();
         match name.as_str() {
             "maxmemory" => {
                 /// The approximate memory usage of an empty server.
-                const EMPTY_PROCESS: u64 = 1_000_000;
+                const BASELINE_BYTES: u64 = 1_000_000;
                 let bytes = std::str::from_utf8(value).ok().and_then(|value| value.parse::<u64>().ok());
                 let bytes = bytes.ok_or_else(|| failed("argument must be a memory value"))?;
-                settings.memory = if (1..EMPTY_PROCESS).contains(&bytes) { Memory::Full } else { Memory::Enough };
+                settings.memory = if (1..BASELINE_BYTES).contains(&bytes) { Memory::Full } else { Memory::Enough };
             }
             "min-replicas-to-write" => {
-                let least = number::integer(value).and_then(|least| u8::try_from(least).ok());
+                let min = number::parse_integer(value).and_then(|min| u8::try_from(min).ok());
                 settings.min_replicas_to_write =
-                    least.ok_or_else(|| failed("argument couldn't be parsed into an integer"))?;
+                    min.ok_or_else(|| failed("argument couldn't be parsed into an integer"))?;
             }
             "replica-serve-stale-data" => {
                 settings.stale_reads = match value.to_ascii_lowercase().as_slice() {
                     b"yes" => StaleReads::Served,
-                    b"no" => StaleReads::Refused,
+                    b"no" => StaleReads::Rejected,
                     _ => return Err(failed("argument must be 'yes' or 'no'")),
                 };
             }
@@ -161,18 +164,18 @@ impl Call<'_> {
         Ok(())
     }
 
-    pub(super) fn debug(&mut self, words: Words<'_>) -> Answer {
-        if words[1].eq_ignore_ascii_case(b"SLEEP") && words.len() == 3 {
+    pub(super) fn debug(&mut self, args: Args<'_>) -> CommandResult {
+        if args[1].eq_ignore_ascii_case(b"SLEEP") && args.len() == 3 {
             // Commands take no time in the model; the simulator adds any delay.
             return Ok(Reply::ok());
         }
-        let subcommand = words[1].text();
+        let subcommand = args[1].to_string_lossy();
         Err(format!("ERR unknown subcommand or wrong number of arguments for '{subcommand}'. Try DEBUG HELP.").into())
     }
 
-    pub(super) fn hello(&mut self, words: Words<'_>) -> Answer {
-        match words.get(1).map(|word| number::integer(word)) {
-            None | Some(Some(2)) if words.len() <= 2 => {}
+    pub(super) fn hello(&mut self, args: Args<'_>) -> CommandResult {
+        match args.get(1).map(|arg| number::parse_integer(arg)) {
+            None | Some(Some(2)) if args.len() <= 2 => {}
             Some(None) => return Err("ERR Protocol version is not an integer or out of range".into()),
             Some(Some(2)) | None => return Err("ERR options of HELLO are not modelled".into()),
             Some(Some(_)) => return Err("NOPROTO unsupported protocol version".into()),
@@ -203,20 +206,20 @@ impl Call<'_> {
         ]))
     }
 
-    pub(super) fn info(&mut self, words: Words<'_>) -> Answer {
-        let wanted = |section: &str| {
-            words.len() == 1
-                || words[1..].iter().any(|word| {
+    pub(super) fn info(&mut self, args: Args<'_>) -> CommandResult {
+        let is_requested = |section: &str| {
+            args.len() == 1
+                || args[1..].iter().any(|arg| {
                     [section, "all", "everything", "default"]
                         .iter()
-                        .any(|name| word.eq_ignore_ascii_case(name.as_bytes()))
+                        .any(|name| arg.eq_ignore_ascii_case(name.as_bytes()))
                 })
         };
         let mut text = String::new();
-        if wanted("server") {
+        if is_requested("server") {
             text += &format!("# Server\r\nredis_version:{VERSION}\r\nredis_mode:standalone\r\n");
         }
-        if wanted("replication") {
+        if is_requested("replication") {
             let role = if self.redis.role == Role::Master { "master" } else { "slave" };
             let replicas = self.redis.replicas.len();
             if !text.is_empty() {
@@ -227,19 +230,17 @@ impl Call<'_> {
         Ok(Reply::bulk(text))
     }
 
-    pub(super) fn select(&mut self, words: Words<'_>) -> Answer {
-        match number::integer(&words[1]).map(i32::try_from) {
+    pub(super) fn select(&mut self, args: Args<'_>) -> CommandResult {
+        match number::parse_integer(&args[1]).map(i32::try_from) {
             Some(Ok(0)) => Ok(Reply::ok()),
             Some(Ok(_)) => Err("ERR DB index is out of range".into()),
             Some(Err(_)) => Err("ERR value is out of range, value must between -2147483648 and 2147483647".into()),
-            None => Err(Refusal::NOT_INTEGER),
+            None => Err(CommandError::NOT_INTEGER),
         }
     }
 
-    pub(super) fn reset(&mut self) -> Answer {
+    pub(super) fn reset(&mut self) -> CommandResult {
         self.redis.sessions.close(self.caller);
         Ok(Reply::Status("RESET".into()))
     }
 }
-//@ EMPTY_PROCESS BASELINE_BYTES, auth.wanted expected, info.wanted is_requested
-//@ least min, words args, word arg

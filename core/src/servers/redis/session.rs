@@ -12,9 +12,9 @@ pub(super) type Caller = Option<ClientId>;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Session {
     pub(super) transaction: Option<Transaction>,
-    pub(super) watched: Vec<Watched>,
+    pub(super) watched: Vec<WatchedKey>,
     /// Whether a watched key was modified, which makes the next EXEC fail.
-    pub(super) lost_watch: bool,
+    pub(super) watch_failed: bool,
     pub(super) channels: Vec<Bytes>,
     pub(super) patterns: Vec<Bytes>,
     pub(super) name: Option<Bytes>,
@@ -29,7 +29,7 @@ impl Session {
     /// Clears all watches, as EXEC, DISCARD and UNWATCH do.
     pub(super) fn unwatch(&mut self) {
         self.watched.clear();
-        self.lost_watch = false;
+        self.watch_failed = false;
     }
 }
 
@@ -43,7 +43,7 @@ pub(super) struct Transaction {
 
 /// A watched key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Watched {
+pub(super) struct WatchedKey {
     pub(super) key: Bytes,
     /// Whether the key had already expired at WATCH, so that deleting it is not a modification.
     pub(super) was_expired: bool,
@@ -75,7 +75,7 @@ impl Sessions {
     }
 
     /// Removes the caller's session if it is in the default state.
-    pub(super) fn tidy(&mut self, caller: Caller) {
+    pub(super) fn remove_if_default(&mut self, caller: Caller) {
         self.0.retain(|(owner, session)| *owner != caller || *session != Session::default());
     }
 
@@ -99,16 +99,15 @@ impl Sessions {
     ///
     /// Following Redis's `touchWatchedKey`, a key that had already expired at WATCH is ignored up to and including its
     /// deletion.
-    pub(super) fn touch(&mut self, key: Option<&Bytes>, is_there: bool) {
+    pub(super) fn touch(&mut self, key: Option<&Bytes>, exists: bool) {
         for (_, session) in &mut self.0 {
             for watched in session.watched.iter_mut().filter(|watched| key.is_none_or(|key| watched.key == *key)) {
                 if watched.was_expired {
-                    watched.was_expired = is_there;
+                    watched.was_expired = exists;
                 } else {
-                    session.lost_watch = true;
+                    session.watch_failed = true;
                 }
             }
         }
     }
 }
-//@ lost_watch watch_failed, Watched WatchedKey, tidy remove_if_default, is_there exists

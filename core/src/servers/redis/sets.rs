@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::call::{Answer, Call, Words};
+use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
 use super::data::{Bytes, Value};
-use super::error::Refusal;
+use super::error::CommandError;
 use super::number;
 use crate::wire::Reply;
 
@@ -14,85 +14,85 @@ type Members = Arc<BTreeSet<Bytes>>;
 
 impl Call<'_> {
     /// Returns the set at `key`, or an empty one if the key is missing.
-    fn members(&mut self, key: &[u8]) -> Result<Members, Refusal> {
+    fn members(&mut self, key: &[u8]) -> Result<Members, CommandError> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Members::default()),
             Some(Value::Set(members)) => Ok(members.clone()),
-            Some(_) => Err(Refusal::WRONG_TYPE),
+            Some(_) => Err(CommandError::WRONG_TYPE),
         }
     }
 
-    fn keep_set(&mut self, members: Members, words: Words<'_>) {
-        let slot = self.locate(&words[1]);
-        self.keep(slot, &words[1], Value::Set(members), words);
+    fn store_set(&mut self, members: Members, args: Args<'_>) {
+        let slot = self.lookup(&args[1]);
+        self.store(slot, &args[1], Value::Set(members), args);
     }
 
-    pub(super) fn sadd(&mut self, words: Words<'_>) -> Answer {
-        let mut members = self.members(&words[1])?;
+    pub(super) fn sadd(&mut self, args: Args<'_>) -> CommandResult {
+        let mut members = self.members(&args[1])?;
         let before = members.len();
-        Arc::make_mut(&mut members).extend(words[2..].iter().cloned());
+        Arc::make_mut(&mut members).extend(args[2..].iter().cloned());
         let added = members.len() - before;
         if added > 0 {
-            self.keep_set(members, words);
+            self.store_set(members, args);
         }
         Ok(Reply::Integer(added as i64))
     }
 
-    pub(super) fn srem(&mut self, words: Words<'_>) -> Answer {
-        let mut members = self.members(&words[1])?;
+    pub(super) fn srem(&mut self, args: Args<'_>) -> CommandResult {
+        let mut members = self.members(&args[1])?;
         let before = members.len();
-        Arc::make_mut(&mut members).retain(|member| !words[2..].iter().any(|word| member.as_slice() == &**word));
+        Arc::make_mut(&mut members).retain(|member| !args[2..].iter().any(|arg| member.as_slice() == &**arg));
         let removed = before - members.len();
         if removed > 0 {
-            self.keep_set(members, words);
+            self.store_set(members, args);
         }
         Ok(Reply::Integer(removed as i64))
     }
 
-    pub(super) fn scard(&mut self, words: Words<'_>) -> Answer {
-        Ok(Reply::Integer(self.members(&words[1])?.len() as i64))
+    pub(super) fn scard(&mut self, args: Args<'_>) -> CommandResult {
+        Ok(Reply::Integer(self.members(&args[1])?.len() as i64))
     }
 
-    pub(super) fn sismember(&mut self, words: Words<'_>) -> Answer {
-        Ok(Reply::Integer(self.members(&words[1])?.contains(&*words[2]).into()))
+    pub(super) fn sismember(&mut self, args: Args<'_>) -> CommandResult {
+        Ok(Reply::Integer(self.members(&args[1])?.contains(&*args[2]).into()))
     }
 
-    pub(super) fn smismember(&mut self, words: Words<'_>) -> Answer {
-        let members = self.members(&words[1])?;
-        Ok(Reply::Array(words[2..].iter().map(|word| Reply::Integer(members.contains(&**word).into())).collect()))
+    pub(super) fn smismember(&mut self, args: Args<'_>) -> CommandResult {
+        let members = self.members(&args[1])?;
+        Ok(Reply::Array(args[2..].iter().map(|arg| Reply::Integer(members.contains(&**arg).into())).collect()))
     }
 
-    pub(super) fn smembers(&mut self, words: Words<'_>) -> Answer {
-        let members = self.members(&words[1])?;
-        Ok(Reply::Array(in_order(&members).into_iter().map(|member| Reply::bulk(&**member)).collect()))
+    pub(super) fn smembers(&mut self, args: Args<'_>) -> CommandResult {
+        let members = self.members(&args[1])?;
+        Ok(Reply::Array(sorted_members(&members).into_iter().map(|member| Reply::bulk(&**member)).collect()))
     }
 
     /// Implements SPOP and SRANDMEMBER. The model picks members in order instead of at random.
-    pub(super) fn spop(&mut self, verb: Verb, words: Words<'_>) -> Answer {
+    pub(super) fn spop(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let pops = verb == Verb::Spop;
-        let count = match words {
+        let count = match args {
             [_, _] => None,
-            [_, _, count] => Some(number::integer(count).ok_or(Refusal::NOT_INTEGER)?),
-            _ => return Err(Refusal::SYNTAX),
+            [_, _, count] => Some(number::parse_integer(count).ok_or(CommandError::NOT_INTEGER)?),
+            _ => return Err(CommandError::SYNTAX),
         };
         if pops && count.is_some_and(|count| count < 0) {
-            return Err(Refusal::NOT_POSITIVE);
+            return Err(CommandError::NOT_POSITIVE);
         }
-        let mut members = self.members(&words[1])?;
-        let ordered: Vec<Bytes> = in_order(&members).into_iter().cloned().collect();
-        let wanted = count.unwrap_or(1);
-        let picked: Vec<Bytes> = match usize::try_from(wanted) {
-            Ok(most) => ordered.into_iter().take(most).collect(),
+        let mut members = self.members(&args[1])?;
+        let ordered: Vec<Bytes> = sorted_members(&members).into_iter().cloned().collect();
+        let requested = count.unwrap_or(1);
+        let picked: Vec<Bytes> = match usize::try_from(requested) {
+            Ok(max) => ordered.into_iter().take(max).collect(),
             // A negative count allows repeated members.
             Err(_) if ordered.is_empty() => Vec::new(),
-            Err(_) if wanted < -1_000_000 => return Err("ERR value is out of range".into()),
-            Err(_) => ordered.iter().cycle().take(wanted.unsigned_abs() as usize).cloned().collect(),
+            Err(_) if requested < -1_000_000 => return Err("ERR value is out of range".into()),
+            Err(_) => ordered.iter().cycle().take(requested.unsigned_abs() as usize).cloned().collect(),
         };
         if pops && !picked.is_empty() {
             Arc::make_mut(&mut members).retain(|member| !picked.contains(member));
-            let mut command: Vec<Bytes> = vec!["SREM".into(), words[1].clone()];
+            let mut command: Vec<Bytes> = vec!["SREM".into(), args[1].clone()];
             command.extend(picked.iter().cloned());
-            self.keep_set(members, &command);
+            self.store_set(members, &command);
         }
         Ok(match count {
             Some(_) => Reply::Array(picked.iter().map(|member| Reply::bulk(&**member)).collect()),
@@ -102,12 +102,10 @@ impl Call<'_> {
 }
 
 /// Sorts members numerically if they are all integers (like an intset), and bytewise otherwise.
-fn in_order(members: &BTreeSet<Bytes>) -> Vec<&Bytes> {
+fn sorted_members(members: &BTreeSet<Bytes>) -> Vec<&Bytes> {
     let mut ordered: Vec<&Bytes> = members.iter().collect();
-    if members.iter().all(|member| number::integer(member).is_some()) {
-        ordered.sort_by_key(|member| number::integer(member));
+    if members.iter().all(|member| number::parse_integer(member).is_some()) {
+        ordered.sort_by_key(|member| number::parse_integer(member));
     }
     ordered
 }
-//@ keep_set store_set, in_order sorted_members, wanted requested
-//@ most max, words args, word arg

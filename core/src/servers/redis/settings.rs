@@ -48,7 +48,7 @@ pub enum StaleReads {
     #[default]
     Served,
     /// Fail with MASTERDOWN (`no`).
-    Refused,
+    Rejected,
 }
 
 /// The connection that a client uses for subscriptions.
@@ -56,8 +56,7 @@ pub enum StaleReads {
 pub enum Subscriptions {
     /// A dedicated connection, as in most client libraries.
     #[default]
-    OwnConnection,
+    DedicatedConnection,
     /// The command connection. In RESP2, this rules out most other commands while subscribed.
     SameConnection,
 }
-//@ OwnConnection DedicatedConnection, Refused Rejected

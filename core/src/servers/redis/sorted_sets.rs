@@ -3,10 +3,10 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use super::call::{Answer, Call, Words};
+use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
 use super::data::{Bytes, Score, Value};
-use super::error::Refusal;
+use super::error::CommandError;
 use super::lists::range;
 use super::number;
 use crate::wire::Reply;
@@ -34,27 +34,27 @@ fn put(members: &mut Members, member: &[u8], score: Score) {
 /// One bound of a range of scores.
 struct Bound {
     score: f64,
-    is_open: bool,
+    is_exclusive: bool,
 }
 
 impl Bound {
-    fn parse(word: &[u8]) -> Result<Bound, Refusal> {
-        let (is_open, number) = match word {
+    fn parse(arg: &[u8]) -> Result<Bound, CommandError> {
+        let (is_exclusive, number) = match arg {
             [b'(', number @ ..] => (true, number),
             number => (false, number),
         };
         // C's `strtod` skips leading whitespace and parses an empty string as 0.
         let number = number.trim_ascii_start();
-        let score = if number.is_empty() { Some(0.0) } else { number::double(number) };
+        let score = if number.is_empty() { Some(0.0) } else { number::parse_double(number) };
         let score = score.ok_or("ERR min or max is not a float")?;
-        Ok(Bound { score, is_open })
+        Ok(Bound { score, is_exclusive })
     }
 }
 
 /// Returns the index range of the members whose scores lie between two bounds.
 fn between(members: &Members, low: &Bound, high: &Bound) -> std::ops::Range<usize> {
-    let below = |score: f64| score < low.score || (low.is_open && score == low.score);
-    let within = |score: f64| score < high.score || (!high.is_open && score == high.score);
+    let below = |score: f64| score < low.score || (low.is_exclusive && score == low.score);
+    let within = |score: f64| score < high.score || (!high.is_exclusive && score == high.score);
     let start = members.partition_point(|(score, _)| below(score.value()));
     let end = members.partition_point(|(score, _)| within(score.value()));
     start..end.max(start)
@@ -64,99 +64,99 @@ fn between(members: &Members, low: &Bound, high: &Bound) -> std::ops::Range<usiz
 #[derive(Default)]
 struct Options {
     only_new: bool,
-    only_old: bool,
+    only_existing: bool,
     only_greater: bool,
     only_less: bool,
     counts_changes: bool,
-    adds: bool,
+    increments: bool,
 }
 
 impl Options {
     /// Parses the leading options and returns the remaining arguments.
-    fn parse<'a>(words: Words<'a>) -> (Options, Words<'a>) {
+    fn parse<'a>(args: Args<'a>) -> (Options, Args<'a>) {
         let mut options = Options::default();
-        for (index, word) in words.iter().enumerate() {
-            match word.to_ascii_uppercase().as_slice() {
+        for (index, arg) in args.iter().enumerate() {
+            match arg.to_ascii_uppercase().as_slice() {
                 b"NX" => options.only_new = true,
-                b"XX" => options.only_old = true,
+                b"XX" => options.only_existing = true,
                 b"GT" => options.only_greater = true,
                 b"LT" => options.only_less = true,
                 b"CH" => options.counts_changes = true,
-                b"INCR" => options.adds = true,
-                _ => return (options, &words[index..]),
+                b"INCR" => options.increments = true,
+                _ => return (options, &args[index..]),
             }
         }
         (options, &[])
     }
 
-    fn check(&self, pairs: usize) -> Result<(), Refusal> {
-        if self.only_new && self.only_old {
+    fn check(&self, pairs: usize) -> Result<(), CommandError> {
+        if self.only_new && self.only_existing {
             return Err("ERR XX and NX options at the same time are not compatible".into());
         }
         if self.only_new && (self.only_greater || self.only_less) || self.only_greater && self.only_less {
             return Err("ERR GT, LT, and/or NX options at the same time are not compatible".into());
         }
-        if self.adds && pairs > 1 {
+        if self.increments && pairs > 1 {
             return Err("ERR INCR option supports a single increment-element pair".into());
         }
         Ok(())
     }
 
     /// Returns the member's new score, or `None` if an option prevents the update.
-    fn decide(&self, old: Option<Score>, given: f64) -> Result<Option<Score>, Refusal> {
+    fn new_score(&self, old: Option<Score>, given: f64) -> Result<Option<Score>, CommandError> {
         let Some(old) = old.map(Score::value) else {
-            return Ok(if self.only_old { None } else { Score::new(given) });
+            return Ok(if self.only_existing { None } else { Score::new(given) });
         };
         if self.only_new {
             return Ok(None);
         }
-        let new = if self.adds { old + given } else { given };
+        let new = if self.increments { old + given } else { given };
         let Some(score) = Score::new(new) else { return Err("ERR resulting score is not a number (NaN)".into()) };
-        let is_barred = self.only_greater && new <= old || self.only_less && new >= old;
-        Ok(if is_barred { None } else { Some(score) })
+        let is_skipped = self.only_greater && new <= old || self.only_less && new >= old;
+        Ok(if is_skipped { None } else { Some(score) })
     }
 }
 
 impl Call<'_> {
     /// Returns the sorted set at `key`, or an empty one if the key is missing.
-    fn sorted(&mut self, key: &[u8]) -> Result<Members, Refusal> {
+    fn sorted_set(&mut self, key: &[u8]) -> Result<Members, CommandError> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Members::default()),
-            Some(Value::Sorted(members)) => Ok(members.clone()),
-            Some(_) => Err(Refusal::WRONG_TYPE),
+            Some(Value::SortedSet(members)) => Ok(members.clone()),
+            Some(_) => Err(CommandError::WRONG_TYPE),
         }
     }
 
-    fn keep_sorted(&mut self, members: Members, words: Words<'_>) {
-        let slot = self.locate(&words[1]);
-        self.keep(slot, &words[1], Value::Sorted(members), words);
+    fn store_sorted_set(&mut self, members: Members, args: Args<'_>) {
+        let slot = self.lookup(&args[1]);
+        self.store(slot, &args[1], Value::SortedSet(members), args);
     }
 
-    pub(super) fn zadd(&mut self, words: Words<'_>) -> Answer {
-        let (options, pairs) = Options::parse(&words[2..]);
+    pub(super) fn zadd(&mut self, args: Args<'_>) -> CommandResult {
+        let (options, pairs) = Options::parse(&args[2..]);
         if pairs.is_empty() || pairs.len() % 2 == 1 {
-            return Err(Refusal::SYNTAX);
+            return Err(CommandError::SYNTAX);
         }
         options.check(pairs.len() / 2)?;
-        self.add_scores(options, pairs, words)
+        self.add_scores(options, pairs, args)
     }
 
-    pub(super) fn zincrby(&mut self, words: Words<'_>) -> Answer {
-        self.add_scores(Options { adds: true, ..Options::default() }, &words[2..], words)
+    pub(super) fn zincrby(&mut self, args: Args<'_>) -> CommandResult {
+        self.add_scores(Options { increments: true, ..Options::default() }, &args[2..], args)
     }
 
-    fn add_scores(&mut self, options: Options, pairs: Words<'_>, words: Words<'_>) -> Answer {
-        let scores = pairs.chunks_exact(2).map(|pair| number::double(&pair[0]).ok_or(Refusal::NOT_FLOAT));
+    fn add_scores(&mut self, options: Options, pairs: Args<'_>, args: Args<'_>) -> CommandResult {
+        let scores = pairs.chunks_exact(2).map(|pair| number::parse_double(&pair[0]).ok_or(CommandError::NOT_FLOAT));
         let scores: Vec<f64> = scores.collect::<Result<_, _>>()?;
-        let mut members = self.sorted(&words[1])?;
+        let mut members = self.sorted_set(&args[1])?;
         let (mut added, mut updated, mut latest) = (0, 0, None);
         let mut failure = None;
         for (given, pair) in scores.into_iter().zip(pairs.chunks_exact(2)) {
             let old = score_of(&members, &pair[1]);
-            let score = match options.decide(old, given) {
+            let score = match options.new_score(old, given) {
                 Ok(score) => score,
-                Err(refusal) => {
-                    failure = Some(refusal);
+                Err(error) => {
+                    failure = Some(error);
                     break;
                 }
             };
@@ -168,82 +168,83 @@ impl Call<'_> {
             }
         }
         if added + updated > 0 {
-            self.keep_sorted(members, words);
+            self.store_sorted_set(members, args);
         }
-        if let Some(refusal) = failure {
-            return Err(refusal);
+        if let Some(error) = failure {
+            return Err(error);
         }
-        Ok(match options.adds {
+        Ok(match options.increments {
             true => latest.map_or(Reply::Nil, |score| Reply::bulk(score.to_string())),
             false => Reply::Integer(added + if options.counts_changes { updated } else { 0 }),
         })
     }
 
-    pub(super) fn zrem(&mut self, words: Words<'_>) -> Answer {
-        let mut members = self.sorted(&words[1])?;
+    pub(super) fn zrem(&mut self, args: Args<'_>) -> CommandResult {
+        let mut members = self.sorted_set(&args[1])?;
         let before = members.len();
-        Arc::make_mut(&mut members).retain(|(_, name)| !words[2..].iter().any(|word| name.as_slice() == &**word));
+        Arc::make_mut(&mut members).retain(|(_, name)| !args[2..].iter().any(|arg| name.as_slice() == &**arg));
         let removed = before - members.len();
         if removed > 0 {
-            self.keep_sorted(members, words);
+            self.store_sorted_set(members, args);
         }
         Ok(Reply::Integer(removed as i64))
     }
 
-    pub(super) fn zcard(&mut self, words: Words<'_>) -> Answer {
-        Ok(Reply::Integer(self.sorted(&words[1])?.len() as i64))
+    pub(super) fn zcard(&mut self, args: Args<'_>) -> CommandResult {
+        Ok(Reply::Integer(self.sorted_set(&args[1])?.len() as i64))
     }
 
-    pub(super) fn zscore(&mut self, words: Words<'_>) -> Answer {
-        let members = self.sorted(&words[1])?;
-        Ok(score_of(&members, &words[2]).map_or(Reply::Nil, |score| Reply::bulk(score.to_string())))
+    pub(super) fn zscore(&mut self, args: Args<'_>) -> CommandResult {
+        let members = self.sorted_set(&args[1])?;
+        Ok(score_of(&members, &args[2]).map_or(Reply::Nil, |score| Reply::bulk(score.to_string())))
     }
 
-    pub(super) fn zrank(&mut self, verb: Verb, words: Words<'_>) -> Answer {
-        let members = self.sorted(&words[1])?;
-        let rank = members.iter().position(|(_, name)| name.as_slice() == &*words[2]);
+    pub(super) fn zrank(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        let members = self.sorted_set(&args[1])?;
+        let rank = members.iter().position(|(_, name)| name.as_slice() == &*args[2]);
         Ok(rank.map_or(Reply::Nil, |rank| {
             let rank = if verb == Verb::Zrank { rank } else { members.len() - 1 - rank };
             Reply::Integer(rank as i64)
         }))
     }
 
-    pub(super) fn zcount(&mut self, words: Words<'_>) -> Answer {
-        let (low, high) = (Bound::parse(&words[2])?, Bound::parse(&words[3])?);
-        let members = self.sorted(&words[1])?;
+    pub(super) fn zcount(&mut self, args: Args<'_>) -> CommandResult {
+        let (low, high) = (Bound::parse(&args[2])?, Bound::parse(&args[3])?);
+        let members = self.sorted_set(&args[1])?;
         Ok(Reply::Integer(between(&members, &low, &high).len() as i64))
     }
 
-    pub(super) fn zrange(&mut self, verb: Verb, words: Words<'_>) -> Answer {
+    pub(super) fn zrange(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let mut by_score = matches!(verb, Verb::Zrangebyscore | Verb::Zrevrangebyscore);
         let mut reversed = matches!(verb, Verb::Zrevrange | Verb::Zrevrangebyscore);
         let (mut with_scores, mut limit) = (false, None);
-        let mut rest = words[4..].iter();
-        while let Some(word) = rest.next() {
-            match word.to_ascii_uppercase().as_slice() {
+        let mut rest = args[4..].iter();
+        while let Some(arg) = rest.next() {
+            match arg.to_ascii_uppercase().as_slice() {
                 b"WITHSCORES" => with_scores = true,
                 b"LIMIT" if rest.len() >= 2 => {
-                    let mut next = || rest.next().and_then(|word| number::integer(word)).ok_or(Refusal::NOT_INTEGER);
+                    let mut next =
+                        || rest.next().and_then(|arg| number::parse_integer(arg)).ok_or(CommandError::NOT_INTEGER);
                     limit = Some((next()?, next()?));
                 }
                 b"REV" if verb == Verb::Zrange => reversed = true,
                 b"BYSCORE" if verb == Verb::Zrange => by_score = true,
                 b"BYLEX" if verb == Verb::Zrange => return Err("ERR BYLEX is not modelled".into()),
-                _ => return Err(Refusal::SYNTAX),
+                _ => return Err(CommandError::SYNTAX),
             }
         }
         if limit.is_some_and(|limit| limit != (0, -1)) && !by_score {
             return Err("ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX".into());
         }
         let mut picked: Vec<(Score, Bytes)> = if by_score {
-            let (low, high) = if reversed { (&words[3], &words[2]) } else { (&words[2], &words[3]) };
+            let (low, high) = if reversed { (&args[3], &args[2]) } else { (&args[2], &args[3]) };
             let (low, high) = (Bound::parse(low)?, Bound::parse(high)?);
-            let members = self.sorted(&words[1])?;
+            let members = self.sorted_set(&args[1])?;
             members[between(&members, &low, &high)].to_vec()
         } else {
-            let start = number::integer(&words[2]).ok_or(Refusal::NOT_INTEGER)?;
-            let end = number::integer(&words[3]).ok_or(Refusal::NOT_INTEGER)?;
-            let members = self.sorted(&words[1])?;
+            let start = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
+            let end = number::parse_integer(&args[3]).ok_or(CommandError::NOT_INTEGER)?;
+            let members = self.sorted_set(&args[1])?;
             let part = range(start, end, members.len());
             let part = if reversed { members.len() - part.end..members.len() - part.start } else { part };
             // The reversed indices are only meaningful for a non-empty range.
@@ -254,57 +255,57 @@ impl Call<'_> {
         }
         let (offset, count) = limit.unwrap_or((0, -1));
         let skipped = usize::try_from(offset).unwrap_or(usize::MAX);
-        let most = usize::try_from(count).unwrap_or(usize::MAX);
-        Ok(flat(picked.into_iter().skip(skipped).take(most), with_scores))
+        let max = usize::try_from(count).unwrap_or(usize::MAX);
+        Ok(members_reply(picked.into_iter().skip(skipped).take(max), with_scores))
     }
 
-    pub(super) fn zremrange(&mut self, verb: Verb, words: Words<'_>) -> Answer {
+    pub(super) fn zremrange(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let members;
-        let doomed = if verb == Verb::Zremrangebyrank {
-            let start = number::integer(&words[2]).ok_or(Refusal::NOT_INTEGER)?;
-            let end = number::integer(&words[3]).ok_or(Refusal::NOT_INTEGER)?;
-            members = self.sorted(&words[1])?;
+        let to_remove = if verb == Verb::Zremrangebyrank {
+            let start = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
+            let end = number::parse_integer(&args[3]).ok_or(CommandError::NOT_INTEGER)?;
+            members = self.sorted_set(&args[1])?;
             range(start, end, members.len())
         } else {
-            let (low, high) = (Bound::parse(&words[2])?, Bound::parse(&words[3])?);
-            members = self.sorted(&words[1])?;
+            let (low, high) = (Bound::parse(&args[2])?, Bound::parse(&args[3])?);
+            members = self.sorted_set(&args[1])?;
             between(&members, &low, &high)
         };
-        let removed = doomed.len();
+        let removed = to_remove.len();
         if removed > 0 {
             let mut members = members;
-            Arc::make_mut(&mut members).drain(doomed);
-            self.keep_sorted(members, words);
+            Arc::make_mut(&mut members).drain(to_remove);
+            self.store_sorted_set(members, args);
         }
         Ok(Reply::Integer(removed as i64))
     }
 
-    pub(super) fn zpop(&mut self, verb: Verb, words: Words<'_>) -> Answer {
-        let count = match words {
+    pub(super) fn zpop(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        let count = match args {
             [_, _] => 1,
-            [_, _, count] => number::integer(count).filter(|count| *count >= 0).ok_or(Refusal::NOT_POSITIVE)?,
-            _ => return Err(Refusal::SYNTAX),
+            [_, _, count] => {
+                number::parse_integer(count).filter(|count| *count >= 0).ok_or(CommandError::NOT_POSITIVE)?
+            }
+            _ => return Err(CommandError::SYNTAX),
         };
-        let mut members = self.sorted(&words[1])?;
-        let most = (count as usize).min(members.len());
-        let doomed = if verb == Verb::Zpopmin { 0..most } else { members.len() - most..members.len() };
-        let mut picked: Vec<(Score, Bytes)> = members[doomed.clone()].to_vec();
+        let mut members = self.sorted_set(&args[1])?;
+        let max = (count as usize).min(members.len());
+        let to_remove = if verb == Verb::Zpopmin { 0..max } else { members.len() - max..members.len() };
+        let mut picked: Vec<(Score, Bytes)> = members[to_remove.clone()].to_vec();
         if verb == Verb::Zpopmax {
             picked.reverse();
         }
-        if most > 0 {
-            Arc::make_mut(&mut members).drain(doomed);
-            self.keep_sorted(members, words);
+        if max > 0 {
+            Arc::make_mut(&mut members).drain(to_remove);
+            self.store_sorted_set(members, args);
         }
-        Ok(flat(picked.into_iter(), true))
+        Ok(members_reply(picked.into_iter(), true))
     }
 }
 
 /// Builds a flat array of members, optionally interleaved with their scores.
-fn flat(members: impl Iterator<Item = (Score, Bytes)>, with_scores: bool) -> Reply {
+fn members_reply(members: impl Iterator<Item = (Score, Bytes)>, with_scores: bool) -> Reply {
     let items = members
         .flat_map(|(score, name)| [Some(Reply::bulk(&*name)), with_scores.then(|| Reply::bulk(score.to_string()))]);
     Reply::Array(items.flatten().collect())
 }
-//@ only_old only_existing, adds increments, decide new_score, is_barred is_skipped, is_open is_exclusive, sorted sorted_set, keep_sorted store_sorted_set, doomed to_remove, flat members_reply
-//@ most max, words args, word arg, refusal error

@@ -2,17 +2,17 @@
 //!
 //! SET replaces both the value, of any type, and the expiry. APPEND, INCR and SETRANGE keep the expiry.
 
-use super::call::{Answer, Call, Words};
+use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
 use super::data::Bytes;
-use super::effect::Cause;
-use super::error::Refusal;
+use super::effect::DeleteCause;
+use super::error::CommandError;
 use super::keyspace::Slot;
 use super::number::{self, Decimal};
 use crate::wire::Reply;
 
 /// The size limit for SETRANGE and APPEND. Using the smallest valid `proto-max-bulk-len` bounds a run's memory.
-const LONGEST: i64 = 1_024 * 1_024;
+const MAX_STRING_BYTES: i64 = 1_024 * 1_024;
 
 /// The condition of a SET.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,7 +30,7 @@ enum Expiry<'a> {
     Keep,
     Persist,
     /// EX, PX, EXAT or PXAT with its unparsed argument.
-    Given(&'a [u8], Unit, From),
+    Explicit(&'a [u8], Unit, Origin),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -40,7 +40,7 @@ enum Unit {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum From {
+enum Origin {
     Now,
     Epoch,
 }
@@ -52,31 +52,33 @@ struct Options<'a> {
 }
 
 /// Parses the options of SET or GETEX. Options may be repeated but must not conflict.
-fn options<'a>(words: Words<'a>, verb: Verb) -> Result<Options<'a>, Refusal> {
+fn options<'a>(args: Args<'a>, verb: Verb) -> Result<Options<'a>, CommandError> {
     let mut options = Options { condition: Condition::Always, expiry: Expiry::Default, returns_old: false };
     let is_set = verb == Verb::Set;
-    let mut rest = words.iter();
-    while let Some(word) = rest.next() {
-        let is = |name: &str| word.eq_ignore_ascii_case(name.as_bytes());
+    let mut rest = args.iter();
+    while let Some(arg) = rest.next() {
+        let is = |name: &str| arg.eq_ignore_ascii_case(name.as_bytes());
         let given = if is("EX") {
-            Some((Unit::Seconds, From::Now))
+            Some((Unit::Seconds, Origin::Now))
         } else if is("PX") {
-            Some((Unit::Millis, From::Now))
+            Some((Unit::Millis, Origin::Now))
         } else if is("EXAT") {
-            Some((Unit::Seconds, From::Epoch))
+            Some((Unit::Seconds, Origin::Epoch))
         } else if is("PXAT") {
-            Some((Unit::Millis, From::Epoch))
+            Some((Unit::Millis, Origin::Epoch))
         } else {
             None
         };
-        if let Some((unit, from)) = given {
-            let fits = match options.expiry {
+        if let Some((unit, origin)) = given {
+            let is_compatible = match options.expiry {
                 Expiry::Default => true,
-                Expiry::Given(_, earlier, since) => (earlier, since) == (unit, from),
+                Expiry::Explicit(_, previous_unit, previous_origin) => {
+                    (previous_unit, previous_origin) == (unit, origin)
+                }
                 Expiry::Keep | Expiry::Persist => false,
             };
-            let Some(number) = rest.next().filter(|_| fits) else { return Err(Refusal::SYNTAX) };
-            options.expiry = Expiry::Given(number, unit, from);
+            let Some(number) = rest.next().filter(|_| is_compatible) else { return Err(CommandError::SYNTAX) };
+            options.expiry = Expiry::Explicit(number, unit, origin);
         } else if is("NX") && is_set && options.condition != Condition::IfPresent {
             options.condition = Condition::IfAbsent;
         } else if is("XX") && is_set && options.condition != Condition::IfAbsent {
@@ -88,32 +90,32 @@ fn options<'a>(words: Words<'a>, verb: Verb) -> Result<Options<'a>, Refusal> {
         } else if is("PERSIST") && !is_set && matches!(options.expiry, Expiry::Default | Expiry::Persist) {
             options.expiry = Expiry::Persist;
         } else {
-            return Err(Refusal::SYNTAX);
+            return Err(CommandError::SYNTAX);
         }
     }
     Ok(options)
 }
 
 impl Call<'_> {
-    pub(super) fn set(&mut self, words: Words<'_>) -> Answer {
-        let (key, value) = (&words[1], &words[2]);
-        let options = options(&words[3..], Verb::Set)?;
+    pub(super) fn set(&mut self, args: Args<'_>) -> CommandResult {
+        let (key, value) = (&args[1], &args[2]);
+        let options = options(&args[3..], Verb::Set)?;
         let expires_at = match options.expiry {
-            Expiry::Given(number, unit, from) => Some(self.instant(number, unit, from, "set")?),
+            Expiry::Explicit(number, unit, origin) => Some(self.parse_expiry(number, unit, origin, "set")?),
             _ => None,
         };
         let old = if options.returns_old { Some(or_nil(self.text(key)?)) } else { None };
-        let slot = self.locate(key);
-        let stands_against = match options.condition {
+        let slot = self.lookup(key);
+        let condition_failed = match options.condition {
             Condition::Always => false,
-            Condition::IfAbsent => slot.taken().is_some(),
-            Condition::IfPresent => slot.taken().is_none(),
+            Condition::IfAbsent => slot.occupied().is_some(),
+            Condition::IfPresent => slot.occupied().is_none(),
         };
-        if stands_against {
+        if condition_failed {
             return Ok(old.unwrap_or(Reply::Nil));
         }
         let expires_at = match (options.expiry, slot) {
-            (Expiry::Keep, Slot::Taken(index)) => self.redis.keys.entry(index).expires_at,
+            (Expiry::Keep, Slot::Occupied(index)) => self.redis.keys.entry(index).expires_at,
             _ => expires_at,
         };
         self.set_text(slot, key, value.clone(), expires_at);
@@ -121,68 +123,68 @@ impl Call<'_> {
     }
 
     /// Converts an expiry argument to wall-clock milliseconds. Fails if it is not positive or overflows.
-    fn instant(&self, number: &[u8], unit: Unit, from: From, name: &str) -> Result<i64, Refusal> {
-        let number = number::integer(number).ok_or(Refusal::NOT_INTEGER)?;
+    fn parse_expiry(&self, number: &[u8], unit: Unit, origin: Origin, name: &str) -> Result<i64, CommandError> {
+        let number = number::parse_integer(number).ok_or(CommandError::NOT_INTEGER)?;
         let millis = match unit {
             Unit::Millis => Some(number),
             Unit::Seconds => number.checked_mul(1_000),
         };
-        let instant = match from {
-            From::Epoch => millis,
-            From::Now => millis.and_then(|millis| millis.checked_add(self.now_ms)),
+        let instant = match origin {
+            Origin::Epoch => millis,
+            Origin::Now => millis.and_then(|millis| millis.checked_add(self.now_ms)),
         };
         match instant {
             // A relative expiry stays valid even if the clock was stepped back to before the epoch.
-            Some(instant) if number > 0 && (instant > 0 || from == From::Now) => Ok(instant),
-            _ => Err(Refusal::invalid_expiry(name)),
+            Some(instant) if number > 0 && (instant > 0 || origin == Origin::Now) => Ok(instant),
+            _ => Err(CommandError::invalid_expiry(name)),
         }
     }
 
-    pub(super) fn get(&mut self, words: Words<'_>) -> Answer {
-        self.text(&words[1]).map(or_nil)
+    pub(super) fn get(&mut self, args: Args<'_>) -> CommandResult {
+        self.text(&args[1]).map(or_nil)
     }
 
-    pub(super) fn setnx(&mut self, words: Words<'_>) -> Answer {
-        let slot = self.locate(&words[1]);
-        if slot.taken().is_some() {
+    pub(super) fn setnx(&mut self, args: Args<'_>) -> CommandResult {
+        let slot = self.lookup(&args[1]);
+        if slot.occupied().is_some() {
             return Ok(Reply::Integer(0));
         }
-        self.set_text(slot, &words[1], words[2].clone(), None);
+        self.set_text(slot, &args[1], args[2].clone(), None);
         Ok(Reply::Integer(1))
     }
 
-    pub(super) fn setex(&mut self, verb: Verb, words: Words<'_>) -> Answer {
+    pub(super) fn setex(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let (unit, name) = if verb == Verb::Setex { (Unit::Seconds, "setex") } else { (Unit::Millis, "psetex") };
-        let expires_at = self.instant(&words[2], unit, From::Now, name)?;
-        let slot = self.locate(&words[1]);
-        self.set_text(slot, &words[1], words[3].clone(), Some(expires_at));
+        let expires_at = self.parse_expiry(&args[2], unit, Origin::Now, name)?;
+        let slot = self.lookup(&args[1]);
+        self.set_text(slot, &args[1], args[3].clone(), Some(expires_at));
         Ok(Reply::ok())
     }
 
-    pub(super) fn getset(&mut self, words: Words<'_>) -> Answer {
-        let old = self.text(&words[1])?;
-        let slot = self.locate(&words[1]);
-        self.set_text(slot, &words[1], words[2].clone(), None);
+    pub(super) fn getset(&mut self, args: Args<'_>) -> CommandResult {
+        let old = self.text(&args[1])?;
+        let slot = self.lookup(&args[1]);
+        self.set_text(slot, &args[1], args[2].clone(), None);
         Ok(or_nil(old))
     }
 
-    pub(super) fn getdel(&mut self, words: Words<'_>) -> Answer {
-        let old = self.text(&words[1])?;
-        if let Slot::Taken(index) = self.locate(&words[1]) {
-            self.remove(index, Cause::Command);
+    pub(super) fn getdel(&mut self, args: Args<'_>) -> CommandResult {
+        let old = self.text(&args[1])?;
+        if let Slot::Occupied(index) = self.lookup(&args[1]) {
+            self.remove(index, DeleteCause::Command);
         }
         Ok(or_nil(old))
     }
 
-    pub(super) fn getex(&mut self, words: Words<'_>) -> Answer {
-        let options = options(&words[2..], Verb::Getex)?;
-        let Some(text) = self.text(&words[1])? else { return Ok(Reply::Nil) };
-        let index = self.locate(&words[1]).taken().expect("the key was just read");
+    pub(super) fn getex(&mut self, args: Args<'_>) -> CommandResult {
+        let options = options(&args[2..], Verb::Getex)?;
+        let Some(text) = self.text(&args[1])? else { return Ok(Reply::Nil) };
+        let index = self.lookup(&args[1]).occupied().expect("the key was just read");
         match options.expiry {
-            Expiry::Given(number, unit, from) => {
-                let at = self.instant(number, unit, from, "getex")?;
-                if from == From::Epoch && at <= self.now_ms {
-                    self.remove(index, Cause::Command);
+            Expiry::Explicit(number, unit, origin) => {
+                let at = self.parse_expiry(number, unit, origin, "getex")?;
+                if origin == Origin::Epoch && at <= self.now_ms {
+                    self.remove(index, DeleteCause::Command);
                 } else {
                     self.set_expiry(index, Some(at));
                 }
@@ -193,44 +195,44 @@ impl Call<'_> {
         Ok(Reply::bulk(&*text))
     }
 
-    pub(super) fn mget(&mut self, words: Words<'_>) -> Answer {
-        let values = words[1..].iter().map(|key| self.text(key).map_or(Reply::Nil, or_nil));
+    pub(super) fn mget(&mut self, args: Args<'_>) -> CommandResult {
+        let values = args[1..].iter().map(|key| self.text(key).map_or(Reply::Nil, or_nil));
         Ok(Reply::Array(values.collect()))
     }
 
-    pub(super) fn mset(&mut self, verb: Verb, words: Words<'_>) -> Answer {
+    pub(super) fn mset(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let name = if verb == Verb::Mset { "mset" } else { "msetnx" };
-        let pairs = words[1..].chunks_exact(2);
+        let pairs = args[1..].chunks_exact(2);
         if !pairs.remainder().is_empty() {
-            return Err(Refusal::wrong_count(name));
+            return Err(CommandError::wrong_arity(name));
         }
-        if verb == Verb::Msetnx && pairs.clone().any(|pair| self.locate(&pair[0]).taken().is_some()) {
+        if verb == Verb::Msetnx && pairs.clone().any(|pair| self.lookup(&pair[0]).occupied().is_some()) {
             return Ok(Reply::Integer(0));
         }
         for pair in pairs {
-            let slot = self.locate(&pair[0]);
+            let slot = self.lookup(&pair[0]);
             self.set_text(slot, &pair[0], pair[1].clone(), None);
         }
         Ok(if verb == Verb::Mset { Reply::ok() } else { Reply::Integer(1) })
     }
 
-    pub(super) fn strlen(&mut self, words: Words<'_>) -> Answer {
-        Ok(Reply::Integer(self.text(&words[1])?.map_or(0, |text| text.len() as i64)))
+    pub(super) fn strlen(&mut self, args: Args<'_>) -> CommandResult {
+        Ok(Reply::Integer(self.text(&args[1])?.map_or(0, |text| text.len() as i64)))
     }
 
-    pub(super) fn append(&mut self, words: Words<'_>) -> Answer {
-        let mut text = self.text(&words[1])?.map_or_else(Vec::new, |text| text.to_vec());
-        check_length((text.len() + words[2].len()) as i64)?;
-        text.extend_from_slice(&words[2]);
+    pub(super) fn append(&mut self, args: Args<'_>) -> CommandResult {
+        let mut text = self.text(&args[1])?.map_or_else(Vec::new, |text| text.to_vec());
+        check_length((text.len() + args[2].len()) as i64)?;
+        text.extend_from_slice(&args[2]);
         let length = text.len();
-        self.replace_text(&words[1], text.into());
+        self.replace_text(&args[1], text.into());
         Ok(Reply::Integer(length as i64))
     }
 
-    pub(super) fn getrange(&mut self, words: Words<'_>) -> Answer {
-        let start = number::integer(&words[2]).ok_or(Refusal::NOT_INTEGER)?;
-        let end = number::integer(&words[3]).ok_or(Refusal::NOT_INTEGER)?;
-        let Some(text) = self.text(&words[1])? else { return Ok(Reply::bulk("")) };
+    pub(super) fn getrange(&mut self, args: Args<'_>) -> CommandResult {
+        let start = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
+        let end = number::parse_integer(&args[3]).ok_or(CommandError::NOT_INTEGER)?;
+        let Some(text) = self.text(&args[1])? else { return Ok(Reply::bulk("")) };
         let length = text.len() as i64;
         if start < 0 && end < 0 && start > end {
             return Ok(Reply::bulk(""));
@@ -243,13 +245,13 @@ impl Call<'_> {
         Ok(Reply::bulk(&text[start as usize..=end as usize]))
     }
 
-    pub(super) fn setrange(&mut self, words: Words<'_>) -> Answer {
-        let offset = number::integer(&words[2]).ok_or(Refusal::NOT_INTEGER)?;
+    pub(super) fn setrange(&mut self, args: Args<'_>) -> CommandResult {
+        let offset = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
         if offset < 0 {
             return Err("ERR offset is out of range".into());
         }
-        let text = self.text(&words[1])?;
-        let patch = &words[3];
+        let text = self.text(&args[1])?;
+        let patch = &args[3];
         if patch.is_empty() {
             return Ok(Reply::Integer(text.map_or(0, |text| text.len() as i64)));
         }
@@ -261,48 +263,48 @@ impl Call<'_> {
         }
         text[start..end].copy_from_slice(patch);
         let length = text.len();
-        self.replace_text(&words[1], text.into());
+        self.replace_text(&args[1], text.into());
         Ok(Reply::Integer(length as i64))
     }
 
-    pub(super) fn incr(&mut self, verb: Verb, words: Words<'_>) -> Answer {
+    pub(super) fn incr(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let amount = match verb {
             Verb::Incr => 1,
             Verb::Decr => -1,
-            _ => number::integer(&words[2]).ok_or(Refusal::NOT_INTEGER)?,
+            _ => number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?,
         };
         let amount = match verb {
             Verb::Decrby => amount.checked_neg().ok_or("ERR decrement would overflow")?,
             _ => amount,
         };
-        let value = match self.text(&words[1])? {
+        let value = match self.text(&args[1])? {
             None => 0,
-            Some(text) => number::integer(&text).ok_or(Refusal::NOT_INTEGER)?,
+            Some(text) => number::parse_integer(&text).ok_or(CommandError::NOT_INTEGER)?,
         };
-        let sum = value.checked_add(amount).ok_or(Refusal::OVERFLOW)?;
-        self.replace_text(&words[1], sum.to_string().into());
+        let sum = value.checked_add(amount).ok_or(CommandError::OVERFLOW)?;
+        self.replace_text(&args[1], sum.to_string().into());
         Ok(Reply::Integer(sum))
     }
 
-    pub(super) fn incrbyfloat(&mut self, words: Words<'_>) -> Answer {
-        let value = match self.text(&words[1])? {
+    pub(super) fn incrbyfloat(&mut self, args: Args<'_>) -> CommandResult {
+        let value = match self.text(&args[1])? {
             None => Decimal::parse(b"0"),
             Some(text) => Decimal::parse(&text),
         };
-        let value = value.ok_or(Refusal::NOT_FLOAT)?;
-        if number::is_infinite(&words[2]) {
+        let value = value.ok_or(CommandError::NOT_FLOAT)?;
+        if number::is_infinite(&args[2]) {
             return Err("ERR increment would produce NaN or Infinity".into());
         }
-        let amount = Decimal::parse(&words[2]).ok_or(Refusal::NOT_FLOAT)?;
-        let sum = value.plus(amount).ok_or("ERR increment would produce NaN or Infinity")?;
-        self.replace_text(&words[1], sum.to_string().into());
+        let amount = Decimal::parse(&args[2]).ok_or(CommandError::NOT_FLOAT)?;
+        let sum = value.checked_add(amount).ok_or("ERR increment would produce NaN or Infinity")?;
+        self.replace_text(&args[1], sum.to_string().into());
         Ok(Reply::bulk(sum.to_string()))
     }
 
     /// Sets a string and keeps the expiry.
     fn replace_text(&mut self, key: &Bytes, text: Bytes) {
-        let slot = self.locate(key);
-        let expires_at = slot.taken().and_then(|index| self.redis.keys.entry(index).expires_at);
+        let slot = self.lookup(key);
+        let expires_at = slot.occupied().and_then(|index| self.redis.keys.entry(index).expires_at);
         self.set_text(slot, key, text, expires_at);
     }
 }
@@ -311,8 +313,10 @@ fn or_nil(text: Option<Bytes>) -> Reply {
     text.map_or(Reply::Nil, |text| Reply::bulk(&*text))
 }
 
-fn check_length(length: i64) -> Result<(), Refusal> {
-    if length > LONGEST { Err("ERR string exceeds maximum allowed size (proto-max-bulk-len)".into()) } else { Ok(()) }
+fn check_length(length: i64) -> Result<(), CommandError> {
+    if length > MAX_STRING_BYTES {
+        Err("ERR string exceeds maximum allowed size (proto-max-bulk-len)".into())
+    } else {
+        Ok(())
+    }
 }
-//@ LONGEST MAX_STRING_BYTES, From Origin, from origin, Given Explicit, fits is_compatible, earlier previous_unit, since previous_origin, stands_against condition_failed, Call.instant parse_expiry
-//@ words args, word arg

@@ -3,14 +3,14 @@
 //! EXEC runs the queued commands atomically and does not roll back on errors. It returns nil if a watched key was
 //! modified or has expired.
 
-use super::call::{Answer, Call, Context, Words};
+use super::call::{Args, Call, CommandResult, Context};
 use super::dispatch::look_up;
 use super::outcome::Outcome;
-use super::session::{Transaction, Watched};
+use super::session::{Transaction, WatchedKey};
 use crate::wire::Reply;
 
 impl Call<'_> {
-    pub(super) fn multi(&mut self) -> Answer {
+    pub(super) fn multi(&mut self) -> CommandResult {
         if self.in_transaction() {
             return Err("ERR MULTI calls can not be nested".into());
         }
@@ -18,66 +18,66 @@ impl Call<'_> {
         Ok(Reply::ok())
     }
 
-    pub(super) fn discard(&mut self) -> Answer {
+    pub(super) fn discard(&mut self) -> CommandResult {
         if self.end_transaction().is_none() {
             return Err("ERR DISCARD without MULTI".into());
         }
         Ok(Reply::ok())
     }
 
-    pub(super) fn watch(&mut self, words: Words<'_>) -> Answer {
+    pub(super) fn watch(&mut self, args: Args<'_>) -> CommandResult {
         if self.in_transaction() {
             return Err("ERR WATCH inside MULTI is not allowed".into());
         }
-        for key in &words[1..] {
-            let slot = self.redis.keys.find(key).taken();
+        for key in &args[1..] {
+            let slot = self.redis.keys.find(key).occupied();
             let was_expired = slot.is_some_and(|index| self.redis.keys.entry(index).is_expired(self.now_ms));
             let session = self.redis.sessions.open(self.caller);
             if !session.watched.iter().any(|watched| watched.key.as_slice() == &**key) {
-                session.watched.push(Watched { key: key.clone(), was_expired });
+                session.watched.push(WatchedKey { key: key.clone(), was_expired });
             }
         }
         Ok(Reply::ok())
     }
 
-    pub(super) fn unwatch(&mut self) -> Answer {
+    pub(super) fn unwatch(&mut self) -> CommandResult {
         if let Some(session) = self.session_mut() {
             session.unwatch();
         }
-        self.redis.sessions.tidy(self.caller);
+        self.redis.sessions.remove_if_default(self.caller);
         Ok(Reply::ok())
     }
 
-    pub(super) fn exec(&mut self) -> Answer {
-        let lost_watch = self.has_lost_watch();
+    pub(super) fn exec(&mut self) -> CommandResult {
+        let watch_failed = self.has_failed_watch();
         let Some(transaction) = self.end_transaction() else { return Err("ERR EXEC without MULTI".into()) };
         if transaction.is_aborted {
             return Err("EXECABORT Transaction discarded because of previous errors.".into());
         }
-        if lost_watch {
+        if watch_failed {
             return Ok(Reply::NilArray);
         }
         self.context = Context::Transaction;
         let mut replies = Vec::with_capacity(transaction.queue.len());
         for command in &transaction.queue {
-            let spec = look_up(command.words()).expect("queued commands were validated");
-            replies.push(match self.run(spec, command.words()) {
+            let spec = look_up(command.args()).expect("queued commands were validated");
+            replies.push(match self.run(spec, command.args()) {
                 Ok(Outcome::Reply(reply)) => reply,
                 // Redis sends any further confirmations after the EXEC reply.
                 Ok(Outcome::Subscribed(confirmations)) => confirmations.into_iter().next().unwrap_or(Reply::Nil),
                 Ok(Outcome::Blocked(_)) => unreachable!("nothing blocks in a transaction"),
-                Err(refusal) => refusal.reply(),
+                Err(error) => error.into_reply(),
             });
         }
         self.context = Context::Direct;
         Ok(Reply::Array(replies))
     }
 
-    fn has_lost_watch(&self) -> bool {
+    fn has_failed_watch(&self) -> bool {
         let Some(session) = self.session() else { return false };
-        session.lost_watch
+        session.watch_failed
             || session.watched.iter().filter(|watched| !watched.was_expired).any(|watched| {
-                let slot = self.redis.keys.find(&watched.key).taken();
+                let slot = self.redis.keys.find(&watched.key).occupied();
                 slot.is_some_and(|index| self.redis.keys.entry(index).is_expired(self.now_ms))
             })
     }
@@ -86,9 +86,7 @@ impl Call<'_> {
         let session = self.session_mut()?;
         let transaction = session.transaction.take()?;
         session.unwatch();
-        self.redis.sessions.tidy(self.caller);
+        self.redis.sessions.remove_if_default(self.caller);
         Some(transaction)
     }
 }
-//@ lost_watch watch_failed, has_lost_watch has_failed_watch
-//@ words args, refusal error

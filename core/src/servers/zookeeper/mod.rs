@@ -43,7 +43,7 @@ type SessionId = LeaseId;
 pub struct ZooKeeper {
     znodes: LiteMap<String, Znode>,
     /// The next sequence number under each parent.
-    children: LiteMap<String, u64>,
+    sequence_numbers: LiteMap<String, u64>,
     /// The id of the latest write.
     zxid: u64,
     sessions: Leases,
@@ -61,15 +61,15 @@ struct Znode {
 
 impl ZooKeeper {
     fn run(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Outcome {
-        let words = command.texts().unwrap_or_default();
-        if let ["connect", timeout] = words[..] {
+        let args = command.str_args().unwrap_or_default();
+        if let ["connect", timeout] = args[..] {
             let timeout = timeout.parse();
             return Outcome::Reply(
                 timeout.map_or_else(|_| bad_arguments(command), |timeout| self.connect(now, timeout)),
             );
         }
-        let (words, session) = match words.split_last() {
-            Some((last, words)) if last.starts_with('@') => {
+        let (args, session) = match args.split_last() {
+            Some((last, args)) if last.starts_with('@') => {
                 let Some(session) = last.strip_prefix('@').and_then(|id| id.parse().ok()) else {
                     return Outcome::Reply(bad_arguments(command));
                 };
@@ -77,29 +77,29 @@ impl ZooKeeper {
                 if self.sessions.renew(now.monotonic, session).is_none() {
                     return Outcome::Reply(Reply::Error("SESSIONEXPIRED the session is over".into()));
                 }
-                (words, Some(session))
+                (args, Some(session))
             }
-            _ => (&words[..], None),
+            _ => (&args[..], None),
         };
-        if let (["exists", "-w", path], Some(client)) = (words, client)
+        if let (["exists", "-w", path], Some(client)) = (args, client)
             && self.znodes.contains_key(*path)
         {
-            return self.watches.wait(client, path);
+            return self.watches.register(client, path);
         }
-        Outcome::Reply(self.answer(client, words, session).unwrap_or_else(|| bad_arguments(command)))
+        Outcome::Reply(self.dispatch(client, args, session).unwrap_or_else(|| bad_arguments(command)))
     }
 
-    fn answer(&mut self, client: Option<ClientId>, words: &[&str], session: Option<SessionId>) -> Option<Reply> {
-        Some(match (words, session) {
+    fn dispatch(&mut self, client: Option<ClientId>, args: &[&str], session: Option<SessionId>) -> Option<Reply> {
+        Some(match (args, session) {
             (["ping"], Some(_)) => Reply::Status("PONG".into()),
             (["close"], Some(session)) => {
-                self.sessions.end(session);
+                self.sessions.revoke(session);
                 self.end_session(session);
                 Reply::ok()
             }
             (["create", "-s", "-e", path, data], Some(session)) => self.create(path, data, client, Some(session)),
             (["create", path, data], _) => self.create(path, data, client, None),
-            (["ls", path], _) => Reply::Array(self.below(path).map(|(name, _)| Reply::bulk(name)).collect()),
+            (["ls", path], _) => Reply::Array(self.list_children(path).map(|(name, _)| Reply::bulk(name)).collect()),
             (["exists", path] | ["exists", "-w", path], _) => self.exists(path),
             (["delete", path], _) => match self.znodes.remove(*path) {
                 Some(_) => {
@@ -120,7 +120,7 @@ impl ZooKeeper {
 
     fn create(&mut self, path: &str, data: &str, created_by: Option<ClientId>, owner: Option<SessionId>) -> Reply {
         let parent = parent(path).to_owned();
-        let number = self.children.entry(parent).or_default();
+        let number = self.sequence_numbers.entry(parent).or_default();
         // In this model, a znode is sequential if and only if it is ephemeral.
         let path = if owner.is_some() { format!("{path}{number:010}") } else { path.to_owned() };
         if self.znodes.contains_key(&path) {
@@ -140,15 +140,15 @@ impl ZooKeeper {
     }
 
     /// Iterates over the direct children of `path` in name order.
-    fn below<'a>(&'a self, path: &'a str) -> impl Iterator<Item = (&'a str, &'a Znode)> {
+    fn list_children<'a>(&'a self, path: &'a str) -> impl Iterator<Item = (&'a str, &'a Znode)> {
         self.znodes.iter().filter_map(move |(child, znode)| {
             let name = child.strip_prefix(path)?.strip_prefix('/')?;
             (!name.contains('/')).then_some((name, znode))
         })
     }
 
-    fn end_overdue(&mut self, now: LocalTime) {
-        for (session, ()) in self.sessions.end_overdue(now.monotonic) {
+    fn expire_sessions(&mut self, now: LocalTime) {
+        for (session, ()) in self.sessions.remove_expired(now.monotonic) {
             self.end_session(session);
         }
     }
@@ -160,8 +160,8 @@ impl ZooKeeper {
     }
 
     /// Completes the watches on deleted znodes.
-    fn tell_watchers(&mut self) -> Vec<Delivery> {
-        self.watches.answer("NodeDeleted", |path| self.znodes.contains_key(path))
+    fn notify_watchers(&mut self) -> Vec<Delivery> {
+        self.watches.notify_deleted("NodeDeleted", |path| self.znodes.contains_key(path))
     }
 }
 
@@ -179,60 +179,59 @@ fn bad_arguments(command: &Command) -> Reply {
 
 impl Service for ZooKeeper {
     fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
-        self.end_overdue(now);
+        self.expire_sessions(now);
         let outcome = self.run(now, client, command);
-        Execution { outcome, deliveries: self.tell_watchers() }
+        Execution { outcome, deliveries: self.notify_watchers() }
     }
 
     fn time_out(&mut self, _now: LocalTime, client: ClientId) -> Reply {
-        self.watches.forget(client);
+        self.watches.cancel(client);
         Reply::Nil
     }
 
     /// A session outlives its connection; a watch does not.
     fn disconnect(&mut self, _now: LocalTime, client: ClientId) -> Vec<Delivery> {
-        self.watches.forget(client);
+        self.watches.cancel(client);
         Vec::new()
     }
 
     fn expire(&mut self, now: LocalTime) -> Vec<Delivery> {
-        self.end_overdue(now);
-        self.tell_watchers()
+        self.expire_sessions(now);
+        self.notify_watchers()
     }
 
     /// Sessions do not expire while there is no leader.
-    fn down(&mut self, _now: LocalTime) {
+    fn stop(&mut self, _now: LocalTime) {
         self.watches.clear();
-        self.sessions.stop_counting();
+        self.sessions.suspend_expiry();
     }
 
     /// A new leader resets every session's timeout.
-    fn up(&mut self, now: LocalTime, data_kept: bool) {
+    fn restart(&mut self, now: LocalTime, data_kept: bool) {
         if !data_kept {
             *self = ZooKeeper::default();
         }
-        self.sessions.start_anew(now.monotonic);
+        self.sessions.renew_all(now.monotonic);
     }
 
     fn records(&self, clock: &LocalClock, now: Time) -> Records {
-        let shown = self.znodes.iter().map(|(path, znode)| {
-            let ends = znode.owner.and_then(|session| self.sessions.ends(session));
-            let gone_at = ends.map(|ends| clock.when_monotonic(now, ends));
+        let records = self.znodes.iter().map(|(path, znode)| {
+            let expiry = znode.owner.and_then(|session| self.sessions.expiry(session));
+            let expires_at = expiry.map(|expiry| clock.time_at_monotonic(now, expiry));
             let value = RecordValue::Text(znode.data.clone());
-            (path.clone(), Record { value, gone_at, created_by: znode.created_by, created: znode.czxid })
+            (path.clone(), Record { value, expires_at, created_by: znode.created_by, generation: znode.czxid })
         });
-        shown.collect()
+        records.collect()
     }
 
-    fn remember<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        let ZooKeeper { znodes, children, zxid, sessions, watches } = self;
+    fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+        let ZooKeeper { znodes, sequence_numbers, zxid, sessions, watches } = self;
         zxid.hash(hasher);
         for (path, Znode { data, czxid, owner, created_by }) in znodes.iter() {
             (path, data, czxid, owner, created_by).hash(hasher);
         }
-        children.hash(hasher);
-        sessions.remember(now.monotonic, hasher);
+        sequence_numbers.hash(hasher);
+        sessions.hash_state(now.monotonic, hasher);
         watches.hash(hasher);
     }
 }
-//@ children sequence_numbers, words args, answer dispatch, below list_children, end_overdue expire_sessions, tell_watchers notify_watchers, shown records, ends expiry

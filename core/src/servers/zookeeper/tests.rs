@@ -2,7 +2,7 @@ use super::*;
 use crate::servers::test_support::{A, B, at, execute, run};
 
 /// Returns an ensemble with two sessions that time out after 10 s.
-fn connected() -> ZooKeeper {
+fn ensemble_with_sessions() -> ZooKeeper {
     let mut zookeeper = ZooKeeper::default();
     assert_eq!(run(&mut zookeeper, 0, "connect 10000"), "\"1\"");
     assert_eq!(run(&mut zookeeper, 0, "connect 10000"), "\"2\"");
@@ -11,7 +11,7 @@ fn connected() -> ZooKeeper {
 
 #[test]
 fn sequence_numbers_are_per_parent_and_zxids_are_global() {
-    let mut zookeeper = connected();
+    let mut zookeeper = ensemble_with_sessions();
     assert_eq!(run(&mut zookeeper, 0, "create -s -e lock/n- A @1"), r#"["lock/n-0000000000", (integer) 3]"#);
     assert_eq!(run(&mut zookeeper, 0, "create -s -e lock/n- B @2"), r#"["lock/n-0000000001", (integer) 4]"#);
     assert_eq!(run(&mut zookeeper, 0, "create -s -e other/n- B @2"), r#"["other/n-0000000000", (integer) 5]"#);
@@ -21,10 +21,10 @@ fn sequence_numbers_are_per_parent_and_zxids_are_global() {
 
 #[test]
 fn session_timeout_deletes_ephemeral_znodes() {
-    let mut zookeeper = connected();
+    let mut zookeeper = ensemble_with_sessions();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
     assert_eq!(run(&mut zookeeper, 4, "ping @1"), "PONG");
-    let gone_at = zookeeper.records(&LocalClock::default(), Time(4_000_000))["lock/n-0000000000"].gone_at;
+    let gone_at = zookeeper.records(&LocalClock::default(), Time(4_000_000))["lock/n-0000000000"].expires_at;
     assert_eq!(gone_at, Some(Time(14_000_000)));
     run(&mut zookeeper, 4, "ping @2");
     assert_eq!(run(&mut zookeeper, 13, "ls lock @2"), r#"["n-0000000000"]"#);
@@ -34,7 +34,7 @@ fn session_timeout_deletes_ephemeral_znodes() {
 
 #[test]
 fn persistent_znode_outlives_its_session() {
-    let mut zookeeper = connected();
+    let mut zookeeper = ensemble_with_sessions();
     assert_eq!(run(&mut zookeeper, 0, "create config x @1"), r#"["config", (integer) 3]"#);
     assert!(run(&mut zookeeper, 0, "create config y @2").starts_with("(error) NODEEXISTS "));
     run(&mut zookeeper, 0, "close @1");
@@ -45,20 +45,20 @@ fn persistent_znode_outlives_its_session() {
 
 #[test]
 fn watch_blocks_only_while_the_znode_exists() {
-    let mut zookeeper = connected();
+    let mut zookeeper = ensemble_with_sessions();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
-    let waits = Outcome::Blocked { timeout: None };
-    assert_eq!(execute(&mut zookeeper, 0, B, "exists -w lock/n-0000000000 @2").outcome, waits);
+    let blocked = Outcome::Blocked { timeout: None };
+    assert_eq!(execute(&mut zookeeper, 0, B, "exists -w lock/n-0000000000 @2").outcome, blocked);
     run(&mut zookeeper, 0, "exists lock/n-0000000000 @1");
     let message = Reply::Array(vec![Reply::bulk("NodeDeleted"), Reply::bulk("lock/n-0000000000")]);
-    let told = execute(&mut zookeeper, 1, A, "delete lock/n-0000000000 @1").deliveries;
-    assert_eq!(told, [Delivery { client: B, message, answers: true }]);
+    let deliveries = execute(&mut zookeeper, 1, A, "delete lock/n-0000000000 @1").deliveries;
+    assert_eq!(deliveries, [Delivery { client: B, message, is_reply: true }]);
     assert_eq!(execute(&mut zookeeper, 1, B, "exists -w lock/n-0000000000 @2"), Reply::Nil.into());
 }
 
 #[test]
 fn session_expiry_notifies_watchers() {
-    let mut zookeeper = connected();
+    let mut zookeeper = ensemble_with_sessions();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
     execute(&mut zookeeper, 5, B, "exists -w lock/n-0000000000 @2");
     assert_eq!(zookeeper.expire(at(10)).len(), 1);
@@ -66,7 +66,7 @@ fn session_expiry_notifies_watchers() {
 
 #[test]
 fn disconnect_cancels_watches_but_keeps_the_session() {
-    let mut zookeeper = connected();
+    let mut zookeeper = ensemble_with_sessions();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
     execute(&mut zookeeper, 0, B, "exists -w lock/n-0000000000 @2");
     zookeeper.disconnect(at(1), A);
@@ -77,20 +77,19 @@ fn disconnect_cancels_watches_but_keeps_the_session() {
 
 #[test]
 fn new_leader_resets_session_timeouts() {
-    let mut zookeeper = connected();
+    let mut zookeeper = ensemble_with_sessions();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
-    zookeeper.down(at(6));
+    zookeeper.stop(at(6));
     zookeeper.expire(at(11));
-    zookeeper.up(at(12), true);
-    let gone_at = zookeeper.records(&LocalClock::default(), Time(12_000_000))["lock/n-0000000000"].gone_at;
+    zookeeper.restart(at(12), true);
+    let gone_at = zookeeper.records(&LocalClock::default(), Time(12_000_000))["lock/n-0000000000"].expires_at;
     assert_eq!(gone_at, Some(Time(22_000_000)));
 }
 
 #[test]
 fn malformed_commands_are_rejected() {
-    let mut zookeeper = connected();
+    let mut zookeeper = ensemble_with_sessions();
     for line in ["", "connect soon", "ping", "ping @one", "create -s -e lock/n- A", "ls", "set k v @1"] {
         assert!(run(&mut zookeeper, 0, line).starts_with("(error) BADARGUMENTS "), "{line}");
     }
 }
-//@ connected ensemble_with_sessions, told deliveries, waits blocked

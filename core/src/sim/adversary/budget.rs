@@ -59,43 +59,41 @@ impl FaultClass {
 
 /// The maximum number of faults of each class in one run. The default allows none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Allowance([u8; FaultClass::ALL.len()]);
+pub struct FaultBudget([u8; FaultClass::ALL.len()]);
 
-impl Allowance {
+impl FaultBudget {
     /// Returns the number of allowed faults of `class`.
-    pub fn of(&self, class: FaultClass) -> u8 {
+    pub fn count(&self, class: FaultClass) -> u8 {
         self.0[class as usize]
     }
 
     /// Sets the number of allowed faults of `class`.
-    pub fn with(mut self, class: FaultClass, count: u8) -> Allowance {
+    pub fn with(mut self, class: FaultClass, count: u8) -> FaultBudget {
         self.0[class as usize] = count;
         self
     }
 
     /// Iterates over the classes with a non-zero count.
-    pub fn each(&self) -> impl Iterator<Item = (FaultClass, u8)> + '_ {
-        FaultClass::ALL.iter().map(|(_, class)| (*class, self.of(*class))).filter(|(_, count)| *count > 0)
+    pub fn iter(&self) -> impl Iterator<Item = (FaultClass, u8)> + '_ {
+        FaultClass::ALL.iter().map(|(_, class)| (*class, self.count(*class))).filter(|(_, count)| *count > 0)
     }
 
     /// Iterates over every other budget whose count for each class lies between this budget's and `max`'s.
-    pub fn richer(self, most: Allowance) -> impl Iterator<Item = Allowance> {
-        let ways = move |class: usize| usize::from(most.0[class].saturating_sub(self.0[class])) + 1;
-        let count: usize = (0..self.0.len()).map(ways).product();
-        (1..count).map(move |way| {
-            let (mut richer, mut rest) = (self, way);
-            for class in 0..richer.0.len() {
-                richer.0[class] += (rest % ways(class)) as u8;
-                rest /= ways(class);
+    pub fn supersets(self, max: FaultBudget) -> impl Iterator<Item = FaultBudget> {
+        let radix = move |class: usize| usize::from(max.0[class].saturating_sub(self.0[class])) + 1;
+        let count: usize = (0..self.0.len()).map(radix).product();
+        (1..count).map(move |combination| {
+            let (mut superset, mut rest) = (self, combination);
+            for class in 0..superset.0.len() {
+                superset.0[class] += (rest % radix(class)) as u8;
+                rest /= radix(class);
             }
-            richer
+            superset
         })
     }
 
     /// Returns whether the budget allows no faults.
-    pub fn is_spent(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.0.iter().all(|count| *count == 0)
     }
 }
-//@ Allowance FaultBudget, of count, each iter, Allowance.richer supersets, richer.richer superset, ways radix, way combination, is_spent is_empty
-//@ most max

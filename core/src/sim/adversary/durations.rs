@@ -10,57 +10,57 @@ use crate::time::{Span, Time};
 ///
 /// The adversary chooses the size for classes without a bound, which is the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Lengths([Option<(Span, Span)>; FaultClass::ALL.len()]);
+pub struct FaultDurations([Option<(Span, Span)>; FaultClass::ALL.len()]);
 
-impl Lengths {
+impl FaultDurations {
     /// Returns the inclusive `(min, max)` bounds for `class`, if any.
-    pub fn of(&self, class: FaultClass) -> Option<(Span, Span)> {
+    pub fn bounds(&self, class: FaultClass) -> Option<(Span, Span)> {
         self.0[class as usize]
     }
 
     /// Sets a fixed size for `class`.
-    pub fn with(self, class: FaultClass, length: Span) -> Lengths {
-        self.between(class, length, length)
+    pub fn with(self, class: FaultClass, duration: Span) -> FaultDurations {
+        self.with_range(class, duration, duration)
     }
 
     /// Sets an inclusive range for `class`. Clock steps and message delays always use `max`.
-    pub fn between(mut self, class: FaultClass, least: Span, most: Span) -> Lengths {
-        self.0[class as usize] = Some((least.min(most), most));
+    pub fn with_range(mut self, class: FaultClass, min: Span, max: Span) -> FaultDurations {
+        self.0[class as usize] = Some((min.min(max), max));
         self
     }
 
     /// Iterates over the bounded classes with their maximum size.
-    pub fn each(&self) -> impl Iterator<Item = (FaultClass, Span)> + '_ {
-        FaultClass::ALL.iter().filter_map(|(_, class)| Some((*class, self.of(*class)?.1)))
+    pub fn iter(&self) -> impl Iterator<Item = (FaultClass, Span)> + '_ {
+        FaultClass::ALL.iter().filter_map(|(_, class)| Some((*class, self.bounds(*class)?.1)))
     }
 }
 
 /// The inclusive range of end times for a fault with a bounded duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(in crate::sim) struct Window {
+pub(in crate::sim) struct EndWindow {
     /// The earliest end time.
     pub from: Time,
     /// The latest end time.
     pub to: Time,
     /// The earliest equivalent start time.
-    pub soonest: Time,
+    pub earliest_start: Time,
 }
 
-impl Window {
+impl EndWindow {
     /// Returns the candidate end times after `now` and up to `latest`: the first and last allowed times, and any
     /// `others` between them. The flag is set if the window closes by `latest`, so that one of them must be chosen.
-    pub fn ends(self, now: Time, late: Time, others: &[Time]) -> (Vec<Time>, bool) {
+    pub fn candidates(self, now: Time, latest: Time, others: &[Time]) -> (Vec<Time>, bool) {
         if self.to <= now {
             return (vec![now], true);
         }
-        let (first, last) = (self.from.max(now + Span(1)), self.to.min(late));
-        let mut ends = vec![first, last];
-        ends.dedup();
-        ends.extend(others.iter().filter(|at| (first..last).contains(at) && **at != first));
+        let (first, last) = (self.from.max(now + Span(1)), self.to.min(latest));
+        let mut candidates = vec![first, last];
+        candidates.dedup();
+        candidates.extend(others.iter().filter(|at| (first..last).contains(at) && **at != first));
         if first > last {
-            ends.clear();
+            candidates.clear();
         }
-        (ends, self.to <= late)
+        (candidates, self.to <= latest)
     }
 }
 
@@ -69,16 +69,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_window_is_tried_at_both_ends_of_each_stretch_and_left_at_its_own() {
-        let window = Window { from: Time(10), to: Time(20), soonest: Time(1) };
-        assert_eq!(window.ends(Time(2), Time(9), &[]), (vec![], false));
-        assert_eq!(window.ends(Time(9), Time(15), &[]), (vec![Time(10), Time(15)], false));
-        assert_eq!(window.ends(Time(15), Time(16), &[]), (vec![Time(16)], false));
+    fn candidates_cover_both_ends_of_each_gap_until_the_window_closes() {
+        let window = EndWindow { from: Time(10), to: Time(20), earliest_start: Time(1) };
+        assert_eq!(window.candidates(Time(2), Time(9), &[]), (vec![], false));
+        assert_eq!(window.candidates(Time(9), Time(15), &[]), (vec![Time(10), Time(15)], false));
+        assert_eq!(window.candidates(Time(15), Time(16), &[]), (vec![Time(16)], false));
         let others = [10, 12, 15, 18].map(Time);
-        assert_eq!(window.ends(Time(9), Time(15), &others), (vec![Time(10), Time(15), Time(12)], false));
-        assert_eq!(window.ends(Time(16), Time(90), &[]), (vec![Time(17), Time(20)], true));
-        assert_eq!(window.ends(Time(20), Time(90), &[]), (vec![Time(20)], true));
+        assert_eq!(window.candidates(Time(9), Time(15), &others), (vec![Time(10), Time(15), Time(12)], false));
+        assert_eq!(window.candidates(Time(16), Time(90), &[]), (vec![Time(17), Time(20)], true));
+        assert_eq!(window.candidates(Time(20), Time(90), &[]), (vec![Time(20)], true));
     }
 }
-//@ Lengths FaultDurations, of bounds, between with_range, each iter, Window EndWindow, soonest earliest_start, ends candidates, late latest, a_window_is_tried_at_both_ends_of_each_stretch_and_left_at_its_own candidates_cover_both_ends_of_each_gap_until_the_window_closes
-//@ most max, least min, length duration

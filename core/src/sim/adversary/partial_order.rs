@@ -13,96 +13,98 @@
 //! separately. The exceptions are pauses with a bounded duration, and crashes that affect other clients.
 
 use super::budget::FaultClass;
-use crate::choices::ChoiceLabel;
-use crate::history::{ClientEvent, What};
+use crate::choices::ChoiceKind;
+use crate::history::{ClientEvent, EventKind};
 use crate::scenario::{FaultKind, Topology};
-use crate::sim::Parts;
+use crate::sim::Backend;
 use crate::sim::queue::Rank;
 use crate::sim::sink::Sink;
-use crate::sim::state::{Lift, NodeState, Pending};
+use crate::sim::state::{NodeState, Pending, Recovery};
 use crate::sim::world::World;
 use crate::wire::ClientId;
 
 /// A step that may turn out to be local once it has run.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::sim) struct Candidate {
+pub(in crate::sim) struct LocalCandidate {
     client: ClientId,
     /// The number of choice points before the step.
-    asked: usize,
+    choice_count: usize,
 }
 
 /// The fault classes that affect message delivery. With any of them, the order of sends matters and no step is local.
-pub(in crate::sim) const REACH_MESSAGES: [FaultClass; 5] =
+pub(in crate::sim) const DELIVERY_FAULTS: [FaultClass; 5] =
     [FaultClass::Restart, FaultClass::RestartEmpty, FaultClass::Failover, FaultClass::Partition, FaultClass::Delay];
 
-impl<P: Parts, S: Sink> World<P, S> {
+impl<P: Backend, S: Sink> World<P, S> {
     /// Returns whether the last search step was local, so that it commutes with the steps of other machines.
-    pub fn is_private(&self) -> bool {
-        self.acted_alone().is_some()
+    pub fn last_step_was_local(&self) -> bool {
+        self.local_client().is_some()
     }
 
     /// Returns whether the last search step was local and its client has another event at this instant.
-    pub fn has_more_of_the_same(&self) -> bool {
-        self.acted_alone().is_some_and(|client| self.queue.has(self.now, Rank::client(client)))
+    pub fn local_client_has_next_event(&self) -> bool {
+        self.local_client().is_some_and(|client| self.queue.contains(self.now, Rank::client(client)))
     }
 
-    fn acted_alone(&self) -> Option<ClientId> {
-        self.adversary.as_ref().and_then(|adversary| adversary.acted_alone)
+    fn local_client(&self) -> Option<ClientId> {
+        self.adversary.as_ref().and_then(|adversary| adversary.local_client)
     }
 
     /// Returns whether the next event is a pause, resume or crash that needs no ordering choice.
-    pub(in crate::sim) fn is_one_clients_affair_next(&self) -> bool {
+    pub(in crate::sim) fn next_is_local_fault(&self) -> bool {
         let Some(adversary) = &self.adversary else { return false };
-        let is_of_any_length = adversary.lengths.of(FaultClass::Pause).is_none();
-        match self.queue.first() {
-            Some(Pending::Strike(index)) => match &adversary.placed[*index].kind {
-                FaultKind::Pause { .. } => is_of_any_length,
-                FaultKind::Crash { client, .. } => !self.is_missed(*client),
+        let is_unbounded = adversary.durations.bounds(FaultClass::Pause).is_none();
+        match self.queue.peek() {
+            Some(Pending::Inject(index)) => match &adversary.injected[*index].kind {
+                FaultKind::Pause { .. } => is_unbounded,
+                FaultKind::Crash { client, .. } => !self.disconnect_affects_others(*client),
                 _ => false,
             },
-            Some(Pending::Lift(Lift::Resume(_))) => is_of_any_length,
+            Some(Pending::Recovery(Recovery::Resume(_))) => is_unbounded,
             _ => false,
         }
     }
 
     /// Returns whether a disconnect of `client` could release session locks or a position in a wait queue.
-    fn is_missed(&self, client: ClientId) -> bool {
+    fn disconnect_affects_others(&self, client: ClientId) -> bool {
         let waits = |node: &NodeState| node.blocked.iter().any(|blocked| blocked.client == client);
         self.plan.topology == Topology::Database || self.nodes.iter().any(waits)
     }
 
     /// Starts tracking the step that dispatches `item`, or returns `None` if it cannot be local.
-    pub(in crate::sim) fn candidate(&mut self, item: &Pending) -> Option<Candidate> {
-        let Pending::ForClient { client, .. } = item else { return None };
+    pub(in crate::sim) fn local_candidate(&mut self, item: &Pending) -> Option<LocalCandidate> {
+        let Pending::Client { client, .. } = item else { return None };
         let adversary = self.adversary.as_mut()?;
-        if adversary.reaches_messages || !self.plan.faults.is_empty() || self.plan.topology == Topology::Database {
+        if adversary.affects_delivery || !self.plan.faults.is_empty() || self.plan.topology == Topology::Database {
             return None;
         }
         // A disabled sink suppresses events, so assume that the step is visible.
-        adversary.is_heard = !S::LOOKS;
-        Some(Candidate { client: *client, asked: self.choices.asked().len() })
+        adversary.step_is_visible = !S::ENABLED;
+        Some(LocalCandidate { client: *client, choice_count: self.choices.choice_points().len() })
     }
 
     /// Records whether the finished step was local: it emitted no visible event and made only fault choices.
-    pub(in crate::sim) fn note_private(&mut self, candidate: Option<Candidate>) {
+    pub(in crate::sim) fn classify_step(&mut self, candidate: Option<LocalCandidate>) {
         let Some(adversary) = &mut self.adversary else { return };
-        let is_private = |candidate: &Candidate| {
-            let mut asked = self.choices.asked().iter().skip(candidate.asked);
-            !adversary.is_heard && asked.all(|asked| asked.label == ChoiceLabel::Fault)
+        let is_local = |candidate: &LocalCandidate| {
+            let mut choice = self.choices.choice_points().iter().skip(candidate.choice_count);
+            !adversary.step_is_visible && choice.all(|choice| choice.kind == ChoiceKind::Fault)
         };
-        adversary.acted_alone = candidate.filter(is_private).map(|candidate| candidate.client);
+        adversary.local_client = candidate.filter(is_local).map(|candidate| candidate.client);
     }
 }
 
 /// Returns whether an event's order relative to simultaneous events can affect a property checker.
-pub(in crate::sim) fn is_heard(what: &What) -> bool {
-    let is_own = |event: &ClientEvent| {
-        matches!(event, ClientEvent::Step { .. } | ClientEvent::Asked { .. } | ClientEvent::Answered { .. })
+pub(in crate::sim) fn is_visible(kind: &EventKind) -> bool {
+    let is_internal = |event: &ClientEvent| {
+        matches!(
+            event,
+            ClientEvent::Step { .. } | ClientEvent::ResourceRequest { .. } | ClientEvent::ResourceReply { .. }
+        )
     };
-    match what {
-        What::Sent { .. } | What::Got { .. } | What::Pushed { .. } => false,
-        What::Client { event, .. } => !is_own(event),
+    match kind {
+        EventKind::Sent { .. } | EventKind::Received { .. } | EventKind::Pushed { .. } => false,
+        EventKind::Client { event, .. } => !is_internal(event),
         _ => true,
     }
 }
-//@ Candidate LocalCandidate, Candidate.asked choice_count, asked choice, REACH_MESSAGES DELIVERY_FAULTS, World.is_private last_step_was_local, note_private.is_private is_local, has_more_of_the_same local_client_has_next_event, acted_alone local_client, is_one_clients_affair_next next_is_local_fault, is_of_any_length is_unbounded, is_missed disconnect_affects_others, World.candidate local_candidate, note_private classify_step, is_heard is_visible, is_own is_internal, what kind

@@ -7,22 +7,22 @@
 
 use smallvec::SmallVec;
 
-use crate::sim::Parts;
+use crate::sim::Backend;
 use crate::sim::sink::Sink;
-use crate::sim::state::{ForClient, Pending};
+use crate::sim::state::{ClientItem, Pending};
 use crate::sim::world::World;
 use crate::wire::ClientId;
 
 /// The number of timer wake-ups of each client since the last significant event. Counted only during a fault.
 #[derive(Clone, Debug, Default, Hash)]
-pub(in crate::sim) struct Rounds(SmallVec<[u8; 4]>);
+pub(in crate::sim) struct PollCounts(SmallVec<[u8; 4]>);
 
 /// The number of polling rounds per client in which a search tries every candidate fault end time.
 ///
 /// One is not enough, because the first round may have started before the fault.
 pub const POLLING_ROUNDS: u8 = 2;
 
-impl Rounds {
+impl PollCounts {
     /// Counts a wake-up of `client`.
     pub fn add(&mut self, client: ClientId) {
         let client = usize::from(client.0);
@@ -37,40 +37,40 @@ impl Rounds {
         self.0.clear();
     }
 
-    fn are_enough(&self, client: ClientId) -> bool {
+    fn reached_limit(&self, client: ClientId) -> bool {
         self.0.get(usize::from(client.0)) == Some(&POLLING_ROUNDS)
     }
 }
 
-impl<P: Parts, S: Sink> World<P, S> {
+impl<P: Backend, S: Sink> World<P, S> {
     /// Updates the counts before `item` is dispatched. An event for a paused or crashed client resets them.
     ///
     /// The reduction is off if the sink is disabled, since significant events cannot be detected then.
-    pub(in crate::sim) fn count_rounds(&mut self, item: &Pending) {
-        let Pending::ForClient { client, item, .. } = item else { return };
-        let runs = self.runs(*client);
-        let adversary = self.adversary.as_mut().filter(|adversary| S::LOOKS && !adversary.habits.is_patient);
+    pub(in crate::sim) fn count_polls(&mut self, item: &Pending) {
+        let Pending::Client { client, item, .. } = item else { return };
+        let is_running = self.is_running(*client);
+        let adversary =
+            self.adversary.as_mut().filter(|adversary| S::ENABLED && !adversary.profile.polling_reduction_disabled);
         let Some(adversary) = adversary else { return };
         match item {
-            _ if !runs || adversary.open.is_empty() => adversary.rounds.clear(),
-            ForClient::Timer { .. } => adversary.rounds.add(*client),
+            _ if !is_running || adversary.active.is_empty() => adversary.polls.clear(),
+            ClientItem::Timer { .. } => adversary.polls.add(*client),
             _ => {}
         }
     }
 
     /// Returns whether `client` has reached [`POLLING_ROUNDS`].
-    pub(in crate::sim) fn asks_again(&self, client: ClientId) -> bool {
-        self.adversary.as_ref().is_some_and(|adversary| adversary.rounds.are_enough(client))
+    pub(in crate::sim) fn is_polling(&self, client: ClientId) -> bool {
+        self.adversary.as_ref().is_some_and(|adversary| adversary.polls.reached_limit(client))
     }
 
     /// Returns whether all active clients are polling and the next events belong to their retry loops.
-    pub(in crate::sim) fn is_going_round(&self) -> bool {
+    pub(in crate::sim) fn all_clients_polling(&self) -> bool {
         let mut clients = (0..).map(ClientId).zip(&self.clients);
-        clients.all(|(client, state)| self.asks_again(client) || state.is_out_of_play())
+        clients.all(|(client, state)| self.is_polling(client) || state.is_inactive())
             && self.queue.at_next_time().all(|item| match item {
-                Pending::ForClient { client, .. } | Pending::Request { client, .. } => self.asks_again(*client),
+                Pending::Client { client, .. } | Pending::Request { client, .. } => self.is_polling(*client),
                 _ => false,
             })
     }
 }
-//@ Rounds PollCounts, are_enough reached_limit, count_rounds count_polls, asks_again is_polling, is_going_round all_clients_polling, runs is_running

@@ -14,13 +14,13 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Adversary, End, Instants};
+use super::{Adversary, EndTimes, FaultEnd};
 use crate::choices::Choices;
-use crate::history::{ClientEvent, Event, GrantEvent, LockEvent, What};
+use crate::history::{ClientEvent, Event, EventKind, GrantEvent, LockEvent};
 use crate::sim::sink::{Recorder, Sink};
-use crate::sim::state::{ForClient, Lift, Pending};
+use crate::sim::state::{ClientItem, Pending, Recovery};
 use crate::sim::world::{Progress, World};
-use crate::sim::{Instant, Model, NotApplicable, Parts, Plan, check_modelled};
+use crate::sim::{Backend, Model, NodeContext, NotApplicable, Plan, check_supported};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
@@ -28,23 +28,23 @@ use crate::wire::{ClientId, NodeId};
 ///
 /// The search derives candidate fault end times from them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Habits {
+pub struct TimingProfile {
     /// The distinct timer durations of each client.
     waits: Arc<[(ClientId, Span)]>,
     /// The distinct amounts by which a client considers its lease expired before the server does.
     margins: Arc<[Span]>,
     truncation: ProfileTruncation,
-    pub(super) is_patient: bool,
+    pub(super) polling_reduction_disabled: bool,
 }
 
 /// The limits that a timing profile hit. If any is set, the search may miss candidate fault end times.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProfileTruncation {
-    /// The fault-free run had not ended after [`Habits::MAX_STEPS`] steps.
+    /// The fault-free run had not ended after [`TimingProfile::MAX_STEPS`] steps.
     pub steps: bool,
-    /// There were more than [`Habits::MAX_TIMINGS`] distinct timer durations, summed over all clients.
+    /// There were more than [`TimingProfile::MAX_TIMINGS`] distinct timer durations, summed over all clients.
     pub waits: bool,
-    /// There were more than [`Habits::MAX_TIMINGS`] distinct lease margins.
+    /// There were more than [`TimingProfile::MAX_TIMINGS`] distinct lease margins.
     pub margins: bool,
 }
 
@@ -55,7 +55,7 @@ impl ProfileTruncation {
     }
 }
 
-impl Habits {
+impl TimingProfile {
     /// The maximum number of steps of the fault-free run that are measured.
     pub const MAX_STEPS: usize = 500;
 
@@ -67,29 +67,29 @@ impl Habits {
     /// # Errors
     ///
     /// Returns [`NotApplicable`] if a client sends a command that the server model does not support.
-    pub fn of(plan: &Arc<Plan>) -> Result<Habits, NotApplicable> {
-        let parts = Model::new(plan.clone());
-        let Ok(mut world) = World::new(plan.clone(), parts, Recorder::default(), Choices::scripted());
+    pub fn measure(plan: &Arc<Plan>) -> Result<TimingProfile, NotApplicable> {
+        let backend = Model::new(plan.clone());
+        let Ok(mut world) = World::new(plan.clone(), backend, Recorder::default(), Choices::scripted());
         let mut waits = Vec::new();
-        let mut known = Vec::new();
+        let mut previous = Vec::new();
         let mut finished = false;
         for _ in 0..Self::MAX_STEPS {
-            if world.step() != Ok(Progress::Going) {
+            if world.step() != Ok(Progress::Running) {
                 finished = true;
                 break;
             }
             let timers: Vec<(ClientId, Time)> = world.timers().collect();
-            let new = timers.iter().filter(|timer| !known.contains(*timer));
+            let new = timers.iter().filter(|timer| !previous.contains(*timer));
             waits.extend(new.map(|(client, at)| (*client, at.since(world.now))).filter(|(_, wait)| *wait > Span::ZERO));
-            known = timers;
+            previous = timers;
         }
         let events = world.into_sink().events;
-        check_modelled(&events)?;
+        check_supported(&events)?;
         let margins = margins(&events).filter(|margin| *margin > Span::ZERO);
         let (waits, more_waits) = first_distinct(waits.into_iter());
         let (margins, more_margins) = first_distinct(margins);
         let truncation = ProfileTruncation { steps: !finished, waits: more_waits, margins: more_margins };
-        Ok(Habits { waits, margins, truncation, is_patient: false })
+        Ok(TimingProfile { waits, margins, truncation, polling_reduction_disabled: false })
     }
 
     /// Returns the limits that were hit during measurement.
@@ -98,19 +98,19 @@ impl Habits {
     }
 
     /// Disables the polling reduction, so that faults may also end at every iteration of a retry loop.
-    pub fn patient(self) -> Habits {
-        Habits { is_patient: true, ..self }
+    pub fn without_polling_reduction(self) -> TimingProfile {
+        TimingProfile { polling_reduction_disabled: true, ..self }
     }
 }
 
-/// Returns the first [`Habits::MAX_TIMINGS`] distinct values, and whether there were more.
+/// Returns the first [`TimingProfile::MAX_TIMINGS`] distinct values, and whether there were more.
 fn first_distinct<T: PartialEq>(values: impl Iterator<Item = T>) -> (Arc<[T]>, bool) {
     let mut distinct = Vec::new();
     for value in values {
         if distinct.contains(&value) {
             continue;
         }
-        if distinct.len() == Habits::MAX_TIMINGS {
+        if distinct.len() == TimingProfile::MAX_TIMINGS {
             return (distinct.into(), true);
         }
         distinct.push(value);
@@ -120,64 +120,66 @@ fn first_distinct<T: PartialEq>(values: impl Iterator<Item = T>) -> (Arc<[T]>, b
 
 /// Returns, for each acquisition, the server's lease expiry minus the expiry that the client assumes.
 fn margins(events: &[Event]) -> impl Iterator<Item = Span> + '_ {
-    let mut ends: Vec<(ClientId, Time)> = Vec::new();
-    events.iter().filter_map(move |event| match &event.what {
-        What::Grant { event: GrantEvent::Granted { holder, ends: Some(at), .. }, .. } => {
-            ends.push((*holder, *at));
+    let mut expiries: Vec<(ClientId, Time)> = Vec::new();
+    events.iter().filter_map(move |event| match &event.kind {
+        EventKind::Grant { event: GrantEvent::Granted { holder, expires_at: Some(at), .. }, .. } => {
+            expiries.push((*holder, *at));
             None
         }
-        What::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquired { valid_for, .. }, .. } } => {
-            let (_, end) = ends.iter().rev().find(|(holder, _)| holder == client)?;
+        EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquired { valid_for, .. }, .. } } => {
+            let (_, end) = expiries.iter().rev().find(|(holder, _)| holder == client)?;
             Some(end.since(event.at + (*valid_for)?))
         }
         _ => None,
     })
 }
 
-impl<P: Parts, S: Sink> World<P, S> {
+impl<P: Backend, S: Sink> World<P, S> {
     fn timers(&self) -> impl Iterator<Item = (ClientId, Time)> + '_ {
         self.queue.iter().filter_map(|(at, _, item)| match item {
-            Pending::ForClient { client, item: ForClient::Timer { .. }, .. } => Some((*client, at)),
+            Pending::Client { client, item: ClientItem::Timer { .. }, .. } => Some((*client, at)),
             _ => None,
         })
     }
 
     /// Returns the scheduled start and wake-up times of clients that are not merely polling.
-    fn appointments(&self) -> impl Iterator<Item = (ClientId, Time)> + '_ {
+    fn wake_ups(&self) -> impl Iterator<Item = (ClientId, Time)> + '_ {
         self.queue.iter().filter_map(|(at, _, item)| match item {
-            Pending::ForClient { client, item: ForClient::Timer { .. }, .. } => {
-                (self.runs(*client) && !self.asks_again(*client)).then_some((*client, at))
+            Pending::Client { client, item: ClientItem::Timer { .. }, .. } => {
+                (self.is_running(*client) && !self.is_polling(*client)).then_some((*client, at))
             }
-            Pending::Lift(Lift::Restart(client)) => Some((*client, at)),
+            Pending::Recovery(Recovery::Restart(client)) => Some((*client, at)),
             _ => None,
         })
     }
 
     /// Returns whether an active fault may be delaying `client`. Only a pause of another client is ruled out.
-    fn may_be_stopped(&self, client: ClientId) -> bool {
-        let open = self.adversary.iter().flat_map(|adversary| &adversary.open);
-        open.into_iter().any(|open| !matches!(open.end, End::Lift(Lift::Resume(of)) if of != client))
+    fn may_be_delayed(&self, client: ClientId) -> bool {
+        let active = self.adversary.iter().flat_map(|adversary| &adversary.active);
+        active
+            .into_iter()
+            .any(|active| !matches!(active.end, FaultEnd::Recovery(Recovery::Resume(paused)) if paused != client))
     }
 
     /// Adds the profile-derived candidate end times between now and `until`.
-    pub(in crate::sim) fn add_decisive(&self, until: Time, instants: &mut Instants) {
-        let is_quiet = until.since(self.now) > Span(3);
-        let Some(Adversary { habits, .. }) = self.adversary.as_ref().filter(|_| is_quiet) else { return };
+    pub(in crate::sim) fn add_profile_end_times(&self, until: Time, end_times: &mut EndTimes) {
+        let has_gap = until.since(self.now) > Span(3);
+        let Some(Adversary { profile, .. }) = self.adversary.as_ref().filter(|_| has_gap) else { return };
         let mut add = |at: Time| {
-            if at > self.now + Span(2) && at + Span(1) < until && !instants.contains(&(at + Span(1))) {
-                instants.push(at - Span(1));
-                instants.push(at + Span(1));
+            if at > self.now + Span(2) && at + Span(1) < until && !end_times.contains(&(at + Span(1))) {
+                end_times.push(at - Span(1));
+                end_times.push(at + Span(1));
             }
         };
-        let unseen = self.nodes.iter().enumerate().flat_map(|(index, state)| {
-            self.parts.lapses(Instant { node: NodeId(index as u8), now: self.now, clock: &state.clock })
+        let hidden_expiries = self.nodes.iter().enumerate().flat_map(|(index, state)| {
+            self.backend.hidden_expiries(NodeContext { node: NodeId(index as u8), now: self.now, clock: &state.clock })
         });
-        for ends in self.endings().chain(unseen) {
-            let waits = habits.waits.iter().map(|(_, wait)| wait);
-            waits.chain(habits.margins.iter()).for_each(|habit| add(ends - *habit));
+        for expiry in self.lease_expiries().chain(hidden_expiries) {
+            let waits = profile.waits.iter().map(|(_, wait)| wait);
+            waits.chain(profile.margins.iter()).for_each(|timing| add(expiry - *timing));
         }
-        for (client, wait) in habits.waits.iter().filter(|(client, _)| self.may_be_stopped(*client)) {
-            self.appointments().filter(|(of, _)| of != client).for_each(|(_, at)| add(at - *wait));
+        for (client, wait) in profile.waits.iter().filter(|(client, _)| self.may_be_delayed(*client)) {
+            self.wake_ups().filter(|(other, _)| other != client).for_each(|(_, at)| add(at - *wait));
         }
     }
 }
@@ -201,16 +203,14 @@ expect.happens = ["A.finished"]
         );
         let scenario = Scenario::parse("timers", &text).expect("valid scenario");
         let plan = Plan::new(&scenario, locks::find("token-lua").expect("built-in lock")).expect("compatible lock");
-        Habits::of(&Arc::new(plan)).expect("supported commands").truncation()
+        TimingProfile::measure(&Arc::new(plan)).expect("supported commands").truncation()
     }
 
     #[test]
     fn truncation_is_reported_only_beyond_a_limit() {
-        assert!(!truncation(1..=Habits::MAX_TIMINGS, 2).any());
+        assert!(!truncation(1..=TimingProfile::MAX_TIMINGS, 2).any());
         let complete = ProfileTruncation::default();
-        assert_eq!(truncation(1..=Habits::MAX_TIMINGS + 1, 1), ProfileTruncation { waits: true, ..complete });
+        assert_eq!(truncation(1..=TimingProfile::MAX_TIMINGS + 1, 1), ProfileTruncation { waits: true, ..complete });
         assert_eq!(truncation(1..=10, 60), ProfileTruncation { steps: true, ..complete });
     }
 }
-//@ Habits TimingProfile, Habits.of measure, is_patient polling_reduction_disabled, patient without_polling_reduction, habit timing, margins.ends expiries, add_decisive.ends expiry, appointments wake_ups, may_be_stopped may_be_delayed, add_decisive add_profile_end_times, is_quiet has_gap, unseen hidden_expiries, known previous, may_be_stopped.of paused, add_decisive.of other, open active, instants end_times
-//@ parts backend, habits profile

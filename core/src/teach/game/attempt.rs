@@ -3,7 +3,7 @@
 use super::Level;
 use crate::check::check;
 use crate::choices::Choices;
-use crate::explore::{AllowanceError, allowance_of};
+use crate::explore::{BudgetError, scenario_budget};
 use crate::history::History;
 use crate::scenario::Scenario;
 use crate::sim::{self, FaultClass, NotApplicable};
@@ -14,14 +14,14 @@ pub struct Attempt {
     /// The number of faults used.
     pub faults: usize,
     /// Whether the run violated the level's target property.
-    pub breaks: bool,
+    pub violates_goal: bool,
     /// The history of the run.
     pub history: History,
 }
 
 /// The reason that an attempt is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum OverBudget {
+pub enum AttemptError {
     /// More faults of a class than the level allows.
     #[error("{placed} {} faults used, but only {allowed} allowed", class.name())]
     TooMany {
@@ -34,9 +34,9 @@ pub enum OverBudget {
     },
     /// A fault of a kind that no level allows.
     #[error(transparent)]
-    Kind(#[from] AllowanceError),
+    UnsupportedFault(#[from] BudgetError),
     /// The faults do not apply to the level's lock.
-    #[error("{}", .0.why.en)]
+    #[error("{}", .0.reason.english())]
     NotApplicable(NotApplicable),
 }
 
@@ -45,18 +45,17 @@ impl Level {
     ///
     /// # Errors
     /// Fails if the faults exceed the level's budget or do not apply to its lock.
-    pub fn attempt(&self, attempt: &Scenario) -> Result<Attempt, OverBudget> {
-        let (budget, spent) = (self.budget(), allowance_of(attempt)?);
-        for (class, placed) in spent.each() {
-            let allowed = budget.of(class);
+    pub fn attempt(&self, attempt: &Scenario) -> Result<Attempt, AttemptError> {
+        let (budget, spent) = (self.budget(), scenario_budget(attempt)?);
+        for (class, placed) in spent.iter() {
+            let allowed = budget.count(class);
             if placed > allowed {
-                return Err(OverBudget::TooMany { class, placed, allowed });
+                return Err(AttemptError::TooMany { class, placed, allowed });
             }
         }
         let scenario = Scenario { faults: attempt.faults.clone(), ..self.scenario() };
-        let run = sim::run(&scenario, self.lock(), Choices::scripted()).map_err(OverBudget::NotApplicable)?;
-        let breaks = check(&run.history).verdict(self.goal()).is_broken();
-        Ok(Attempt { faults: scenario.faults.len(), breaks, history: run.history })
+        let run = sim::run(&scenario, self.lock(), Choices::scripted()).map_err(AttemptError::NotApplicable)?;
+        let violates_goal = check(&run.history).verdict(self.goal()).is_violated();
+        Ok(Attempt { faults: scenario.faults.len(), violates_goal, history: run.history })
     }
 }
-//@ OverBudget AttemptError, Kind UnsupportedFault, breaks violates_goal

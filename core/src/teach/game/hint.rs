@@ -1,10 +1,10 @@
 //! Derives a level's hints from its minimal counterexample.
 
 use super::Level;
-use crate::explore::{Attack, class_of};
+use crate::explore::{Counterexample, fault_class};
 use crate::history::Machine;
 use crate::i18n::Text;
-use crate::scenario::{Fault, FaultKind, written_faults};
+use crate::scenario::{Fault, FaultKind, format_faults};
 use crate::sim::Plan;
 use crate::tr;
 
@@ -13,10 +13,10 @@ pub type Hint = Text;
 
 impl Level {
     /// Returns hints in increasing detail, ending with the solution. `plan` must be the plan that was searched.
-    pub fn hints(&self, attack: &Attack, plan: &Plan) -> Vec<Hint> {
+    pub fn hints(&self, attack: &Counterexample, plan: &Plan) -> Vec<Hint> {
         let mut hints = Vec::new();
         let kinds: Vec<&str> =
-            attack.faults.iter().filter_map(|fault| class_of(fault, false)).map(|class| class.name()).collect();
+            attack.faults.iter().filter_map(|fault| fault_class(fault, false)).map(|class| class.name()).collect();
         if kinds.is_empty() {
             hints.push(tr!("No fault is needed.", "什么故障都不需要。"));
         } else {
@@ -28,26 +28,26 @@ impl Level {
                 kinds = Text::list(&kinds)
             ));
         }
-        let victims: Vec<&str> = attack.faults.iter().filter_map(|fault| victim(fault, plan)).collect();
-        if !victims.is_empty() {
-            hints.push(tr!("Target {victims}.", "把故障注入到 {victims}。", victims = Text::list(&victims)));
+        let targets: Vec<&str> = attack.faults.iter().filter_map(|fault| target(fault, plan)).collect();
+        if !targets.is_empty() {
+            hints.push(tr!("Target {targets}.", "把故障注入到 {targets}。", targets = Text::list(&targets)));
         }
-        let written = written_faults(&attack.faults, &plan.header);
-        hints.push(tr!("For example: fault = {written}", "例如：fault = {written}", written));
+        let toml = format_faults(&attack.faults, &plan.header);
+        hints.push(tr!("For example: fault = {toml}", "例如：fault = {toml}", toml));
         hints
     }
 }
 
 /// Returns the name of the client or server that a fault targets.
-fn victim<'p>(fault: &Fault, plan: &'p Plan) -> Option<&'p str> {
+fn target<'p>(fault: &Fault, plan: &'p Plan) -> Option<&'p str> {
     let machine = match &fault.kind {
         FaultKind::Pause { client, .. } | FaultKind::Crash { client, .. } | FaultKind::Message { client, .. } => {
             Machine::Client(*client)
         }
         FaultKind::Down { node, .. } | FaultKind::Slow { node, .. } => Machine::Node(*node),
         FaultKind::Failover { .. } => Machine::Node(crate::wire::NodeId(0)),
-        FaultKind::Cut { from, .. } => *from,
-        FaultKind::Step { machine, .. } | FaultKind::Drift { machine, .. } => *machine,
+        FaultKind::Partition { from, .. } => *from,
+        FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => *machine,
         _ => return None,
     };
     match machine {
@@ -56,4 +56,3 @@ fn victim<'p>(fault: &Fault, plan: &'p Plan) -> Option<&'p str> {
         Machine::Resource => Some("resource"),
     }
 }
-//@ victim target, victims targets, written toml

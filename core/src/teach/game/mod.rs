@@ -7,16 +7,16 @@ mod attempt;
 mod hint;
 mod levels;
 
-pub use attempt::{Attempt, OverBudget};
+pub use attempt::{Attempt, AttemptError};
 pub use hint::Hint;
 pub use levels::LEVELS;
 
 use crate::check::Property;
-use crate::explore::{Search, parse_allowance};
+use crate::explore::{Search, parse_budget};
 use crate::i18n::Text;
-use crate::locks::{self, Kind};
+use crate::locks::{self, LockSpec};
 use crate::scenario::Scenario;
-use crate::sim::Allowance;
+use crate::sim::FaultBudget;
 
 /// A level of the game.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct Level {
     /// The identifier used in URLs.
     pub name: &'static str,
     title: [&'static str; 2],
-    story: [&'static str; 2],
+    description: [&'static str; 2],
     lock: &'static str,
     /// The body of the scenario's `[servers]` table.
     servers: &'static str,
@@ -47,8 +47,8 @@ impl Level {
     }
 
     /// Returns the instructions for the player.
-    pub fn story(&self) -> Text {
-        Text::new(self.story[0], self.story[1])
+    pub fn description(&self) -> Text {
+        Text::new(self.description[0], self.description[1])
     }
 
     /// Returns the property that the player must violate.
@@ -57,13 +57,13 @@ impl Level {
     }
 
     /// Returns the lock under attack.
-    pub fn lock(&self) -> &'static Kind {
+    pub fn lock(&self) -> &'static LockSpec {
         locks::find(self.lock).expect("every level uses a built-in lock")
     }
 
     /// Returns the maximum number of faults of each class.
-    pub fn budget(&self) -> Allowance {
-        parse_allowance(self.budget).expect("every level has a valid budget")
+    pub fn budget(&self) -> FaultBudget {
+        parse_budget(self.budget).expect("every level has a valid budget")
     }
 
     /// Returns the TOML source of the level's scenario, without faults.
@@ -109,4 +109,3 @@ happens = ["A.wrote", "B.wrote"]
         search.expect("every level's lock applies to its scenario")
     }
 }
-//@ story description

@@ -12,7 +12,7 @@ pub struct Claim {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Statement {
     /// The property is violated.
-    Broken(Property),
+    Violated(Property),
     /// The property holds.
     Holds(Property),
     /// The named event, such as `A.acquired`, occurs.
@@ -26,7 +26,7 @@ enum Statement {
 pub enum ClaimError {
     /// A statement starts with an unknown keyword.
     #[error("a claim begins with broken, holds, happens or never, not with \"{0}\"")]
-    Verb(String),
+    UnknownKeyword(String),
     /// The property, client or event name is unknown.
     #[error(transparent)]
     Name(#[from] UnknownName),
@@ -58,24 +58,23 @@ impl Claim {
 
 impl Statement {
     fn parse(text: &str) -> Result<Statement, ClaimError> {
-        let (verb, what) = text.split_once(' ').unwrap_or((text, ""));
-        let what = what.trim();
-        Ok(match verb {
-            "broken" => Statement::Broken(what.parse()?),
-            "holds" => Statement::Holds(what.parse()?),
-            "happens" => Statement::Happens(what.to_owned()),
-            "never" => Statement::Never(what.to_owned()),
-            other => return Err(ClaimError::Verb(other.to_owned())),
+        let (keyword, operand) = text.split_once(' ').unwrap_or((text, ""));
+        let operand = operand.trim();
+        Ok(match keyword {
+            "broken" => Statement::Violated(operand.parse()?),
+            "holds" => Statement::Holds(operand.parse()?),
+            "happens" => Statement::Happens(operand.to_owned()),
+            "never" => Statement::Never(operand.to_owned()),
+            other => return Err(ClaimError::UnknownKeyword(other.to_owned())),
         })
     }
 
     fn is_true(&self, history: &History, report: &Report) -> Result<bool, UnknownName> {
         Ok(match self {
-            Statement::Broken(property) => report.verdict(*property).is_broken(),
+            Statement::Violated(property) => report.verdict(*property).is_violated(),
             Statement::Holds(property) => *report.verdict(*property) == Verdict::Holds,
             Statement::Happens(name) => check::happened(history, name)?,
             Statement::Never(name) => !check::happened(history, name)?,
         })
     }
 }
-//@ what operand, verb keyword, Verb UnknownKeyword, Broken Violated

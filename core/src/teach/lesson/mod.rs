@@ -37,19 +37,19 @@ pub struct Lesson {
     /// The title.
     pub title: String,
     /// The introduction, in Markdown.
-    pub story: String,
+    pub introduction: String,
     /// The question, in Markdown.
     pub question: String,
     /// The possible answers; at least two.
     pub answers: Vec<Answer>,
     /// The run that answers the question.
-    pub reveal: Scene,
+    pub reveal: Demo,
     /// A second run with one change, usually the fix.
-    pub change: Scene,
+    pub variation: Demo,
     /// The key points, each in Markdown.
-    pub take_home: Vec<String>,
+    pub key_points: Vec<String>,
     /// Notes that are shown only to the teacher.
-    pub teacher: String,
+    pub teacher_notes: String,
 }
 
 /// One option of a multiple-choice question.
@@ -63,7 +63,7 @@ pub struct Answer {
 
 /// A run with commentary.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Scene {
+pub struct Demo {
     /// The name of a built-in scenario.
     pub scenario: String,
     /// The name of a built-in lock.
@@ -71,4 +71,3 @@ pub struct Scene {
     /// The commentary, in Markdown.
     pub text: String,
 }
-//@ story introduction, take_home key_points, teacher teacher_notes, Scene Demo, change variation

@@ -2,7 +2,7 @@
 
 use pulldown_cmark::{Event, HeadingLevel, Parser, Tag};
 
-use super::{Answer, Claim, ClaimError, Lesson, Scene};
+use super::{Answer, Claim, ClaimError, Demo, Lesson};
 use crate::i18n::Language;
 
 /// An error in a lesson file.
@@ -68,13 +68,13 @@ impl Lesson {
         });
         Ok(Lesson {
             title: title.content().to_owned(),
-            story: prose(introduction?.blocks),
+            introduction: prose(introduction?.blocks),
             question: prose(question?.blocks),
             answers: answers?.answers()?,
             reveal: reveal?.demo()?,
-            change: variation?.demo()?,
-            take_home: key_points?.items().map(|item| item.content().to_owned()).collect(),
-            teacher: prose(rest),
+            variation: variation?.demo()?,
+            key_points: key_points?.items().map(|item| item.content().to_owned()).collect(),
+            teacher_notes: prose(rest),
         })
     }
 }
@@ -141,10 +141,10 @@ impl Section<'_> {
         Ok(answers)
     }
 
-    fn demo(&self) -> Result<Scene, LessonError> {
+    fn demo(&self) -> Result<Demo, LessonError> {
         let mut lines = self.blocks.iter().flat_map(|block| block.source.lines());
         let run = lines.find_map(|line| line.strip_prefix("locklab run ")?.split_once(" --lock "));
         let (scenario, lock) = run.ok_or(LessonError { line: self.end_line, problem: Problem::NoRun })?;
-        Ok(Scene { scenario: scenario.trim().to_owned(), lock: lock.trim().to_owned(), text: prose(self.blocks) })
+        Ok(Demo { scenario: scenario.trim().to_owned(), lock: lock.trim().to_owned(), text: prose(self.blocks) })
     }
 }

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use unicode_width::UnicodeWidthStr;
 
 use super::scale::Scale;
-use super::{Unit, paper};
+use super::{Unit, begin_chart};
 use crate::i18n::{Language, Text};
 use crate::tr;
 use crate::view::svg::StyleSheet;
@@ -22,7 +22,7 @@ pub struct CurvePoint {
     /// The upper bound.
     pub high: i64,
     /// The formatted estimate.
-    pub words: String,
+    pub label: String,
 }
 
 /// A series of estimates over one parameter.
@@ -39,7 +39,7 @@ pub struct Curve {
 }
 
 impl Curve {
-    fn heights(&self) -> (i64, i64) {
+    fn y_range(&self) -> (i64, i64) {
         let lowest = self.points.iter().flat_map(|point| [point.height, point.low, Some(point.high)]).flatten().min();
         let highest = self.points.iter().map(|point| point.high).max();
         let low = lowest.unwrap_or(-1_000).div_euclid(1_000) * 1_000;
@@ -48,54 +48,54 @@ impl Curve {
 
     /// Renders one line of text per point, with a bar for its confidence interval.
     pub fn text(&self, language: Language, columns: usize) -> String {
-        let (low, high) = self.heights();
-        let shown: Vec<String> = self.points.iter().map(|point| self.unit.localize(point.at, language)).collect();
-        let label = shown.iter().map(|shown| shown.width()).max().unwrap_or(0);
-        let words = self.points.iter().map(|point| point.words.width()).max().unwrap_or(0);
-        let size = columns.saturating_sub(label + words + 6).clamp(10, 60) as i64;
-        let place = |height: i64| ((height.clamp(low, high) - low) * (size - 1) / (high - low)) as usize;
-        let mut page = String::new();
-        for (point, shown) in self.points.iter().zip(shown) {
+        let (low, high) = self.y_range();
+        let x_text: Vec<String> = self.points.iter().map(|point| self.unit.localize(point.at, language)).collect();
+        let label_width = x_text.iter().map(|x_text| x_text.width()).max().unwrap_or(0);
+        let value_width = self.points.iter().map(|point| point.label.width()).max().unwrap_or(0);
+        let size = columns.saturating_sub(label_width + value_width + 6).clamp(10, 60) as i64;
+        let column = |height: i64| ((height.clamp(low, high) - low) * (size - 1) / (high - low)) as usize;
+        let mut out = String::new();
+        for (point, x_text) in self.points.iter().zip(x_text) {
             let mut bar = vec![' '; size as usize];
-            let from = point.low.map_or(0, place);
-            bar[from..=place(point.high)].fill('─');
+            let from = point.low.map_or(0, column);
+            bar[from..=column(point.high)].fill('─');
             match point.height {
-                Some(height) => bar[place(height)] = '●',
-                None => bar[place(point.high)] = '◁',
+                Some(height) => bar[column(height)] = '●',
+                None => bar[column(point.high)] = '◁',
             }
             let bar: String = bar.into_iter().collect();
-            let _ = writeln!(page, "{}{shown}  {bar}  {}", " ".repeat(label - shown.width()), point.words);
+            let _ = writeln!(out, "{}{x_text}  {bar}  {}", " ".repeat(label_width - x_text.width()), point.label);
         }
         let _ = writeln!(
-            page,
+            out,
             "{}  1e{}{}1e{}",
-            " ".repeat(label),
+            " ".repeat(label_width),
             low / 1_000,
             " ".repeat((size as usize).saturating_sub(8)),
             high / 1_000
         );
-        let key = tr!(
+        let legend = tr!(
             "{axis}: ● estimate  ─ 95% confidence interval  ◁ upper bound only",
             "{axis}：● 估计值  ─ 95% 置信区间  ◁ 仅有上界",
             axis = self.axis
         );
-        let _ = writeln!(page, "{}  {}", " ".repeat(label), key.in_language(language));
-        page
+        let _ = writeln!(out, "{}  {}", " ".repeat(label_width), legend.in_language(language));
+        out
     }
 
     /// Renders an SVG element that is `width` pixels wide.
     pub fn svg(&self, language: Language, width: u64, style: StyleSheet) -> String {
         const TOP: i64 = 40;
         const LEFT: u64 = 80;
-        const TALL: i64 = 320;
-        let (low, high) = self.heights();
+        const PLOT_HEIGHT: i64 = 320;
+        let (low, high) = self.y_range();
         let from = self.points.first().map_or(0, |point| point.at);
         let to = self.points.last().map_or(1, |point| point.at);
         let scale = Scale { from, to, size: width.saturating_sub(LEFT + 60).max(100) };
-        let x = |at: u64| LEFT + 20 + scale.place(at);
-        let y = |height: i64| TOP + (high - height) * TALL / (high - low);
-        let height = TOP + TALL + 60;
-        let mut out = paper(&self.title, (width, height as u64), style);
+        let x = |at: u64| LEFT + 20 + scale.position(at);
+        let y = |height: i64| TOP + (high - height) * PLOT_HEIGHT / (high - low);
+        let height = TOP + PLOT_HEIGHT + 60;
+        let mut out = begin_chart(&self.title, (width, height as u64), style);
         for decade in (low / 1_000)..=(high / 1_000) {
             let at = y(decade * 1_000);
             let right = x(to) + 10;
@@ -107,20 +107,20 @@ impl Curve {
         out.leaf("polyline", &[("class", &"curve"), ("points", &line.join(" "))]);
         for point in &self.points {
             let at = x(point.at);
-            let foot = point.low.map_or(TOP + TALL, y);
-            out.leaf("line", &[("class", &"band"), ("x1", &at), ("x2", &at), ("y1", &y(point.high)), ("y2", &foot)]);
+            let bottom = point.low.map_or(TOP + PLOT_HEIGHT, y);
+            out.leaf("line", &[("class", &"band"), ("x1", &at), ("x2", &at), ("y1", &y(point.high)), ("y2", &bottom)]);
             let (class, centre) = point.height.map_or(("bound", y(point.high)), |height| ("point", y(height)));
             out.open("circle", &[("class", &class), ("cx", &at), ("cy", &centre), ("r", &4)]);
-            out.text("title", &[], &format!("{}: {}", self.unit.show(point.at), point.words));
+            out.text("title", &[], &format!("{}: {}", self.unit.format(point.at), point.label));
             out.close();
         }
         out.close();
         out.open("g", &[("class", &"axis")]);
         for point in &self.points {
-            out.text("text", &[("x", &x(point.at)), ("y", &(TOP + TALL + 18))], &self.unit.show(point.at));
+            out.text("text", &[("x", &x(point.at)), ("y", &(TOP + PLOT_HEIGHT + 18))], &self.unit.format(point.at));
         }
         let middle = LEFT + 20 + scale.size / 2;
-        out.text("text", &[("x", &middle), ("y", &(TOP + TALL + 40))], self.axis.in_language(language));
+        out.text("text", &[("x", &middle), ("y", &(TOP + PLOT_HEIGHT + 40))], self.axis.in_language(language));
         out.close();
         out.finish()
     }
@@ -131,7 +131,7 @@ mod tests {
     use super::*;
 
     fn curve() -> Curve {
-        let point = |at, height, low, high, words: &str| CurvePoint { at, height, low, high, words: words.into() };
+        let point = |at, height, low, high, label: &str| CurvePoint { at, height, low, high, label: label.into() };
         Curve {
             title: "risk".into(),
             axis: tr!("ttl", "租约时长"),
@@ -144,13 +144,12 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_seen_is_drawn_as_a_bound() {
+    fn point_without_estimate_is_drawn_as_upper_bound() {
         let text = curve().text(Language::English, 60);
         let lines: Vec<&str> = text.lines().collect();
         assert!(lines[0].contains('●') && lines[0].ends_with("1e-2"), "{text}");
         assert!(lines[1].contains("─◁") && lines[1].ends_with("< 3e-6"), "{text}");
-        let svg = curve().svg(Language::English, 700, StyleSheet::Inside);
+        let svg = curve().svg(Language::English, 700, StyleSheet::Embedded);
         assert!(svg.contains("class=\"bound\"") && svg.contains("1s: 1e-2"), "{svg}");
     }
 }
-//@ words label, text.words value_width, text.label label_width, heights y_range, shown x_text, place column, page out, TALL PLOT_HEIGHT, foot bottom, key legend, what_was_not_seen_is_drawn_as_a_bound point_without_estimate_is_drawn_as_upper_bound

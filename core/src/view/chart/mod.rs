@@ -6,16 +6,16 @@ mod strips;
 
 pub use curve::{Curve, CurvePoint};
 pub use scale::Unit;
-pub use strips::{Piece, Strip, Strips, Tone};
+pub use strips::{Strip, StripChart, StripSegment, Tone};
 
 use crate::view::markup::Markup;
 use crate::view::svg::{STYLE, StyleSheet};
 
 /// Chart rules that extend the timeline's style sheet.
-const CHART: &str = include_str!("style.css");
+const CHART_STYLE: &str = include_str!("style.css");
 
 /// Writes the background and title, leaving the root element and the chart group open.
-fn paper(title: &str, (width, height): (u64, u64), style: StyleSheet) -> Markup {
+fn begin_chart(title: &str, (width, height): (u64, u64), style: StyleSheet) -> Markup {
     let mut out = Markup::default();
     let view = format!("0 0 {width} {height}");
     out.open(
@@ -30,7 +30,7 @@ fn paper(title: &str, (width, height): (u64, u64), style: StyleSheet) -> Markup 
         ],
     );
     out.text("title", &[], title);
-    if style == StyleSheet::Inside {
+    if style == StyleSheet::Embedded {
         out.raw(&format!("<style>{STYLE}{CHART}</style>\n"));
     }
     out.leaf("rect", &[("class", &"paper"), ("width", &width), ("height", &height)]);
@@ -38,4 +38,3 @@ fn paper(title: &str, (width, height): (u64, u64), style: StyleSheet) -> Markup 
     out.text("text", &[("class", &"title"), ("x", &12), ("y", &22)], title);
     out
 }
-//@ CHART CHART_STYLE, paper begin_chart

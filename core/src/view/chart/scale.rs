@@ -17,12 +17,12 @@ impl Unit {
     pub fn localize(self, value: u64, language: Language) -> String {
         match self {
             Unit::Micros => Short(Span(value)).localize(language),
-            Unit::Ppm => self.show(value),
+            Unit::Ppm => self.format(value),
         }
     }
 
     /// Formats `value` as a compact, language-independent tick label.
-    pub fn show(self, value: u64) -> String {
+    pub fn format(self, value: u64) -> String {
         match self {
             Unit::Micros => Span(value).to_string(),
             Unit::Ppm => format!("{value}ppm"),
@@ -40,18 +40,18 @@ pub(super) struct Scale {
 
 impl Scale {
     /// Returns the position of `value` in `0..=size`.
-    pub fn place(self, value: u64) -> u64 {
-        let whole = self.to.saturating_sub(self.from).max(1);
-        let part = value.clamp(self.from, self.to.max(self.from)) - self.from;
-        (u128::from(part) * u128::from(self.size) / u128::from(whole)) as u64
+    pub fn position(self, value: u64) -> u64 {
+        let range = self.to.saturating_sub(self.from).max(1);
+        let offset = value.clamp(self.from, self.to.max(self.from)) - self.from;
+        (u128::from(offset) * u128::from(self.size) / u128::from(range)) as u64
     }
 
     /// Returns up to about `max_ticks` round values.
-    pub fn ticks(self, most: u64) -> Vec<u64> {
-        let whole = self.to.saturating_sub(self.from).max(1);
+    pub fn ticks(self, max_ticks: u64) -> Vec<u64> {
+        let range = self.to.saturating_sub(self.from).max(1);
         let mut step = 1_u64;
         for factor in [2, 5, 10].into_iter().cycle().zip(0..60) {
-            if whole / step <= most {
+            if range / step <= max_ticks {
                 break;
             }
             let decade = 10_u64.saturating_pow(factor.1 / 3);
@@ -70,8 +70,7 @@ mod tests {
     fn ticks_are_round_and_few() {
         let scale = Scale { from: 1_000, to: 20_000_000, size: 100 };
         assert_eq!(scale.ticks(5), [5_000_000, 10_000_000, 15_000_000, 20_000_000]);
-        assert_eq!((scale.place(0), scale.place(20_000_000), scale.place(10_000_500)), (0, 100, 50));
+        assert_eq!((scale.position(0), scale.position(20_000_000), scale.position(10_000_500)), (0, 100, 50));
         assert_eq!(Scale { from: 7, to: 7, size: 9 }.ticks(4), [7]);
     }
 }
-//@ show format, place position, whole range, part offset, most max_ticks

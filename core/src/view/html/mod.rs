@@ -6,23 +6,23 @@
 use super::markup::Markup;
 use super::svg::{Options, STYLE, StyleSheet, axis_of, svg};
 use super::text::rows::{Row, rows};
-use super::{Highlight, Moments, Scene, Whose, scene};
+use super::{Highlight, LaneOwner, Scene, Snapshots, scene};
 use crate::check::Report;
 use crate::history::History;
 use crate::i18n::{Language, Localize, Text};
 use crate::tr;
 
 /// The maximum number of playback steps. Later events are still drawn.
-const MOST_STEPS: usize = 2_000;
+const MAX_STEPS: usize = 2_000;
 
 /// Renders the verdict, timeline, playback controls and explanation as an HTML document.
 pub fn html(history: &History, report: &Report, language: Language) -> String {
-    let scene = scene(history, Highlight::of(report, &history.header));
+    let scene = scene(history, Highlight::from_report(report, &history.header));
     let wide =
-        Options { language, width: 1_160, style: StyleSheet::Outside, prefix: "wide-".into(), ..Options::default() };
+        Options { language, width: 1_160, style: StyleSheet::External, prefix: "wide-".into(), ..Options::default() };
     let narrow = Options { width: 380, prefix: "narrow-".into(), ..wide.clone() };
-    let say = |text: &Text| text.in_language(language).to_owned();
-    let title = say(&scene.title);
+    let localize = |text: &Text| text.in_language(language).to_owned();
+    let title = localize(&scene.title);
     let mut page = Markup::default();
     page.raw("<!doctype html>\n");
     page.open("html", &[("lang", &language.tag())]);
@@ -38,14 +38,14 @@ pub fn html(history: &History, report: &Report, language: Language) -> String {
     page.open("body", &[]);
     page.open("main", &[]);
     page.text("h1", &[], &title);
-    let played_on = format!(
+    let subtitle = format!(
         "{} · {} · {}",
         history.header.scenario,
         scene.lock,
-        history.header.played_on.words().in_language(language)
+        history.header.environment.description().in_language(language)
     );
-    page.text("p", &[("class", &"meta")], &played_on);
-    page.text("p", &[("class", &"question")], &say(&history.header.question));
+    page.text("p", &[("class", &"meta")], &subtitle);
+    page.text("p", &[("class", &"question")], &localize(&history.header.question));
     verdict(&mut page, history, report, language);
     for (class, options) in [("wide", &wide), ("narrow", &narrow)] {
         page.open("div", &[("class", &format!("drawing {class}"))]);
@@ -53,7 +53,7 @@ pub fn html(history: &History, report: &Report, language: Language) -> String {
         page.close();
     }
     controls(&mut page, &scene, history, language);
-    cause(&mut page, &crate::explain::explain(history, report), language);
+    explanation(&mut page, &crate::explain::explain(history, report), language);
     page.close();
     let data = steps(history, &scene, language, (&wide, &narrow));
     page.raw("<script type=\"application/json\" id=\"steps\">");
@@ -70,10 +70,10 @@ fn verdict(page: &mut Markup, history: &History, report: &Report, language: Lang
         page.text("p", &[], summary.in_language(language));
     }
     page.open("ul", &[("class", &"verdict")]);
-    for property in report.broken() {
+    for property in report.violated() {
         page.open("li", &[("class", &"broken")]);
         page.text("b", &[], &format!("✗ {}", property.violation().in_language(language)));
-        let expected = tr!("Expected: {rule}", "应满足：{rule}", rule = property.sentence());
+        let expected = tr!("Expected: {rule}", "应满足：{rule}", rule = property.description());
         page.text("span", &[], expected.in_language(language));
         page.close();
     }
@@ -90,9 +90,9 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
         ("play", "▶", tr!("Play or pause", "播放或暂停")),
         ("next", "›", tr!("Next step", "下一步")),
     ];
-    for (id, sign, name) in buttons {
+    for (id, symbol, name) in buttons {
         let name = label(name);
-        page.text("button", &[("id", &id), ("type", &"button"), ("aria-label", &name), ("title", &name)], sign);
+        page.text("button", &[("id", &id), ("type", &"button"), ("aria-label", &name), ("title", &name)], symbol);
     }
     let count = step_rows(scene).len().saturating_sub(1);
     let name = label(tr!("Step", "步骤"));
@@ -103,24 +103,24 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
     page.close();
     page.text("p", &[("id", &"description"), ("aria-live", &"polite")], "");
     page.open("dl", &[("id", &"state")]);
-    for line in Moments::new(history).after(0).lines(&history.header) {
-        let class = match line.whose {
-            Whose::Client(client) => format!("client-{}", client.0 % 6),
+    for line in Snapshots::new(history).after(0).lines(&history.header) {
+        let class = match line.owner {
+            LaneOwner::Client(client) => format!("client-{}", client.0 % 6),
             _ => "plain".into(),
         };
         page.text("dt", &[("class", &class)], line.name.in_language(language));
         page.text("dd", &[], line.state().in_language(language));
     }
     page.close();
-    if rows(scene).len() > MOST_STEPS {
-        let most = MOST_STEPS.to_string();
-        let words = tr!("Playback is limited to the first {most} steps.", "可以逐步查看前 {most} 步。", most);
-        page.text("p", &[("class", &"meta")], words.in_language(language));
+    if rows(scene).len() > MAX_STEPS {
+        let max = MAX_STEPS.to_string();
+        let note = tr!("Playback is limited to the first {max} steps.", "可以逐步查看前 {max} 步。", max);
+        page.text("p", &[("class", &"meta")], note.in_language(language));
     }
     page.close();
 }
 
-fn cause(page: &mut Markup, sentences: &[Text], language: Language) {
+fn explanation(page: &mut Markup, sentences: &[Text], language: Language) {
     if sentences.is_empty() {
         return;
     }
@@ -136,19 +136,19 @@ fn cause(page: &mut Markup, sentences: &[Text], language: Language) {
 
 fn step_rows(scene: &Scene) -> Vec<Row> {
     let mut rows = rows(scene);
-    rows.truncate(MOST_STEPS);
+    rows.truncate(MAX_STEPS);
     rows
 }
 
 /// Serializes the playback steps as JSON for `page.js`.
 fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (&Options, &Options)) -> String {
-    let moments = Moments::new(history);
+    let snapshots = Snapshots::new(history);
     let (wide, narrow) = (axis_of(scene, wide), axis_of(scene, narrow));
     let mut list = Vec::new();
     for row in step_rows(scene) {
-        let moment = moments.after(row.state as usize + 1);
+        let snapshot = snapshots.after(row.state as usize + 1);
         let state: Vec<String> =
-            moment.lines(&history.header).iter().map(|line| line.state().in_language(language).to_owned()).collect();
+            snapshot.lines(&history.header).iter().map(|line| line.state().in_language(language).to_owned()).collect();
         list.push(serde_json::json!({
             "element": scene.owners.get(row.at.event as usize).map(ToString::to_string),
             "event": row.at.event,
@@ -156,7 +156,7 @@ fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (
             "state": state,
             "time": row.at.at.localize(language),
             "wide": wide.x(row.at),
-            "description": row.words.in_language(language),
+            "description": row.description.in_language(language),
         }));
     }
     // Escape `<` so that the data cannot close its script element.
@@ -174,21 +174,21 @@ mod tests {
     }
 
     #[test]
-    fn the_file_asks_nothing_of_the_network() {
+    fn page_loads_no_external_resources() {
         for language in Language::ALL {
             let page = page(&gc_pause(), language);
             assert!(page.contains("default-src 'none'"));
-            for outside in ["src=", "href=", "@import", "fetch(", "import("] {
-                assert!(!page.contains(outside), "{outside}");
+            for external in ["src=", "href=", "@import", "fetch(", "import("] {
+                assert!(!page.contains(external), "{external}");
             }
-            let addresses = page.matches("http").count();
+            let urls = page.matches("http").count();
             let allowed = page.matches("http://www.w3.org/2000/svg").count() + page.matches("http-equiv").count();
-            assert_eq!(addresses, allowed);
+            assert_eq!(urls, allowed);
         }
     }
 
     #[test]
-    fn every_step_names_an_element_of_the_drawing_and_a_state_for_every_machine() {
+    fn every_step_has_an_element_and_all_machine_states() {
         let history = gc_pause();
         let page = page(&history, Language::English);
         let data =
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hostile_name_cannot_leave_its_place() {
+    fn names_cannot_inject_scripts() {
         let mut history = gc_pause();
         history.header.clients[0].name = "</script><script>alert(1)</script>".into();
         history.header.title = Text::same("</title><script>alert(1)</script>");
@@ -215,4 +215,3 @@ mod tests {
         assert_eq!(page.matches("</script>").count(), 2);
     }
 }
-//@ MOST_STEPS MAX_STEPS, say localize, played_on subtitle, cause explanation, sign symbol, most max, words note, moments snapshots, moment snapshot, outside external, addresses urls, the_file_asks_nothing_of_the_network page_loads_no_external_resources, every_step_names_an_element_of_the_drawing_and_a_state_for_every_machine every_step_has_an_element_and_all_machine_states, a_hostile_name_cannot_leave_its_place names_cannot_inject_scripts

@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use super::exchange::Exchanges;
 use super::lanes::{lane_of, lanes};
 use super::messages::{self, Names};
-use super::{Bar, BarKind, Element, Highlight, LaneId, Mark, MarkKind, Point, Scene, Tone, Weight, Whose, fault, fold};
-use crate::check::Unstruck;
-use crate::history::{EndReason, Event, GrantId, History, Machine, NodeRole, What};
+use super::{
+    Bar, BarKind, Element, Highlight, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene, Tone, fault, fold,
+};
+use crate::check::IneffectiveFault;
+use crate::history::{EndReason, Event, EventKind, GrantId, History, Machine, NodeRole};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -19,7 +21,7 @@ pub fn scene(history: &History, highlights: Vec<Highlight>) -> Scene {
     let mut builder = Builder::new(history, highlights);
     for (index, event) in history.events.iter().enumerate() {
         let point = Point { at: event.at, event: index as u32 };
-        let owner = builder.take(point, event);
+        let owner = builder.add_event(point, event);
         builder.scene.owners.push(owner);
     }
     builder.finish()
@@ -27,17 +29,17 @@ pub fn scene(history: &History, highlights: Vec<Highlight>) -> Scene {
 
 /// Identifies a bar that a later event will close.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Open {
+pub(super) enum BarKey {
     Waiting(ClientId, LockId),
     Section(ClientId, LockId, u32),
     Work(ClientId),
     Paused(ClientId),
-    Dead(ClientId),
+    Crashed(ClientId),
     Lease(LockId, GrantId),
     Record(NodeId, u8),
     Down(NodeId),
     Slow(NodeId),
-    Cut(Machine, Machine),
+    Partition(Machine, Machine),
     Clock(Machine),
 }
 
@@ -45,7 +47,7 @@ pub(super) struct Builder<'h> {
     pub(super) history: &'h History,
     pub(super) names: Names<'h>,
     pub(super) scene: Scene,
-    pub(super) open: BTreeMap<Open, u32>,
+    pub(super) open: BTreeMap<BarKey, u32>,
     pub(super) holders: BTreeMap<(LockId, GrantId), ClientId>,
     pub(super) acquired: BTreeMap<(ClientId, LockId), u32>,
     pub(super) rows: BTreeMap<ClientId, Vec<LockId>>,
@@ -92,103 +94,118 @@ impl<'h> Builder<'h> {
             bar.until = end;
             bar.open = true;
         }
-        fault::stack(&mut self.scene);
+        fault::assign_rows(&mut self.scene);
         fold::fold(&mut self.scene, self.history);
-        highlight::place(&mut self.scene);
+        highlight::anchor_to_events(&mut self.scene);
         self.scene
     }
 
-    fn take(&mut self, point: Point, event: &Event) -> Element {
-        let settles = matches!(event.what, What::Key { .. } | What::Grant { .. } | What::Fault(_) | What::Clock { .. });
-        if let Some(promoted) = self.promoted.take_if(|promoted| !settles || promoted.at < point.at) {
+    fn add_event(&mut self, point: Point, event: &Event) -> Element {
+        let is_failover_effect = matches!(
+            event.kind,
+            EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Fault(_) | EventKind::Clock { .. }
+        );
+        if let Some(promoted) = self.promoted.take_if(|promoted| !is_failover_effect || promoted.at < point.at) {
             self.move_leases(promoted);
         }
-        match &event.what {
-            What::Sent { .. }
-            | What::Executed { .. }
-            | What::Got { .. }
-            | What::Missed { .. }
-            | What::Pushed { .. } => self.message(point, &event.what),
-            What::Effect(effect) => self.effect(point, effect),
-            What::Client { client, event } => self.client(point, *client, event),
-            What::Key { node, key, change, record, by } => {
+        match &event.kind {
+            EventKind::Sent { .. }
+            | EventKind::Executed { .. }
+            | EventKind::Received { .. }
+            | EventKind::RequestFailed { .. }
+            | EventKind::Pushed { .. } => self.on_network_event(point, &event.kind),
+            EventKind::Effect(effect) => self.on_effect(point, effect),
+            EventKind::Client { client, event } => self.on_client_event(point, *client, event),
+            EventKind::Key { node, key, change, record, by } => {
                 let creator = record.as_ref().and_then(|record| record.created_by).or(*by);
-                self.key(point, *node, key, *change, creator)
+                self.on_key_change(point, *node, key, *change, creator)
             }
-            What::Grant { lock, event } => self.grant(point, *lock, event),
-            What::Fault(fault) => self.fault(point, fault),
-            What::Unstruck { fault, at, came } => {
+            EventKind::Grant { lock, event } => self.on_grant_event(point, *lock, event),
+            EventKind::Fault(fault) => self.on_fault(point, fault),
+            EventKind::IneffectiveFault { fault, at, triggered: was_triggered } => {
                 let label = tr!("fault {fault}: no effect", "故障 {fault} 未生效", fault = *fault);
-                let words = Unstruck::describe(*fault, at, *came);
-                self.mark(Whose::Faults, point, MarkKind::Strikes, Tone::Plain, Weight::Plain, label, words)
+                let description = IneffectiveFault::describe(*fault, at, *was_triggered);
+                self.add_mark(
+                    LaneOwner::Faults,
+                    point,
+                    MarkKind::Fault,
+                    Tone::Plain,
+                    Prominence::Normal,
+                    label,
+                    description,
+                )
             }
-            What::Clock { machine, error } => self.clock(point, *machine, *error),
-            What::End(why) => {
-                let weight = if *why == EndReason::Quiet { Weight::Quiet } else { Weight::Plain };
-                self.mark(
-                    Whose::Faults,
+            EventKind::Clock { machine, error } => self.on_clock_change(point, *machine, *error),
+            EventKind::End(reason) => {
+                let prominence = if *reason == EndReason::Idle { Prominence::Low } else { Prominence::Normal };
+                self.add_mark(
+                    LaneOwner::Faults,
                     point,
                     MarkKind::End,
                     Tone::Plain,
-                    weight,
+                    prominence,
                     Text::default(),
-                    messages::ended(*why),
+                    messages::run_ended(*reason),
                 )
             }
         }
     }
 
-    pub(super) fn note(&mut self, whose: Whose, at: Point, weight: Weight, words: Text) -> Element {
-        self.mark(whose, at, MarkKind::Note, Tone::Plain, weight, Text::default(), words)
+    pub(super) fn add_note(
+        &mut self,
+        owner: LaneOwner,
+        at: Point,
+        prominence: Prominence,
+        description: Text,
+    ) -> Element {
+        self.add_mark(owner, at, MarkKind::Note, Tone::Plain, prominence, Text::default(), description)
     }
 
     #[expect(clippy::too_many_arguments, reason = "one for each field of a mark")]
-    pub(super) fn mark(
+    pub(super) fn add_mark(
         &mut self,
-        whose: Whose,
+        owner: LaneOwner,
         at: Point,
         kind: MarkKind,
         tone: Tone,
-        weight: Weight,
+        prominence: Prominence,
         label: Text,
-        words: Text,
+        description: Text,
     ) -> Element {
-        let lane = self.lane(whose);
-        self.scene.marks.push(Mark { lane, row: 0, at, kind, tone, weight, label, words });
+        let lane = self.lane(owner);
+        self.scene.marks.push(Mark { lane, row: 0, at, kind, tone, prominence, label, description });
         Element::Mark(self.scene.marks.len() as u32 - 1)
     }
 
     #[expect(clippy::too_many_arguments, reason = "one for each field of a bar")]
     pub(super) fn open(
         &mut self,
-        open: Open,
-        whose: Whose,
+        key: BarKey,
+        owner: LaneOwner,
         row: u8,
         kind: BarKind,
         tone: Tone,
         from: Point,
         label: Text,
-        words: Text,
+        description: Text,
     ) -> Element {
-        self.close(open, from);
-        let lane = self.lane(whose);
+        self.close(key, from);
+        let lane = self.lane(owner);
         let rows = &mut self.scene.lanes[usize::from(lane.0)].rows;
         *rows = (*rows).max(row.saturating_add(1));
         let index = self.scene.bars.len() as u32;
-        self.scene.bars.push(Bar { lane, row, kind, tone, from, until: from, open: false, label, words });
-        self.open.insert(open, index);
+        self.scene.bars.push(Bar { lane, row, kind, tone, from, until: from, open: false, label, description });
+        self.open.insert(key, index);
         Element::Bar(index)
     }
 
-    pub(super) fn close(&mut self, open: Open, at: Point) {
-        if let Some(index) = self.open.remove(&open) {
+    pub(super) fn close(&mut self, key: BarKey, at: Point) {
+        if let Some(index) = self.open.remove(&key) {
             self.scene.bars[index as usize].until = at;
         }
     }
 
-    pub(super) fn lane(&self, whose: Whose) -> LaneId {
-        lane_of(&self.scene.lanes, whose)
+    pub(super) fn lane(&self, owner: LaneOwner) -> LaneId {
+        lane_of(&self.scene.lanes, owner)
     }
 }
-//@ Open BarKey, Dead Crashed, Cut Partition, take add_event, settles is_failover_effect, came was_triggered, why reason, open.open key, close.open key, Builder.note add_note, Builder.mark add_mark
-//@ words description, whose owner, weight prominence

@@ -1,69 +1,79 @@
 //! Scene elements for client events.
 
-use super::build::{Builder, Open};
+use super::build::{BarKey, Builder};
 use super::messages;
-use super::{BarKind, Element, MarkKind, Point, Tone, Weight, Whose};
-use crate::history::{ClientEvent, LeaveReason, LockEvent, Refusal};
+use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
+use crate::history::{ClientEvent, LeaveReason, LockEvent, LockFailure};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, LockId};
 
 impl Builder<'_> {
-    pub(super) fn client(&mut self, point: Point, client: ClientId, event: &ClientEvent) -> Element {
+    pub(super) fn on_client_event(&mut self, point: Point, client: ClientId, event: &ClientEvent) -> Element {
         let name = self.names.client(client);
-        let whose = Whose::Client(client);
+        let owner = LaneOwner::Client(client);
         let tone = Tone::Client(client);
         match event {
-            ClientEvent::Started { run } => self.note(
-                whose,
+            ClientEvent::Started { run } => self.add_note(
+                owner,
                 point,
-                Weight::Quiet,
+                Prominence::Low,
                 tr!("{name} starts run {run}", "{name} 开始（第 {run} 次）", name, run),
             ),
             ClientEvent::Step { step } => {
-                self.close(Open::Work(client), point);
+                self.close(BarKey::Work(client), point);
                 if let Ok(span) = step.parse() {
-                    let long = Short(span);
-                    let words = tr!("{name} works for {long}", "{name} 工作 {long}", name, long);
+                    let duration = Short(span);
+                    let description = tr!("{name} works for {duration}", "{name} 工作 {duration}", name, duration);
                     return self.open(
-                        Open::Work(client),
-                        whose,
+                        BarKey::Work(client),
+                        owner,
                         0,
                         BarKind::Work,
                         tone,
                         point,
-                        tr!("{long}", "{long}", long),
-                        words,
+                        tr!("{duration}", "{duration}", duration),
+                        description,
                     );
                 }
-                self.note(whose, point, Weight::Quiet, tr!("{name}: {step}", "{name}：{step}", name, step))
+                self.add_note(owner, point, Prominence::Low, tr!("{name}: {step}", "{name}：{step}", name, step))
             }
-            ClientEvent::Entered { lock, hold, .. } => self.entered(point, client, *lock, *hold),
-            ClientEvent::Left { lock, hold, why } => {
-                self.close(Open::Section(client, *lock, *hold), point);
-                self.close(Open::Work(client), point);
-                let weight = if *why == LeaveReason::Died { Weight::Quiet } else { Weight::Plain };
-                self.mark(whose, point, MarkKind::Left, tone, weight, Text::default(), messages::left(&name, *why))
+            ClientEvent::Entered { lock, hold, .. } => self.on_enter(point, client, *lock, *hold),
+            ClientEvent::Left { lock, hold, reason } => {
+                self.close(BarKey::Section(client, *lock, *hold), point);
+                self.close(BarKey::Work(client), point);
+                let prominence = if *reason == LeaveReason::Crashed { Prominence::Low } else { Prominence::Normal };
+                self.add_mark(
+                    owner,
+                    point,
+                    MarkKind::Left,
+                    tone,
+                    prominence,
+                    Text::default(),
+                    messages::left_section(&name, *reason),
+                )
             }
-            ClientEvent::Lock { lock, event } => self.lock_event(point, client, *lock, event),
-            ClientEvent::Asked { request, operation, cell } => self.asked(point, client, *request, *operation, *cell),
-            ClientEvent::Answered { request, .. } => self.answered(point, client, *request, true),
-            ClientEvent::Unanswered { request } => self.answered(point, client, *request, false),
+            ClientEvent::Lock { lock, event } => self.on_lock_event(point, client, *lock, event),
+            ClientEvent::ResourceRequest { request, operation, cell } => {
+                self.on_resource_request(point, client, *request, *operation, *cell)
+            }
+            ClientEvent::ResourceReply { request, .. } => self.on_resource_reply(point, client, *request, true),
+            ClientEvent::ResourceTimeout { request } => self.on_resource_reply(point, client, *request, false),
             ClientEvent::Finished { done } => {
-                self.close(Open::Work(client), point);
+                self.close(BarKey::Work(client), point);
                 match done {
-                    true => self.note(whose, point, Weight::Quiet, tr!("{name} finishes", "{name} 完成", name)),
+                    true => self.add_note(owner, point, Prominence::Low, tr!("{name} finishes", "{name} 完成", name)),
                     false => {
-                        let words = tr!("{name} gives up", "{name} 放弃工作", name);
-                        self.mark(
-                            whose,
+                        let description = tr!("{name} gives up", "{name} 放弃工作", name);
+                        self.add_mark(
+                            owner,
                             point,
-                            MarkKind::Refused,
+                            MarkKind::Failed,
                             tone,
-                            Weight::Plain,
+                            Prominence::Normal,
                             Text::new("gives up", "放弃"),
-                            words,
+                            description,
                         )
                     }
                 }
@@ -71,31 +81,31 @@ impl Builder<'_> {
         }
     }
 
-    fn entered(&mut self, point: Point, client: ClientId, lock: LockId, hold: u32) -> Element {
+    fn on_enter(&mut self, point: Point, client: ClientId, lock: LockId, hold: u32) -> Element {
         let name = self.names.client(client);
-        let (whose, tone) = (Whose::Client(client), Tone::Client(client));
-        self.close(Open::Waiting(client, lock), point);
+        let (owner, tone) = (LaneOwner::Client(client), Tone::Client(client));
+        self.close(BarKey::Waiting(client, lock), point);
         let row = self.row(client, lock);
-        let key = Open::Section(client, lock, hold);
+        let key = BarKey::Section(client, lock, hold);
         if !self.open.contains_key(&key) {
-            let words = tr!(
+            let description = tr!(
                 "{name} is in the critical section (entry {hold})",
                 "{name} 处于临界区（第 {hold} 次进入）",
                 name,
                 hold = hold.to_string()
             );
-            self.open(key, whose, row, BarKind::Section, tone, point, Text::same(&name), words);
+            self.open(key, owner, row, BarKind::Section, tone, point, Text::same(&name), description);
         }
         let label = Text::new("enters", "进入");
         match self.acquired.remove(&(client, lock)) {
             Some(index) => {
                 let mark = &mut self.scene.marks[index as usize];
-                (mark.at, mark.kind, mark.weight, mark.label) = (point, MarkKind::Entered, Weight::Loud, label);
+                (mark.at, mark.kind, mark.prominence, mark.label) = (point, MarkKind::Entered, Prominence::High, label);
                 Element::Mark(index)
             }
             None => {
-                let words = tr!("{name} enters the critical section", "{name} 进入临界区", name);
-                self.mark(whose, point, MarkKind::Entered, tone, Weight::Loud, label, words)
+                let description = tr!("{name} enters the critical section", "{name} 进入临界区", name);
+                self.add_mark(owner, point, MarkKind::Entered, tone, Prominence::High, label, description)
             }
         }
     }
@@ -110,111 +120,131 @@ impl Builder<'_> {
         row.min(7) as u8
     }
 
-    fn lock_event(&mut self, point: Point, client: ClientId, lock: LockId, event: &LockEvent) -> Element {
+    fn on_lock_event(&mut self, point: Point, client: ClientId, lock: LockId, event: &LockEvent) -> Element {
         let name = self.names.client(client);
-        let (whose, tone) = (Whose::Client(client), Tone::Client(client));
+        let (owner, tone) = (LaneOwner::Client(client), Tone::Client(client));
         let empty = Text::default();
-        let believed = |span: Option<Span>| match span {
+        let validity = |span: Option<Span>| match span {
             Some(span) => tr!(" (lease valid for {span})", "（租约有效期 {span}）", span = Short(span)),
             None => Text::default(),
         };
         match event {
             LockEvent::Acquiring => {
-                let words = tr!("{name} waits for the lock", "{name} 等待锁", name);
+                let description = tr!("{name} waits for the lock", "{name} 等待锁", name);
                 let row = self.row(client, lock);
-                self.open(Open::Waiting(client, lock), whose, row, BarKind::Waiting, tone, point, empty, words)
+                self.open(BarKey::Waiting(client, lock), owner, row, BarKind::Waiting, tone, point, empty, description)
             }
-            LockEvent::Checked => {
-                self.note(whose, point, Weight::Quiet, tr!("{name} checks its clock", "{name} 检查本地时钟", name))
-            }
+            LockEvent::ValidityChecked => self.add_note(
+                owner,
+                point,
+                Prominence::Low,
+                tr!("{name} checks its clock", "{name} 检查本地时钟", name),
+            ),
             LockEvent::Acquired { token, valid_for } => {
-                self.close(Open::Waiting(client, lock), point);
+                self.close(BarKey::Waiting(client, lock), point);
                 let key = self.lock_key(lock).map_or_else(Text::default, |key| tr!(" of {key}", "（{key}）", key));
                 let token = self
-                    .shown_token(token.as_ref())
+                    .display_token(token.as_ref())
                     .map_or_else(Text::default, |token| tr!(" with token {token}", "，令牌为 {token}", token));
-                let believed = believed(*valid_for);
-                let words = tr!(
-                    "{name} enters the critical section{key}{token}{believed}",
-                    "{name} 进入临界区{key}{token}{believed}",
+                let validity = validity(*valid_for);
+                let description = tr!(
+                    "{name} enters the critical section{key}{token}{validity}",
+                    "{name} 进入临界区{key}{token}{validity}",
                     name,
                     key,
                     token,
-                    believed
+                    validity
                 );
-                let element = self.mark(whose, point, MarkKind::Note, tone, Weight::Plain, empty, words);
+                let element = self.add_mark(owner, point, MarkKind::Note, tone, Prominence::Normal, empty, description);
                 if let Element::Mark(index) = element {
                     self.acquired.insert((client, lock), index);
                 }
                 element
             }
-            LockEvent::Reentered { count } => self.note(
-                whose,
+            LockEvent::Reentered { count } => self.add_note(
+                owner,
                 point,
-                Weight::Plain,
+                Prominence::Normal,
                 tr!("{name} re-enters the lock (depth {count})", "{name} 重入（深度 {count}）", name, count),
             ),
-            LockEvent::Refused { why } => {
-                self.close(Open::Waiting(client, lock), point);
-                let why = messages::refusal(why);
-                let words = tr!("{name} fails to acquire the lock: {why}", "{name} 获取锁失败：{why}", name, why);
-                self.mark(
-                    whose,
+            LockEvent::AcquireFailed { reason } => {
+                self.close(BarKey::Waiting(client, lock), point);
+                let reason = messages::refusal(reason);
+                let description =
+                    tr!("{name} fails to acquire the lock: {reason}", "{name} 获取锁失败：{reason}", name, reason);
+                self.add_mark(
+                    owner,
                     point,
-                    MarkKind::Refused,
+                    MarkKind::Failed,
                     tone,
-                    Weight::Loud,
+                    Prominence::High,
                     Text::new("acquire fails", "获取失败"),
-                    words,
+                    description,
                 )
             }
-            LockEvent::Looked { mine: true } => self.note(
-                whose,
+            LockEvent::OwnershipChecked { is_owner: true } => self.add_note(
+                owner,
                 point,
-                Weight::Plain,
+                Prominence::Normal,
                 tr!("{name}'s ownership check passes", "{name} 的持有者检查通过", name),
             ),
-            LockEvent::Looked { mine: false } => {
-                let words = tr!("{name}'s ownership check fails", "{name} 的持有者检查失败", name);
-                self.mark(
-                    whose,
+            LockEvent::OwnershipChecked { is_owner: false } => {
+                let description = tr!("{name}'s ownership check fails", "{name} 的持有者检查失败", name);
+                self.add_mark(
+                    owner,
                     point,
-                    MarkKind::Refused,
+                    MarkKind::Failed,
                     tone,
-                    Weight::Loud,
+                    Prominence::High,
                     Text::new("check fails", "检查失败"),
-                    words,
+                    description,
                 )
             }
-            LockEvent::Extended { valid_for } => {
-                let believed = believed(*valid_for);
-                let words = tr!("{name} renews the lock{believed}", "{name} 续期成功{believed}", name, believed);
-                self.mark(whose, point, MarkKind::Renewed, tone, Weight::Quiet, Text::new("renewed", "续期"), words)
-            }
-            LockEvent::ExtendFailed { why } => {
-                let why = messages::refusal(why);
-                let words = tr!("{name}'s renewal fails: {why}", "{name} 续期失败：{why}", name, why);
-                self.mark(
-                    whose,
+            LockEvent::Renewed { valid_for } => {
+                let validity = validity(*valid_for);
+                let description = tr!("{name} renews the lock{validity}", "{name} 续期成功{validity}", name, validity);
+                self.add_mark(
+                    owner,
                     point,
-                    MarkKind::Refused,
+                    MarkKind::Renewed,
                     tone,
-                    Weight::Plain,
+                    Prominence::Low,
+                    Text::new("renewed", "续期"),
+                    description,
+                )
+            }
+            LockEvent::RenewFailed { reason } => {
+                let reason = messages::refusal(reason);
+                let description = tr!("{name}'s renewal fails: {reason}", "{name} 续期失败：{reason}", name, reason);
+                self.add_mark(
+                    owner,
+                    point,
+                    MarkKind::Failed,
+                    tone,
+                    Prominence::Normal,
                     Text::new("renewal fails", "续期失败"),
-                    words,
+                    description,
                 )
             }
             LockEvent::Lost => {
-                let words = tr!("{name} learns that it lost the lock", "{name} 得知锁已丢失", name);
-                self.mark(whose, point, MarkKind::Vanished, tone, Weight::Loud, Text::new("lock lost", "锁丢失"), words)
+                let description = tr!("{name} learns that it lost the lock", "{name} 得知锁已丢失", name);
+                self.add_mark(
+                    owner,
+                    point,
+                    MarkKind::Vanished,
+                    tone,
+                    Prominence::High,
+                    Text::new("lock lost", "锁丢失"),
+                    description,
+                )
             }
             LockEvent::Releasing => {
-                self.note(whose, point, Weight::Quiet, tr!("{name} starts to release", "{name} 开始释放锁", name))
+                self.add_note(owner, point, Prominence::Low, tr!("{name} starts to release", "{name} 开始释放锁", name))
             }
-            LockEvent::Descended { count } => self.note(
-                whose,
+            LockEvent::ReleasedNested { count } => self.add_note(
+                owner,
                 point,
-                Weight::Quiet,
+                Prominence::Low,
                 tr!(
                     "{name} releases a nested lock (depth {count})",
                     "{name} 退出一层重入（深度 {count}）",
@@ -223,32 +253,30 @@ impl Builder<'_> {
                 ),
             ),
             LockEvent::Released => {
-                self.note(whose, point, Weight::Quiet, tr!("{name} releases the lock", "{name} 已释放锁", name))
+                self.add_note(owner, point, Prominence::Low, tr!("{name} releases the lock", "{name} 已释放锁", name))
             }
-            LockEvent::ReleaseFailed { why } => {
-                let unknown = matches!(why, Refusal::TimedOut | Refusal::Disconnected);
-                let why = messages::refusal(why);
-                let words = match unknown {
+            LockEvent::ReleaseFailed { reason } => {
+                let unknown = matches!(reason, LockFailure::TimedOut | LockFailure::Disconnected);
+                let reason = messages::refusal(reason);
+                let description = match unknown {
                     true => tr!(
-                        "{name}'s release has an unknown result: {why}",
-                        "{name} 不知道释放是否成功：{why}",
+                        "{name}'s release has an unknown result: {reason}",
+                        "{name} 不知道释放是否成功：{reason}",
                         name,
-                        why
+                        reason
                     ),
-                    false => tr!("{name}'s release fails: {why}", "{name} 的释放失败：{why}", name, why),
+                    false => tr!("{name}'s release fails: {reason}", "{name} 的释放失败：{reason}", name, reason),
                 };
-                self.mark(
-                    whose,
+                self.add_mark(
+                    owner,
                     point,
-                    MarkKind::Refused,
+                    MarkKind::Failed,
                     tone,
-                    Weight::Plain,
+                    Prominence::Normal,
                     Text::new("release fails", "释放失败"),
-                    words,
+                    description,
                 )
             }
         }
     }
 }
-//@ believed validity, long duration, Builder.client on_client_event, entered on_enter, lock_event on_lock_event, why reason
-//@ words description, whose owner, weight prominence

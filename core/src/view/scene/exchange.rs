@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::build::Builder;
 use super::messages;
-use super::{Element, Exchange, ExchangeTarget, MarkKind, Point, Tone, Weight, Whose};
-use crate::history::{CellId, Code, Effect, LossReason, Operation, Outcome, Phase, What};
+use super::{Element, Exchange, ExchangeTarget, LaneOwner, MarkKind, Point, Prominence, Tone};
+use crate::history::{CellId, CodeLocation, Effect, EventKind, LossReason, Operation, Outcome, Phase};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -18,7 +18,7 @@ pub(super) struct Exchanges {
     last_on: BTreeMap<NodeId, (Time, u32)>,
     last_by: BTreeMap<ClientId, (Time, u32)>,
     /// The number of exchanges at each client's last restart. Request ids are reused after a restart.
-    before: BTreeMap<ClientId, u32>,
+    restart_boundary: BTreeMap<ClientId, u32>,
 }
 
 impl Exchanges {
@@ -42,107 +42,116 @@ impl Exchanges {
 
 impl Builder<'_> {
     /// Handles a network event.
-    pub(super) fn message(&mut self, point: Point, what: &What) -> Element {
-        match what {
-            What::Sent { client, node, request, phase, code, command } => {
-                let index = self.begin_command(point, *client, *node, *phase, *code, command);
+    pub(super) fn on_network_event(&mut self, point: Point, kind: &EventKind) -> Element {
+        match kind {
+            EventKind::Sent { client, node, request, phase, location, command } => {
+                let index = self.begin_command(point, *client, *node, *phase, *location, command);
                 self.exchanges.index.insert((*client, *request), index);
                 Element::Exchange(index)
             }
-            What::Executed { client: None, node, command, .. } => {
+            EventKind::Executed { client: None, node, command, .. } => {
                 let (node_name, command) = (self.names.node(*node), self.names.command(command, None));
-                let words = tr!("{node_name} executes {command}", "{node_name} 执行 {command}", node_name, command);
+                let description =
+                    tr!("{node_name} executes {command}", "{node_name} 执行 {command}", node_name, command);
                 self.exchanges.last_on.remove(node);
-                self.note(Whose::Node(*node), point, Weight::Quiet, words)
+                self.add_note(LaneOwner::Node(*node), point, Prominence::Low, description)
             }
-            What::Executed { client: Some(client), node, request, phase, command, reply } => {
-                let known = request.and_then(|request| self.exchanges.index.get(&(*client, request)).copied());
-                let index = known.unwrap_or_else(|| self.begin_command(point, *client, *node, *phase, None, command));
-                if self.is_of_the_resource(index) {
+            EventKind::Executed { client: Some(client), node, request, phase, command, reply } => {
+                let existing = request.and_then(|request| self.exchanges.index.get(&(*client, request)).copied());
+                let index =
+                    existing.unwrap_or_else(|| self.begin_command(point, *client, *node, *phase, None, command));
+                if self.targets_resource(index) {
                     // This server hosts the resource. The effect event describes the result.
                     return Element::Exchange(index);
                 }
                 self.exchanges.executed(point.at, *client, Some(*node), index);
-                let answer = reply.as_ref().map(|reply| Text::same(messages::reply(reply)));
+                let reply_text = reply.as_ref().map(|reply| Text::same(messages::reply(reply)));
                 let exchange = &mut self.scene.exchanges[index as usize];
-                let again = exchange.executed.is_some() && exchange.answer.is_some();
-                if again {
-                    let words = tr!(
-                        "{asked} is delivered again: {answer}",
-                        "{asked} 被重复送达：{answer}",
-                        asked = exchange.asked,
-                        answer = answer.unwrap_or_default()
+                let is_duplicate = exchange.executed.is_some() && exchange.reply.is_some();
+                if is_duplicate {
+                    let description = tr!(
+                        "{request_text} is delivered again: {reply_text}",
+                        "{request_text} 被重复送达：{reply_text}",
+                        request_text = exchange.request,
+                        reply_text = reply_text.unwrap_or_default()
                     );
-                    return self.mark(
-                        Whose::Node(*node),
+                    return self.add_mark(
+                        LaneOwner::Node(*node),
                         point,
                         MarkKind::Note,
                         Tone::Fault,
-                        Weight::Plain,
+                        Prominence::Normal,
                         Text::default(),
-                        words,
+                        description,
                     );
                 }
                 exchange.executed.get_or_insert(point);
-                let waits = answer.is_none();
-                exchange.answer = answer;
+                let blocks = reply_text.is_none();
+                exchange.reply = reply_text;
                 self.describe(index);
                 let exchange = &mut self.scene.exchanges[index as usize];
-                exchange.waits =
-                    waits.then(|| tr!("{asked} (blocks)", "{asked}（阻塞）", asked = exchange.words.clone()));
+                exchange.blocked_description = blocks.then(|| {
+                    tr!(
+                        "{request_text} (blocks)",
+                        "{request_text}（阻塞）",
+                        request_text = exchange.description.clone()
+                    )
+                });
                 Element::Exchange(index)
             }
-            What::Got { client, request, node, reply, .. } => {
+            EventKind::Received { client, request, node, reply, .. } => {
                 let Some(index) = self.exchanges.index.get(&(*client, *request)).copied() else {
                     let (client_name, node_name) = (self.names.client(*client), self.names.node(*node));
-                    let words = tr!(
+                    let description = tr!(
                         "{client_name} receives a reply from {node_name}: {reply}",
                         "{client_name} 收到 {node_name} 的回复：{reply}",
                         client_name,
                         node_name,
                         reply = reply.to_string()
                     );
-                    return self.note(Whose::Client(*client), point, Weight::Quiet, words);
+                    return self.add_note(LaneOwner::Client(*client), point, Prominence::Low, description);
                 };
                 let exchange = &mut self.scene.exchanges[index as usize];
-                exchange.heard.get_or_insert(point);
-                if !self.is_of_the_resource(index) {
-                    self.scene.exchanges[index as usize].answer = Some(Text::same(messages::reply(reply)));
+                exchange.received.get_or_insert(point);
+                if !self.targets_resource(index) {
+                    self.scene.exchanges[index as usize].reply = Some(Text::same(messages::reply(reply)));
                     self.describe(index);
                 }
                 Element::Exchange(index)
             }
-            What::Missed { client, request, why, .. } => self.missed(point, *client, *request, *why),
-            What::Pushed { client, node, message } => {
+            EventKind::RequestFailed { client, request, reason, .. } => {
+                self.on_no_reply(point, *client, *request, *reason)
+            }
+            EventKind::Pushed { client, node, message } => {
                 let (client_name, node_name, message) =
                     (self.names.client(*client), self.names.node(*node), messages::reply(message));
-                let words = tr!(
+                let description = tr!(
                     "{node_name} notifies {client_name}: {message}",
                     "{node_name} 通知 {client_name}：{message}",
                     node_name,
                     client_name,
                     message
                 );
-                self.mark(
-                    Whose::Client(*client),
+                self.add_mark(
+                    LaneOwner::Client(*client),
                     point,
                     MarkKind::Note,
                     Tone::Plain,
-                    Weight::Plain,
+                    Prominence::Normal,
                     Text::new("notified", "通知"),
-                    words,
+                    description,
                 )
             }
             _ => unreachable!("not a network event"),
         }
     }
 
-    pub(super) fn restarted(&mut self, client: ClientId) {
-        self.exchanges.before.insert(client, self.scene.exchanges.len() as u32);
+    pub(super) fn on_restart(&mut self, client: ClientId) {
+        self.exchanges.restart_boundary.insert(client, self.scene.exchanges.len() as u32);
     }
 
     /// Handles a client's request to the resource.
-    pub(super) fn asked(
+    pub(super) fn on_resource_request(
         &mut self,
         point: Point,
         client: ClientId,
@@ -150,86 +159,98 @@ impl Builder<'_> {
         operation: Operation,
         cell: CellId,
     ) -> Element {
-        let before = self.exchanges.before.get(&client).copied().unwrap_or(0);
-        let known = self.exchanges.index.get(&(client, request)).copied();
-        if let Some(index) = known.filter(|index| *index >= before) {
-            self.turn_into_ask(index, operation, cell);
+        let restart_boundary = self.exchanges.restart_boundary.get(&client).copied().unwrap_or(0);
+        let existing = self.exchanges.index.get(&(client, request)).copied();
+        if let Some(index) = existing.filter(|index| *index >= restart_boundary) {
+            self.redirect_to_resource(index, operation, cell);
             return Element::Exchange(index);
         }
-        let index = self.begin_ask(point, client, operation, cell);
+        let index = self.begin_resource_request(point, client, operation, cell);
         self.exchanges.index.insert((client, request), index);
         Element::Exchange(index)
     }
 
-    fn is_of_the_resource(&self, index: u32) -> bool {
-        matches!(self.scene.exchanges[index as usize].target, ExchangeTarget::Reading | ExchangeTarget::Changing(_))
+    fn targets_resource(&self, index: u32) -> bool {
+        matches!(self.scene.exchanges[index as usize].target, ExchangeTarget::Read | ExchangeTarget::Write(_))
     }
 
     /// Handles the resource's execution of a request.
-    pub(super) fn effect(&mut self, point: Point, effect: &Effect) -> Element {
-        let known = self.exchanges.index.get(&(effect.client, effect.request)).copied();
-        let index = known.unwrap_or_else(|| self.begin_ask(point, effect.client, effect.operation, effect.cell));
+    pub(super) fn on_effect(&mut self, point: Point, effect: &Effect) -> Element {
+        let existing = self.exchanges.index.get(&(effect.client, effect.request)).copied();
+        let index = existing
+            .unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.operation, effect.cell));
         self.exchanges.executed(point.at, effect.client, None, index);
         let accepted = matches!(effect.outcome, Outcome::Accepted(_));
-        let answer = messages::outcome(self.names.0.resource.guard, effect);
-        let token = self.shown_token(effect.token.as_ref());
+        let reply_text = messages::outcome(self.names.0.resource.guard, effect);
+        let token = self.display_token(effect.token.as_ref());
         let exchange = &mut self.scene.exchanges[index as usize];
         if exchange.executed.is_some() {
-            let words = tr!("the request is delivered again: {answer}", "请求被重复送达：{answer}", answer);
-            return self.mark(
-                Whose::Resource,
+            let description =
+                tr!("the request is delivered again: {reply_text}", "请求被重复送达：{reply_text}", reply_text);
+            return self.add_mark(
+                LaneOwner::Resource,
                 point,
                 MarkKind::Note,
                 Tone::Fault,
-                Weight::Plain,
+                Prominence::Normal,
                 Text::default(),
-                words,
+                description,
             );
         }
         exchange.executed = Some(point);
         if let (Some(token), false) = (token, effect.operation == Operation::Call) {
-            exchange.asked =
-                tr!("{asked} with token {token}", "{asked}（令牌 {token}）", asked = exchange.asked, token);
+            exchange.request = tr!(
+                "{request_text} with token {token}",
+                "{request_text}（令牌 {token}）",
+                request_text = exchange.request,
+                token
+            );
         }
-        if let ExchangeTarget::Changing(outcome) = &mut exchange.target {
+        if let ExchangeTarget::Write(outcome) = &mut exchange.target {
             *outcome = Some(accepted);
         }
         if !accepted {
-            exchange.tone = Tone::Refused;
+            exchange.tone = Tone::Rejected;
         }
-        exchange.answer = Some(answer);
+        exchange.reply = Some(reply_text);
         exchange.label = messages::effect_label(effect.operation, &effect.outcome);
         self.describe(index);
         Element::Exchange(index)
     }
 
     /// Handles the resource's reply, or a timeout if `received` is false.
-    pub(super) fn answered(&mut self, point: Point, client: ClientId, request: RequestId, heard: bool) -> Element {
-        if !heard {
-            return self.missed(point, client, request, LossReason::TimedOut);
+    pub(super) fn on_resource_reply(
+        &mut self,
+        point: Point,
+        client: ClientId,
+        request: RequestId,
+        received: bool,
+    ) -> Element {
+        if !received {
+            return self.on_no_reply(point, client, request, LossReason::TimedOut);
         }
         let Some(index) = self.exchanges.index.get(&(client, request)).copied() else {
             let name = self.names.client(client);
-            let words = tr!("{name} receives the resource's reply", "{name} 收到资源的回复", name);
-            return self.note(Whose::Client(client), point, Weight::Quiet, words);
+            let description = tr!("{name} receives the resource's reply", "{name} 收到资源的回复", name);
+            return self.add_note(LaneOwner::Client(client), point, Prominence::Low, description);
         };
-        self.scene.exchanges[index as usize].heard.get_or_insert(point);
+        self.scene.exchanges[index as usize].received.get_or_insert(point);
         Element::Exchange(index)
     }
 
-    fn missed(&mut self, point: Point, client: ClientId, request: RequestId, why: LossReason) -> Element {
+    fn on_no_reply(&mut self, point: Point, client: ClientId, request: RequestId, reason: LossReason) -> Element {
         let Some(index) = self.exchanges.index.get(&(client, request)).copied() else {
-            let (name, why) = (self.names.client(client), messages::loss(why));
-            return self.note(
-                Whose::Client(client),
+            let (name, reason) = (self.names.client(client), messages::loss(reason));
+            return self.add_note(
+                LaneOwner::Client(client),
                 point,
-                Weight::Plain,
-                tr!("{name}: {why}", "{name}：{why}", name, why),
+                Prominence::Normal,
+                tr!("{name}: {reason}", "{name}：{reason}", name, reason),
             );
         };
         // A lost message is followed by a timeout. Keep the first reason and the last time.
-        let missed = &mut self.scene.exchanges[index as usize].missed;
-        *missed = Some((point, missed.map_or(why, |(_, first)| first)));
+        let missed = &mut self.scene.exchanges[index as usize].failure;
+        *missed = Some((point, missed.map_or(reason, |(_, first)| first)));
         self.describe(index);
         Element::Exchange(index)
     }
@@ -240,27 +261,28 @@ impl Builder<'_> {
         client: ClientId,
         node: NodeId,
         phase: Phase,
-        code: Option<Code>,
+        code: Option<CodeLocation>,
         command: &Command,
     ) -> u32 {
-        let asked = Text::same(self.names.command(command, code));
+        let request_text = Text::same(self.names.command(command, code));
         let label = Text::same(self.names.command_label(command, code));
-        self.begin(sent, client, Whose::Node(node), ExchangeTarget::Service(phase), label, asked)
+        self.begin(sent, client, LaneOwner::Node(node), ExchangeTarget::Service(phase), label, request_text)
     }
 
-    fn begin_ask(&mut self, sent: Point, client: ClientId, operation: Operation, cell: CellId) -> u32 {
-        let asked = messages::operation(operation, self.names.cell(cell));
-        self.begin(sent, client, Whose::Resource, target(operation), asked.clone(), asked)
+    fn begin_resource_request(&mut self, sent: Point, client: ClientId, operation: Operation, cell: CellId) -> u32 {
+        let request_text = messages::operation(operation, self.names.cell(cell));
+        self.begin(sent, client, LaneOwner::Resource, target(operation), request_text.clone(), request_text)
     }
 
     /// Redirects a command's exchange to the resource lane, for a resource that the server hosts.
-    fn turn_into_ask(&mut self, index: u32, operation: Operation, cell: CellId) {
-        let resource = self.lane(Whose::Resource);
+    fn redirect_to_resource(&mut self, index: u32, operation: Operation, cell: CellId) {
+        let resource = self.lane(LaneOwner::Resource);
         let label = messages::operation(operation, self.names.cell(cell));
         let exchange = &mut self.scene.exchanges[index as usize];
         exchange.server = resource;
         exchange.target = target(operation);
-        exchange.asked = tr!("{label} via {asked}", "{label}（{asked}）", label, asked = exchange.asked);
+        exchange.request =
+            tr!("{label} via {request_text}", "{label}（{request_text}）", label, request_text = exchange.request);
         exchange.label = label;
         self.describe(index);
     }
@@ -269,28 +291,28 @@ impl Builder<'_> {
         &mut self,
         sent: Point,
         client: ClientId,
-        server: Whose,
+        server: LaneOwner,
         target: ExchangeTarget,
         label: Text,
-        asked: Text,
+        request_text: Text,
     ) -> u32 {
         let index = self.scene.exchanges.len() as u32;
         self.scene.exchanges.push(Exchange {
-            client: self.lane(Whose::Client(client)),
+            client: self.lane(LaneOwner::Client(client)),
             server: self.lane(server),
             sent,
             executed: None,
-            heard: None,
-            missed: None,
+            received: None,
+            failure: None,
             target,
             tone: Tone::Client(client),
             label,
-            asked,
-            answer: None,
-            waits: None,
+            request: request_text,
+            reply: None,
+            blocked_description: None,
             effects: Vec::new(),
             changed_holder: false,
-            words: Text::default(),
+            description: Text::default(),
         });
         self.describe(index);
         index
@@ -301,34 +323,34 @@ impl Builder<'_> {
         let exchange = &self.scene.exchanges[index as usize];
         let client = &self.scene.lanes[usize::from(exchange.client.0)].name;
         let server = &self.scene.lanes[usize::from(exchange.server.0)].name;
-        let asks_one_of_several = matches!(exchange.target, ExchangeTarget::Service(_)) && self.names.0.nodes.len() > 1;
-        let who = match asks_one_of_several {
+        let needs_server_name = matches!(exchange.target, ExchangeTarget::Service(_)) && self.names.0.nodes.len() > 1;
+        let route = match needs_server_name {
             true => tr!("{client} to {server}", "{client} → {server}", client, server),
             false => client.clone(),
         };
-        let answer =
-            exchange.answer.as_ref().map_or_else(Text::default, |answer| tr!(" → {answer}", " → {answer}", answer));
-        let missed = exchange.missed.map_or_else(Text::default, |(_, why)| {
-            let why = messages::loss(why);
-            tr!("; {why}", "；{why}", why)
+        let reply_text = exchange
+            .reply
+            .as_ref()
+            .map_or_else(Text::default, |reply_text| tr!(" → {reply_text}", " → {reply_text}", reply_text));
+        let missed = exchange.failure.map_or_else(Text::default, |(_, reason)| {
+            let reason = messages::loss(reason);
+            tr!("; {reason}", "；{reason}", reason)
         });
-        let words = tr!(
-            "{who}: {asked}{answer}{missed}",
-            "{who}：{asked}{answer}{missed}",
-            who,
-            asked = exchange.asked,
-            answer,
+        let description = tr!(
+            "{route}: {request_text}{reply_text}{missed}",
+            "{route}：{request_text}{reply_text}{missed}",
+            route,
+            request_text = exchange.request,
+            reply_text,
             missed
         );
-        self.scene.exchanges[index as usize].words = words;
+        self.scene.exchanges[index as usize].description = description;
     }
 }
 
 fn target(operation: Operation) -> ExchangeTarget {
     match operation {
-        Operation::Read => ExchangeTarget::Reading,
-        Operation::Write | Operation::Atomic | Operation::Call => ExchangeTarget::Changing(None),
+        Operation::Read => ExchangeTarget::Read,
+        Operation::Write | Operation::Atomic | Operation::Call => ExchangeTarget::Write(None),
     }
 }
-//@ before restart_boundary, Builder.message on_network_event, what kind, again is_duplicate, answer reply_text, waits blocks, restarted on_restart, Builder.asked on_resource_request, asked request_text, is_of_the_resource targets_resource, Builder.effect on_effect, answered on_resource_reply, heard received, Builder.missed on_no_reply, begin_ask begin_resource_request, turn_into_ask redirect_to_resource, asks_one_of_several needs_server_name, who route, why reason, known existing
-//@ words description

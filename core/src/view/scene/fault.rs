@@ -1,9 +1,9 @@
 //! Scene elements for faults and clock offsets.
 
-use super::build::{Builder, Open};
-use super::lanes::whose;
+use super::build::{BarKey, Builder};
+use super::lanes::lane_owner;
 use super::messages::{self, Names};
-use super::{BarKind, Element, LaneId, MarkKind, Point, Scene, Tone, Weight, Whose};
+use super::{BarKind, Element, LaneId, LaneOwner, MarkKind, Point, Prominence, Scene, Tone};
 use crate::history::{FaultEvent, Machine};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
@@ -11,136 +11,154 @@ use crate::tr;
 use crate::wire::LockId;
 
 impl Builder<'_> {
-    pub(super) fn fault(&mut self, point: Point, fault: &FaultEvent) -> Element {
-        let words = messages::fault(self.names, fault);
-        let mut kind = MarkKind::Strikes;
+    pub(super) fn on_fault(&mut self, point: Point, fault: &FaultEvent) -> Element {
+        let description = messages::fault(self.names, fault);
+        let mut kind = MarkKind::Fault;
         let label = fault_label(self.names, fault);
         match fault {
-            FaultEvent::Paused { client, length, .. } => {
-                let words = words.clone();
-                let label = lasting(tr!("paused", "暂停"), *length);
+            FaultEvent::Paused { client, duration, .. } => {
+                let description = description.clone();
+                let label = with_duration(tr!("paused", "暂停"), *duration);
                 self.open(
-                    Open::Paused(*client),
-                    Whose::Client(*client),
+                    BarKey::Paused(*client),
+                    LaneOwner::Client(*client),
                     0,
                     BarKind::Paused,
                     Tone::Fault,
                     point,
                     label,
-                    words,
+                    description,
                 );
             }
             FaultEvent::Resumed { client } => {
-                self.close(Open::Paused(*client), point);
-                kind = MarkKind::Heals;
+                self.close(BarKey::Paused(*client), point);
+                kind = MarkKind::Recovery;
             }
             FaultEvent::Crashed { client } => {
-                for open in [Open::Paused(*client), Open::Work(*client)] {
-                    self.close(open, point);
+                for key in [BarKey::Paused(*client), BarKey::Work(*client)] {
+                    self.close(key, point);
                 }
                 for lock in 0..self.history.header.locks.len() as u8 {
-                    self.close(Open::Waiting(*client, LockId(lock)), point);
+                    self.close(BarKey::Waiting(*client, LockId(lock)), point);
                 }
                 let label = Text::new("crashed", "崩溃");
                 self.open(
-                    Open::Dead(*client),
-                    Whose::Client(*client),
+                    BarKey::Crashed(*client),
+                    LaneOwner::Client(*client),
                     0,
-                    BarKind::Dead,
+                    BarKind::Crashed,
                     Tone::Fault,
                     point,
                     label,
-                    words.clone(),
+                    description.clone(),
                 );
             }
             FaultEvent::Restarted { client } => {
-                self.close(Open::Dead(*client), point);
-                self.restarted(*client);
-                kind = MarkKind::Heals;
+                self.close(BarKey::Crashed(*client), point);
+                self.on_restart(*client);
+                kind = MarkKind::Recovery;
             }
             FaultEvent::Down { node } => {
                 let label = Text::new("down", "宕机");
                 self.open(
-                    Open::Down(*node),
-                    Whose::Node(*node),
+                    BarKey::Down(*node),
+                    LaneOwner::Node(*node),
                     0,
                     BarKind::Down,
                     Tone::Fault,
                     point,
                     label,
-                    words.clone(),
+                    description.clone(),
                 );
             }
             FaultEvent::Up { node, .. } => {
-                self.close(Open::Down(*node), point);
-                kind = MarkKind::Heals;
+                self.close(BarKey::Down(*node), point);
+                kind = MarkKind::Recovery;
             }
             FaultEvent::Promoted { node } => {
                 self.promote(point, *node);
                 kind = MarkKind::Promoted;
             }
-            FaultEvent::Cut { from, to } => {
-                let open = Open::Cut(*from.min(to), *from.max(to));
-                self.open(open, Whose::Faults, 0, BarKind::Cut, Tone::Fault, point, label.clone(), words.clone());
+            FaultEvent::Partitioned { from, to } => {
+                let key = BarKey::Partition(*from.min(to), *from.max(to));
+                self.open(
+                    key,
+                    LaneOwner::Faults,
+                    0,
+                    BarKind::Partition,
+                    Tone::Fault,
+                    point,
+                    label.clone(),
+                    description.clone(),
+                );
             }
             FaultEvent::Healed { from, to } => {
-                self.close(Open::Cut(*from.min(to), *from.max(to)), point);
-                kind = MarkKind::Heals;
+                self.close(BarKey::Partition(*from.min(to), *from.max(to)), point);
+                kind = MarkKind::Recovery;
             }
             FaultEvent::Slowed { node, by } => {
-                self.close(Open::Slow(*node), point);
+                self.close(BarKey::Slow(*node), point);
                 if *by == Span::ZERO {
-                    kind = MarkKind::Heals;
+                    kind = MarkKind::Recovery;
                 } else {
                     self.open(
-                        Open::Slow(*node),
-                        Whose::Faults,
+                        BarKey::Slow(*node),
+                        LaneOwner::Faults,
                         0,
                         BarKind::Slow,
                         Tone::Fault,
                         point,
                         label.clone(),
-                        words.clone(),
+                        description.clone(),
                     );
                 }
             }
-            FaultEvent::Stepped { .. } | FaultEvent::Drifts { .. } => kind = MarkKind::ClockStep,
+            FaultEvent::ClockJumped { .. } | FaultEvent::ClockDrifted { .. } => kind = MarkKind::ClockStep,
             FaultEvent::Request { .. }
             | FaultEvent::Reply { .. }
             | FaultEvent::Evicted { .. }
             | FaultEvent::ScriptsFlushed { .. }
             | FaultEvent::Operator { .. } => {}
         }
-        self.mark(Whose::Faults, point, kind, Tone::Fault, Weight::Loud, label, words)
+        self.add_mark(LaneOwner::Faults, point, kind, Tone::Fault, Prominence::High, label, description)
     }
 
-    pub(super) fn clock(&mut self, point: Point, machine: Machine, error: i64) -> Element {
-        self.close(Open::Clock(machine), point);
+    pub(super) fn on_clock_change(&mut self, point: Point, machine: Machine, error: i64) -> Element {
+        self.close(BarKey::Clock(machine), point);
         let name = self.names.machine(machine);
         if error == 0 {
-            let words = tr!("{name}'s clock is accurate", "{name} 的时钟准确", name);
-            return self.note(whose(machine), point, Weight::Quiet, words);
+            let description = tr!("{name}'s clock is accurate", "{name} 的时钟准确", name);
+            return self.add_note(lane_owner(machine), point, Prominence::Low, description);
         }
-        let off = messages::signed(error);
-        let words = tr!("{name}'s clock is off by {off}", "{name} 的时钟偏差 {off}", name, off);
-        let label = tr!("clock {off}", "时钟 {off}", off);
-        self.open(Open::Clock(machine), whose(machine), 0, BarKind::ClockOff, Tone::Fault, point, label, words)
+        let offset = messages::clock_offset(error);
+        let description = tr!("{name}'s clock is off by {offset}", "{name} 的时钟偏差 {offset}", name, offset);
+        let label = tr!("clock {offset}", "时钟 {offset}", offset);
+        self.open(
+            BarKey::Clock(machine),
+            lane_owner(machine),
+            0,
+            BarKind::ClockOffset,
+            Tone::Fault,
+            point,
+            label,
+            description,
+        )
     }
 }
 
-fn lasting(what: Text, length: Option<Span>) -> Text {
-    match length {
-        Some(length) => tr!("{what} {length}", "{what} {length}", what, length = Short(length)),
-        None => what,
+fn with_duration(label: Text, duration: Option<Span>) -> Text {
+    match duration {
+        Some(duration) => tr!("{label} {duration}", "{label} {duration}", label, duration = Short(duration)),
+        None => label,
     }
 }
 
 /// Returns the short label of a fault mark.
 fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
     match fault {
-        FaultEvent::Paused { client, length, .. } => {
+        FaultEvent::Paused { client, duration, .. } => {
             let client = names.client(*client);
-            lasting(tr!("{client} paused", "{client} 暂停", client), *length)
+            with_duration(tr!("{client} paused", "{client} 暂停", client), *duration)
         }
         FaultEvent::Resumed { client } => {
             let client = names.client(*client);
@@ -166,17 +184,17 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
             let node = names.node(*node);
             tr!("{node} promoted", "{node} 升主", node)
         }
-        FaultEvent::Cut { from, to } => {
+        FaultEvent::Partitioned { from, to } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
             tr!("partition {from} | {to}", "分区 {from} | {to}", from, to)
         }
         FaultEvent::Healed { .. } => Text::new("healed", "恢复"),
         FaultEvent::Request { .. } => Text::new("request", "请求"),
         FaultEvent::Reply { .. } => Text::new("reply", "回复"),
-        FaultEvent::Stepped { by, .. } => {
-            tr!("clock {by}", "时钟 {by}", by = messages::signed(*by))
+        FaultEvent::ClockJumped { by, .. } => {
+            tr!("clock {by}", "时钟 {by}", by = messages::clock_offset(*by))
         }
-        FaultEvent::Drifts { ppm, .. } => tr!("drift {ppm} ppm", "漂移 {ppm} ppm", ppm = ppm.to_string()),
+        FaultEvent::ClockDrifted { ppm, .. } => tr!("drift {ppm} ppm", "漂移 {ppm} ppm", ppm = ppm.to_string()),
         FaultEvent::Slowed { node, .. } => {
             let node = names.node(*node);
             tr!("{node} slow", "{node} 变慢", node)
@@ -188,7 +206,7 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
 }
 
 /// Assigns overlapping bars in the fault lane to separate rows.
-pub(super) fn stack(scene: &mut Scene) {
+pub(super) fn assign_rows(scene: &mut Scene) {
     let mut free_from: Vec<Point> = Vec::new();
     for bar in scene.bars.iter_mut().filter(|bar| bar.lane == LaneId(0)) {
         let row = free_from.iter().position(|free| *free <= bar.from).unwrap_or(free_from.len()).min(7);
@@ -200,5 +218,3 @@ pub(super) fn stack(scene: &mut Scene) {
     }
     scene.lanes[0].rows = free_from.len().max(1) as u8;
 }
-//@ Builder.fault on_fault, clock on_clock_change, off offset, lasting with_duration, what label, length duration, stack assign_rows, open key
-//@ words description, whose owner

@@ -6,7 +6,7 @@
 use super::messages::{self, Names};
 use super::signature::{Signature, Signatures};
 use super::{
-    Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, LaneId, Mark, MarkKind, Point, Scene, Weight, Whose,
+    Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene,
 };
 use crate::history::{History, Phase};
 use crate::i18n::{Short, Text};
@@ -14,7 +14,7 @@ use crate::time::{Span, Time};
 use crate::tr;
 
 /// The maximum number of items in a repeating block. Enough to acquire and release on five nodes.
-const LONGEST_BLOCK: usize = 24;
+const MAX_BLOCK_LEN: usize = 24;
 
 /// A client action. An item without a signature cannot be folded and separates repetitions.
 #[derive(Clone)]
@@ -33,9 +33,9 @@ pub(super) fn fold(scene: &mut Scene, history: &History) {
         for items in streams(&items, scene) {
             for (start, block, repeats) in repetitions(&items) {
                 let folded = &items[start + block..start + block * repeats];
-                let Some(told) = tell(scene, names, client, folded, block) else { continue };
+                let Some(summary) = summarize(scene, names, client, folded, block) else { continue };
                 let index = scene.folds.len() as u32;
-                scene.folds.push(told);
+                scene.folds.push(summary);
                 for item in folded {
                     match item.element {
                         Element::Exchange(exchange) => folded_exchanges[exchange as usize] = Some(index),
@@ -48,7 +48,7 @@ pub(super) fn fold(scene: &mut Scene, history: &History) {
     }
     let exchanges = renumber(&folded_exchanges);
     let marks = renumber(&folded_marks);
-    let new = |index: u32, kept: &[Option<u32>], folded: &[Option<u32>], make: fn(u32) -> Element| match kept
+    let remap = |index: u32, kept: &[Option<u32>], folded: &[Option<u32>], make: fn(u32) -> Element| match kept
         [index as usize]
     {
         Some(index) => make(index),
@@ -56,13 +56,13 @@ pub(super) fn fold(scene: &mut Scene, history: &History) {
     };
     for owner in &mut scene.owners {
         *owner = match *owner {
-            Element::Exchange(index) => new(index, &exchanges, &folded_exchanges, Element::Exchange),
-            Element::Mark(index) => new(index, &marks, &folded_marks, Element::Mark),
+            Element::Exchange(index) => remap(index, &exchanges, &folded_exchanges, Element::Exchange),
+            Element::Mark(index) => remap(index, &marks, &folded_marks, Element::Mark),
             other => other,
         };
     }
-    keep(&mut scene.exchanges, &folded_exchanges);
-    keep(&mut scene.marks, &folded_marks);
+    remove_folded(&mut scene.exchanges, &folded_exchanges);
+    remove_folded(&mut scene.marks, &folded_marks);
 }
 
 /// Returns each client's actions in event order, indexed by client id.
@@ -70,12 +70,12 @@ fn items_by_client(scene: &Scene, history: &History) -> Vec<Vec<Item>> {
     let signatures = Signatures::new(scene, history);
     let clients: Vec<LaneId> = (0..scene.lanes.len() as u16)
         .map(LaneId)
-        .filter(|lane| matches!(scene.lanes[usize::from(lane.0)].whose, Whose::Client(_)))
+        .filter(|lane| matches!(scene.lanes[usize::from(lane.0)].owner, LaneOwner::Client(_)))
         .collect();
     let mut items: Vec<Vec<Item>> = clients.iter().map(|_| Vec::new()).collect();
     let mut push = |lane: LaneId, item: Item| {
-        if let Some(place) = clients.iter().position(|client| *client == lane) {
-            items[place].push(item);
+        if let Some(position) = clients.iter().position(|client| *client == lane) {
+            items[position].push(item);
         }
     };
     for (index, exchange) in scene.exchanges.iter().enumerate() {
@@ -88,7 +88,7 @@ fn items_by_client(scene: &Scene, history: &History) -> Vec<Vec<Item>> {
     }
     for (index, bar) in scene.bars.iter().enumerate() {
         let element = Element::Bar(index as u32);
-        for event in turns(bar) {
+        for event in boundaries(bar) {
             push(bar.lane, Item { element, event, signature: None });
         }
     }
@@ -122,13 +122,13 @@ fn streams(items: &[Item], scene: &Scene) -> [Vec<Item>; 2] {
 
 /// Returns whether a mark reports the result of a renewal or release.
 fn is_outcome(mark: &Mark) -> bool {
-    mark.kind == MarkKind::Renewed || (mark.kind == MarkKind::Refused && mark.weight < Weight::Loud)
+    mark.kind == MarkKind::Renewed || (mark.kind == MarkKind::Failed && mark.prominence < Prominence::High)
 }
 
 /// Returns the events of `bar` that a fold must not cross.
-fn turns(bar: &Bar) -> impl Iterator<Item = u32> {
-    let turn = matches!(bar.kind, BarKind::Section | BarKind::Paused | BarKind::Dead);
-    [bar.from.event, bar.until.event].into_iter().filter(move |_| turn)
+fn boundaries(bar: &Bar) -> impl Iterator<Item = u32> {
+    let is_boundary = matches!(bar.kind, BarKind::Section | BarKind::Paused | BarKind::Crashed);
+    [bar.from.event, bar.until.event].into_iter().filter(move |_| is_boundary)
 }
 
 /// Returns `(start, length, count)` for each non-overlapping block that occurs at least three times in a row.
@@ -136,7 +136,7 @@ fn repetitions(items: &[Item]) -> Vec<(usize, usize, usize)> {
     let mut found = Vec::new();
     let mut start = 0;
     while start < items.len() {
-        let best = (1..=LONGEST_BLOCK).find_map(|block| {
+        let best = (1..=MAX_BLOCK_LEN).find_map(|block| {
             let repeats = repeats_at(items, start, block);
             (repeats >= 3).then_some((block, repeats))
         });
@@ -154,7 +154,7 @@ fn repetitions(items: &[Item]) -> Vec<(usize, usize, usize)> {
 /// Returns the number of consecutive occurrences of the `block` items at `start`.
 fn repeats_at(items: &[Item], start: usize, block: usize) -> usize {
     let same = |index: usize| match (items.get(index), items.get(index + block)) {
-        (Some(one), Some(next)) => one.signature.is_some() && one.signature == next.signature,
+        (Some(item), Some(next)) => item.signature.is_some() && item.signature == next.signature,
         _ => false,
     };
     let matching = (start..).take_while(|index| same(*index)).count();
@@ -162,7 +162,7 @@ fn repeats_at(items: &[Item], start: usize, block: usize) -> usize {
 }
 
 /// Builds the fold for `folded`, or returns `None` if there is nothing to display.
-fn tell(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: usize) -> Option<Fold> {
+fn summarize(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: usize) -> Option<Fold> {
     let requests: Vec<&Exchange> = folded
         .iter()
         .filter_map(|item| match item.element {
@@ -171,21 +171,21 @@ fn tell(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: 
         })
         .collect();
     let (Some(first), Some(last)) = (requests.first().copied(), requests.last().copied()) else {
-        return tell_notes(scene, folded, block);
+        return summarize_marks(scene, folded, block);
     };
     let count = (folded.len() / block) as u32;
-    let a_block = requests.len() / count as usize;
+    let requests_per_block = requests.len() / count as usize;
     let name = names.client(crate::wire::ClientId(client as u16));
-    let every = interval(requests.iter().step_by(a_block.max(1)).map(|request| request.sent.at))
+    let every = interval(requests.iter().step_by(requests_per_block.max(1)).map(|request| request.sent.at))
         .map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)));
     let until = requests.iter().map(|request| request.last()).fold(last.last(), Point::max);
-    let each = match a_block {
-        1 => answered(first, &first.asked),
+    let block_text = match requests_per_block {
+        1 => with_result(first, &first.request),
         2..=4 => {
-            let all = requests[..a_block].iter().map(|request| answered(request, &request.label));
+            let all = requests[..requests_per_block].iter().map(|request| with_result(request, &request.label));
             all.reduce(|left, right| tr!("{left}, {right}", "{left}、{right}", left, right))?
         }
-        _ => tr!("{count} requests each", "每次 {count} 个请求", count = a_block.to_string()),
+        _ => tr!("{count} requests each", "每次 {count} 个请求", count = requests_per_block.to_string()),
     };
     let effect = requests
         .iter()
@@ -208,37 +208,42 @@ fn tell(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: 
         until,
         count,
         label,
-        words: tr!(
-            "{name} {verb} {count} more times{every}, until {at}: {each}{effect}",
-            "{name} 又{verb} {count} 次{every}，直到 {at}：{each}{effect}",
+        description: tr!(
+            "{name} {verb} {count} more times{every}, until {at}: {block_text}{effect}",
+            "{name} 又{verb} {count} 次{every}，直到 {at}：{block_text}{effect}",
             name,
             verb,
             count,
             every,
             at = until.at,
-            each,
+            block_text,
             effect
         ),
     })
 }
 
 /// Formats a request with its result.
-fn answered(request: &Exchange, asked: &Text) -> Text {
-    match (request.target, &request.answer, request.missed) {
-        (ExchangeTarget::Reading, ..) => request.label.clone(),
-        (ExchangeTarget::Changing(_), Some(answer), _) => answer.clone(),
-        (_, Some(answer), _) => tr!("{asked} → {answer}", "{asked} → {answer}", asked, answer),
-        (_, None, Some((_, why))) => {
-            tr!("{asked} ({why})", "{asked}（{why}）", asked, why = messages::loss(why))
+fn with_result(request: &Exchange, request_text: &Text) -> Text {
+    match (request.target, &request.reply, request.failure) {
+        (ExchangeTarget::Read, ..) => request.label.clone(),
+        (ExchangeTarget::Write(_), Some(reply), _) => reply.clone(),
+        (_, Some(reply), _) => tr!("{request_text} → {reply}", "{request_text} → {reply}", request_text, reply),
+        (_, None, Some((_, reason))) => {
+            tr!(
+                "{request_text} ({reason})",
+                "{request_text}（{reason}）",
+                request_text,
+                reason = messages::loss(reason)
+            )
         }
-        (_, None, None) => asked.clone(),
+        (_, None, None) => request_text.clone(),
     }
 }
 
 /// Builds a fold of marks without requests, such as acquires that fail locally.
-fn tell_notes(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
+fn summarize_marks(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
     let marks = folded.iter().filter_map(|item| match item.element {
-        Element::Mark(index) => Some(&scene.marks[index as usize]).filter(|mark| mark.weight > Weight::Quiet),
+        Element::Mark(index) => Some(&scene.marks[index as usize]).filter(|mark| mark.prominence > Prominence::Low),
         _ => None,
     });
     let (first, last) = (marks.clone().next()?, marks.clone().next_back()?);
@@ -256,13 +261,13 @@ fn tell_notes(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
         until: last.at,
         count,
         label: tr!("{count} times", "{count} 次", count = count.to_string()),
-        words: tr!(
-            "{count} more times{every}, until {until}: {words}",
-            "又 {count} 次{every}，直到 {until}：{words}",
+        description: tr!(
+            "{count} more times{every}, until {until}: {description}",
+            "又 {count} 次{every}，直到 {until}：{description}",
             count = count.to_string(),
             every,
             until = last.at.at,
-            words = first.words
+            description = first.description
         ),
     })
 }
@@ -287,9 +292,7 @@ fn renumber(folded: &[Option<u32>]) -> Vec<Option<u32>> {
     folded.iter().map(&mut number).collect()
 }
 
-fn keep<T>(elements: &mut Vec<T>, folded: &[Option<u32>]) {
+fn remove_folded<T>(elements: &mut Vec<T>, folded: &[Option<u32>]) {
     let mut folded = folded.iter();
     elements.retain(|_| folded.next().is_some_and(Option::is_none));
 }
-//@ LONGEST_BLOCK MAX_BLOCK_LEN, told summary, tell summarize, tell_notes summarize_marks, place position, turns boundaries, turn is_boundary, a_block requests_per_block, each block_text, answered with_result, asked request_text, answer reply, why reason, keep remove_folded, new remap, one item
-//@ words description

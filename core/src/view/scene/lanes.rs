@@ -1,6 +1,6 @@
 //! Creates the lanes of a scene.
 
-use super::{Lane, LaneId, Whose};
+use super::{Lane, LaneId, LaneOwner};
 use crate::history::{Guard, Header, Machine, NodeRole, ResourceKind};
 use crate::i18n::Text;
 use crate::tr;
@@ -8,16 +8,16 @@ use crate::wire::{ClientId, LockId, NodeId};
 
 /// Returns the lanes in display order: faults, clients, quorum locks, servers, resource.
 pub(super) fn lanes(header: &Header) -> Vec<Lane> {
-    let lane = |whose, name, words| Lane { whose, name, words, rows: 1 };
+    let lane = |owner, name, description| Lane { owner, name, description, rows: 1 };
     let mut lanes = vec![lane(
-        Whose::Faults,
+        LaneOwner::Faults,
         Text::new("faults", "故障"),
         Text::new("Injected faults and recoveries.", "注入的故障及其恢复。"),
     )];
     for (index, client) in header.clients.iter().enumerate() {
         let name = &client.name;
         lanes.push(lane(
-            Whose::Client(ClientId(index as u16)),
+            LaneOwner::Client(ClientId(index as u16)),
             Text::same(name),
             tr!(
                 "Client {name}: its actions and its view of the lock.",
@@ -26,11 +26,11 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
             ),
         ));
     }
-    if decided_together(header) {
+    if uses_quorum(header) {
         for (index, lock) in header.locks.iter().enumerate() {
             let key = &lock.key;
             lanes.push(lane(
-                Whose::Lock(LockId(index as u8)),
+                LaneOwner::Lock(LockId(index as u8)),
                 Text::same(key),
                 tr!(
                     "The holder of {key}, according to a quorum of the nodes.",
@@ -42,34 +42,34 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
     }
     for (index, node) in header.nodes.iter().enumerate() {
         let name = &node.name;
-        let words = match node.role {
+        let description = match node.role {
             NodeRole::Master => tr!("Server {name}, the master.", "服务器 {name}，主节点。", name),
             NodeRole::Replica => tr!("Server {name}, a replica.", "服务器 {name}，副本。", name),
             NodeRole::Independent => {
                 tr!("Server {name}, an independent node.", "服务器 {name}，独立节点。", name)
             }
         };
-        lanes.push(lane(Whose::Node(NodeId(index as u8)), Text::same(name), words));
+        lanes.push(lane(LaneOwner::Node(NodeId(index as u8)), Text::same(name), description));
     }
-    lanes.push(lane(Whose::Resource, resource_name(header.resource.kind), guard_words(header.resource.guard)));
+    lanes.push(lane(LaneOwner::Resource, resource_name(header.resource.kind), describe_guard(header.resource.guard)));
     lanes
 }
 
 /// Returns whether the holder is determined by a quorum of independent nodes.
-pub(super) fn decided_together(header: &Header) -> bool {
+pub(super) fn uses_quorum(header: &Header) -> bool {
     header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count() > 1
 }
 
 /// Returns the lane of `owner`, or the fault lane if there is none.
-pub(super) fn lane_of(lanes: &[Lane], whose: Whose) -> LaneId {
-    LaneId(lanes.iter().position(|lane| lane.whose == whose).unwrap_or(0) as u16)
+pub(super) fn lane_of(lanes: &[Lane], owner: LaneOwner) -> LaneId {
+    LaneId(lanes.iter().position(|lane| lane.owner == owner).unwrap_or(0) as u16)
 }
 
-pub(super) fn whose(machine: Machine) -> Whose {
+pub(super) fn lane_owner(machine: Machine) -> LaneOwner {
     match machine {
-        Machine::Client(client) => Whose::Client(client),
-        Machine::Node(node) => Whose::Node(node),
-        Machine::Resource => Whose::Resource,
+        Machine::Client(client) => LaneOwner::Client(client),
+        Machine::Node(node) => LaneOwner::Node(node),
+        Machine::Resource => LaneOwner::Resource,
     }
 }
 
@@ -82,7 +82,7 @@ fn resource_name(kind: ResourceKind) -> Text {
     }
 }
 
-fn guard_words(guard: Guard) -> Text {
+fn describe_guard(guard: Guard) -> Text {
     match guard {
         Guard::None => Text::new(
             "The protected resource. It has no guard and accepts requests from any client.",
@@ -109,5 +109,3 @@ fn guard_words(guard: Guard) -> Text {
         ),
     }
 }
-//@ decided_together uses_quorum, guard_words describe_guard, whose lane_owner, lanes.whose owner, lane_of.whose owner
-//@ words description

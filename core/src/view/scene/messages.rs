@@ -3,8 +3,8 @@
 use unicode_width::UnicodeWidthStr;
 
 use crate::history::{
-    CellId, Code, Effect, EndReason, FaultEvent, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason, Machine,
-    Operation, Outcome, Refusal, Token, Trouble,
+    CellId, CodeLocation, Effect, EndReason, FaultEvent, GrantEnd, Guard, Header, KeyChange, LeaveReason, LockFailure,
+    LossReason, Machine, MessageFault, Operation, Outcome, Token,
 };
 use crate::i18n::{Short, Text};
 use crate::time::{Span, Time};
@@ -12,7 +12,7 @@ use crate::tr;
 use crate::wire::{ClientId, Command, NodeId, Reply};
 
 /// The maximum display width of a command argument, in columns.
-const LONGEST_WORD: usize = 28;
+const MAX_ARG_WIDTH: usize = 28;
 
 /// Looks up client and server names, with a placeholder for unknown ids.
 #[derive(Clone, Copy)]
@@ -42,55 +42,55 @@ impl Names<'_> {
     }
 
     /// Formats a command, replacing a script with its name and truncating long arguments.
-    pub fn command(self, command: &Command, code: Option<Code>) -> String {
+    pub fn command(self, command: &Command, code: Option<CodeLocation>) -> String {
         if command.is_sql() {
             return command.to_string();
         }
         let name = command.name();
-        let mut words = Vec::new();
-        for (index, word) in command.words().iter().enumerate() {
+        let mut args = Vec::new();
+        for (index, arg) in command.args().iter().enumerate() {
             let is_script = index == 1 && matches!(name.as_str(), "EVAL" | "EVALSHA" | "EVAL_RO" | "EVALSHA_RO");
-            words.push(match is_script {
+            args.push(match is_script {
                 true => self.script(code).unwrap_or_else(|| "<script>".into()),
-                false => shorten(&Command::new([word]).to_string()),
+                false => shorten(&Command::new([arg]).to_string()),
             });
         }
-        words.join(" ")
+        args.join(" ")
     }
 
     /// Returns a short label, such as `SET NX` or `@release`.
-    pub fn command_label(self, command: &Command, code: Option<Code>) -> String {
+    pub fn command_label(self, command: &Command, code: Option<CodeLocation>) -> String {
         let name = command.name();
-        let flag = |flag: &str| command.words().iter().skip(1).any(|word| word.eq_ignore_ascii_case(flag.as_bytes()));
+        let flag = |flag: &str| command.args().iter().skip(1).any(|arg| arg.eq_ignore_ascii_case(flag.as_bytes()));
         match name.as_str() {
             "SET" if flag("NX") => "SET NX".into(),
             "SELECT" if flag("FOR") => "SELECT FOR UPDATE".into(),
-            "SELECT" if command.is_sql() => called(command).unwrap_or(name),
+            "SELECT" if command.is_sql() => pg_function(command).unwrap_or(name),
             "EVAL" | "EVALSHA" => self.script(code).unwrap_or(name),
             _ => shorten(&name),
         }
     }
 
     /// Returns the name of the script on a line of the lock definition, such as `@renew`.
-    fn script(self, code: Option<Code>) -> Option<String> {
-        let line = self.0.listing.lines().nth(usize::from(code?.line).checked_sub(1)?)?;
-        line.split_whitespace().find(|word| word.starts_with('@')).map(str::to_owned)
+    fn script(self, code: Option<CodeLocation>) -> Option<String> {
+        let line = self.0.definition.lines().nth(usize::from(code?.line).checked_sub(1)?)?;
+        line.split_whitespace().find(|arg| arg.starts_with('@')).map(str::to_owned)
     }
 }
 
 /// Returns the function name in `SELECT pg_...(...)`.
-fn called(command: &Command) -> Option<String> {
-    let (function, _) = command.word(1)?.split_once('(')?;
+fn pg_function(command: &Command) -> Option<String> {
+    let (function, _) = command.arg(1)?.split_once('(')?;
     function.starts_with("pg_").then(|| shorten(function))
 }
 
-fn shorten(word: &str) -> String {
-    if word.width() <= LONGEST_WORD {
-        return word.to_owned();
+fn shorten(arg: &str) -> String {
+    if arg.width() <= MAX_ARG_WIDTH {
+        return arg.to_owned();
     }
     let mut short = String::new();
-    for char in word.chars() {
-        if short.width() >= LONGEST_WORD - 2 {
+    for char in arg.chars() {
+        if short.width() >= MAX_ARG_WIDTH - 2 {
             break;
         }
         short.push(char);
@@ -103,22 +103,22 @@ pub(super) fn reply(reply: &Reply) -> String {
     match reply {
         Reply::Integer(number) => number.to_string(),
         Reply::Nil | Reply::NilArray => "nil".into(),
-        Reply::Error(text) => shorten_sentence(text),
+        Reply::Error(text) => shorten_reply(text),
         Reply::Array(items) if is_confirmation(items) => "done".into(),
-        other => shorten_sentence(&other.to_string()),
+        other => shorten_reply(&other.to_string()),
     }
 }
 
 /// Returns whether `items` acknowledge a SUBSCRIBE or UNSUBSCRIBE.
 fn is_confirmation(items: &[Reply]) -> bool {
     let confirms = |item: &Reply| match item {
-        Reply::Array(words) => words.first().and_then(Reply::text).is_some_and(|word| word.ends_with("subscribe")),
+        Reply::Array(args) => args.first().and_then(Reply::text).is_some_and(|arg| arg.ends_with("subscribe")),
         _ => false,
     };
     !items.is_empty() && items.iter().all(confirms)
 }
 
-fn shorten_sentence(text: &str) -> String {
+fn shorten_reply(text: &str) -> String {
     match text.char_indices().nth(60) {
         Some((cut, _)) => format!("{}…", &text[..cut]),
         None => text.to_owned(),
@@ -127,7 +127,7 @@ fn shorten_sentence(text: &str) -> String {
 
 pub(super) fn token(token: &Token) -> String {
     match token {
-        Token::Number(number) => number.to_string(),
+        Token::Fencing(number) => number.to_string(),
         Token::Opaque(text) => shorten(text),
     }
 }
@@ -158,9 +158,9 @@ pub(in crate::view) fn value(text: &str) -> Text {
 pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
     let operation = effect.operation;
     match &effect.outcome {
-        Outcome::Accepted(effected) => {
-            let value = value(&effected.value);
-            let version = effected.version;
+        Outcome::Accepted(result) => {
+            let value = value(&result.value);
+            let version = result.version;
             match operation {
                 Operation::Read => tr!(
                     "{value} (version {version})",
@@ -176,27 +176,27 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
                 ),
             }
         }
-        Outcome::Refused { because } => {
-            let because = shorten(because);
+        Outcome::Rejected { conflict: detail } => {
+            let detail = shorten(detail);
             match guard {
                 Guard::Fencing if effect.token.is_none() => {
                     Text::new("rejected: no fencing token", "拒绝：未携带防护令牌")
                 }
                 Guard::Fencing => {
-                    tr!("rejected: already saw token {because}", "拒绝：已经见过令牌 {because}", because)
+                    tr!("rejected: already saw token {detail}", "拒绝：已经见过令牌 {detail}", detail)
                 }
                 Guard::Version => {
-                    tr!("rejected: current version is {because}", "拒绝：版本已经是 {because}", because)
+                    tr!("rejected: current version is {detail}", "拒绝：版本已经是 {detail}", detail)
                 }
                 Guard::Timestamp => tr!(
-                    "rejected: last modified at {because} (writer's clock)",
-                    "拒绝：按写入者的时钟，修改于 {because}",
-                    because
+                    "rejected: last modified at {detail} (writer's clock)",
+                    "拒绝：按写入者的时钟，修改于 {detail}",
+                    detail
                 ),
                 Guard::UniqueKey => {
-                    tr!("rejected: {because} already exists", "拒绝：{because} 已经存在", because)
+                    tr!("rejected: {detail} already exists", "拒绝：{detail} 已经存在", detail)
                 }
-                Guard::StateMachine | Guard::None => tr!("rejected: {because}", "拒绝：{because}", because),
+                Guard::StateMachine | Guard::None => tr!("rejected: {detail}", "拒绝：{detail}", detail),
             }
         }
         Outcome::SoldOut => Text::new("sold out", "已售罄"),
@@ -206,32 +206,32 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
 /// Returns a short label for the resource's reply.
 pub(super) fn effect_label(operation: Operation, outcome: &Outcome) -> Text {
     match (outcome, operation) {
-        (Outcome::Accepted(effected), Operation::Read) => {
-            tr!("reads {value}", "读到 {value}", value = value(&effected.value))
+        (Outcome::Accepted(result), Operation::Read) => {
+            tr!("reads {value}", "读到 {value}", value = value(&result.value))
         }
-        (Outcome::Accepted(effected), _) => tr!("now {value}", "变为 {value}", value = value(&effected.value)),
-        (Outcome::Refused { .. }, _) => Text::new("rejected", "被拒绝"),
+        (Outcome::Accepted(result), _) => tr!("now {value}", "变为 {value}", value = value(&result.value)),
+        (Outcome::Rejected { .. }, _) => Text::new("rejected", "被拒绝"),
         (Outcome::SoldOut, _) => Text::new("sold out", "已售罄"),
     }
 }
 
-pub(super) fn refusal(why: &Refusal) -> Text {
-    match why {
-        Refusal::Held => Text::new("already held", "锁已被占用"),
-        Refusal::Expired => Text::new("lease already expired", "租约已过期"),
-        Refusal::NoQuorum => Text::new("no quorum", "未达到多数派"),
-        Refusal::NotHolder => Text::new("not the holder", "不是持有者"),
-        Refusal::TimedOut => Text::new("timed out", "等待回复超时"),
-        Refusal::Disconnected => Text::new("connection lost", "连接中断"),
-        Refusal::Error(code) if **code == *Refusal::UNEXPECTED => {
+pub(super) fn refusal(reason: &LockFailure) -> Text {
+    match reason {
+        LockFailure::Held => Text::new("already held", "锁已被占用"),
+        LockFailure::Expired => Text::new("lease already expired", "租约已过期"),
+        LockFailure::NoQuorum => Text::new("no quorum", "未达到多数派"),
+        LockFailure::NotHolder => Text::new("not the holder", "不是持有者"),
+        LockFailure::TimedOut => Text::new("timed out", "等待回复超时"),
+        LockFailure::Disconnected => Text::new("connection lost", "连接中断"),
+        LockFailure::Error(code) if **code == *LockFailure::UNEXPECTED => {
             tr!("unexpected reply", "意外的回复")
         }
-        Refusal::Error(code) => tr!("error {code}", "错误 {code}", code),
+        LockFailure::Error(code) => tr!("error {code}", "错误 {code}", code),
     }
 }
 
-pub(in crate::view) fn loss(why: LossReason) -> Text {
-    match why {
+pub(in crate::view) fn loss(reason: LossReason) -> Text {
+    match reason {
         LossReason::RequestLost => Text::new("request lost", "请求丢失"),
         LossReason::ReplyLost => Text::new("reply lost", "回复丢失"),
         LossReason::Disconnected => Text::new("connection lost", "连接中断"),
@@ -239,11 +239,11 @@ pub(in crate::view) fn loss(why: LossReason) -> Text {
     }
 }
 
-pub(super) fn left(client: &str, why: LeaveReason) -> Text {
-    match why {
+pub(super) fn left_section(client: &str, reason: LeaveReason) -> Text {
+    match reason {
         LeaveReason::Releasing => tr!("{client} leaves the critical section", "{client} 离开临界区", client),
-        LeaveReason::Died => tr!("{client} crashes in the critical section", "{client} 在临界区内崩溃", client),
-        LeaveReason::Stopped => tr!("{client} stops working", "{client} 停止工作", client),
+        LeaveReason::Crashed => tr!("{client} crashes in the critical section", "{client} 在临界区内崩溃", client),
+        LeaveReason::Aborted => tr!("{client} stops working", "{client} 停止工作", client),
     }
 }
 
@@ -257,37 +257,59 @@ pub(super) enum Remover<'a> {
     Successor(&'a str),
     Operator,
     /// No command, as when a replica applies its master's deletion.
-    Nobody,
+    Server,
 }
 
 /// Describes the end of a lease. `key_suffix` names the lock if the run has several.
-pub(super) fn lease_ended(holder: &str, on: &Text, why: GrantEnd, by: Remover<'_>) -> Text {
-    match (why, by) {
+pub(super) fn lease_ended(holder: &str, key_suffix: &Text, reason: GrantEnd, by: Remover<'_>) -> Text {
+    match (reason, by) {
         (GrantEnd::Expired, _) => {
-            tr!("{holder}'s lease{on} expires", "{holder} 的租约{on}到期", holder, on)
+            tr!("{holder}'s lease{key_suffix} expires", "{holder} 的租约{key_suffix}到期", holder, key_suffix)
         }
-        (GrantEnd::Vanished, _) => {
-            tr!("{holder}'s lease{on} is lost", "{holder} 的租约{on}丢失", holder, on)
+        (GrantEnd::Lost, _) => {
+            tr!("{holder}'s lease{key_suffix} is lost", "{holder} 的租约{key_suffix}丢失", holder, key_suffix)
         }
         (GrantEnd::Removed, Remover::Holder) => {
-            tr!("{holder}'s lease{on} is released", "{holder} 的租约{on}已释放", holder, on)
+            tr!("{holder}'s lease{key_suffix} is released", "{holder} 的租约{key_suffix}已释放", holder, key_suffix)
         }
         (GrantEnd::Removed, Remover::Successor(by)) => {
-            tr!("{by} takes over {holder}'s lease{on}", "{by} 抢占了 {holder} 的租约{on}", by, holder, on)
+            tr!(
+                "{by} takes over {holder}'s lease{key_suffix}",
+                "{by} 抢占了 {holder} 的租约{key_suffix}",
+                by,
+                holder,
+                key_suffix
+            )
         }
         (GrantEnd::Removed, Remover::Client(by)) => {
-            tr!("{by} deletes {holder}'s lease{on}", "{by} 删除了 {holder} 的租约{on}", by, holder, on)
+            tr!(
+                "{by} deletes {holder}'s lease{key_suffix}",
+                "{by} 删除了 {holder} 的租约{key_suffix}",
+                by,
+                holder,
+                key_suffix
+            )
         }
-        (GrantEnd::Removed, Remover::Nobody) => {
-            tr!("{holder}'s lease{on} is deleted", "{holder} 的租约{on}结束：记录已被删除", holder, on)
+        (GrantEnd::Removed, Remover::Server) => {
+            tr!(
+                "{holder}'s lease{key_suffix} is deleted",
+                "{holder} 的租约{key_suffix}结束：记录已被删除",
+                holder,
+                key_suffix
+            )
         }
         (GrantEnd::Removed, Remover::Operator) => {
-            tr!("an operator deletes {holder}'s lease{on}", "运维人员删除了 {holder} 的租约{on}", holder, on)
+            tr!(
+                "an operator deletes {holder}'s lease{key_suffix}",
+                "运维人员删除了 {holder} 的租约{key_suffix}",
+                holder,
+                key_suffix
+            )
         }
     }
 }
 
-pub(super) fn lease_until(ends: Option<Time>) -> Text {
+pub(super) fn lease_expiry(ends: Option<Time>) -> Text {
     match ends {
         Some(ends) => tr!("expires at {ends}", "持续到 {ends}", ends),
         None => Text::new("has no TTL", "永不到期"),
@@ -301,45 +323,46 @@ pub(super) fn key_changed(node: &str, key: &str, change: KeyChange) -> Text {
         KeyChange::Deleted => tr!("{key} is deleted on {node}", "{key} 在 {node} 上被删除", key, node),
         KeyChange::Expired => tr!("{key} expires on {node}", "{key} 在 {node} 上过期", key, node),
         KeyChange::Evicted => tr!("{node} evicts {key}", "{node} 淘汰了 {key}", node, key),
-        KeyChange::Vanished => tr!("{key} is lost on {node}", "{key} 在 {node} 上丢失", key, node),
+        KeyChange::Lost => tr!("{key} is lost on {node}", "{key} 在 {node} 上丢失", key, node),
     }
 }
 
-pub(super) fn ended(why: EndReason) -> Text {
-    match why {
-        EndReason::Quiet => Text::new("the run ends: no events remain", "运行结束：没有待处理的事件"),
-        EndReason::Until => Text::new("the run ends: time limit reached", "运行结束：达到时间上限"),
-        EndReason::Bound => Text::new("the run is truncated: limit reached", "运行被截断：达到上限"),
+pub(super) fn run_ended(reason: EndReason) -> Text {
+    match reason {
+        EndReason::Idle => Text::new("the run ends: no events remain", "运行结束：没有待处理的事件"),
+        EndReason::TimeLimit => Text::new("the run ends: time limit reached", "运行结束：达到时间上限"),
+        EndReason::EventLimit => Text::new("the run is truncated: limit reached", "运行被截断：达到上限"),
     }
 }
 
 /// Formats a signed clock offset, such as `+3s` or `-250ms`.
-pub(in crate::view) fn signed(micros: i64) -> Text {
+pub(in crate::view) fn clock_offset(micros: i64) -> Text {
     let sign = if micros < 0 { "-" } else { "+" };
     tr!("{sign}{span}", "{sign}{span}", sign, span = Short(Span(micros.unsigned_abs())))
 }
 
-fn trouble(trouble: Trouble) -> Text {
-    match trouble {
-        Trouble::Lost => Text::new("is lost", "丢失"),
-        Trouble::Delayed(span) => tr!("is delayed by {span}", "延迟 {span}", span = Short(span)),
-        Trouble::Doubled => Text::new("is delivered twice", "到达两次"),
+fn message_fault(message_fault: MessageFault) -> Text {
+    match message_fault {
+        MessageFault::Lost => Text::new("is lost", "丢失"),
+        MessageFault::Delayed(span) => tr!("is delayed by {span}", "延迟 {span}", span = Short(span)),
+        MessageFault::Duplicated => Text::new("is delivered twice", "到达两次"),
     }
 }
 
 /// Describes a fault or recovery.
 pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
     match fault {
-        FaultEvent::Paused { client, task, length } => {
+        FaultEvent::Paused { client, task, duration: length } => {
             let client = names.client(*client);
-            let long = length.map_or(Text::default(), |span| tr!(" for {span}", "，持续 {span}", span = Short(span)));
+            let duration =
+                length.map_or(Text::default(), |span| tr!(" for {span}", "，持续 {span}", span = Short(span)));
             match task {
-                false => tr!("{client} is paused{long}", "{client} 整个进程暂停{long}", client, long),
+                false => tr!("{client} is paused{duration}", "{client} 整个进程暂停{duration}", client, duration),
                 true => tr!(
-                    "{client}'s work is paused{long}; its timers keep running",
-                    "{client} 的工作暂停{long}，定时器照常运行",
+                    "{client}'s work is paused{duration}; its timers keep running",
+                    "{client} 的工作暂停{duration}，定时器照常运行",
                     client,
-                    long
+                    duration
                 ),
             }
         }
@@ -370,7 +393,7 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
             let node = names.node(*node);
             tr!("{node} is promoted to master", "{node} 成为主节点", node)
         }
-        FaultEvent::Cut { from, to } => {
+        FaultEvent::Partitioned { from, to } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
             tr!("{from} is partitioned from {to}", "{from} 与 {to} 之间发生网络分区", from, to)
         }
@@ -378,23 +401,23 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
             let (from, to) = (names.machine(*from), names.machine(*to));
             tr!("the partition between {from} and {to} heals", "{from} 与 {to} 之间网络恢复", from, to)
         }
-        FaultEvent::Request { client, to, trouble: how, .. } => {
-            let (client, to, how) = (names.client(*client), names.machine(*to), trouble(*how));
-            tr!("a request from {client} to {to} {how}", "{client} 发给 {to} 的请求{how}", client, to, how)
+        FaultEvent::Request { client, to, fault: effect, .. } => {
+            let (client, to, effect) = (names.client(*client), names.machine(*to), message_fault(*effect));
+            tr!("a request from {client} to {to} {effect}", "{client} 发给 {to} 的请求{effect}", client, to, effect)
         }
-        FaultEvent::Reply { client, to, trouble: how, .. } => {
-            let (client, to, how) = (names.client(*client), names.machine(*to), trouble(*how));
-            tr!("a reply from {to} to {client} {how}", "{to} 给 {client} 的回复{how}", to, client, how)
+        FaultEvent::Reply { client, to, fault: effect, .. } => {
+            let (client, to, effect) = (names.client(*client), names.machine(*to), message_fault(*effect));
+            tr!("a reply from {to} to {client} {effect}", "{to} 给 {client} 的回复{effect}", to, client, effect)
         }
-        FaultEvent::Stepped { machine, by } => {
-            let (machine, by) = (names.machine(*machine), signed(*by));
+        FaultEvent::ClockJumped { machine, by } => {
+            let (machine, by) = (names.machine(*machine), clock_offset(*by));
             tr!("{machine}'s clock jumps by {by}", "{machine} 的时钟跳变 {by}", machine, by)
         }
-        FaultEvent::Drifts { machine, ppm: 0 } => {
+        FaultEvent::ClockDrifted { machine, ppm: 0 } => {
             let machine = names.machine(*machine);
             tr!("{machine}'s clock stops drifting", "{machine} 的时钟恢复正常走速", machine)
         }
-        FaultEvent::Drifts { machine, ppm } => {
+        FaultEvent::ClockDrifted { machine, ppm } => {
             let machine = names.machine(*machine);
             tr!(
                 "{machine}'s clock drifts by {ppm} ppm",
@@ -425,4 +448,3 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
         }
     }
 }
-//@ LONGEST_WORD MAX_ARG_WIDTH, words args, word arg, called pg_function, shorten_sentence shorten_reply, effected result, because detail, why reason, Nobody Server, on key_suffix, lease_until lease_expiry, ended run_ended, signed clock_offset, trouble message_fault, how effect, long duration, left left_section

@@ -13,7 +13,7 @@ mod messages;
 mod signature;
 
 pub use build::scene;
-pub(super) use messages::{Names, loss, signed, value};
+pub(super) use messages::{Names, clock_offset, loss, value};
 
 use crate::history::{LossReason, Phase};
 use crate::i18n::Text;
@@ -49,20 +49,20 @@ pub struct Scene {
 
 impl Scene {
     /// Returns the lane of `owner`, if there is one.
-    pub fn lane_of(&self, whose: Whose) -> Option<LaneId> {
-        self.lanes.iter().position(|lane| lane.whose == whose).map(|index| LaneId(index as u16))
+    pub fn lane_of(&self, owner: LaneOwner) -> Option<LaneId> {
+        self.lanes.iter().position(|lane| lane.owner == owner).map(|index| LaneId(index as u16))
     }
 
     /// Returns whether anything is drawn on `lane`.
     pub fn is_used(&self, lane: LaneId) -> bool {
         self.bars.iter().any(|bar| bar.lane == lane)
-            || self.marks.iter().any(|mark| mark.lane == lane && mark.weight > Weight::Quiet)
+            || self.marks.iter().any(|mark| mark.lane == lane && mark.prominence > Prominence::Low)
             || self.exchanges.iter().any(|exchange| exchange.client == lane || exchange.server == lane)
             || self.folds.iter().any(|fold| fold.client == lane)
     }
 
     /// Returns the index of the last event that `element` caused at the same instant, such as its reply or a new lease.
-    pub fn settled(&self, element: Element, at: Point) -> u32 {
+    pub fn last_immediate_effect(&self, element: Element, at: Point) -> u32 {
         let mut event = at.event;
         loop {
             let next = event as usize + 1;
@@ -82,12 +82,12 @@ impl Scene {
     }
 
     /// Returns the element's one-sentence description.
-    pub fn words(&self, element: Element) -> &Text {
+    pub fn description(&self, element: Element) -> &Text {
         match element {
-            Element::Bar(index) => &self.bars[index as usize].words,
-            Element::Mark(index) => &self.marks[index as usize].words,
-            Element::Exchange(index) => &self.exchanges[index as usize].words,
-            Element::Fold(index) => &self.folds[index as usize].words,
+            Element::Bar(index) => &self.bars[index as usize].description,
+            Element::Mark(index) => &self.marks[index as usize].description,
+            Element::Exchange(index) => &self.exchanges[index as usize].description,
+            Element::Fold(index) => &self.folds[index as usize].description,
         }
     }
 }
@@ -100,18 +100,18 @@ pub struct LaneId(pub u16);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lane {
     /// The participant that the lane shows.
-    pub whose: Whose,
+    pub owner: LaneOwner,
     /// The display name.
     pub name: Text,
     /// A one-sentence description.
-    pub words: Text,
+    pub description: Text,
     /// The number of rows of bars, at least 1.
     pub rows: u8,
 }
 
 /// The participant that a lane shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Whose {
+pub enum LaneOwner {
     /// Injected faults.
     Faults,
     /// A client.
@@ -167,20 +167,20 @@ pub enum Tone {
     /// A fault.
     Fault,
     /// A violation.
-    Broken,
+    Violation,
     /// A request that the resource rejected.
-    Refused,
+    Rejected,
 }
 
 /// The prominence of a mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Weight {
+pub enum Prominence {
     /// Implied by its context, and shown only at the cursor.
-    Quiet,
+    Low,
     /// Drawn normally.
-    Plain,
+    Normal,
     /// A key event, which gets extra space and label priority.
-    Loud,
+    High,
 }
 
 /// An interval on a lane.
@@ -203,7 +203,7 @@ pub struct Bar {
     /// A short label, which may be empty.
     pub label: Text,
     /// A one-sentence description.
-    pub words: Text,
+    pub description: Text,
 }
 
 /// The state that a bar represents.
@@ -218,7 +218,7 @@ pub enum BarKind {
     /// A client is paused.
     Paused,
     /// A client has crashed.
-    Dead,
+    Crashed,
     /// The lock service records a client as the holder.
     Lease,
     /// A replica or quorum node stores the lock's key.
@@ -228,9 +228,9 @@ pub enum BarKind {
     /// A server is slow.
     Slow,
     /// Two machines cannot reach each other.
-    Cut,
+    Partition,
     /// A clock is offset from the true time.
-    ClockOff,
+    ClockOffset,
 }
 
 /// An instantaneous event on a lane.
@@ -247,11 +247,11 @@ pub struct Mark {
     /// The color.
     pub tone: Tone,
     /// The prominence.
-    pub weight: Weight,
+    pub prominence: Prominence,
     /// A short label, which may be empty.
     pub label: Text,
     /// A one-sentence description.
-    pub words: Text,
+    pub description: Text,
 }
 
 /// The kind of event that a mark represents, which determines its shape.
@@ -264,7 +264,7 @@ pub enum MarkKind {
     /// A client leaves the critical section.
     Left,
     /// A lock operation fails, or a client gives up.
-    Refused,
+    Failed,
     /// A lease is renewed.
     Renewed,
     /// A key or lease expires.
@@ -274,9 +274,9 @@ pub enum MarkKind {
     /// A key or lease is lost, for example in a failover.
     Vanished,
     /// A fault is injected.
-    Strikes,
+    Fault,
     /// A fault ends.
-    Heals,
+    Recovery,
     /// A clock jumps.
     ClockStep,
     /// A server becomes the master.
@@ -297,9 +297,9 @@ pub struct Exchange {
     /// The point at which it was executed, if it was.
     pub executed: Option<Point>,
     /// The point at which the client received the reply, if it did.
-    pub heard: Option<Point>,
+    pub received: Option<Point>,
     /// The point at which the request failed without a reply, and the reason.
-    pub missed: Option<(Point, LossReason)>,
+    pub failure: Option<(Point, LossReason)>,
     /// The kind of request.
     pub target: ExchangeTarget,
     /// The color.
@@ -307,23 +307,23 @@ pub struct Exchange {
     /// A short label.
     pub label: Text,
     /// The full request, with any script replaced by its name.
-    pub asked: Text,
+    pub request: Text,
     /// The reply, if any.
-    pub answer: Option<Text>,
+    pub reply: Option<Text>,
     /// For a blocking command, the description to show until the reply arrives.
-    pub waits: Option<Text>,
+    pub blocked_description: Option<Text>,
     /// Descriptions of immediate effects on the lock service, such as a new lease.
     pub effects: Vec<Text>,
     /// Whether the request changed a lock's holder.
     pub changed_holder: bool,
     /// A one-sentence description.
-    pub words: Text,
+    pub description: Text,
 }
 
 impl Exchange {
     /// Returns the exchange's last known point.
     pub fn last(&self) -> Point {
-        [self.executed, self.heard, self.missed.map(|(point, _)| point)]
+        [self.executed, self.received, self.failure.map(|(point, _)| point)]
             .into_iter()
             .flatten()
             .fold(self.sent, Point::max)
@@ -331,11 +331,11 @@ impl Exchange {
 
     /// Returns whether the request or its reply never arrived.
     pub fn is_lost(&self) -> bool {
-        self.executed.is_none() || self.missed.is_some() && self.heard.is_none()
+        self.executed.is_none() || self.failure.is_some() && self.received.is_none()
     }
 
     /// Returns the point at which the exchange is displayed: its execution, or else its sending.
-    pub fn told_at(&self) -> Point {
+    pub fn anchor(&self) -> Point {
         self.executed.unwrap_or(self.sent)
     }
 }
@@ -346,23 +346,23 @@ pub enum ExchangeTarget {
     /// A command to a server.
     Service(Phase),
     /// A read of the resource.
-    Reading,
+    Read,
     /// A write to the resource, and whether it was accepted (`None` if unknown).
-    Changing(Option<bool>),
+    Write(Option<bool>),
 }
 
 impl std::str::FromStr for Element {
-    type Err = NoElement;
+    type Err = ParseElementError;
 
-    fn from_str(text: &str) -> Result<Element, NoElement> {
-        let (kind, index) = text.split_once('-').ok_or(NoElement)?;
-        let index = index.parse().map_err(|_| NoElement)?;
+    fn from_str(text: &str) -> Result<Element, ParseElementError> {
+        let (kind, index) = text.split_once('-').ok_or(ParseElementError)?;
+        let index = index.parse().map_err(|_| ParseElementError)?;
         match kind {
             "bar" => Ok(Element::Bar(index)),
             "mark" => Ok(Element::Mark(index)),
             "exchange" => Ok(Element::Exchange(index)),
             "fold" => Ok(Element::Fold(index)),
-            _ => Err(NoElement),
+            _ => Err(ParseElementError),
         }
     }
 }
@@ -370,7 +370,7 @@ impl std::str::FromStr for Element {
 /// The error for a string that is not an element id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid element id")]
-pub struct NoElement;
+pub struct ParseElementError;
 
 /// A sequence of repeated client actions, displayed as one element.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -388,7 +388,7 @@ pub struct Fold {
     /// A short label.
     pub label: Text,
     /// A one-sentence description.
-    pub words: Text,
+    pub description: Text,
 }
 
 /// A violation, as shown on the timeline.
@@ -407,7 +407,5 @@ pub struct Highlight {
     /// A short label.
     pub label: Text,
     /// A one-sentence description.
-    pub words: Text,
+    pub description: Text,
 }
-//@ Whose LaneOwner, settled last_immediate_effect, Broken Violation, Tone.Refused Rejected, MarkKind.Refused Failed, Weight Prominence, Quiet Low, Weight.Plain Normal, Loud High, Dead Crashed, Cut Partition, ClockOff ClockOffset, Strikes Fault, Heals Recovery, heard received, missed failure, asked request, answer reply, waits blocked_description, told_at anchor, Reading Read, Changing Write, NoElement ParseElementError
-//@ words description, whose owner, weight prominence

@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
 
 use super::messages::{self, Names};
-use super::{Element, ExchangeTarget, LaneId, MarkKind, Scene, Weight};
-use crate::history::{CellId, ClientEvent, Code, History, LockEvent, LossReason, Outcome, Phase, Refusal, What};
+use super::{Element, ExchangeTarget, LaneId, MarkKind, Prominence, Scene};
+use crate::history::{
+    CellId, ClientEvent, CodeLocation, EventKind, History, LockEvent, LockFailure, LossReason, Outcome, Phase,
+};
 use crate::wire::Command;
 
 /// Actions with equal signatures can be folded together.
@@ -28,7 +30,7 @@ pub(super) struct Content {
     outcome: Option<Discriminant<Outcome>>,
     client_event: Option<Discriminant<ClientEvent>>,
     lock_event: Option<Discriminant<LockEvent>>,
-    refusal: Option<Refusal>,
+    refusal: Option<LockFailure>,
 }
 
 pub(super) struct Signatures<'s> {
@@ -40,7 +42,7 @@ impl<'s> Signatures<'s> {
     pub fn new(scene: &'s Scene, history: &History) -> Signatures<'s> {
         let mut contents: BTreeMap<Element, Content> = BTreeMap::new();
         for (event, element) in history.events.iter().zip(&scene.owners) {
-            contents.entry(*element).or_default().add(Names(&history.header), &event.what);
+            contents.entry(*element).or_default().add(Names(&history.header), &event.kind);
         }
         Signatures { scene, contents }
     }
@@ -48,14 +50,13 @@ impl<'s> Signatures<'s> {
     /// Returns the signature of an exchange, or `None` if it may have changed the resource.
     pub fn exchange(&self, index: usize) -> Option<Signature> {
         let exchange = &self.scene.exchanges[index];
-        if let ExchangeTarget::Service(Phase::Resource) | ExchangeTarget::Changing(None | Some(true)) = exchange.target
-        {
+        if let ExchangeTarget::Service(Phase::Resource) | ExchangeTarget::Write(None | Some(true)) = exchange.target {
             return None;
         }
         Some(Signature::Exchange {
             server: exchange.server,
             target: exchange.target,
-            loss: exchange.missed.map(|(_, reason)| reason),
+            loss: exchange.failure.map(|(_, reason)| reason),
             effects: exchange.effects.len(),
             content: self.contents.get(&Element::Exchange(index as u32))?.clone(),
         })
@@ -64,7 +65,7 @@ impl<'s> Signatures<'s> {
     /// Returns the signature of a mark, or `None` if it is too important to fold.
     pub fn mark(&self, index: usize) -> Option<Signature> {
         let mark = &self.scene.marks[index];
-        let is_key_event = mark.weight == Weight::Loud && mark.kind != MarkKind::Refused;
+        let is_key_event = mark.prominence == Prominence::High && mark.kind != MarkKind::Failed;
         if is_key_event || matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
             return None;
         }
@@ -73,26 +74,26 @@ impl<'s> Signatures<'s> {
 }
 
 impl Content {
-    fn add(&mut self, names: Names<'_>, event: &What) {
+    fn add(&mut self, names: Names<'_>, event: &EventKind) {
         match event {
-            What::Sent { command, code, .. } => self.command = Some(name_and_key(names, command, *code)),
-            What::Executed { command, reply, .. } if self.cell.is_none() => {
+            EventKind::Sent { command, location, .. } => self.command = Some(name_and_key(names, command, *location)),
+            EventKind::Executed { command, reply, .. } if self.cell.is_none() => {
                 self.command.get_or_insert_with(|| name_and_key(names, command, None));
                 self.value = reply.as_ref().map(|reply| reply_pattern(&messages::reply(reply)));
             }
-            What::Got { reply, .. } | What::Pushed { message: reply, .. } if self.cell.is_none() => {
+            EventKind::Received { reply, .. } | EventKind::Pushed { message: reply, .. } if self.cell.is_none() => {
                 self.value = Some(reply_pattern(&messages::reply(reply)));
             }
-            What::Effect(effect) => {
+            EventKind::Effect(effect) => {
                 self.cell = Some(effect.cell);
                 self.outcome = Some(discriminant(&effect.outcome));
                 self.value = match &effect.outcome {
                     Outcome::Accepted(result) => Some(without_digits(&result.value)),
-                    Outcome::Refused { because } => Some(without_digits(because)),
+                    Outcome::Rejected { conflict } => Some(without_digits(conflict)),
                     Outcome::SoldOut => None,
                 };
             }
-            What::Client { event, .. } => self.add_client_event(event),
+            EventKind::Client { event, .. } => self.add_client_event(event),
             _ => {}
         }
     }
@@ -100,14 +101,15 @@ impl Content {
     fn add_client_event(&mut self, event: &ClientEvent) {
         self.client_event.get_or_insert(discriminant(event));
         match event {
-            ClientEvent::Asked { cell, .. } => self.cell = Some(*cell),
+            ClientEvent::ResourceRequest { cell, .. } => self.cell = Some(*cell),
             ClientEvent::Step { step } => self.value = Some(without_digits(step)),
             ClientEvent::Lock { event, .. } => {
                 self.lock_event = Some(discriminant(event));
-                if let LockEvent::Refused { why } | LockEvent::ExtendFailed { why } | LockEvent::ReleaseFailed { why } =
-                    event
+                if let LockEvent::AcquireFailed { reason }
+                | LockEvent::RenewFailed { reason }
+                | LockEvent::ReleaseFailed { reason } = event
                 {
-                    self.refusal = Some(why.clone());
+                    self.refusal = Some(reason.clone());
                 }
             }
             _ => {}
@@ -115,9 +117,9 @@ impl Content {
     }
 }
 
-fn name_and_key(names: Names<'_>, command: &Command, code: Option<Code>) -> (String, String) {
+fn name_and_key(names: Names<'_>, command: &Command, code: Option<CodeLocation>) -> (String, String) {
     let key_index = if command.name().starts_with("EVAL") { 3 } else { 1 };
-    (names.command_label(command, code), command.word(key_index).unwrap_or_default().to_owned())
+    (names.command_label(command, code), command.arg(key_index).unwrap_or_default().to_owned())
 }
 
 /// Ignores TTLs and tokens in a reply, but keeps single-digit status codes such as 0 and 1.

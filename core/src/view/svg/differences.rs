@@ -1,68 +1,72 @@
 //! Draws a circled ≠ on elements that differ from another run.
 
-use super::Pen;
+use super::Renderer;
 use super::labels::Rect;
-use super::layout::{BAR, BAR_STEP};
+use super::layout::{BAR_HEIGHT, BAR_STEP};
 use crate::view::{Difference, Element, Exchange, LaneId};
 
 /// The marker's radius in pixels.
-const RING: i64 = 8;
+const RADIUS: i64 = 8;
 
-impl Pen<'_> {
+impl Renderer<'_> {
     /// Reserves space for the markers. Must run before labels are placed.
     pub(super) fn place_differences(&mut self) {
         let options = self.options;
-        for difference in &options.differing {
-            let Some((lane, x, y)) = self.place_of(*difference) else { continue };
-            let right = self.layout.left + self.layout.width + RING;
-            if !self.is_visible(x, x) || self.is_merged("differs", (lane, lane), x, 2 * RING + 2) {
+        for difference in &options.differences {
+            let Some((lane, x, y)) = self.marker_position(*difference) else { continue };
+            let right = self.layout.left + self.layout.width + RADIUS;
+            if !self.is_visible(x, x) || self.is_merged("differs", (lane, lane), x, 2 * RADIUS + 2) {
                 continue;
             }
             let x = if self.options.zoom.is_none() { x.min(right) } else { x };
-            self.labels.take(Rect { left: x - RING, top: y - RING, right: x + RING, bottom: y + RING });
-            self.unequal.push((x, y));
+            self.labels.reserve(Rect { left: x - RADIUS, top: y - RADIUS, right: x + RADIUS, bottom: y + RADIUS });
+            self.difference_markers.push((x, y));
         }
     }
 
     /// Draws the markers on top of everything else.
     pub(super) fn differences(&mut self) {
         self.out.open("g", &[("class", &"differs"), ("aria-hidden", &"true")]);
-        for (x, y) in std::mem::take(&mut self.unequal) {
-            self.unequal(x, y);
+        for (x, y) in std::mem::take(&mut self.difference_markers) {
+            self.difference_marker(x, y);
         }
         self.out.close();
     }
 
     /// Draws one marker centered on `(x, y)`.
-    pub(super) fn unequal(&mut self, x: i64, y: i64) {
-        self.out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &(RING - 1))]);
+    pub(super) fn difference_marker(&mut self, x: i64, y: i64) {
+        self.out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &(RADIUS - 1))]);
         self.out.leaf("path", &[("d", &format!("M{},{} h8 m0,4 h-8 m1,4 l6,-12", x - 4, y - 2))]);
     }
 
     /// Positions a marker beside an instantaneous element, or on a bar at its midpoint or point of divergence.
-    fn place_of(&self, difference: Difference) -> Option<(LaneId, i64, i64)> {
+    fn marker_position(&self, difference: Difference) -> Option<(LaneId, i64, i64)> {
         let at = self.x_at(difference.at);
-        let beside = |x: i64| if x + 3 * RING > i64::from(self.options.width) { x - 2 * RING } else { x + 2 * RING };
+        let beside =
+            |x: i64| if x + 3 * RADIUS > i64::from(self.options.width) { x - 2 * RADIUS } else { x + 2 * RADIUS };
         match difference.element {
             Element::Bar(index) => {
                 let bar = self.scene.bars.get(index as usize)?;
-                let place = self.layout.place(bar.lane)?;
-                let (from, until) = self.in_sight(self.x(bar.from), self.x(bar.until));
+                let bounds = self.layout.bounds(bar.lane)?;
+                let (from, until) = self.clamp_to_viewport(self.x(bar.from), self.x(bar.until));
                 let x = if difference.at == bar.from.at { from + (until - from) / 2 } else { at.clamp(from, until) };
-                Some((bar.lane, x, place.bars + i64::from(bar.row) * BAR_STEP + BAR / 2))
+                Some((bar.lane, x, bounds.bars + i64::from(bar.row) * BAR_STEP + BAR_HEIGHT / 2))
             }
             Element::Exchange(index) => {
                 let exchange: &Exchange = self.scene.exchanges.get(index as usize)?;
-                let place = self.layout.place(exchange.server)?;
-                Some((exchange.server, beside(self.x(exchange.told_at())), place.middle))
+                let bounds = self.layout.bounds(exchange.server)?;
+                Some((exchange.server, beside(self.x(exchange.anchor())), bounds.middle))
             }
             Element::Mark(index) => {
                 let mark = self.scene.marks.get(index as usize)?;
-                let place = self.layout.place(mark.lane)?;
-                Some((mark.lane, beside(self.x(mark.at)), place.bars + i64::from(mark.row) * BAR_STEP + BAR / 2))
+                let bounds = self.layout.bounds(mark.lane)?;
+                Some((
+                    mark.lane,
+                    beside(self.x(mark.at)),
+                    bounds.bars + i64::from(mark.row) * BAR_STEP + BAR_HEIGHT / 2,
+                ))
             }
             Element::Fold(_) => None,
         }
     }
 }
-//@ RING RADIUS, unequal difference_marker, place_of marker_position, place bounds

@@ -1,14 +1,14 @@
 //! Draws the root element, lanes, time axis and cursor.
 
 use super::labels::text_width;
-use super::layout::{BAR, SMALL};
-use super::{Pen, STYLE, StyleSheet, Theme, tone_class};
+use super::layout::{BAR_HEIGHT, LABEL_FONT_SIZE};
+use super::{Renderer, STYLE, StyleSheet, Theme, tone_class};
 use crate::i18n::Localize;
 use crate::time::Time;
 use crate::tr;
-use crate::view::{AxisMode, Tone, Weight, Whose};
+use crate::view::{AxisMode, LaneOwner, Prominence, Tone};
 
-impl Pen<'_> {
+impl Renderer<'_> {
     pub(super) fn begin(&mut self) {
         let height = self.height();
         let width = self.options.width;
@@ -18,7 +18,7 @@ impl Pen<'_> {
             Theme::Dark => "locklab dark",
         };
         let prefix = &self.options.prefix;
-        let (title, story) = (format!("{prefix}title"), format!("{prefix}summary"));
+        let (title, summary_id) = (format!("{prefix}title"), format!("{prefix}summary"));
         self.out.open(
             "svg",
             &[
@@ -29,16 +29,16 @@ impl Pen<'_> {
                 ("width", &width),
                 ("height", &height),
                 ("role", &"img"),
-                ("aria-labelledby", &format!("{title} {story}")),
+                ("aria-labelledby", &format!("{title} {summary_id}")),
                 ("data-left", &self.layout.left),
                 ("data-width", &self.layout.width),
             ],
         );
         let scene_title = self.localize(&self.scene.title).to_owned();
         self.out.text("title", &[("id", &title)], &format!("{scene_title} ({})", self.scene.lock));
-        let words = self.story();
-        self.out.text("desc", &[("id", &story)], &words);
-        if self.options.style == StyleSheet::Inside {
+        let description = self.summary();
+        self.out.text("desc", &[("id", &summary_id)], &description);
+        if self.options.style == StyleSheet::Embedded {
             self.out.raw("<style>\n");
             self.out.raw(STYLE);
             self.out.raw("</style>\n");
@@ -55,7 +55,7 @@ impl Pen<'_> {
         self.out.leaf("rect", &[("class", &"hatch-ground"), ("width", &7), ("height", &7)]);
         self.out.leaf("path", &[("class", &"hatch"), ("d", &"M-1,8 L8,-1 M-1,1 L1,-1 M6,8 L8,6")]);
         self.out.close();
-        self.plot_shape(height);
+        self.clip_path(height);
         self.out.close();
         self.out.leaf("rect", &[("class", &"paper"), ("width", &width), ("height", &height)]);
         if let Some(headline) = &self.options.headline {
@@ -65,33 +65,40 @@ impl Pen<'_> {
     }
 
     /// Returns a summary of the run and its violations for screen readers.
-    fn story(&self) -> String {
-        let broken: Vec<&str> = self.scene.highlights.iter().map(|highlight| self.localize(&highlight.words)).collect();
+    fn summary(&self) -> String {
+        let violations: Vec<&str> =
+            self.scene.highlights.iter().map(|highlight| self.localize(&highlight.description)).collect();
         let end = self.scene.end;
         let count = self.scene.times.len().to_string();
-        let whole =
+        let overview =
             tr!("A timeline of {end} with {count} events.", "一条 {end} 的时间线，共 {count} 个事件。", end, count);
-        format!("{} {}", self.localize(&whole), broken.join(". "))
+        format!("{} {}", self.localize(&overview), violations.join(". "))
     }
 
     pub(super) fn lanes(&mut self) {
         let (left, width) = (self.layout.left, self.layout.width);
         self.out.open("g", &[("class", &"lanes")]);
-        for place in self.layout.places.clone() {
-            let lane = &self.scene.lanes[usize::from(place.lane.0)];
-            let class = match lane.whose {
-                Whose::Client(client) => format!("lane {}", tone_class(Tone::Client(client))),
-                Whose::Faults | Whose::Lock(_) | Whose::Node(_) | Whose::Resource => "lane".into(),
+        for bounds in self.layout.lanes.clone() {
+            let lane = &self.scene.lanes[usize::from(bounds.lane.0)];
+            let class = match lane.owner {
+                LaneOwner::Client(client) => format!("lane {}", tone_class(Tone::Client(client))),
+                LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource => "lane".into(),
             };
-            let id = format!("{}lane-{}", self.options.prefix, place.lane.0);
+            let id = format!("{}lane-{}", self.options.prefix, bounds.lane.0);
             self.out.open("g", &[("id", &id), ("class", &class)]);
-            self.out.text("title", &[], self.localize(&lane.words));
+            self.out.text("title", &[], self.localize(&lane.description));
             let (x, edge) = (left - 6, width + 14);
             self.out.leaf(
                 "rect",
-                &[("x", &x), ("y", &place.top), ("width", &edge), ("height", &(place.bottom - place.top)), ("rx", &6)],
+                &[
+                    ("x", &x),
+                    ("y", &bounds.top),
+                    ("width", &edge),
+                    ("height", &(bounds.bottom - bounds.top)),
+                    ("rx", &6),
+                ],
             );
-            if lane.whose != Whose::Faults {
+            if lane.owner != LaneOwner::Faults {
                 let right = left + width;
                 self.out.leaf(
                     "line",
@@ -99,8 +106,8 @@ impl Pen<'_> {
                         ("class", &"lifeline"),
                         ("x1", &left),
                         ("x2", &right),
-                        ("y1", &place.middle),
-                        ("y2", &place.middle),
+                        ("y1", &bounds.middle),
+                        ("y2", &bounds.middle),
                     ],
                 );
             }
@@ -110,13 +117,13 @@ impl Pen<'_> {
     }
 
     /// Draws the lane names on top of all lines.
-    pub(super) fn names(&mut self) {
+    pub(super) fn lane_names(&mut self) {
         self.out.open("g", &[("class", &"names")]);
-        for place in self.layout.places.clone() {
-            let name = self.localize(&self.scene.lanes[usize::from(place.lane.0)].name).to_owned();
+        for bounds in self.layout.lanes.clone() {
+            let name = self.localize(&self.scene.lanes[usize::from(bounds.lane.0)].name).to_owned();
             let (x, y, anchor) = match self.layout.narrow {
-                true => (self.layout.left, place.top + 13, "start"),
-                false => (self.layout.left - 16, place.middle + 4, "end"),
+                true => (self.layout.left, bounds.top + 13, "start"),
+                false => (self.layout.left - 16, bounds.middle + 4, "end"),
             };
             self.out.text("text", &[("x", &x), ("y", &y), ("text-anchor", &anchor)], &name);
         }
@@ -125,9 +132,9 @@ impl Pen<'_> {
 
     pub(super) fn ticks(&mut self) {
         self.out.open("g", &[("class", &"axis")]);
-        let (top, bottom) = (self.layout.places.first().map_or(0, |place| place.top), self.layout.axis);
+        let (top, bottom) = (self.layout.lanes.first().map_or(0, |bounds| bounds.top), self.layout.axis);
         let mut free_from = i64::MIN;
-        let end = self.layout.left + self.axis.width() - self.shift();
+        let end = self.layout.left + self.axis.width() - self.scroll_offset();
         let edge = i64::from(self.options.width);
         for at in self.tick_times() {
             let x = self.x_at(at);
@@ -135,9 +142,9 @@ impl Pen<'_> {
                 continue;
             }
             let label = at.localize(self.options.language);
-            let half = text_width(&label, SMALL) / 2;
-            let is_cut = self.options.zoom.is_none() && (x - half < 0 || x + half > edge);
-            if x - half < free_from || is_cut {
+            let half = text_width(&label, LABEL_FONT_SIZE) / 2;
+            let is_clipped = self.options.zoom.is_none() && (x - half < 0 || x + half > edge);
+            if x - half < free_from || is_clipped {
                 continue;
             }
             self.out.leaf("line", &[("x1", &x), ("x2", &x), ("y1", &top), ("y2", &(bottom + 4))]);
@@ -149,22 +156,26 @@ impl Pen<'_> {
 
     /// Returns candidate ticks in the rendered range: event times, or round numbers on a linear axis.
     fn tick_times(&self) -> Vec<Time> {
-        let (first, last) = self.reach();
-        let instant = |x: i64| self.axis.time_at((x - self.layout.left + self.shift()).clamp(0, self.axis.width()));
+        let (first, last) = self.rendered_range();
+        let instant =
+            |x: i64| self.axis.time_at((x - self.layout.left + self.scroll_offset()).clamp(0, self.axis.width()));
         let (first, last) = (instant(first), instant(last));
         let end = self.axis.end();
         if self.options.axis == AxisMode::Linear {
-            let apart = if self.layout.narrow { 55 } else { 80 };
-            let wanted = (end.0 / (self.axis.width().max(apart) / apart).cast_unsigned()).max(1);
-            let power = 10_u64.pow(wanted.ilog10());
-            let step =
-                [1, 2, 5, 10].into_iter().map(|factor| factor * power).find(|step| *step >= wanted).unwrap_or(wanted);
+            let spacing = if self.layout.narrow { 55 } else { 80 };
+            let min_step = (end.0 / (self.axis.width().max(spacing) / spacing).cast_unsigned()).max(1);
+            let power = 10_u64.pow(min_step.ilog10());
+            let step = [1, 2, 5, 10]
+                .into_iter()
+                .map(|factor| factor * power)
+                .find(|step| *step >= min_step)
+                .unwrap_or(min_step);
             return (first.0 / step..=last.0 / step).map(|index| Time(index * step)).collect();
         }
-        let exchanges = self.scene.exchanges.iter().map(|exchange| exchange.told_at().at);
-        let marks = self.scene.marks.iter().filter(|mark| mark.weight > Weight::Quiet).map(|mark| mark.at.at);
-        let turns = exchanges.chain(marks).chain([Time::START, end]);
-        let mut times: Vec<Time> = turns.filter(|time| (first..=last).contains(time)).collect();
+        let exchanges = self.scene.exchanges.iter().map(|exchange| exchange.anchor().at);
+        let marks = self.scene.marks.iter().filter(|mark| mark.prominence > Prominence::Low).map(|mark| mark.at.at);
+        let candidates = exchanges.chain(marks).chain([Time::START, end]);
+        let mut times: Vec<Time> = candidates.filter(|time| (first..=last).contains(time)).collect();
         times.sort_unstable();
         times.dedup();
         times
@@ -172,7 +183,7 @@ impl Pen<'_> {
 
     /// Draws the cursor in its own group, so that a page can move it to a separate layer.
     pub(super) fn cursor(&mut self) {
-        let top = self.layout.places.first().map_or(0, |place| place.top);
+        let top = self.layout.lanes.first().map_or(0, |bounds| bounds.top);
         let x = self.layout.left;
         self.out.open("g", &[("class", &"pointing")]);
         self.open_plot();
@@ -186,8 +197,6 @@ impl Pen<'_> {
 
     /// Returns the y coordinate at which arrows leave a lane.
     pub(super) fn bars_bottom(&self, lane: crate::view::LaneId) -> Option<i64> {
-        self.layout.place(lane).map(|place| place.bars + BAR)
+        self.layout.bounds(lane).map(|bounds| bounds.bars + BAR_HEIGHT)
     }
 }
-//@ story summary, begin.story summary_id, broken violations, whole overview, place bounds, is_cut is_clipped, apart spacing, wanted min_step, turns candidates, names lane_names
-//@ words description

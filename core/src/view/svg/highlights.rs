@@ -1,12 +1,12 @@
 //! Draws each violation as a shaded region with a bracket and a caption.
 
-use super::Pen;
-use super::captions::SIGN;
+use super::Renderer;
+use super::captions::ICON_WIDTH;
 use super::labels::Rect;
-use super::layout::ROW;
-use crate::view::{Highlight, Whose};
+use super::layout::ROW_HEIGHT;
+use crate::view::{Highlight, LaneOwner};
 
-impl Pen<'_> {
+impl Renderer<'_> {
     pub(super) fn highlights(&mut self) {
         self.out.open("g", &[("class", &"highlights")]);
         let scene = self.scene;
@@ -17,28 +17,28 @@ impl Pen<'_> {
     }
 
     fn highlight(&mut self, index: usize, highlight: &Highlight) {
-        let begins = highlight.begins(self.scene);
-        let from = self.x(begins);
+        let start = highlight.start(self.scene);
+        let from = self.x(start);
         let until = self.x_at(highlight.until_in(self.scene));
         let until = until.max(from);
         if !self.is_visible(from, until) {
             return;
         }
-        let concerned = |whose: Whose| match whose {
-            Whose::Client(client) => highlight.clients.contains(&client),
-            Whose::Resource => highlight.resource,
-            Whose::Faults | Whose::Lock(_) | Whose::Node(_) => false,
+        let is_involved = |owner: LaneOwner| match owner {
+            LaneOwner::Client(client) => highlight.clients.contains(&client),
+            LaneOwner::Resource => highlight.resource,
+            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) => false,
         };
-        let places: Vec<_> = self
+        let lanes: Vec<_> = self
             .layout
-            .places
+            .lanes
             .iter()
-            .filter(|place| concerned(self.scene.lanes[usize::from(place.lane.0)].whose))
+            .filter(|bounds| is_involved(self.scene.lanes[usize::from(bounds.lane.0)].owner))
             .copied()
             .collect();
         let id = format!("{}highlight-{index}", self.options.prefix);
         let (at, x) = (highlight.from.0, from - self.layout.left);
-        let (from, until) = self.within_reach(from, until);
+        let (from, until) = self.clamp_to_rendered(from, until);
         self.out.open(
             "g",
             &[
@@ -46,18 +46,18 @@ impl Pen<'_> {
                 ("class", &"element highlight broken"),
                 ("data-x", &x),
                 ("data-at", &at),
-                ("data-first", &begins.event),
+                ("data-first", &start.event),
                 ("data-until", &highlight.until_in(self.scene).0),
             ],
         );
-        let words = self.localize(&highlight.words).to_owned();
-        self.title(&words);
+        let description = self.localize(&highlight.description).to_owned();
+        self.title(&description);
         let width = (until - from).max(2);
-        for place in &places {
-            let height = place.bottom - place.top;
+        for bounds in &lanes {
+            let height = bounds.bottom - bounds.top;
             self.out.leaf(
                 "rect",
-                &[("class", &"wash"), ("x", &from), ("y", &place.top), ("width", &width), ("height", &height)],
+                &[("class", &"wash"), ("x", &from), ("y", &bounds.top), ("width", &width), ("height", &height)],
             );
         }
         self.caption(index, from, until);
@@ -66,26 +66,26 @@ impl Pen<'_> {
 
     /// Draws the caption above the lanes, with a bracket that spans the violation.
     fn caption(&mut self, index: usize, from: i64, until: i64) {
-        let (band, caption) = (self.layout.broken, &self.layout.captions[index]);
+        let (band, caption) = (self.layout.violations, &self.layout.captions[index]);
         let (lines, width) = (&caption.lines, caption.width);
-        let (seen, _) = self.in_sight(from, until);
-        let (first, edge) = self.room_at(seen);
+        let (visible_from, _) = self.clamp_to_viewport(from, until);
+        let (first, edge) = self.label_limits(visible_from);
         let first = if self.options.zoom.is_none() { 2 } else { first };
-        let left = seen.min(edge - width).max(first);
-        let height = lines.len() as i64 * ROW;
-        let places =
-            (0..band.rows).map(|row| band.top + row * ROW).filter(|top| top + height <= band.top + band.rows * ROW);
-        let places = places.map(|top| Rect { left, top, right: (left + width).max(until), bottom: top + height - 1 });
-        let Some(Rect { top, .. }) = self.labels.first_free(places.collect::<Vec<_>>()) else { return };
+        let left = visible_from.min(edge - width).max(first);
+        let height = lines.len() as i64 * ROW_HEIGHT;
+        let candidates = (0..band.rows)
+            .map(|row| band.top + row * ROW_HEIGHT)
+            .filter(|top| top + height <= band.top + band.rows * ROW_HEIGHT);
+        let candidates =
+            candidates.map(|top| Rect { left, top, right: (left + width).max(until), bottom: top + height - 1 });
+        let Some(Rect { top, .. }) = self.labels.reserve_first(candidates.collect::<Vec<_>>()) else { return };
         self.out.leaf("path", &[("class", &"sign"), ("d", &format!("M{},{} l6,10 h-12 Z", left + 7, top + 2))]);
         for (row, line) in (0..).zip(lines) {
-            self.out.text("text", &[("x", &(left + SIGN)), ("y", &(top + row * ROW + 11))], line);
+            self.out.text("text", &[("x", &(left + ICON_WIDTH)), ("y", &(top + row * ROW_HEIGHT + 11))], line);
         }
         let under = top + height;
-        let bottom = self.layout.places.first().map_or(top, |place| place.top);
+        let bottom = self.layout.lanes.first().map_or(top, |bounds| bounds.top);
         let path = format!("M{from},{bottom} V{} H{until} V{}", under - 2, (under + 2).min(bottom));
         self.out.leaf("path", &[("d", &path)]);
     }
 }
-//@ begins start, concerned is_involved, highlight.places lanes, places candidates, place bounds, seen visible_from
-//@ words description, whose owner

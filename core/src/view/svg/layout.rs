@@ -3,22 +3,22 @@
 use super::Options;
 use super::captions::Caption;
 use super::labels::text_width;
-use crate::view::{Axis, LaneId, Scene, Whose};
+use crate::view::{Axis, LaneId, LaneOwner, Scene};
 
 /// The height of a row of labels.
-pub(super) const ROW: i64 = 16;
+pub(super) const ROW_HEIGHT: i64 = 16;
 /// The font size of labels.
-pub(super) const SMALL: i64 = 11;
+pub(super) const LABEL_FONT_SIZE: i64 = 11;
 /// The font size of lane names.
-pub(super) const LARGE: i64 = 13;
+pub(super) const NAME_FONT_SIZE: i64 = 13;
 /// The height of a bar.
-pub(super) const BAR: i64 = 22;
+pub(super) const BAR_HEIGHT: i64 = 22;
 /// The distance between two rows of bars on one lane.
 pub(super) const BAR_STEP: i64 = 26;
 
 /// The vertical extent of a lane.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Place {
+pub(super) struct LaneBounds {
     pub lane: LaneId,
     /// The top edge of its background.
     pub top: i64,
@@ -39,9 +39,9 @@ pub(super) struct Band {
 
 /// The lanes from top to bottom, and the label bands between them.
 pub(super) struct Layout {
-    pub places: Vec<Place>,
+    pub lanes: Vec<LaneBounds>,
     /// Violation captions, above all lanes.
-    pub broken: Band,
+    pub violations: Band,
     /// One caption for each of the scene's highlights.
     pub captions: Vec<Caption>,
     /// Fault labels, on the fault lane.
@@ -65,8 +65,12 @@ pub(super) struct Layout {
 /// Returns the plot's left edge and width, and whether the layout is narrow.
 pub(super) fn plot(scene: &Scene, options: &Options) -> (i64, i64, bool) {
     let narrow = options.width < 640;
-    let longest =
-        scene.lanes.iter().map(|lane| text_width(lane.name.in_language(options.language), LARGE)).max().unwrap_or(0);
+    let longest = scene
+        .lanes
+        .iter()
+        .map(|lane| text_width(lane.name.in_language(options.language), NAME_FONT_SIZE))
+        .max()
+        .unwrap_or(0);
     let left = if narrow { 8 } else { longest.clamp(56, 250) + 24 };
     let width = (i64::from(options.width) - left - 16).max(120);
     (left, width, narrow)
@@ -75,70 +79,76 @@ pub(super) fn plot(scene: &Scene, options: &Options) -> (i64, i64, bool) {
 /// Computes the layout. `axis` must be the unzoomed axis, so that zooming does not move the lanes.
 pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     let (left, width, narrow) = plot(scene, options);
-    let name = if narrow { ROW } else { 0 };
+    let name_height = if narrow { ROW_HEIGHT } else { 0 };
     let mut y = if options.headline.is_some() { 32 } else { 8 };
     let band = |y: &mut i64, rows: i64| {
         let band = Band { top: *y, rows };
-        *y += rows * ROW;
+        *y += rows * ROW_HEIGHT;
         band
     };
     let captions: Vec<Caption> =
-        scene.highlights.iter().map(|highlight| Caption::of(highlight, options, left)).collect();
-    let broken = band(&mut y, rows_needed(scene, &captions, i64::from(options.width) - 2 - left, axis));
+        scene.highlights.iter().map(|highlight| Caption::new(highlight, options, left)).collect();
+    let violations = band(&mut y, rows_needed(scene, &captions, i64::from(options.width) - 2 - left, axis));
     let has_faults = scene.is_used(LaneId(0));
     let mut faults = Band { top: y, rows: 0 };
     let mut requests = Band { top: y, rows: 0 };
     let mut effects = Band { top: y, rows: 0 };
-    let mut places = Vec::new();
+    let mut lanes = Vec::new();
     let mut below_clients = false;
     for (index, lane) in scene.lanes.iter().enumerate() {
         let id = LaneId(index as u16);
         let rows = i64::from(lane.rows.max(1));
-        match lane.whose {
-            Whose::Faults if !has_faults => continue,
-            Whose::Faults => {
+        match lane.owner {
+            LaneOwner::Faults if !has_faults => continue,
+            LaneOwner::Faults => {
                 let top = y;
-                y += name + 4;
+                y += name_height + 4;
                 faults = band(&mut y, 2);
                 let has_bars = scene.bars.iter().any(|bar| bar.lane == id);
                 let bars = y + 2;
                 y += if has_bars { 4 + rows * 18 } else { 4 };
-                places.push(Place { lane: id, top, bottom: y, bars, middle: top + name + 12 });
+                lanes.push(LaneBounds { lane: id, top, bottom: y, bars, middle: top + name_height + 12 });
                 y += 6;
             }
-            Whose::Client(_) => {
+            LaneOwner::Client(_) => {
                 let top = y;
-                y += name + 15;
+                y += name_height + 15;
                 let bars = y;
                 y += rows * BAR_STEP + 8;
-                places.push(Place { lane: id, top, bottom: y, bars, middle: bars + BAR / 2 });
+                lanes.push(LaneBounds { lane: id, top, bottom: y, bars, middle: bars + BAR_HEIGHT / 2 });
                 y += 6;
             }
-            Whose::Lock(_) | Whose::Node(_) | Whose::Resource if !scene.is_used(id) => continue,
-            Whose::Lock(_) | Whose::Node(_) => {
+            LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource if !scene.is_used(id) => continue,
+            LaneOwner::Lock(_) | LaneOwner::Node(_) => {
                 if !below_clients {
                     requests = band(&mut y, 3);
                     y += 4;
                     below_clients = true;
                 }
                 let top = y;
-                y += name + 6;
+                y += name_height + 6;
                 let bars = y;
                 y += rows * BAR_STEP + 12;
-                places.push(Place { lane: id, top, bottom: y, bars, middle: bars + BAR / 2 });
+                lanes.push(LaneBounds { lane: id, top, bottom: y, bars, middle: bars + BAR_HEIGHT / 2 });
                 y += 6;
             }
-            Whose::Resource => {
+            LaneOwner::Resource => {
                 effects = band(&mut y, 2);
                 y += 2;
                 let top = y;
-                y += name + 34;
-                places.push(Place { lane: id, top, bottom: y, bars: top + name + 6, middle: top + name + 17 });
+                y += name_height + 34;
+                lanes.push(LaneBounds {
+                    lane: id,
+                    top,
+                    bottom: y,
+                    bars: top + name_height + 6,
+                    middle: top + name_height + 17,
+                });
                 y += 6;
             }
         }
     }
-    Layout { places, broken, captions, faults, requests, effects, left, width, axis: y, legend: y + 34, narrow }
+    Layout { lanes, violations, captions, faults, requests, effects, left, width, axis: y, legend: y + 34, narrow }
 }
 
 /// Returns the number of rows that the captions need to avoid overlapping, up to 5.
@@ -146,7 +156,7 @@ fn rows_needed(scene: &Scene, captions: &[Caption], edge: i64, axis: &Axis) -> i
     let mut rows: Vec<Vec<(i64, i64)>> = Vec::new();
     for (highlight, caption) in scene.highlights.iter().zip(captions) {
         // Shift a caption left if it would overflow the image.
-        let left = axis.x(highlight.begins(scene)).min(edge - caption.width);
+        let left = axis.x(highlight.start(scene)).min(edge - caption.width);
         let right = (left + caption.width).max(axis.start_of_time(highlight.until_in(scene)));
         let is_free = |row: &Vec<(i64, i64)>| row.iter().all(|(from, until)| right <= *from || left >= *until);
         let top = (0..rows.len()).find(|top| rows[*top..].iter().take(caption.lines.len()).all(is_free));
@@ -159,8 +169,7 @@ fn rows_needed(scene: &Scene, captions: &[Caption], edge: i64, axis: &Axis) -> i
 
 impl Layout {
     /// Returns the bounds of `lane`, or `None` if it is hidden.
-    pub fn place(&self, lane: LaneId) -> Option<Place> {
-        self.places.iter().copied().find(|place| place.lane == lane)
+    pub fn bounds(&self, lane: LaneId) -> Option<LaneBounds> {
+        self.lanes.iter().copied().find(|bounds| bounds.lane == lane)
     }
 }
-//@ ROW ROW_HEIGHT, SMALL LABEL_FONT_SIZE, LARGE NAME_FONT_SIZE, BAR BAR_HEIGHT, Place LaneBounds, places lanes, place bounds, broken violations, name name_height

@@ -1,163 +1,163 @@
 //! Draws the legend.
 
 use super::labels::text_width;
-use super::layout::{ROW, SMALL};
-use super::{Pen, cross};
+use super::layout::{LABEL_FONT_SIZE, ROW_HEIGHT};
+use super::{Renderer, cross};
 use crate::i18n::Text;
 use crate::tr;
 use crate::view::{BarKind, Exchange, ExchangeTarget, Scene};
 
 /// The set of symbols that a legend lists.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Signs(u16);
+pub struct Symbols(u16);
 
-impl Signs {
+impl Symbols {
     /// The marker for a difference from another run.
-    pub const DIFFERS: Signs = Signs(1 << (SIGNS.len() - 1));
+    pub const DIFFERENCE: Symbols = Symbols(1 << (SYMBOLS.len() - 1));
 
     /// Returns the symbols that `scene` uses.
-    pub fn of(scene: &Scene) -> Signs {
-        let used = (0..SIGNS.len()).filter(|index| is_used(SIGNS[*index], scene));
-        Signs(used.fold(0, |signs, index| signs | 1 << index))
+    pub fn used_by(scene: &Scene) -> Symbols {
+        let used = (0..SYMBOLS.len()).filter(|index| is_used(SYMBOLS[*index], scene));
+        Symbols(used.fold(0, |symbols, index| symbols | 1 << index))
     }
 
     /// Returns the union of two sets.
     #[must_use]
-    pub fn and(self, others: Signs) -> Signs {
-        Signs(self.0 | others.0)
+    pub fn union(self, others: Symbols) -> Symbols {
+        Symbols(self.0 | others.0)
     }
 
-    fn each(self) -> impl Iterator<Item = Sign> {
-        SIGNS.into_iter().enumerate().filter(move |(index, _)| self.0 & 1 << index != 0).map(|(_, sign)| sign)
+    fn iter(self) -> impl Iterator<Item = Symbol> {
+        SYMBOLS.into_iter().enumerate().filter(move |(index, _)| self.0 & 1 << index != 0).map(|(_, symbol)| symbol)
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Sign {
-    Lasting(BarKind),
-    Look,
+pub(super) enum Symbol {
+    Bar(BarKind),
+    Read,
     /// An accepted write.
-    Effect,
+    Write,
     /// A rejected resource request.
-    Refusal,
+    Rejection,
     /// A lost message.
     Lost,
-    Broken,
+    Violation,
     /// A difference from another run.
-    Differs,
+    Difference,
 }
 
 /// All symbols, in legend order.
-const SIGNS: [Sign; 14] = [
-    Sign::Lasting(BarKind::Section),
-    Sign::Lasting(BarKind::Lease),
-    Sign::Lasting(BarKind::Record),
-    Sign::Lasting(BarKind::Waiting),
-    Sign::Lasting(BarKind::Paused),
-    Sign::Lasting(BarKind::Down),
-    Sign::Lasting(BarKind::Dead),
-    Sign::Lasting(BarKind::ClockOff),
-    Sign::Look,
-    Sign::Effect,
-    Sign::Refusal,
-    Sign::Lost,
-    Sign::Broken,
-    Sign::Differs,
+const SYMBOLS: [Symbol; 14] = [
+    Symbol::Bar(BarKind::Section),
+    Symbol::Bar(BarKind::Lease),
+    Symbol::Bar(BarKind::Record),
+    Symbol::Bar(BarKind::Waiting),
+    Symbol::Bar(BarKind::Paused),
+    Symbol::Bar(BarKind::Down),
+    Symbol::Bar(BarKind::Crashed),
+    Symbol::Bar(BarKind::ClockOffset),
+    Symbol::Read,
+    Symbol::Write,
+    Symbol::Rejection,
+    Symbol::Lost,
+    Symbol::Violation,
+    Symbol::Difference,
 ];
 
-fn is_used(sign: Sign, scene: &Scene) -> bool {
-    let asks = |wanted: ExchangeTarget| scene.exchanges.iter().any(|exchange| exchange.target == wanted);
-    match sign {
-        Sign::Lasting(kind) => scene.bars.iter().any(|bar| bar.kind == kind),
-        Sign::Look => asks(ExchangeTarget::Reading),
-        Sign::Effect => asks(ExchangeTarget::Changing(Some(true))),
-        Sign::Refusal => asks(ExchangeTarget::Changing(Some(false))),
-        Sign::Lost => scene.exchanges.iter().any(Exchange::is_lost),
-        Sign::Broken => !scene.highlights.is_empty(),
-        Sign::Differs => false,
+fn is_used(symbol: Symbol, scene: &Scene) -> bool {
+    let has_request = |target: ExchangeTarget| scene.exchanges.iter().any(|exchange| exchange.target == target);
+    match symbol {
+        Symbol::Bar(kind) => scene.bars.iter().any(|bar| bar.kind == kind),
+        Symbol::Read => has_request(ExchangeTarget::Read),
+        Symbol::Write => has_request(ExchangeTarget::Write(Some(true))),
+        Symbol::Rejection => has_request(ExchangeTarget::Write(Some(false))),
+        Symbol::Lost => scene.exchanges.iter().any(Exchange::is_lost),
+        Symbol::Violation => !scene.highlights.is_empty(),
+        Symbol::Difference => false,
     }
 }
 
-fn meaning(sign: Sign) -> Text {
-    match sign {
-        Sign::Lasting(BarKind::Section) => tr!("critical section", "临界区"),
-        Sign::Lasting(BarKind::Lease) => tr!("lease (server's view)", "租约（服务端视角）"),
-        Sign::Lasting(BarKind::Record) => tr!("copy of the lock key", "锁记录的副本"),
-        Sign::Lasting(BarKind::Waiting) => tr!("waiting", "等待锁"),
-        Sign::Lasting(BarKind::Paused) => tr!("paused", "暂停"),
-        Sign::Lasting(BarKind::Down) => tr!("down", "宕机"),
-        Sign::Lasting(BarKind::Dead) => tr!("crashed", "崩溃"),
-        Sign::Lasting(BarKind::ClockOff) => tr!("clock offset", "时钟偏差"),
+fn legend_label(symbol: Symbol) -> Text {
+    match symbol {
+        Symbol::Bar(BarKind::Section) => tr!("critical section", "临界区"),
+        Symbol::Bar(BarKind::Lease) => tr!("lease (server's view)", "租约（服务端视角）"),
+        Symbol::Bar(BarKind::Record) => tr!("copy of the lock key", "锁记录的副本"),
+        Symbol::Bar(BarKind::Waiting) => tr!("waiting", "等待锁"),
+        Symbol::Bar(BarKind::Paused) => tr!("paused", "暂停"),
+        Symbol::Bar(BarKind::Down) => tr!("down", "宕机"),
+        Symbol::Bar(BarKind::Crashed) => tr!("crashed", "崩溃"),
+        Symbol::Bar(BarKind::ClockOffset) => tr!("clock offset", "时钟偏差"),
         // These bars have their own labels.
-        Sign::Lasting(BarKind::Work | BarKind::Slow | BarKind::Cut) => Text::default(),
-        Sign::Look => tr!("read", "读取"),
-        Sign::Effect => tr!("write", "写入"),
-        Sign::Refusal => tr!("rejected", "拒绝"),
-        Sign::Lost => tr!("lost message", "消息丢失"),
-        Sign::Broken => tr!("violation", "违例"),
-        Sign::Differs => tr!("differs from the other run (1% time tolerance)", "与另一次运行不同（时间容差 1%）"),
+        Symbol::Bar(BarKind::Work | BarKind::Slow | BarKind::Partition) => Text::default(),
+        Symbol::Read => tr!("read", "读取"),
+        Symbol::Write => tr!("write", "写入"),
+        Symbol::Rejection => tr!("rejected", "拒绝"),
+        Symbol::Lost => tr!("lost message", "消息丢失"),
+        Symbol::Violation => tr!("violation", "违例"),
+        Symbol::Difference => tr!("differs from the other run (1% time tolerance)", "与另一次运行不同（时间容差 1%）"),
     }
 }
 
-impl Pen<'_> {
-    fn signs(&self) -> Signs {
+impl Renderer<'_> {
+    fn symbols(&self) -> Symbols {
         self.options.legend.unwrap_or_else(|| {
-            let differs = if self.options.differing.is_empty() { Signs::default() } else { Signs::DIFFERS };
-            Signs::of(self.scene).and(differs)
+            let differs = if self.options.differences.is_empty() { Symbols::default() } else { Symbols::DIFFERENCE };
+            Symbols::used_by(self.scene).union(differs)
         })
     }
 
     pub(super) fn legend(&mut self) {
-        let signs = self.signs();
+        let symbols = self.symbols();
         self.out.open("g", &[("class", &"legend"), ("aria-hidden", &"true")]);
-        for (sign, words, (x, y)) in self.spread(signs) {
-            self.sign(sign, x, y);
-            self.out.text("text", &[("x", &(x + 28)), ("y", &(y + 11))], &words);
+        for (symbol, label, (x, y)) in self.legend_layout(symbols) {
+            self.symbol(symbol, x, y);
+            self.out.text("text", &[("x", &(x + 28)), ("y", &(y + 11))], &label);
         }
         self.out.close();
     }
 
     /// Returns each symbol with its label and position, wrapping onto new rows as needed.
-    fn spread(&self, signs: Signs) -> Vec<(Sign, String, (i64, i64))> {
+    fn legend_layout(&self, symbols: Symbols) -> Vec<(Symbol, String, (i64, i64))> {
         let (mut x, mut y) = (self.layout.left, self.layout.legend);
-        let place = |sign: Sign| {
-            let words = self.localize(&meaning(sign)).to_owned();
-            let width = 34 + text_width(&words, SMALL);
+        let position = |symbol: Symbol| {
+            let label = self.localize(&legend_label(symbol)).to_owned();
+            let width = 34 + text_width(&label, LABEL_FONT_SIZE);
             if x + width > i64::from(self.options.width) && x > self.layout.left {
-                (x, y) = (self.layout.left, y + ROW + 4);
+                (x, y) = (self.layout.left, y + ROW_HEIGHT + 4);
             }
-            let place = (x, y);
+            let position = (x, y);
             x += width + 12;
-            (sign, words, place)
+            (symbol, label, position)
         };
-        signs.each().map(place).collect()
+        symbols.iter().map(position).collect()
     }
 
     /// Returns the image height, including the legend.
     pub(super) fn height(&self) -> i64 {
-        match self.spread(self.signs()).last() {
-            Some((_, _, (_, y))) => y + ROW + 8,
+        match self.legend_layout(self.symbols()).last() {
+            Some((_, _, (_, y))) => y + ROW_HEIGHT + 8,
             // Leave space for the tick labels.
             None => self.layout.axis + 26,
         }
     }
 
     /// Draws a sample of `symbol` in a neutral color.
-    fn sign(&mut self, sign: Sign, x: i64, y: i64) {
+    fn symbol(&mut self, symbol: Symbol, x: i64, y: i64) {
         let middle = y + 7;
-        let (kind, is_highlight) = match sign {
-            Sign::Lasting(kind) => (super::bars::class(kind), false),
-            Sign::Look | Sign::Effect | Sign::Refusal | Sign::Lost => ("exchange", false),
-            Sign::Broken => ("highlight", true),
-            Sign::Differs => ("differs", true),
+        let (kind, is_highlight) = match symbol {
+            Symbol::Bar(kind) => (super::bars::class(kind), false),
+            Symbol::Read | Symbol::Write | Symbol::Rejection | Symbol::Lost => ("exchange", false),
+            Symbol::Violation => ("highlight", true),
+            Symbol::Difference => ("differs", true),
         };
         let class = if is_highlight { kind.to_owned() } else { format!("element {kind} plain") };
         self.out.open("g", &[("class", &class)]);
-        match sign {
-            Sign::Lasting(BarKind::Waiting | BarKind::Dead | BarKind::ClockOff) => {
+        match symbol {
+            Symbol::Bar(BarKind::Waiting | BarKind::Crashed | BarKind::ClockOffset) => {
                 self.out.leaf("line", &[("x1", &x), ("x2", &(x + 22)), ("y1", &middle), ("y2", &middle)]);
             }
-            Sign::Lasting(kind) => {
+            Symbol::Bar(kind) => {
                 let hatch = format!("url(#{}hatch)", self.options.prefix);
                 let top = y + 1;
                 let bar: [(&str, &dyn std::fmt::Display); 6] =
@@ -165,29 +165,28 @@ impl Pen<'_> {
                 let is_hatched = matches!(kind, BarKind::Paused | BarKind::Down);
                 self.out.leaf("rect", if is_hatched { &bar } else { &bar[..5] });
             }
-            Sign::Effect | Sign::Look | Sign::Refusal => self.effect_sign(sign, x + 11, middle),
-            Sign::Lost => self.lost_sign(x + 11, middle),
-            Sign::Broken => {
+            Symbol::Write | Symbol::Read | Symbol::Rejection => self.effect_marker(symbol, x + 11, middle),
+            Symbol::Lost => self.lost_marker(x + 11, middle),
+            Symbol::Violation => {
                 self.out.leaf("rect", &[("class", &"wash"), ("x", &x), ("y", &y), ("width", &22), ("height", &14)]);
                 self.out.leaf("path", &[("d", &format!("M{x},{} v-3 h22 v3", y + 3))]);
             }
-            Sign::Differs => self.unequal(x + 11, middle),
+            Symbol::Difference => self.difference_marker(x + 11, middle),
         }
         self.out.close();
     }
 
     /// Draws a lost-message marker centered on `(x, y)`.
-    pub(super) fn lost_sign(&mut self, x: i64, y: i64) {
+    pub(super) fn lost_marker(&mut self, x: i64, y: i64) {
         self.out.leaf("path", &[("class", &"lost"), ("d", &cross(x, y, 8))]);
     }
 
     /// Draws the result of a resource request centered on `(x, y)`.
-    pub(super) fn effect_sign(&mut self, sign: Sign, x: i64, y: i64) {
-        match sign {
-            Sign::Look => self.out.leaf("circle", &[("class", &"look"), ("cx", &x), ("cy", &y), ("r", &5)]),
-            Sign::Refusal => self.out.leaf("path", &[("class", &"refusal"), ("d", &cross(x, y, 10))]),
+    pub(super) fn effect_marker(&mut self, symbol: Symbol, x: i64, y: i64) {
+        match symbol {
+            Symbol::Read => self.out.leaf("circle", &[("class", &"look"), ("cx", &x), ("cy", &y), ("r", &5)]),
+            Symbol::Rejection => self.out.leaf("path", &[("class", &"refusal"), ("d", &cross(x, y, 10))]),
             _ => self.out.leaf("circle", &[("class", &"effect"), ("cx", &x), ("cy", &y), ("r", &6)]),
         }
     }
 }
-//@ Signs Symbols, Sign Symbol, SIGNS SYMBOLS, signs symbols, sign symbol, DIFFERS DIFFERENCE, Differs Difference, of used_by, and union, each iter, Lasting Bar, Look Read, Effect Write, Refusal Rejection, Broken Violation, asks has_request, wanted target, meaning legend_label, words label, spread legend_layout, place position, lost_sign lost_marker, effect_sign effect_marker

@@ -35,8 +35,8 @@ mod zoom;
 use std::collections::BTreeMap;
 
 use self::labels::{Labels, Rect, text_width};
-use self::layout::{Band, Layout, ROW, SMALL};
-pub use self::legend::Signs;
+use self::layout::{Band, LABEL_FONT_SIZE, Layout, ROW_HEIGHT};
+pub use self::legend::Symbols;
 pub use self::zoom::Zoom;
 use crate::i18n::{Language, Text};
 use crate::time::Time;
@@ -68,9 +68,9 @@ pub struct Options {
     /// The source of tooltips.
     pub hover: Hover,
     /// The symbols in the legend, or `None` for those that the scene uses.
-    pub legend: Option<Signs>,
+    pub legend: Option<Symbols>,
     /// The differences from another run to mark.
-    pub differing: Vec<Difference>,
+    pub differences: Vec<Difference>,
 }
 
 impl Default for Options {
@@ -81,12 +81,12 @@ impl Default for Options {
             width: 1_200,
             axis: AxisMode::Readable,
             theme: Theme::Auto,
-            style: StyleSheet::Inside,
+            style: StyleSheet::Embedded,
             prefix: String::new(),
             zoom: None,
             hover: Hover::Title,
             legend: None,
-            differing: Vec::new(),
+            differences: Vec::new(),
         }
     }
 }
@@ -108,9 +108,9 @@ pub enum Theme {
 pub enum StyleSheet {
     /// Embedded in the SVG.
     #[default]
-    Inside,
+    Embedded,
     /// Supplied by the host page.
-    Outside,
+    External,
 }
 
 /// The source of tooltips.
@@ -125,19 +125,19 @@ pub enum Hover {
 
 /// Draws a scene as one SVG element.
 pub fn svg(scene: &Scene, options: &Options) -> String {
-    svg_on(scene, &Axis::new(scene, options.axis, 1), options)
+    svg_with_axis(scene, &Axis::new(scene, options.axis, 1), options)
 }
 
 /// Like [`svg`], but reuses a precomputed axis, which is resized to match `options`.
-pub fn svg_on(scene: &Scene, axis: &Axis, options: &Options) -> String {
-    let mut pen = Pen::new(scene, axis, options);
-    pen.draw();
-    pen.out.finish()
+pub fn svg_with_axis(scene: &Scene, axis: &Axis, options: &Options) -> String {
+    let mut renderer = Renderer::new(scene, axis, options);
+    renderer.draw();
+    renderer.out.finish()
 }
 
 /// Returns the image height in pixels.
 pub fn height_of(scene: &Scene, options: &Options) -> i64 {
-    Pen::new(scene, &Axis::new(scene, options.axis, 1), options).height()
+    Renderer::new(scene, &Axis::new(scene, options.axis, 1), options).height()
 }
 
 /// Returns the unzoomed axis, for converting between plot pixels and time.
@@ -152,50 +152,50 @@ pub fn plot_of(scene: &Scene, options: &Options) -> (i64, i64) {
     (left, width)
 }
 
-struct Pen<'s> {
+struct Renderer<'s> {
     scene: &'s Scene,
     options: &'s Options,
     axis: Axis,
     /// The indices of the first and last events in the rendered range.
-    near: (u32, u32),
+    event_range: (u32, u32),
     layout: Layout,
     out: Markup,
     labels: Labels,
     /// The arrow lines drawn so far.
     lines: Vec<exchanges::Line>,
     /// Placed labels as `(class, x, y, text)`.
-    words: Vec<(String, i64, i64, String)>,
+    placed_labels: Vec<(String, i64, i64, String)>,
     /// The centers of the difference markers.
-    unequal: Vec<(i64, i64)>,
+    difference_markers: Vec<(i64, i64)>,
     /// Whether to omit details because the timeline is crowded.
     dense: bool,
     /// The rightmost pixel drawn for each kind of shape and pair of lanes.
     last_drawn: BTreeMap<(&'static str, LaneId, LaneId), i64>,
 }
 
-impl<'s> Pen<'s> {
-    fn new(scene: &'s Scene, axis: &Axis, options: &'s Options) -> Pen<'s> {
+impl<'s> Renderer<'s> {
+    fn new(scene: &'s Scene, axis: &Axis, options: &'s Options) -> Renderer<'s> {
         let (_, width, _) = layout::plot(scene, options);
-        Pen {
+        Renderer {
             scene,
             options,
-            near: (0, 0),
+            event_range: (0, 0),
             axis: axis.resized(options.zoom.map_or(width as u32, |zoom| zoom.axis)),
             layout: layout::layout(scene, options, &axis.resized(width as u32)),
             out: Markup::default(),
             labels: Labels::default(),
             lines: Vec::new(),
-            words: Vec::new(),
-            unequal: Vec::new(),
+            placed_labels: Vec::new(),
+            difference_markers: Vec::new(),
             dense: false,
             last_drawn: BTreeMap::new(),
         }
     }
 }
 
-impl Pen<'_> {
+impl Renderer<'_> {
     fn draw(&mut self) {
-        self.near = self.events_in_reach();
+        self.event_range = self.rendered_events();
         self.dense = self.is_dense();
         self.begin();
         self.lanes();
@@ -214,9 +214,9 @@ impl Pen<'_> {
         }
         self.marks();
         self.close_plot();
-        self.names();
+        self.lane_names();
         self.open_plot();
-        self.words();
+        self.placed_labels();
         self.differences();
         self.close_plot();
         self.legend();
@@ -224,12 +224,12 @@ impl Pen<'_> {
     }
 
     fn x(&self, point: Point) -> i64 {
-        self.layout.left + self.axis.x(point) - self.shift()
+        self.layout.left + self.axis.x(point) - self.scroll_offset()
     }
 
     /// Returns the x coordinate of time `at`, before any of its events.
     fn x_at(&self, at: Time) -> i64 {
-        self.layout.left + self.axis.start_of_time(at) - self.shift()
+        self.layout.left + self.axis.start_of_time(at) - self.scroll_offset()
     }
 
     fn localize<'t>(&self, text: &'t Text) -> &'t str {
@@ -250,9 +250,9 @@ impl Pen<'_> {
     /// Returns whether the viewport has more than one exchange per 10 pixels.
     fn is_dense(&self) -> bool {
         let visible = self.layout.left..=self.layout.left + self.layout.width;
-        let told = self.scene.exchanges.iter().map(Exchange::told_at);
-        let seen = told.filter(|told| self.is_near(*told, *told) && visible.contains(&self.x(*told)));
-        seen.count() as i64 * 10 > self.layout.width
+        let anchor = self.scene.exchanges.iter().map(Exchange::anchor);
+        let shown = anchor.filter(|anchor| self.may_be_visible(*anchor, *anchor) && visible.contains(&self.x(*anchor)));
+        shown.count() as i64 * 10 > self.layout.width
     }
 
     /// Opens an element's group and adds its tooltip.
@@ -260,7 +260,7 @@ impl Pen<'_> {
         let id = format!("{}{element}", self.options.prefix);
         let class = format!("element {class}");
         if self.options.hover == Hover::Page {
-            return self.out.open_thin(&[("id", &id), ("class", &class), ("data-at", &first.at.0)]);
+            return self.out.open_collapsible(&[("id", &id), ("class", &class), ("data-at", &first.at.0)]);
         }
         let x = self.x(first) - self.layout.left;
         let attributes: [(&str, &dyn std::fmt::Display); 6] = [
@@ -272,48 +272,48 @@ impl Pen<'_> {
             ("data-last", &last.event),
         ];
         self.out.open("g", &attributes);
-        let words = self.localize(self.scene.words(element));
-        self.title(&format!("{}  {words}", first.at));
+        let description = self.localize(self.scene.description(element));
+        self.title(&format!("{}  {description}", first.at));
     }
 
     /// Adds a tooltip to the open element, unless the host page provides them.
-    fn title(&mut self, words: &str) {
+    fn title(&mut self, description: &str) {
         if self.options.hover == Hover::Title {
-            self.out.text("title", &[], words);
+            self.out.text("title", &[], description);
         }
     }
 
     /// Places a label next to `x` in `band`, or omits it if there is no space.
-    fn label_in(&mut self, band: Band, class: &str, x: i64, label: &str) {
+    fn place_label(&mut self, band: Band, class: &str, x: i64, label: &str) {
         if !label.is_empty() && (!self.dense || class == "fault") {
-            let places = self.places_in(band, x, label);
-            self.put_label(places, class, label);
+            let candidates = self.label_candidates(band, x, label);
+            self.put_label(candidates, class, label);
         }
     }
 
-    fn put_label(&mut self, places: Vec<Rect>, class: &str, label: &str) {
-        if let Some(rect) = self.labels.first_free(places) {
-            self.words.push((class.to_owned(), rect.left, rect.top + 11, label.to_owned()));
+    fn put_label(&mut self, candidates: Vec<Rect>, class: &str, label: &str) {
+        if let Some(rect) = self.labels.reserve_first(candidates) {
+            self.placed_labels.push((class.to_owned(), rect.left, rect.top + 11, label.to_owned()));
         }
     }
 
     /// Returns candidate positions for a label next to `x`, best first.
-    fn places_in(&self, band: Band, x: i64, label: &str) -> Vec<Rect> {
-        let width = text_width(label, SMALL);
+    fn label_candidates(&self, band: Band, x: i64, label: &str) -> Vec<Rect> {
+        let width = text_width(label, LABEL_FONT_SIZE);
         let rows = (0..band.rows).flat_map(|row| {
-            let top = band.top + row * ROW;
-            let right = Rect { left: x + 4, top, right: x + 4 + width, bottom: top + ROW - 2 };
-            let left = Rect { left: x - 4 - width, top, right: x - 4, bottom: top + ROW - 2 };
+            let top = band.top + row * ROW_HEIGHT;
+            let right = Rect { left: x + 4, top, right: x + 4 + width, bottom: top + ROW_HEIGHT - 2 };
+            let left = Rect { left: x - 4 - width, top, right: x - 4, bottom: top + ROW_HEIGHT - 2 };
             [right, left]
         });
-        let (left_edge, right_edge) = self.room_at(x);
+        let (left_edge, right_edge) = self.label_limits(x);
         rows.filter(|rect| rect.right <= right_edge && rect.left >= left_edge).collect()
     }
 
     /// Draws the placed labels on top of all lines.
-    fn words(&mut self) {
+    fn placed_labels(&mut self) {
         self.out.open("g", &[("class", &"words")]);
-        for (class, x, y, label) in std::mem::take(&mut self.words) {
+        for (class, x, y, label) in std::mem::take(&mut self.placed_labels) {
             self.out.text("text", &[("class", &class), ("x", &x), ("y", &y)], &label);
         }
         self.out.close();
@@ -325,8 +325,8 @@ fn tone_class(tone: Tone) -> String {
         Tone::Plain => "plain".into(),
         Tone::Client(client) => format!("client-{}", client.0 % 6),
         Tone::Fault => "fault".into(),
-        Tone::Broken => "broken".into(),
-        Tone::Refused => "refused".into(),
+        Tone::Violation => "broken".into(),
+        Tone::Rejected => "refused".into(),
     }
 }
 
@@ -335,11 +335,9 @@ fn cross(x: i64, y: i64, size: i64) -> String {
     format!("M{},{} l{size},{size} m0,-{size} l-{size},{size}", x - size / 2, y - size / 2)
 }
 
-fn cut(text: &str, longest: usize) -> String {
-    match text.char_indices().nth(longest) {
+fn truncate(text: &str, max_chars: usize) -> String {
+    match text.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
     }
 }
-//@ differing differences, Inside Embedded, Outside External, svg_on svg_with_axis, Pen Renderer, pen renderer, near event_range, Pen.words placed_labels, unequal difference_markers, told anchor, seen shown, places candidates, places_in label_candidates, label_in place_label, cut truncate, longest max_chars
-//@ words description

@@ -3,11 +3,11 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::view::test_support::{failover, gc_pause, gc_pause_highlights, long, quorum};
-use crate::view::{Weight, scene};
+use crate::view::test_support::{failover, gc_pause, gc_pause_highlights, long_run, quorum};
+use crate::view::{Prominence, scene};
 
 /// Asserts that tags are properly nested, and returns the number of elements.
-fn well_formed(markup: &str) -> usize {
+fn assert_well_formed(markup: &str) -> usize {
     let mut open = Vec::new();
     let mut count = 0;
     for tag in markup.split('<').skip(1) {
@@ -27,33 +27,37 @@ fn well_formed(markup: &str) -> usize {
     count
 }
 
-fn number(line: &str, key: &str) -> i64 {
+fn numeric_attribute(line: &str, key: &str) -> i64 {
     let rest = line.split(&format!(" {key}=\"")).nth(1).expect("an attribute");
     rest.split('"').next().expect("a value").parse().expect("a number")
 }
 
 /// Returns `(x, y, width)` for each arrow and mark label.
 fn labels(markup: &str) -> Vec<(i64, i64, i64)> {
-    let words =
+    let content =
         markup.split("<g class=\"words\">").nth(1).expect("a label group").split("</g>").next().expect("a group ends");
     let text =
         |line: &str| line.split('>').nth(1).expect("a text").trim_end_matches("</text").replace("&gt;", ">").to_owned();
-    let lines = words.lines().filter(|line| line.starts_with("<text"));
-    lines.map(|line| (number(line, "x"), number(line, "y"), text_width(&text(line), SMALL))).collect()
+    let lines = content.lines().filter(|line| line.starts_with("<text"));
+    lines
+        .map(|line| {
+            (numeric_attribute(line, "x"), numeric_attribute(line, "y"), text_width(&text(line), LABEL_FONT_SIZE))
+        })
+        .collect()
 }
 
 #[test]
-fn a_hostile_history_stays_text() {
+fn history_cannot_inject_markup() {
     let mut history = gc_pause();
     history.header.clients[0].name = "<script>alert(1)</script>".into();
     history.header.title = Text::same("\"><img src=x onerror=alert(1)>");
     let drawing = svg(&scene(&history, Vec::new()), &Options::default());
     assert!(!drawing.contains("<script") && !drawing.contains("<img"));
-    well_formed(&drawing);
+    assert_well_formed(&drawing);
 }
 
 #[test]
-fn every_turn_of_the_story_has_a_group_with_its_id() {
+fn visible_elements_have_ids() {
     let scene = scene(&gc_pause(), gc_pause_highlights());
     let drawing = svg(&scene, &Options { prefix: "left-".into(), ..Options::default() });
     for index in 0..scene.exchanges.len() {
@@ -62,46 +66,46 @@ fn every_turn_of_the_story_has_a_group_with_its_id() {
     for (index, mark) in scene.marks.iter().enumerate() {
         assert_eq!(
             drawing.contains(&format!("id=\"left-mark-{index}\"")),
-            mark.weight > Weight::Quiet,
+            mark.prominence > Prominence::Low,
             "{}",
-            mark.words.en
+            mark.description.english()
         );
     }
     assert!(drawing.contains("concurrent holders") && drawing.contains("stale write"));
 }
 
 #[test]
-fn a_long_run_makes_a_drawing_that_can_be_used() {
-    let history = long();
+fn long_run_has_bounded_element_count() {
+    let history = long_run();
     assert!(history.events.len() > 19_000, "{} events", history.events.len());
     let drawing = svg(&scene(&history, Vec::new()), &Options::default());
-    let elements = well_formed(&drawing);
+    let elements = assert_well_formed(&drawing);
     assert!(elements < 10_000, "{elements} elements");
     let part = svg(
         &scene(&history, Vec::new()),
         &Options { zoom: Some(Zoom { axis: 60_000, from: 30_000, margin: 1_000 }), ..Options::default() },
     );
-    let elements = well_formed(&part);
+    let elements = assert_well_formed(&part);
     assert!(elements < 2_000, "{elements} elements in one screen of a deep zoom");
 }
 
 #[test]
-fn on_a_phone_no_answer_is_written_over_another_arrow() {
+fn narrow_layout_keeps_labels_off_arrows() {
     let scene = scene(&gc_pause(), gc_pause_highlights());
     for width in [320, 360, 390, 430] {
         let drawing = svg(&scene, &Options { width, ..Options::default() });
         let requests: Vec<&str> = drawing.lines().filter(|line| line.contains("<line class=\"request\"")).collect();
-        let answers = drawing.lines().filter(|line| line.starts_with("<text") && line.contains(" → "));
+        let replies = drawing.lines().filter(|line| line.starts_with("<text") && line.contains(" → "));
         let mut count = 0;
-        for answer in answers {
-            let (left, y) = (number(answer, "x"), number(answer, "y") - 4);
-            let text = answer.split(['>', '<']).nth(2).expect("a text");
-            let right = left + text_width(text, SMALL);
+        for reply in replies {
+            let (left, y) = (numeric_attribute(reply, "x"), numeric_attribute(reply, "y") - 4);
+            let text = reply.split(['>', '<']).nth(2).expect("a text");
+            let right = left + text_width(text, LABEL_FONT_SIZE);
             let is_over = |line: &&str| {
-                let [x, until_x, top, bottom] = ["x1", "x2", "y1", "y2"].map(|key| number(line, key));
+                let [x, until_x, top, bottom] = ["x1", "x2", "y1", "y2"].map(|key| numeric_attribute(line, key));
                 x == until_x && (left..right).contains(&x) && (top..bottom).contains(&y)
             };
-            assert_eq!(requests.iter().find(|line| is_over(line)), None, "{answer} at {width}");
+            assert_eq!(requests.iter().find(|line| is_over(line)), None, "{reply} at {width}");
             count += 1;
         }
         assert!(count > 0, "no reply labels at width {width}");
@@ -109,7 +113,7 @@ fn on_a_phone_no_answer_is_written_over_another_arrow() {
 }
 
 #[test]
-fn what_is_broken_is_written_within_the_drawing() {
+fn captions_wrap_to_fit() {
     let mut highlights = gc_pause_highlights();
     highlights[0].label = Text::new(
         "stalled waiter (worker-1, worker-2, worker-3 and worker-4) forever",
@@ -122,37 +126,40 @@ fn what_is_broken_is_written_within_the_drawing() {
         let drawing = svg(&scene, &Options { width, language, ..Options::default() });
         let highlights = drawing.split("<g class=").find(|group| group.starts_with("\"highlights"));
         let lines = highlights.expect("a drawing has highlights").lines().filter(|line| line.starts_with("<text"));
-        let mut words = String::new();
+        let mut content = String::new();
         for line in lines {
             let text = line.split(['>', '<']).nth(2).expect("a text");
-            assert!(number(line, "x") + text_width(text, SMALL) <= i64::from(width), "{text} overflows width {width}");
-            words += text;
-            words += " ";
+            assert!(
+                numeric_attribute(line, "x") + text_width(text, LABEL_FONT_SIZE) <= i64::from(width),
+                "{text} overflows width {width}"
+            );
+            content += text;
+            content += " ";
         }
-        let whole = if language == Language::English { "worker-4) forever" } else { "永久持续" };
-        assert!(words.contains(whole), "{words}");
+        let ending = if language == Language::English { "worker-4) forever" } else { "永久持续" };
+        assert!(content.contains(ending), "{content}");
     }
 }
 
 #[test]
-fn a_lost_message_is_explained_and_stands_on_no_lane_of_another_client() {
-    let explained = |history| svg(&scene(&history, Vec::new()), &Options::default()).contains("lost message");
-    assert!(explained(quorum()) && !explained(gc_pause()));
+fn lost_marker_is_in_legend_and_below_client_lanes() {
+    let has_legend_entry = |history| svg(&scene(&history, Vec::new()), &Options::default()).contains("lost message");
+    assert!(has_legend_entry(quorum()) && !has_legend_entry(gc_pause()));
     let drawing = svg(&scene(&quorum(), Vec::new()), &Options::default());
     let lanes = drawing.split("class=\"lane client-").skip(1);
     let lowest = lanes.filter_map(|lane| lane.lines().find(|line| line.starts_with("<rect"))).last().expect("a lane");
-    let below = number(lowest, "y") + number(lowest, "height");
-    let signs: Vec<i64> = drawing
+    let below = numeric_attribute(lowest, "y") + numeric_attribute(lowest, "height");
+    let markers: Vec<i64> = drawing
         .split("class=\"lost\" d=\"M")
         .skip(1)
-        .map(|sign| sign.split([',', ' ']).nth(1).expect("a height").parse().expect("a number"))
+        .map(|marker| marker.split([',', ' ']).nth(1).expect("a height").parse().expect("a number"))
         .collect();
-    assert!(signs.len() > 1 && signs.iter().all(|y| *y > below), "{signs:?} above {below}");
+    assert!(markers.len() > 1 && markers.iter().all(|y| *y > below), "{markers:?} above {below}");
 }
 
 #[test]
-fn a_page_may_bring_the_style_sheet_itself() {
-    let drawing = svg(&scene(&gc_pause(), Vec::new()), &Options { style: StyleSheet::Outside, ..Options::default() });
+fn external_style_sheet_leaves_no_inline_styles() {
+    let drawing = svg(&scene(&gc_pause(), Vec::new()), &Options { style: StyleSheet::External, ..Options::default() });
     assert!(!drawing.contains("<style") && !drawing.contains("style="));
 }
 
@@ -163,16 +170,15 @@ proptest! {
         let axis = if linear { AxisMode::Linear } else { AxisMode::Readable };
         let history = [gc_pause, failover, quorum][which]();
         let drawing = svg(&scene(&history, gc_pause_highlights()), &Options { language, width, axis, ..Options::default() });
-        well_formed(&drawing);
+        assert_well_formed(&drawing);
         let labels = labels(&drawing);
         prop_assert!(!labels.is_empty());
-        for (index, (x, y, wide)) in labels.iter().enumerate() {
-            prop_assert!(x + wide <= i64::from(width), "a label overflows the image");
-            for (other_x, other_y, other_wide) in &labels[index + 1..] {
-                let apart = x + wide <= *other_x || other_x + other_wide <= *x || (y - other_y).abs() >= 11;
+        for (index, (x, y, label_width)) in labels.iter().enumerate() {
+            prop_assert!(x + label_width <= i64::from(width), "a label overflows the image");
+            for (other_x, other_y, other_width) in &labels[index + 1..] {
+                let apart = x + label_width <= *other_x || other_x + other_width <= *x || (y - other_y).abs() >= 11;
                 prop_assert!(apart, "({x}, {y}) and ({other_x}, {other_y})");
             }
         }
     }
 }
-//@ well_formed assert_well_formed, number numeric_attribute, words content, answers replies, answer reply, whole ending, explained has_legend_entry, signs markers, sign marker, wide label_width, other_wide other_width, a_hostile_history_stays_text history_cannot_inject_markup, every_turn_of_the_story_has_a_group_with_its_id visible_elements_have_ids, a_long_run_makes_a_drawing_that_can_be_used long_run_has_bounded_element_count, on_a_phone_no_answer_is_written_over_another_arrow narrow_layout_keeps_labels_off_arrows, what_is_broken_is_written_within_the_drawing captions_wrap_to_fit, a_lost_message_is_explained_and_stands_on_no_lane_of_another_client lost_marker_is_in_legend_and_below_client_lanes, a_page_may_bring_the_style_sheet_itself external_style_sheet_leaves_no_inline_styles

@@ -1,6 +1,6 @@
 //! Zooming, clipping and culling.
 
-use super::Pen;
+use super::Renderer;
 use crate::view::Point;
 
 /// A viewport onto an enlarged time axis.
@@ -15,45 +15,45 @@ pub struct Zoom {
 }
 
 /// Extra pixels rendered so that rounded corners and markers are not cut off.
-const RIM: i64 = 16;
+const OVERDRAW: i64 = 16;
 
-impl Pen<'_> {
-    pub(super) fn shift(&self) -> i64 {
+impl Renderer<'_> {
+    pub(super) fn scroll_offset(&self) -> i64 {
         self.options.zoom.map_or(0, |zoom| zoom.from)
     }
 
     /// Returns the first and last rendered x coordinates.
-    pub(super) fn reach(&self) -> (i64, i64) {
-        let margin = self.options.zoom.map_or(0, |zoom| zoom.margin) + RIM;
+    pub(super) fn rendered_range(&self) -> (i64, i64) {
+        let margin = self.options.zoom.map_or(0, |zoom| zoom.margin) + OVERDRAW;
         (self.layout.left - margin, self.layout.left + self.layout.width + margin)
     }
 
     /// Returns the indices of the first and last rendered events.
-    pub(super) fn events_in_reach(&self) -> (u32, u32) {
-        let (first, last) = self.reach();
-        let event_at = |x: i64| self.axis.event_at(x - self.layout.left + self.shift());
+    pub(super) fn rendered_events(&self) -> (u32, u32) {
+        let (first, last) = self.rendered_range();
+        let event_at = |x: i64| self.axis.event_at(x - self.layout.left + self.scroll_offset());
         (event_at(first).unwrap_or(0), event_at(last).map_or(0, |last| last + 1))
     }
 
     /// A cheap visibility test that uses event indices instead of positions.
-    pub(super) fn is_near(&self, first: Point, last: Point) -> bool {
-        last.event >= self.near.0 && first.event <= self.near.1
+    pub(super) fn may_be_visible(&self, first: Point, last: Point) -> bool {
+        last.event >= self.event_range.0 && first.event <= self.event_range.1
     }
 
     /// Returns whether a pixel range intersects the rendered range.
     pub(super) fn is_visible(&self, from: i64, until: i64) -> bool {
-        let (first, last) = self.reach();
+        let (first, last) = self.rendered_range();
         from <= last && until >= first
     }
 
     /// Clamps a pixel range to the rendered range.
-    pub(super) fn within_reach(&self, from: i64, until: i64) -> (i64, i64) {
-        let (first, last) = self.reach();
+    pub(super) fn clamp_to_rendered(&self, from: i64, until: i64) -> (i64, i64) {
+        let (first, last) = self.rendered_range();
         (from.max(first), until.min(last).max(from.max(first)))
     }
 
     /// Clamps a pixel range to the viewport, unless it is entirely outside it.
-    pub(super) fn in_sight(&self, from: i64, until: i64) -> (i64, i64) {
+    pub(super) fn clamp_to_viewport(&self, from: i64, until: i64) -> (i64, i64) {
         let (left, right) = (self.layout.left, self.layout.left + self.layout.width);
         match from < right && until > left {
             true => (from.max(left), until.min(right)),
@@ -62,7 +62,7 @@ impl Pen<'_> {
     }
 
     /// Returns the left and right limits for a label near `x`.
-    pub(super) fn room_at(&self, x: i64) -> (i64, i64) {
+    pub(super) fn label_limits(&self, x: i64) -> (i64, i64) {
         let left = if self.layout.narrow { 2 } else { self.layout.left - 4 };
         let right = i64::from(self.options.width) - 2;
         match self.options.zoom {
@@ -88,7 +88,7 @@ impl Pen<'_> {
     }
 
     /// Writes the plot's clip path, which allows a small overhang on the left but excludes the lane names.
-    pub(super) fn plot_shape(&mut self, height: i64) {
+    pub(super) fn clip_path(&mut self, height: i64) {
         if self.options.zoom.is_some() {
             let (id, x) = (format!("{}plot", self.options.prefix), (self.layout.left - 8).max(0));
             let width = i64::from(self.options.width) - x;
@@ -98,4 +98,3 @@ impl Pen<'_> {
         }
     }
 }
-//@ RIM OVERDRAW, shift scroll_offset, reach rendered_range, events_in_reach rendered_events, is_near may_be_visible, within_reach clamp_to_rendered, in_sight clamp_to_viewport, room_at label_limits, plot_shape clip_path

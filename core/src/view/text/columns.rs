@@ -3,11 +3,11 @@
 use unicode_width::UnicodeWidthStr;
 
 use crate::i18n::Language;
-use crate::view::wrap::cut_name;
-use crate::view::{LaneId, Scene, Whose};
+use crate::view::wrap::truncate_name;
+use crate::view::{LaneId, LaneOwner, Scene};
 
 /// Lanes are narrowed or hidden to leave at least this much space for descriptions.
-const NARROWEST_WORDS: usize = 30;
+const MIN_DESCRIPTION_WIDTH: usize = 30;
 
 /// The layout from left to right: time, gutter, lanes, description.
 pub(super) struct Columns {
@@ -17,7 +17,7 @@ pub(super) struct Columns {
     pub lanes: Vec<Column>,
     pub lanes_width: usize,
     /// The width of the description column.
-    pub words: usize,
+    pub description: usize,
 }
 
 /// One lane's column. Offsets are from the left edge of the first lane.
@@ -30,54 +30,53 @@ pub(super) struct Column {
     /// The offset of the lifeline.
     pub center: usize,
     /// The space to the right of the lifeline.
-    pub beside: usize,
+    pub right_space: usize,
 }
 
 /// Computes the layout for a total `width`, given the width of the time column.
 pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usize) -> Columns {
     let shown: Vec<LaneId> = (0..scene.lanes.len() as u16)
         .map(LaneId)
-        .filter(|lane| match scene.lanes[usize::from(lane.0)].whose {
-            Whose::Faults => false,
-            Whose::Client(_) => true,
-            Whose::Lock(_) | Whose::Node(_) | Whose::Resource => scene.is_used(*lane),
+        .filter(|lane| match scene.lanes[usize::from(lane.0)].owner {
+            LaneOwner::Faults => false,
+            LaneOwner::Client(_) => true,
+            LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource => scene.is_used(*lane),
         })
         .collect();
     let names: Vec<&str> =
         shown.iter().map(|lane| scene.lanes[usize::from(lane.0)].name.in_language(language)).collect();
-    let ends_with_resource = shown.last().is_some_and(|lane| scene.lanes[usize::from(lane.0)].whose == Whose::Resource);
+    let ends_with_resource =
+        shown.last().is_some_and(|lane| scene.lanes[usize::from(lane.0)].owner == LaneOwner::Resource);
     // The gutter and its padding take 4 columns, and the gap before the description takes 2.
-    let around = time + 4 + 2;
-    let room = width.saturating_sub(around);
-    let most = (width * 9 / 20).min(room.saturating_sub(NARROWEST_WORDS));
+    let fixed_width = time + 4 + 2;
+    let available = width.saturating_sub(fixed_width);
+    let max_lanes_width = (width * 9 / 20).min(available.saturating_sub(MIN_DESCRIPTION_WIDTH));
     let layout = [4, 3, 2].into_iter().flat_map(|gap| [(gap, usize::MAX), (gap, 9), (gap, 7)]).chain([(2, 5), (1, 4)]);
     let widths = layout
-        .map(|(gap, longest)| {
-            let mut widths: Vec<usize> = names.iter().map(|name| name.width().clamp(2, longest) + gap).collect();
+        .map(|(gap, max_name_width)| {
+            let mut widths: Vec<usize> = names.iter().map(|name| name.width().clamp(2, max_name_width) + gap).collect();
             // Unlike a server, the resource needs no space for a holder's name.
             if ends_with_resource {
                 widths.last_mut().into_iter().for_each(|last| *last -= gap - 1);
             }
             widths
         })
-        .find(|widths| widths.iter().sum::<usize>() <= most);
+        .find(|widths| widths.iter().sum::<usize>() <= max_lanes_width);
     let Some(widths) = widths else {
-        return Columns { time, lanes: Vec::new(), lanes_width: 0, words: width.saturating_sub(time + 4) };
+        return Columns { time, lanes: Vec::new(), lanes_width: 0, description: width.saturating_sub(time + 4) };
     };
     let count = shown.len();
     let mut lanes = Vec::new();
     let mut left = 0;
     for ((lane, name), width) in shown.into_iter().zip(names).zip(widths) {
-        let name = cut_name(name, width - usize::from(width > 2));
+        let name = truncate_name(name, width - usize::from(width > 2));
         let center = left + (width - 1) / 2;
         let centered = center.saturating_sub((name.width().max(1) - 1) / 2);
         // Leave a space before the next heading.
         let end = left + width - usize::from(lanes.len() + 1 < count);
         let name_at = centered.min(end.saturating_sub(name.width())).max(left);
-        lanes.push(Column { lane, name, name_at, center, beside: left + width - center - 1 });
+        lanes.push(Column { lane, name, name_at, center, right_space: left + width - center - 1 });
         left += width;
     }
-    Columns { time, lanes, lanes_width: left, words: room - left }
+    Columns { time, lanes, lanes_width: left, description: available - left }
 }
-//@ NARROWEST_WORDS MIN_DESCRIPTION_WIDTH, beside right_space, around fixed_width, room available, most max_lanes_width, longest max_name_width
-//@ words description

@@ -58,9 +58,9 @@ pub enum Style {
     /// A fault.
     Fault,
     /// A violation.
-    Broken,
+    Violation,
     /// A request that the resource rejected.
-    Refused,
+    Rejected,
 }
 
 /// Renders `scene` in at most `width` columns. A width below 24 is treated as 24.
@@ -82,4 +82,3 @@ impl fmt::Display for Line {
 }
 #[cfg(test)]
 mod tests;
-//@ Broken Violation, Refused Rejected

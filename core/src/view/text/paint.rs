@@ -3,22 +3,22 @@
 use unicode_width::UnicodeWidthStr;
 
 use super::columns::{Column, Columns, columns};
-use super::rows::{Arrow, Row, Way, rows};
+use super::rows::{Arrow, ArrowKind, Row, rows};
 use super::{Fragment, Line, Style, Timeline};
 use crate::i18n::{Language, Localize, Text};
 use crate::time::{Span, Time};
 use crate::tr;
-use crate::view::wrap::{cut, cut_name, wrap};
-use crate::view::{Bar, BarKind, Highlight, LaneId, Point, Scene, Tone, Whose};
+use crate::view::wrap::{truncate, truncate_name, wrap};
+use crate::view::{Bar, BarKind, Highlight, LaneId, LaneOwner, Point, Scene, Tone};
 
 /// A gap between events of at least this duration gets its own row.
-const SILENCE: Span = Span::from_millis(500);
+const MIN_GAP: Span = Span::from_millis(500);
 
 /// The maximum number of rows. Longer timelines omit rows in the middle.
-const MOST_ROWS: usize = 2_000;
+const MAX_ROWS: usize = 2_000;
 
 /// The number of rows kept before the omission.
-const FIRST_ROWS: usize = 1_500;
+const HEAD_ROWS: usize = 1_500;
 
 pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline {
     let rows = rows(scene);
@@ -27,49 +27,49 @@ pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline
     let time =
         rows.iter().map(|row| row.at.at.localize(language).width()).chain([heading.width(), 8]).max().unwrap_or(8);
     let columns = columns(scene, language, width, time);
-    let highlights = scene.highlights.iter().map(|highlight| (highlight, highlight.begins(scene))).collect();
+    let highlights = scene.highlights.iter().map(|highlight| (highlight, highlight.start(scene))).collect();
     let painter = Painter { scene, language, columns, bars: bars_by_lane(scene), highlights };
     let mut lines = vec![painter.heading(heading)];
-    let mut seen = Seen::default();
+    let mut used = UsedSymbols::default();
     let mut last: Option<Time> = None;
-    let left_out = rows.len().saturating_sub(MOST_ROWS);
+    let omitted = rows.len().saturating_sub(MAX_ROWS);
     for (index, row) in rows.iter().enumerate() {
-        if (FIRST_ROWS..FIRST_ROWS + left_out).contains(&index) {
-            if index == FIRST_ROWS {
-                lines.push(painter.left_out(left_out, width));
+        if (HEAD_ROWS..HEAD_ROWS + omitted).contains(&index) {
+            if index == HEAD_ROWS {
+                lines.push(painter.omission_row(omitted, width));
             }
             continue;
         }
-        if last.is_some_and(|last| row.at.at.since(last) >= SILENCE) && !painter.columns.lanes.is_empty() {
-            lines.push(painter.silence(row, &mut seen));
+        if last.is_some_and(|last| row.at.at.since(last) >= MIN_GAP) && !painter.columns.lanes.is_empty() {
+            lines.push(painter.gap_row(row, &mut used));
         }
-        painter.row(row, last == Some(row.at.at), &mut seen, &mut lines);
+        painter.row(row, last == Some(row.at.at), &mut used, &mut lines);
         last = Some(row.at.at);
     }
-    lines.extend(painter.legend(&seen, width));
+    lines.extend(painter.legend(&used, width));
     Timeline { lines }
 }
 
 /// The symbols drawn so far, for the legend.
 #[derive(Default)]
-struct Seen {
+struct UsedSymbols {
     waiting: bool,
-    inside: bool,
-    stopped: bool,
-    stopped_inside: bool,
+    in_section: bool,
+    paused: bool,
+    paused_in_section: bool,
     down: bool,
-    broken: bool,
+    violation: bool,
     fault: bool,
     read: bool,
     written: bool,
-    in_vain: bool,
+    failed: bool,
 }
 
-impl Seen {
-    fn message(&mut self, way: Way) {
-        self.read |= way == Way::Resource('o');
-        self.written |= way == Way::Resource('●');
-        self.in_vain |= matches!(way, Way::Dies | Way::Resource('x'));
+impl UsedSymbols {
+    fn record_arrow(&mut self, kind: ArrowKind) {
+        self.read |= kind == ArrowKind::Resource('o');
+        self.written |= kind == ArrowKind::Resource('●');
+        self.failed |= matches!(kind, ArrowKind::Lost | ArrowKind::Resource('x'));
     }
 }
 
@@ -82,10 +82,10 @@ struct Painter<'s> {
 }
 
 /// A lane's lifeline character and the label to its right.
-struct Sign {
+struct Symbol {
     char: char,
     style: Style,
-    beside: String,
+    label: String,
 }
 
 impl Painter<'_> {
@@ -98,69 +98,68 @@ impl Painter<'_> {
         canvas.line()
     }
 
-    fn row(&self, row: &Row, repeats: bool, seen: &mut Seen, lines: &mut Vec<Line>) {
-        let indent = if self.columns.words < 20 { 0 } else { 2 };
-        let prefix = if row.style == Style::Broken { "!! " } else { "" };
-        let text = format!("{prefix}{}", row.words.in_language(self.language));
-        let words = wrap(&text, self.columns.words, self.columns.words - indent);
-        for (index, words) in words.iter().enumerate() {
+    fn row(&self, row: &Row, same_time: bool, used: &mut UsedSymbols, lines: &mut Vec<Line>) {
+        let indent = if self.columns.description < 20 { 0 } else { 2 };
+        let prefix = if row.style == Style::Violation { "!! " } else { "" };
+        let text = format!("{prefix}{}", row.description.in_language(self.language));
+        let description = wrap(&text, self.columns.description, self.columns.description - indent);
+        for (index, description) in description.iter().enumerate() {
             let mut canvas = Canvas::default();
             let first = index == 0;
-            if first && !repeats {
+            if first && !same_time {
                 let time = row.at.at.localize(self.language);
                 canvas.put(self.columns.time - time.width(), &time, Style::Plain);
             }
-            self.gutter(&mut canvas, row, first, seen);
-            let signs = self.signs(row.state, seen);
+            self.gutter(&mut canvas, row, first, used);
+            let symbols = self.symbols(row.state, used);
             let arrow = row.arrow.as_ref().filter(|_| first);
-            arrow.into_iter().for_each(|arrow| seen.message(arrow.way));
-            self.lifelines(&mut canvas, &signs, arrow, row.style);
-            canvas.put(self.words_at() + if first { 0 } else { indent }, words, row.style);
+            arrow.into_iter().for_each(|arrow| used.record_arrow(arrow.kind));
+            self.lifelines(&mut canvas, &symbols, arrow, row.style);
+            canvas.put(self.description_at() + if first { 0 } else { indent }, description, row.style);
             lines.push(canvas.line());
         }
     }
 
-    fn left_out(&self, rows: usize, width: usize) -> Line {
-        let words = tr!("… {rows} rows omitted", "……此处略去 {rows} 行", rows = rows.to_string());
+    fn omission_row(&self, rows: usize, width: usize) -> Line {
+        let description = tr!("… {rows} rows omitted", "……此处略去 {rows} 行", rows = rows.to_string());
         let mut canvas = Canvas::default();
-        canvas.put(0, &cut(words.in_language(self.language), width), Style::Faint);
+        canvas.put(0, &truncate(description.in_language(self.language), width), Style::Faint);
         canvas.line()
     }
 
     /// Draws a row of lifelines to show that time passes.
-    fn silence(&self, next: &Row, seen: &mut Seen) -> Line {
+    fn gap_row(&self, next: &Row, used: &mut UsedSymbols) -> Line {
         let mut canvas = Canvas::default();
         canvas.put(self.columns.time - 1, "·", Style::Faint);
         let before = self.scene.times.partition_point(|time| *time < next.at.at).max(1) as u32 - 1;
-        if self.is_broken(self.scene.times[before as usize], before) {
-            canvas.put(self.columns.time + 2, "!", Style::Broken);
+        if self.in_violation(self.scene.times[before as usize], before) {
+            canvas.put(self.columns.time + 2, "!", Style::Violation);
         }
-        let signs = self.signs(before, seen);
-        self.lifelines(&mut canvas, &signs, None, Style::Plain);
+        let symbols = self.symbols(before, used);
+        self.lifelines(&mut canvas, &symbols, None, Style::Plain);
         canvas.line()
     }
 
     /// Draws `!` during a violation, or `*` for a fault.
-    fn gutter(&self, canvas: &mut Canvas, row: &Row, first: bool, seen: &mut Seen) {
+    fn gutter(&self, canvas: &mut Canvas, row: &Row, first: bool, used: &mut UsedSymbols) {
         let at = self.columns.time + 2;
-        if self.is_broken(row.at.at, row.at.event) || row.style == Style::Broken {
-            seen.broken = true;
-            canvas.put(at, "!", Style::Broken);
+        if self.in_violation(row.at.at, row.at.event) || row.style == Style::Violation {
+            used.violation = true;
+            canvas.put(at, "!", Style::Violation);
         } else if row.style == Style::Fault && first {
-            seen.fault = true;
+            used.fault = true;
             canvas.put(at, "*", Style::Fault);
         }
     }
 
-    fn is_broken(&self, at: Time, event: u32) -> bool {
-        let covers = |(highlight, begins): &(&Highlight, Point)| {
-            begins.event <= event && begins.at <= at && at < highlight.until
-        };
+    fn in_violation(&self, at: Time, event: u32) -> bool {
+        let covers =
+            |(highlight, start): &(&Highlight, Point)| start.event <= event && start.at <= at && at < highlight.until;
         self.highlights.iter().any(covers)
     }
 
     /// Returns each lane's symbol after `event`.
-    fn signs(&self, event: u32, seen: &mut Seen) -> Vec<Sign> {
+    fn symbols(&self, event: u32, used: &mut UsedSymbols) -> Vec<Symbol> {
         self.columns
             .lanes
             .iter()
@@ -169,60 +168,64 @@ impl Painter<'_> {
                     .iter()
                     .copied()
                     .filter(move |bar| bar.from.event <= event && (event < bar.until.event || bar.open));
-                self.sign(column, active.collect(), seen)
+                self.symbol(column, active.collect(), used)
             })
             .collect()
     }
 
-    fn sign(&self, column: &Column, active: Vec<&Bar>, seen: &mut Seen) -> Sign {
+    fn symbol(&self, column: &Column, active: Vec<&Bar>, used: &mut UsedSymbols) -> Symbol {
         let find = |kind: BarKind| active.iter().find(|bar| bar.kind == kind);
-        let sign = |char, style| Sign { char, style, beside: String::new() };
-        match self.scene.lanes[usize::from(column.lane.0)].whose {
-            Whose::Client(client) => {
-                let inside = find(BarKind::Section).is_some();
-                if find(BarKind::Dead).is_some() {
-                    return sign(' ', Style::Plain);
+        let symbol = |char, style| Symbol { char, style, label: String::new() };
+        match self.scene.lanes[usize::from(column.lane.0)].owner {
+            LaneOwner::Client(client) => {
+                let in_section = find(BarKind::Section).is_some();
+                if find(BarKind::Crashed).is_some() {
+                    return symbol(' ', Style::Plain);
                 }
                 if find(BarKind::Paused).is_some() {
-                    seen.stopped |= !inside;
-                    seen.stopped_inside |= inside;
-                    return sign(if inside { '▒' } else { '░' }, Style::Client(client));
+                    used.paused |= !in_section;
+                    used.paused_in_section |= in_section;
+                    return symbol(if in_section { '▒' } else { '░' }, Style::Client(client));
                 }
-                if inside {
-                    seen.inside = true;
-                    return sign('█', Style::Client(client));
+                if in_section {
+                    used.in_section = true;
+                    return symbol('█', Style::Client(client));
                 }
                 if find(BarKind::Waiting).is_some() {
-                    seen.waiting = true;
-                    return sign('┊', Style::Client(client));
+                    used.waiting = true;
+                    return symbol('┊', Style::Client(client));
                 }
-                sign('│', Style::Faint)
+                symbol('│', Style::Faint)
             }
-            Whose::Lock(_) | Whose::Node(_) => {
+            LaneOwner::Lock(_) | LaneOwner::Node(_) => {
                 if find(BarKind::Down).is_some() {
-                    seen.down = true;
-                    return sign('╳', Style::Fault);
+                    used.down = true;
+                    return symbol('╳', Style::Fault);
                 }
                 let holders: Vec<&&Bar> =
                     active.iter().filter(|bar| matches!(bar.kind, BarKind::Lease | BarKind::Record)).collect();
-                let Some(bar) = holders.first() else { return sign('│', Style::Faint) };
+                let Some(bar) = holders.first() else { return symbol('│', Style::Faint) };
                 let names: Vec<&str> = holders.iter().map(|bar| bar.label.in_language(self.language)).collect();
                 let style = match bar.tone {
                     Tone::Client(client) => Style::Client(client),
                     _ => Style::Plain,
                 };
-                Sign { char: '█', style, beside: names.join(",") }
+                Symbol { char: '█', style, label: names.join(",") }
             }
-            Whose::Resource | Whose::Faults => sign('│', Style::Faint),
+            LaneOwner::Resource | LaneOwner::Faults => symbol('│', Style::Faint),
         }
     }
 
-    fn lifelines(&self, canvas: &mut Canvas, signs: &[Sign], arrow: Option<&Arrow>, style: Style) {
+    fn lifelines(&self, canvas: &mut Canvas, symbols: &[Symbol], arrow: Option<&Arrow>, style: Style) {
         let left = self.lanes_at();
-        for (column, sign) in self.columns.lanes.iter().zip(signs) {
-            canvas.put(left + column.center, &sign.char.to_string(), sign.style);
-            if !sign.beside.is_empty() && column.beside > 2 {
-                canvas.put(left + column.center + 1, &cut_name(&sign.beside, column.beside - 1), sign.style);
+        for (column, symbol) in self.columns.lanes.iter().zip(symbols) {
+            canvas.put(left + column.center, &symbol.char.to_string(), symbol.style);
+            if !symbol.label.is_empty() && column.right_space > 2 {
+                canvas.put(
+                    left + column.center + 1,
+                    &truncate_name(&symbol.label, column.right_space - 1),
+                    symbol.style,
+                );
             }
         }
         if let Some(arrow) = arrow {
@@ -235,52 +238,55 @@ impl Painter<'_> {
             |lane: LaneId| self.columns.lanes.iter().find(|column| column.lane == lane).map(|column| column.center);
         let (Some(client), Some(server)) = (center(arrow.client), center(arrow.server)) else { return };
         let (from, to) = (self.lanes_at() + client, self.lanes_at() + server);
-        let end = match arrow.way {
-            Way::There | Way::Resource(_) | Way::Back => to,
-            Way::Leaves | Way::Dies => from + (to - from) / 2 + 1,
+        let end = match arrow.kind {
+            ArrowKind::Delivered | ArrowKind::Resource(_) | ArrowKind::Reply => to,
+            ArrowKind::InFlight | ArrowKind::Lost => from + (to - from) / 2 + 1,
         };
         canvas.join(from, style);
         for at in from + 1..end {
             canvas.cross(at, style);
         }
-        match arrow.way {
-            Way::There => canvas.put(to - 1, "▶", style),
-            Way::Resource(sign) => {
+        match arrow.kind {
+            ArrowKind::Delivered => canvas.put(to - 1, "▶", style),
+            ArrowKind::Resource(symbol) => {
                 canvas.put(to - 1, "▶", style);
-                canvas.put(to, &sign.to_string(), style);
+                canvas.put(to, &symbol.to_string(), style);
             }
-            Way::Leaves => canvas.put(end, "╴", style),
-            Way::Dies => canvas.put(end, "x", style),
-            Way::Back => canvas.put(from + 1, "◀", style),
+            ArrowKind::InFlight => canvas.put(end, "╴", style),
+            ArrowKind::Lost => canvas.put(end, "x", style),
+            ArrowKind::Reply => canvas.put(from + 1, "◀", style),
         }
     }
 
     /// Returns the legend for the symbols used. It is empty if lanes are hidden.
-    fn legend(&self, seen: &Seen, width: usize) -> Vec<Line> {
+    fn legend(&self, used: &UsedSymbols, width: usize) -> Vec<Line> {
         if self.columns.lanes.is_empty() {
             return Vec::new();
         }
-        let signs = [
+        let symbols = [
             (
-                seen.inside,
+                used.in_section,
                 Text::new("█ critical section (client), lease (server)", "█ 临界区（客户端）、租约（服务器）"),
             ),
-            (seen.waiting, Text::new("┊ waiting", "┊ 等待")),
-            (seen.stopped_inside, Text::new("▒ paused in critical section", "▒ 在临界区内暂停")),
-            (seen.stopped, Text::new("░ paused", "░ 暂停")),
-            (seen.down, Text::new("╳ down", "╳ 宕机")),
-            (seen.read, Text::new("o read", "o 读取")),
-            (seen.written, Text::new("● write", "● 写入")),
-            (seen.in_vain, Text::new("x rejected or lost", "x 被拒绝或丢失")),
-            (seen.fault, Text::new("* fault", "* 故障")),
-            (seen.broken, Text::new("! violation", "! 违例")),
+            (used.waiting, Text::new("┊ waiting", "┊ 等待")),
+            (used.paused_in_section, Text::new("▒ paused in critical section", "▒ 在临界区内暂停")),
+            (used.paused, Text::new("░ paused", "░ 暂停")),
+            (used.down, Text::new("╳ down", "╳ 宕机")),
+            (used.read, Text::new("o read", "o 读取")),
+            (used.written, Text::new("● write", "● 写入")),
+            (used.failed, Text::new("x rejected or lost", "x 被拒绝或丢失")),
+            (used.fault, Text::new("* fault", "* 故障")),
+            (used.violation, Text::new("! violation", "! 违例")),
         ];
-        let words = signs.iter().filter(|(seen, _)| *seen).map(|(_, words)| words.in_language(self.language));
+        let description =
+            symbols.iter().filter(|(used, _)| *used).map(|(_, description)| description.in_language(self.language));
         let mut lines: Vec<String> = Vec::new();
-        for words in words {
+        for description in description {
             match lines.last_mut() {
-                Some(line) if line.width() + 3 + words.width() <= width => *line = format!("{line}   {words}"),
-                _ => lines.extend(wrap(words, width, width)),
+                Some(line) if line.width() + 3 + description.width() <= width => {
+                    *line = format!("{line}   {description}")
+                }
+                _ => lines.extend(wrap(description, width, width)),
             }
         }
         let styled = |text: String| Line { fragments: vec![Fragment { text, style: Style::Faint }] };
@@ -292,7 +298,7 @@ impl Painter<'_> {
         self.columns.time + 4
     }
 
-    fn words_at(&self) -> usize {
+    fn description_at(&self) -> usize {
         match self.columns.lanes_width {
             0 => self.lanes_at(),
             width => self.lanes_at() + width + 2,
@@ -368,5 +374,3 @@ impl Canvas {
         Line { fragments }
     }
 }
-//@ SILENCE MIN_GAP, silence gap_row, MOST_ROWS MAX_ROWS, FIRST_ROWS HEAD_ROWS, Seen UsedSymbols, seen used, Painter.left_out omission_row, left_out omitted, inside in_section, stopped paused, stopped_inside paused_in_section, broken violation, in_vain failed, message record_arrow, way kind, Sign Symbol, sign symbol, signs symbols, beside label, repeats same_time, is_broken in_violation, begins start, words_at description_at
-//@ words description

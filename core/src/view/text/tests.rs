@@ -18,7 +18,7 @@ fn check(timeline: &str, expected: Expect) {
 }
 
 #[test]
-fn a_pause_that_outlives_the_lease_reads_as_a_story() {
+fn gc_pause_timeline() {
     check(
         &english(&scene(&gc_pause(), gc_pause_highlights())),
         expect![[r#"
@@ -61,7 +61,7 @@ fn a_pause_that_outlives_the_lease_reads_as_a_story() {
 }
 
 #[test]
-fn the_same_story_in_chinese_keeps_its_columns() {
+fn chinese_timeline_is_aligned() {
     let chinese = timeline(&scene(&gc_pause(), gc_pause_highlights()), Language::Chinese, 80);
     check(
         &chinese.to_string(),
@@ -151,7 +151,7 @@ fn a_failover_moves_the_lease_to_another_lane() {
 }
 
 #[test]
-fn five_nodes_and_the_lock_that_they_decide_together_fit_side_by_side() {
+fn quorum_timeline_fits_five_nodes() {
     check(
         &english(&scene(&quorum(), Vec::new())),
         expect![[r#"
@@ -189,7 +189,7 @@ fn five_nodes_and_the_lock_that_they_decide_together_fit_side_by_side() {
 }
 
 #[test]
-fn a_small_screen_gets_the_words_without_lanes() {
+fn narrow_timeline_omits_lanes() {
     let narrow = timeline(&scene(&failover(), Vec::new()), Language::English, 44);
     check(
         &narrow.to_string(),
@@ -246,24 +246,24 @@ fn every_event_belongs_to_an_element_that_exists() {
             };
             let (Element::Bar(index) | Element::Mark(index) | Element::Exchange(index) | Element::Fold(index)) = *owner;
             assert!((index as usize) < count);
-            assert!(!scene.words(*owner).en.is_empty());
-            assert!(!scene.words(*owner).zh.is_empty());
+            assert!(!scene.description(*owner).english().is_empty());
+            assert!(!scene.description(*owner).chinese().is_empty());
         }
     }
 }
 
 #[test]
-fn polling_is_told_once_and_then_counted() {
+fn polling_is_folded() {
     let scene = scene(&gc_pause(), Vec::new());
     assert_eq!(scene.folds.len(), 1);
     assert_eq!(scene.folds[0].count, 90);
-    let tries = scene.exchanges.iter().filter(|exchange| exchange.label.en == "SET NX").count();
+    let tries = scene.exchanges.iter().filter(|exchange| exchange.label.english() == "SET NX").count();
     assert_eq!(tries, 3, "A's acquire, B's first attempt and B's successful attempt");
 }
 
 proptest! {
     #[test]
-    fn no_line_is_wider_than_asked_for(width in 24_usize..160, chinese in any::<bool>(), which in 0_usize..3) {
+    fn lines_fit_requested_width(width in 24_usize..160, chinese in any::<bool>(), which in 0_usize..3) {
         let language = if chinese { Language::Chinese } else { Language::English };
         let history = [gc_pause, failover, quorum][which]();
         let timeline = timeline(&scene(&history, gc_pause_highlights()), language, width);
@@ -274,5 +274,3 @@ proptest! {
         }
     }
 }
-//@ a_pause_that_outlives_the_lease_reads_as_a_story gc_pause_timeline, the_same_story_in_chinese_keeps_its_columns chinese_timeline_is_aligned, five_nodes_and_the_lock_that_they_decide_together_fit_side_by_side quorum_timeline_fits_five_nodes, a_small_screen_gets_the_words_without_lanes narrow_timeline_omits_lanes, polling_is_told_once_and_then_counted polling_is_folded, no_line_is_wider_than_asked_for lines_fit_requested_width
-//@ whose owner

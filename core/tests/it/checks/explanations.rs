@@ -7,22 +7,22 @@ use locklab_core::history::{
 };
 use locklab_core::wire::NodeId;
 
-use crate::run::{A, B, C, REDIS, Run, gc_pause};
+use crate::run::{A, B, C, HistoryBuilder, REDIS, gc_pause};
 use crate::support;
 
-fn tells(history: &History, english: Expect, chinese: Expect) {
-    let cause = explanation(history);
-    let lines = |of: fn(&locklab_core::i18n::Text) -> &str| {
-        cause.iter().map(|text| format!("{}\n", of(text))).collect::<String>()
+fn assert_explanation(history: &History, english: Expect, chinese: Expect) {
+    let sentences = explanation(history);
+    let lines = |select: fn(&locklab_core::i18n::Text) -> &str| {
+        sentences.iter().map(|text| format!("{}\n", select(text))).collect::<String>()
     };
-    english.assert_eq(&lines(|text| &text.en));
-    chinese.assert_eq(&lines(|text| &text.zh));
+    english.assert_eq(&lines(|text| &text.english()));
+    chinese.assert_eq(&lines(|text| &text.chinese()));
 }
 
 #[test]
-fn a_pause_that_outlives_the_lease() {
-    tells(
-        &gc_pause().quiet(),
+fn pause_longer_than_lease() {
+    assert_explanation(
+        &gc_pause().finish(),
         expect![[r#"
             At 0s, A acquired the lock with a 10 s lease.
             At 1s, B tried to acquire the lock, but it was already held.
@@ -51,19 +51,19 @@ fn a_pause_that_outlives_the_lease() {
 }
 
 #[test]
-fn the_same_pause_with_fencing() {
-    let mut run = Run::new();
+fn pause_with_fencing() {
+    let mut run = HistoryBuilder::new();
     run.header.resource.guard = Guard::Fencing;
-    run.header.promises.fencing = true;
-    run.at(0).waits(A).granted(A, Some(10_001)).enters_with(A, Some(Token::Number(33))).reads(A);
+    run.header.guarantees.fencing = true;
+    run.at(0).waits(A).granted(A, Some(10_001)).enters_with_token(A, Some(Token::Fencing(33))).reads(A);
     run.at(1_000).waits(B);
     run.at(2_000).pauses(A, 15_000);
     run.at(10_001).expires(1);
-    run.at(10_100).granted(B, Some(20_101)).enters_with(B, Some(Token::Number(34))).reads(B);
+    run.at(10_100).granted(B, Some(20_101)).enters_with_token(B, Some(Token::Fencing(34))).reads(B);
     run.at(12_100).writes(B).releases(B, 2);
-    run.at(17_000).resumes(A).write_refused_with(A, Token::Number(33), "34").releases_nothing(A);
-    tells(
-        &run.quiet(),
+    run.at(17_000).resumes(A).write_rejected_with_token(A, Token::Fencing(33), "34").fails_to_release(A);
+    assert_explanation(
+        &run.finish(),
         expect![[r#"
             At 0s, A acquired the lock with a 10 s lease.
             At 1s, B tried to acquire the lock, but it was already held.
@@ -90,17 +90,17 @@ fn the_same_pause_with_fencing() {
 }
 
 #[test]
-fn work_longer_than_the_lease_frees_the_lock_of_the_successor() {
-    let mut run = Run::new();
+fn slow_holder_releases_next_holders_lock() {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(10_001));
     run.at(1_000).waits(B).waits(C);
     run.at(10_001).expires(1).granted(B, Some(20_002)).enters(B);
-    run.at(12_000).releases_by(A, 2);
+    run.at(12_000).releases_foreign(A, 2);
     run.at(12_000).granted(C, Some(22_001)).enters(C);
     run.at(14_000).releases(C, 3);
-    run.at(15_000).releases_nothing(B);
-    tells(
-        &run.quiet(),
+    run.at(15_000).fails_to_release(B);
+    assert_explanation(
+        &run.finish(),
         expect![[r#"
             At 0s, A acquired the lock with a 10 s lease.
             At 1s, B tried to acquire the lock, but it was already held.
@@ -127,14 +127,14 @@ fn work_longer_than_the_lease_frees_the_lock_of_the_successor() {
 }
 
 #[test]
-fn a_crash_with_a_lock_that_never_expires() {
-    let mut run = Run::new();
+fn crash_without_ttl() {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, None);
     run.at(500).waits(B);
     run.at(1_000).crashes(A);
     run.at(60_000);
-    tells(
-        &run.end(EndReason::Until),
+    assert_explanation(
+        &run.end(EndReason::TimeLimit),
         expect![[r#"
             At 0s, A acquired the lock with no TTL.
             At 0.5s, B tried to acquire the lock, but it was already held.
@@ -153,17 +153,17 @@ fn a_crash_with_a_lock_that_never_expires() {
 }
 
 #[test]
-fn a_master_that_dies_before_it_has_replicated() {
-    let mut run = Run::new();
+fn failover_before_replication() {
+    let mut run = HistoryBuilder::new();
     run.header.nodes.push(NodeInfo { name: "replica-1".into(), role: NodeRole::Replica });
     run.at(0).acquires(A, Some(10_001));
     run.at(2).fault(FaultEvent::Down { node: REDIS });
-    run.at(500).fault(FaultEvent::Promoted { node: NodeId(1) }).ends(1, GrantEnd::Vanished, None);
-    run.at(600).executed(B, NodeId(1)).acquires(B, Some(10_601));
+    run.at(500).fault(FaultEvent::Promoted { node: NodeId(1) }).grant_ends(1, GrantEnd::Lost, None);
+    run.at(600).executes_acquire(B, NodeId(1)).acquires(B, Some(10_601));
     run.at(4_000).releases(B, 2);
-    run.at(9_000).releases_nothing(A);
-    tells(
-        &run.quiet(),
+    run.at(9_000).fails_to_release(A);
+    assert_explanation(
+        &run.finish(),
         expect![[r#"
             At 0s, A acquired the lock with a 10 s lease.
             At 0.002s, redis went down.
@@ -186,18 +186,18 @@ fn a_master_that_dies_before_it_has_replicated() {
 }
 
 #[test]
-fn a_watchdog_that_is_cut_off() {
-    let mut run = Run::new();
+fn partitioned_watchdog() {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(10_001)).reads(A);
     run.at(500).executes(A, Phase::Renew, REDIS);
-    run.at(1_000).cut(A).waits(B);
+    run.at(1_000).partitioned(A).waits(B);
     run.at(10_001).expires(1);
     run.at(10_100).granted(B, Some(20_101)).enters(B).reads(B);
     run.at(11_000).writes(A);
     run.at(12_000).writes(B).releases(B, 2);
-    run.at(13_000).releases_nothing(A);
-    tells(
-        &run.quiet(),
+    run.at(13_000).fails_to_release(A);
+    assert_explanation(
+        &run.finish(),
         expect![[r#"
             At 0s, A acquired the lock with a 10 s lease.
             At 1s, a network partition separated A from redis.
@@ -226,15 +226,15 @@ fn a_watchdog_that_is_cut_off() {
 }
 
 #[test]
-fn a_clock_that_jumps_ahead() {
-    let mut run = Run::new();
+fn forward_clock_jump() {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(10_001));
-    run.at(2_000).fault(FaultEvent::Stepped { machine: Machine::Node(REDIS), by: 60_000_000 }).expires(1);
+    run.at(2_000).fault(FaultEvent::ClockJumped { machine: Machine::Node(REDIS), by: 60_000_000 }).expires(1);
     run.at(2_100).acquires(B, Some(12_101));
     run.at(6_000).releases(B, 2);
-    run.at(9_000).releases_nothing(A);
-    tells(
-        &run.quiet(),
+    run.at(9_000).fails_to_release(A);
+    assert_explanation(
+        &run.finish(),
         expect![[r#"
             At 0s, A acquired the lock with a 10 s lease.
             At 2s, redis's clock jumped forward by 1 min.
@@ -255,13 +255,13 @@ fn a_clock_that_jumps_ahead() {
 }
 
 #[test]
-fn a_client_that_waits_for_itself() {
-    let mut run = Run::new();
+fn self_deadlock() {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, None);
     run.at(1_000).waits(A);
     run.at(40_000);
-    tells(
-        &run.end(EndReason::Until),
+    assert_explanation(
+        &run.end(EndReason::TimeLimit),
         expect![[r#"
             At 0s, A acquired the lock with no TTL.
             At 1s, A tried to acquire the lock again while already in the critical section.
@@ -276,17 +276,17 @@ fn a_client_that_waits_for_itself() {
 }
 
 #[test]
-fn a_stock_that_is_sold_twice_without_a_lock() {
-    let mut run = Run::new();
-    run.header.promises.exclusion = false;
+fn overselling_without_lock() {
+    let mut run = HistoryBuilder::new();
+    run.header.guarantees.exclusion = false;
     run.header.resource.kind = ResourceKind::Stock;
     run.header.resource.initial = 1;
     run.at(0).reads(A);
     run.at(1_000).reads(B);
     run.at(2_000).writes(A);
     run.at(3_000).writes(B);
-    tells(
-        &run.quiet(),
+    assert_explanation(
+        &run.finish(),
         expect![[r#"
             At 2s, A wrote to the resource.
             At 3s, B wrote to the resource. The write was based on a value read at 1s, before A's write. A's update was lost: the value is now "B". This sale exceeded the stock.
@@ -301,14 +301,14 @@ fn a_stock_that_is_sold_twice_without_a_lock() {
 }
 
 #[test]
-fn nothing_to_tell() {
-    let mut run = Run::new();
+fn no_violations() {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(10_001)).reads(A);
     run.at(1_000).writes(A).releases(A, 1);
     run.at(1_100).acquires(B, Some(11_101)).reads(B);
     run.at(2_000).writes(B).releases(B, 2);
-    tells(
-        &run.quiet(),
+    assert_explanation(
+        &run.finish(),
         expect![[r#"
             At 0s, A acquired the lock with a 10 s lease.
             At 1s, A wrote to the resource.
@@ -327,7 +327,7 @@ fn nothing_to_tell() {
 }
 
 #[test]
-fn who_gave_back_another_lock_has_not_made_this_one_free() {
+fn releases_are_attributed_per_lock() {
     let scenario = support::scenario(
         "two locks",
         r#"
@@ -350,11 +350,14 @@ fn who_gave_back_another_lock_has_not_made_this_one_free() {
         happens = ["C.finished"]
         "#,
     );
-    let told = explanation(&support::run(&scenario, "token-lua").history);
-    let taken = told.iter().filter(|sentence| sentence.en.starts_with("After ")).map(|sentence| &*sentence.en);
-    let taken: Vec<&str> = taken.collect();
+    let sentences = explanation(&support::run(&scenario, "token-lua").history);
+    let handovers = sentences
+        .iter()
+        .filter(|sentence| sentence.english().starts_with("After "))
+        .map(|sentence| &*sentence.english());
+    let handovers: Vec<&str> = handovers.collect();
     assert_eq!(
-        taken,
+        handovers,
         [
             "After B released it, C acquired the lock \"order\" at 3s with a 10 s lease.",
             "After A released it, C acquired the lock \"stock\" at 4s with a 10 s lease."
@@ -363,25 +366,27 @@ fn who_gave_back_another_lock_has_not_made_this_one_free() {
 }
 
 #[test]
-fn every_lost_write_is_told() {
-    let mut run = Run::new();
-    run.header.promises.exclusion = false;
+fn lists_every_lost_update() {
+    let mut run = HistoryBuilder::new();
+    run.header.guarantees.exclusion = false;
     run.at(0).enters(A).reads(A).enters(B).reads(B).enters(C).reads(C);
     run.at(1_000).writes(A).at(2_000).writes(B).at(3_000).writes(C);
-    let cause = explanation(&run.quiet());
-    let told = |text: &str| cause.iter().any(|sentence| sentence.en == text);
-    assert!(told("Also lost: B's write (overwritten by C at 3s)."), "{cause:#?}");
+    let sentences = explanation(&run.finish());
+    let contains = |text: &str| sentences.iter().any(|sentence| sentence.english() == text);
+    assert!(contains("Also lost: B's write (overwritten by C at 3s)."), "{sentences:#?}");
 }
 
 #[test]
-fn a_lease_in_another_unit_is_told() {
-    let mut run = Run::new();
+fn reports_ttl_unit_mismatch() {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(10_000_001)).at(1_000).releases(A, 1);
-    let cause = explanation(&run.quiet());
-    assert!(cause.iter().any(|sentence| sentence.en.contains("a command that expects seconds")), "{cause:#?}");
+    let sentences = explanation(&run.finish());
+    assert!(
+        sentences.iter().any(|sentence| sentence.english().contains("a command that expects seconds")),
+        "{sentences:#?}"
+    );
 }
 
 fn explanation(history: &History) -> Vec<locklab_core::i18n::Text> {
     locklab_core::explain::explain(history, &check(history))
 }
-//@ tells assert_explanation, cause sentences, of select, every_lost_write_is_told.told contains, told sentences, taken handovers, a_pause_that_outlives_the_lease pause_longer_than_lease, the_same_pause_with_fencing pause_with_fencing, work_longer_than_the_lease_frees_the_lock_of_the_successor slow_holder_releases_next_holders_lock, a_crash_with_a_lock_that_never_expires crash_without_ttl, a_master_that_dies_before_it_has_replicated failover_before_replication, a_watchdog_that_is_cut_off partitioned_watchdog, a_clock_that_jumps_ahead forward_clock_jump, a_client_that_waits_for_itself self_deadlock, a_stock_that_is_sold_twice_without_a_lock overselling_without_lock, nothing_to_tell no_violations, who_gave_back_another_lock_has_not_made_this_one_free releases_are_attributed_per_lock, every_lost_write_is_told lists_every_lost_update, a_lease_in_another_unit_is_told reports_ttl_unit_mismatch

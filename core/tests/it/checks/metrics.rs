@@ -1,19 +1,19 @@
 //! Metrics and named event queries.
 
-use locklab_core::check::{Amount, TOTALS, check, happened, happenings};
+use locklab_core::check::{Amount, TOTALS, check, event_names, happened};
 use locklab_core::history::{EndReason, GrantEnd, Guard};
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::time::{Span, Time};
 
-use crate::run::{A, B, Run, gc_pause};
+use crate::run::{A, B, HistoryBuilder, gc_pause};
 
 fn seconds(from: u64, until: u64) -> (Time, Time) {
     (Time(from * 1_000_000), Time(until * 1_000_000))
 }
 
 #[test]
-fn the_pause_has_its_well_known_figures() {
-    let totals = check(&gc_pause().quiet()).totals;
+fn gc_pause_metrics() {
+    let totals = check(&gc_pause().finish()).totals;
     // Case BB-01 counts the overrun from 10,000 ms, but Redis keeps the key through that millisecond.
     assert_eq!(totals.by_name("overlap"), Ok(Amount::Span(Span::from_millis(2_000))));
     assert_eq!(totals.by_name("overrun"), Ok(Amount::Span(Span::from_millis(6_999))));
@@ -27,53 +27,53 @@ fn the_pause_has_its_well_known_figures() {
 }
 
 #[test]
-fn an_orphan_ends_with_its_lease_or_never() {
-    let mut run = Run::new();
+fn orphan_interval_lasts_until_expiry() {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(10_001)).at(1_000).crashes(A);
-    assert_eq!(check(&run.clone().quiet()).totals.orphan, [(Time(1_000_000), Time(10_001_000))]);
+    assert_eq!(check(&run.clone().finish()).totals.orphan, [(Time(1_000_000), Time(10_001_000))]);
     run.at(10_001).expires(1);
-    assert_eq!(check(&run.quiet()).totals.orphan, [(Time(1_000_000), Time(10_001_000))]);
-    let mut run = Run::new();
+    assert_eq!(check(&run.finish()).totals.orphan, [(Time(1_000_000), Time(10_001_000))]);
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, None).at(1_000).crashes(A).at(5_000);
-    assert_eq!(check(&run.end(EndReason::Until)).totals.orphan, [(Time(1_000_000), Time::NEVER)]);
+    assert_eq!(check(&run.end(EndReason::TimeLimit)).totals.orphan, [(Time(1_000_000), Time::NEVER)]);
 }
 
 #[test]
-fn a_lease_on_its_way_to_its_client_is_no_orphan() {
-    let mut run = Run::new();
+fn lease_with_pending_reply_is_not_orphaned() {
+    let mut run = HistoryBuilder::new();
     run.at(0).waits(A).at(1).granted(A, Some(10_002)).at(2).enters(A);
     run.at(5).leaves(A, locklab_core::history::LeaveReason::Releasing);
-    run.at(7).ends(1, GrantEnd::Removed, Some(A));
-    assert_eq!(check(&run.quiet()).totals.orphan, [(Time(5_000), Time(7_000))]);
+    run.at(7).grant_ends(1, GrantEnd::Removed, Some(A));
+    assert_eq!(check(&run.finish()).totals.orphan, [(Time(5_000), Time(7_000))]);
 }
 
 #[test]
-fn idle_is_the_time_without_a_holder_while_somebody_waits() {
-    let mut run = Run::new();
+fn idle_time_counts_waits_on_empty_critical_section() {
+    let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(35_000)).at(10_000).waits(B).at(20_000).crashes(A);
     run.at(35_000).expires(1).granted(B, Some(45_000)).enters(B).at(36_000).releases(B, 2);
-    let totals = check(&run.quiet()).totals;
+    let totals = check(&run.finish()).totals;
     assert_eq!(totals.idle, [seconds(20, 35)]);
     assert_eq!(totals.idle_time, Span::from_secs(15));
 }
 
 #[test]
-fn every_total_has_a_name_a_meaning_and_a_value() {
-    let totals = check(&gc_pause().quiet()).totals;
+fn every_metric_has_description_and_value() {
+    let totals = check(&gc_pause().finish()).totals;
     for total in TOTALS {
         let amount = totals.by_name(total.name).expect("the name comes from TOTALS");
         assert!(!amount.localize(Language::English).is_empty());
-        assert!(total.en.ends_with('.') && total.zh.ends_with('。'), "{}", total.name);
+        assert!(total.english().ends_with('.') && total.chinese().ends_with('。'), "{}", total.name);
     }
     assert_eq!(totals.by_name("overlap_conflicting"), totals.by_name("overlap"));
     let error = totals.by_name("overlapp").expect_err("a typo");
     assert_eq!(error.to_string(), "unknown total \"overlapp\"; did you mean \"overlap\"?");
-    assert_eq!(error.hint().zh, "是不是想写 \"overlap\"？");
+    assert_eq!(error.hint().chinese(), "是不是想写 \"overlap\"？");
 }
 
 #[test]
-fn what_happened_is_asked_by_name() {
-    let history = gc_pause().quiet();
+fn events_can_be_queried_by_name() {
+    let history = gc_pause().finish();
     for name in ["A.acquired", "B.wrote", "A.paused", "A.resumed", "any.finished", "A.release-failed", "B.granted"] {
         assert_eq!(happened(&history, name), Ok(true), "{name}");
     }
@@ -84,20 +84,20 @@ fn what_happened_is_asked_by_name() {
     assert_eq!(error("A.aquired"), "unknown event \"A.aquired\"; did you mean \"A.acquired\"?");
     assert_eq!(error("D.acquired"), "unknown client \"D\"");
     assert_eq!(error("acquired"), "unknown client \"acquired\"");
-    assert!(happenings().all(|(name, meaning)| !name.is_empty() && !meaning.zh.is_empty()));
+    assert!(event_names().all(|(name, description)| !name.is_empty() && !description.chinese().is_empty()));
 }
 
 #[test]
-fn a_conflict_is_false_where_nothing_had_changed() {
+fn rejection_of_unchanged_value_is_false_conflict() {
     let versioned = |guard: Guard, interferes: bool| {
-        let mut run = Run::new();
+        let mut run = HistoryBuilder::new();
         run.header.resource.guard = guard;
         run.at(0).reads(A);
         if interferes {
             run.at(1).reads(B).writes(B);
         }
-        run.at(2).write_refused(A, "4000");
-        check(&run.quiet()).totals
+        run.at(2).write_rejected(A, "4000");
+        check(&run.finish()).totals
     };
     assert_eq!(versioned(Guard::Version, false).false_conflicts, 1);
     assert_eq!(versioned(Guard::Version, true).false_conflicts, 0);
@@ -105,11 +105,10 @@ fn a_conflict_is_false_where_nothing_had_changed() {
 }
 
 #[test]
-fn without_a_lock_the_changes_are_the_attempts() {
-    let mut run = Run::new();
-    run.at(0).reads(A).reads(B).writes(A).write_refused(B, "1").reads(B).writes(B);
-    assert_eq!(check(&run.quiet()).totals.attempts, 0);
-    run.header.promises.exclusion = false;
-    assert_eq!(check(&run.quiet()).totals.attempts, 3);
+fn writes_count_as_attempts_without_lock() {
+    let mut run = HistoryBuilder::new();
+    run.at(0).reads(A).reads(B).writes(A).write_rejected(B, "1").reads(B).writes(B);
+    assert_eq!(check(&run.finish()).totals.attempts, 0);
+    run.header.guarantees.exclusion = false;
+    assert_eq!(check(&run.finish()).totals.attempts, 3);
 }
-//@ the_pause_has_its_well_known_figures gc_pause_metrics, an_orphan_ends_with_its_lease_or_never orphan_interval_lasts_until_expiry, a_lease_on_its_way_to_its_client_is_no_orphan lease_with_pending_reply_is_not_orphaned, idle_is_the_time_without_a_holder_while_somebody_waits idle_time_counts_waits_on_empty_critical_section, every_total_has_a_name_a_meaning_and_a_value every_metric_has_description_and_value, what_happened_is_asked_by_name events_can_be_queried_by_name, a_conflict_is_false_where_nothing_had_changed rejection_of_unchanged_value_is_false_conflict, without_a_lock_the_changes_are_the_attempts writes_count_as_attempts_without_lock, meaning description

@@ -4,7 +4,7 @@ use locklab_core::check::{Property, Report, RunVerdict, check};
 use locklab_core::history::{EndReason, Guard, History};
 use locklab_core::i18n::Language;
 
-use crate::run::{A, B, Run, gc_pause};
+use crate::run::{A, B, HistoryBuilder, gc_pause};
 
 fn summary(history: &History) -> String {
     let report = check(history);
@@ -13,8 +13,8 @@ fn summary(history: &History) -> String {
 }
 
 /// Returns a run in which B has entered the critical section after A's lease expired.
-fn overlapping_holders(guard: Guard) -> Run {
-    let mut run = Run::new();
+fn overlapping_holders(guard: Guard) -> HistoryBuilder {
+    let mut run = HistoryBuilder::new();
     run.header.resource.guard = guard;
     run.at(0).acquires(A, Some(10_001)).reads(A).at(10_001).expires(1).acquires(B, Some(20_002)).reads(B).at(11_000);
     run
@@ -22,42 +22,42 @@ fn overlapping_holders(guard: Guard) -> Run {
 
 #[test]
 fn lost_update_corrupts_data() {
-    assert_eq!(summary(&gc_pause().quiet()), "Data corrupted: 1 stale write accepted, 1 update lost");
+    assert_eq!(summary(&gc_pause().finish()), "Data corrupted: 1 stale write accepted, 1 update lost");
 }
 
 #[test]
 fn rejected_stale_write_leaves_data_safe() {
-    let history = overlapping_holders(Guard::Fencing).write_refused(A, "34").quiet();
+    let history = overlapping_holders(Guard::Fencing).write_rejected(A, "34").finish();
     assert_eq!(summary(&history), "Lock property violated, data safe: 1 stale write rejected");
 }
 
 #[test]
 fn stale_write_that_passes_a_version_check_leaves_data_safe() {
-    let verdict = |guard| check(&overlapping_holders(guard).writes(A).quiet()).run_verdict;
+    let verdict = |guard| check(&overlapping_holders(guard).writes(A).finish()).run_verdict;
     assert_eq!(verdict(Guard::Version), RunVerdict::DataSafe);
     assert_eq!(verdict(Guard::None), RunVerdict::DataCorrupted);
 }
 
 #[test]
 fn data_is_not_called_safe_without_evidence() {
-    let no_writes = overlapping_holders(Guard::None).quiet();
+    let no_writes = overlapping_holders(Guard::None).finish();
     assert_eq!(summary(&no_writes), "Lock property violated");
-    let truncated = overlapping_holders(Guard::Fencing).write_refused(A, "34").end(EndReason::Bound);
+    let truncated = overlapping_holders(Guard::Fencing).write_rejected(A, "34").end(EndReason::EventLimit);
     assert_eq!(summary(&truncated), "Lock property violated");
 }
 
 #[test]
 fn no_violations_requires_a_complete_run_that_used_the_lock() {
-    let mut run = Run::new();
-    assert_eq!(check(&run.clone().quiet()).run_verdict, RunVerdict::NotTested);
+    let mut run = HistoryBuilder::new();
+    assert_eq!(check(&run.clone().finish()).run_verdict, RunVerdict::NotTested);
     run.at(0).acquires(A, Some(10_001)).at(1_000).releases(A, 1);
-    assert_eq!(check(&run.clone().end(EndReason::Bound)).run_verdict, RunVerdict::Unknown);
-    assert_eq!(summary(&run.quiet()), "No violations");
+    assert_eq!(check(&run.clone().end(EndReason::EventLimit)).run_verdict, RunVerdict::Unknown);
+    assert_eq!(summary(&run.finish()), "No violations");
 }
 
 #[test]
 fn report_round_trips_through_json_with_stable_property_ids() -> serde_json::Result<()> {
-    let report = check(&gc_pause().quiet());
+    let report = check(&gc_pause().finish());
     assert_eq!(serde_json::from_str::<Report>(&serde_json::to_string(&report)?)?, report);
     for property in Property::ALL {
         assert_eq!(serde_json::to_value(property)?, property.name());

@@ -8,7 +8,7 @@ use locklab_core::api::risk::{RiskJob, RiskRequest};
 use locklab_core::api::{Job, RunSpec, ScenarioSource, StopReason, run_job};
 use locklab_core::check::{Property, RunVerdict};
 use locklab_core::explore::envelope::Axis;
-use locklab_core::explore::parse_allowance;
+use locklab_core::explore::parse_budget;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -17,7 +17,7 @@ fn spec(lock: &str) -> RunSpec {
 }
 
 fn one_pause(lock: &str) -> ExploreRequest {
-    ExploreRequest { faults: parse_allowance("pause=1").ok(), ..ExploreRequest::new(spec(lock)) }
+    ExploreRequest { faults: parse_budget("pause=1").ok(), ..ExploreRequest::new(spec(lock)) }
 }
 
 fn envelope() -> EnvelopeJob {

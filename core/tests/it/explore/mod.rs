@@ -11,7 +11,7 @@ mod symmetry;
 mod timers;
 
 use locklab_core::check::{Property, check};
-use locklab_core::explore::{Answer, Progress, Search, parse_allowance};
+use locklab_core::explore::{Answer, Progress, Search, parse_budget};
 use locklab_core::locks;
 use locklab_core::scenario::{self, Scenario, library};
 use locklab_core::time::Time;
@@ -59,16 +59,16 @@ happens = ["A.acquired"]
 "#;
 
 #[test]
-fn who_waits_for_ever_is_found_though_the_run_comes_back_to_no_state_for_minutes() {
+fn finds_a_deadlock_with_a_very_long_cycle() {
     // Renewals every 3,333 ms and retries every 100 ms give a cycle of 333 s.
     let text = library::find("pitfalls/re-entry").expect("built-in scenario").text;
     let search = search_in(text, "watchdog", "none", &[Property::NoDeadlock]);
-    let Some((_, Answer::Broken(attack))) = search.answers().next() else { panic!("{}", told(&search)) };
-    assert!(attack.faults.is_empty() && attack.cost.length() < Time(70_000_000), "{}", told(&search));
+    let Some((_, Answer::Violated(counterexample))) = search.answers().next() else { panic!("{}", summary(&search)) };
+    assert!(counterexample.faults.is_empty() && counterexample.cost.time() < Time(70_000_000), "{}", summary(&search));
 }
 
 /// D holds the lock briefly twice, three seconds apart. B and C each try once and run the job if they succeed.
-const TWO_WHO_TRY_ONCE: &str = r#"
+const SINGLE_ATTEMPTS: &str = r#"
 title = "two late workers that try once"
 [lock]
 kind = "token-lua"
@@ -95,10 +95,10 @@ happens = ["B.wrote"]
 "#;
 
 #[test]
-fn a_pause_ends_where_a_client_then_meets_what_another_does_by_its_own_clock() {
-    let search = search_in(TWO_WHO_TRY_ONCE, "token-lua", "pause=1", &[Property::ExactlyOnce]);
+fn pause_end_times_align_with_other_clients_timers() {
+    let search = search_in(SINGLE_ATTEMPTS, "token-lua", "pause=1", &[Property::ExactlyOnce]);
     let answer = search.answers().next();
-    assert!(matches!(answer, Some((_, Answer::Broken(_)))), "{}", told(&search));
+    assert!(matches!(answer, Some((_, Answer::Violated(_)))), "{}", summary(&search));
 }
 
 /// A works for a minute and renews every second while B waits, so the run appears idle for a long time.
@@ -121,16 +121,16 @@ happens = ["A.wrote"]
 "#;
 
 #[test]
-fn work_that_outlasts_everybodys_patience_is_waited_for() {
+fn long_work_is_not_mistaken_for_an_idle_run() {
     let mut search = search_in(LONG_WORK, "watchdog", "", &[Property::ExactlyOnce, Property::MutualExclusion]);
-    while search.advance(1_000) == Progress::Going {}
+    while search.advance(1_000) == Progress::Running {}
     let answers: Vec<bool> = search.answers().map(|(_, answer)| matches!(answer, Answer::Holds)).collect();
-    assert_eq!(answers, [true, true], "{}", told(&search));
+    assert_eq!(answers, [true, true], "{}", summary(&search));
     // With a renewal limit, B acquires the lock long after the last activity.
-    let tired = LONG_WORK.replace("ttl =", "max_renewals = 40\nttl =");
-    let mut search = search_in(&tired, "watchdog", "", &[Property::MutualExclusion]);
-    while search.advance(1_000) == Progress::Going {}
-    assert!(search.answers().all(|(_, answer)| matches!(answer, Answer::Broken(_))), "{}", told(&search));
+    let limited = LONG_WORK.replace("ttl =", "max_renewals = 40\nttl =");
+    let mut search = search_in(&limited, "watchdog", "", &[Property::MutualExclusion]);
+    while search.advance(1_000) == Progress::Running {}
+    assert!(search.answers().all(|(_, answer)| matches!(answer, Answer::Violated(_))), "{}", summary(&search));
 }
 
 fn search(lock: &str, faults: &str, properties: &[Property]) -> Search {
@@ -140,33 +140,37 @@ fn search(lock: &str, faults: &str, properties: &[Property]) -> Search {
 fn search_in(text: &str, lock: &str, faults: &str, properties: &[Property]) -> Search {
     let scenario = Scenario::parse("small", text).expect("valid input");
     let lock = locks::find(lock).expect("built-in lock");
-    let allowance = parse_allowance(faults).expect("valid budget");
-    let mut search = Search::new(&scenario, lock, allowance, properties).expect("compatible lock");
-    while search.advance(10_000) == Progress::Going {}
+    let budget = parse_budget(faults).expect("valid budget");
+    let mut search = Search::new(&scenario, lock, budget, properties).expect("compatible lock");
+    while search.advance(10_000) == Progress::Running {}
     search
 }
 
 /// Formats the state count, the answers and the counterexamples.
-fn told(search: &Search) -> String {
-    let mut told = format!("{} states\n", search.states());
+fn summary(search: &Search) -> String {
+    let mut summary = format!("{} states\n", search.states());
     for (property, answer) in search.answers() {
         let answer = match answer {
             Answer::Holds => "holds".into(),
             Answer::NotApplicable => "not applicable".into(),
             Answer::Unknown => "unknown".into(),
-            Answer::Broken(attack) => {
-                let faults = scenario::written_faults(&attack.faults, &search.plan().header);
-                let choices: Vec<_> = attack.taken.iter().map(|choice| (choice.at, choice.index)).collect();
-                format!("violated at {} by {faults} {choices:?} until {:?}", attack.cost.length(), attack.until)
+            Answer::Violated(counterexample) => {
+                let faults = scenario::format_faults(&counterexample.faults, &search.plan().header);
+                let choices: Vec<_> = counterexample.choices.iter().map(|choice| (choice.at, choice.index)).collect();
+                format!(
+                    "violated at {} by {faults} {choices:?} until {:?}",
+                    counterexample.cost.time(),
+                    counterexample.until
+                )
             }
         };
-        told += &format!("{property}: {answer}\n");
+        summary += &format!("{property}: {answer}\n");
     }
-    told
+    summary
 }
 
 #[test]
-fn a_pause_breaks_a_lease_and_the_run_plays_again() {
+fn pause_gives_replayable_counterexamples() {
     let search = search("token-lua", "pause=1", &Property::ALL);
     expect_test::expect![[r#"
         948 states
@@ -185,16 +189,16 @@ fn a_pause_breaks_a_lease_and_the_run_plays_again() {
         exactly-once: not applicable
         fairness: not applicable
     "#]]
-    .assert_eq(&told(&search));
+    .assert_eq(&summary(&search));
     for (property, answer) in search.answers() {
-        if let Answer::Broken(attack) = answer {
-            assert!(check(&attack.play(search.plan())).verdict(property).is_broken());
+        if let Answer::Violated(counterexample) = answer {
+            assert!(check(&counterexample.replay(search.plan())).verdict(property).is_violated());
         }
     }
 }
 
 #[test]
-fn a_crash_alone_does_not_break_a_lock_with_a_lease() {
+fn lease_tolerates_a_crash() {
     expect_test::expect![[r#"
         194 states
         mutual-exclusion: holds
@@ -212,21 +216,21 @@ fn a_crash_alone_does_not_break_a_lock_with_a_lease() {
         exactly-once: not applicable
         fairness: not applicable
     "#]]
-    .assert_eq(&told(&search("token-lua", "crash=1", &Property::ALL)));
+    .assert_eq(&summary(&search("token-lua", "crash=1", &Property::ALL)));
 }
 
 #[test]
-fn a_crash_leaves_a_lock_without_a_lease_taken_for_ever() {
+fn crash_deadlocks_a_lock_without_a_lease() {
     expect_test::expect![[r#"
         49 states
         no-deadlock: violated at 0.05s by [{ crash = "A", at = "A.acquire-sent" }] [] until Some(Time(2000000))
     "#]]
-    .assert_eq(&told(&search("setnx-del", "crash=1", &[Property::NoDeadlock])));
+    .assert_eq(&summary(&search("setnx-del", "crash=1", &[Property::NoDeadlock])));
     expect_test::expect![[r#"
         59 states
         no-deadlock: violated at 0.1s by [{ crash = "A", at = "A.acquire-sent" }] [] until Some(Time(2000000))
     "#]]
-    .assert_eq(&told(&search_in(SECONDS, "setnx-expire", "crash=1", &[Property::NoDeadlock])));
+    .assert_eq(&summary(&search_in(SECONDS, "setnx-expire", "crash=1", &[Property::NoDeadlock])));
 }
 
 /// A finishes and closes its connection at the instant of one of B's requests.
@@ -252,16 +256,16 @@ happens = ["A.acquired"]
 "#;
 
 #[test]
-fn a_crash_that_ends_a_session_may_come_behind_what_falls_on_its_instant() {
+fn session_ending_crash_is_reordered_with_simultaneous_events() {
     expect_test::expect![[r#"
         137 states
         no-stale-write: violated at 0.004s by [{ crash = "A", at = "4ms" }] [(0, 1), (2, 1), (3, 1)] until None
     "#]]
-    .assert_eq(&told(&search_in(SESSIONS, "advisory-lock", "crash=1", &[Property::NoStaleWrite])));
+    .assert_eq(&summary(&search_in(SESSIONS, "advisory-lock", "crash=1", &[Property::NoStaleWrite])));
 }
 
 #[test]
-fn a_fenced_resource_keeps_its_data_whatever_stops() {
+fn fencing_protects_data_from_pauses_and_crashes() {
     let data = [Property::NoStaleWrite, Property::NoLostUpdate, Property::MutualExclusion, Property::NoOverrun];
     expect_test::expect![[r#"
         6673 states
@@ -270,104 +274,112 @@ fn a_fenced_resource_keeps_its_data_whatever_stops() {
         mutual-exclusion: violated at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
         no-overrun: violated at 0.401s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
     "#]]
-    .assert_eq(&told(&search("fenced", "pause=1,crash=1", &data)));
+    .assert_eq(&summary(&search("fenced", "pause=1,crash=1", &data)));
 }
 
 #[test]
-fn a_fenced_resource_keeps_its_data_whatever_comes_late_or_by_a_wrong_clock() {
+fn fencing_protects_data_from_message_faults_and_clock_jumps() {
     let data = [Property::NoStaleWrite, Property::NoLostUpdate];
     for faults in ["delay=1", "clock-step=1", "lost-reply=1,lost-request=1"] {
         let search = search("fenced", faults, &data);
-        assert!(search.answers().all(|(_, answer)| answer == Answer::Holds), "{faults}: {}", told(&search));
+        assert!(search.answers().all(|(_, answer)| answer == Answer::Holds), "{faults}: {}", summary(&search));
     }
 }
 
 #[test]
-fn a_search_that_is_interrupted_or_repeated_says_the_same() {
+fn increment_size_does_not_affect_the_result() {
     let whole = search("token-lua", "pause=1", &Property::ALL);
     let scenario = Scenario::parse("small", SMALL).expect("valid input");
     let lock = locks::find("token-lua").expect("built-in lock");
-    let allowance = parse_allowance("pause=1").expect("valid budget");
-    let mut pieces = Search::new(&scenario, lock, allowance, &Property::ALL).expect("compatible lock");
-    while pieces.advance(7) == Progress::Going {}
-    assert_eq!(told(&whole), told(&pieces));
+    let budget = parse_budget("pause=1").expect("valid budget");
+    let mut incremental = Search::new(&scenario, lock, budget, &Property::ALL).expect("compatible lock");
+    while incremental.advance(7) == Progress::Running {}
+    assert_eq!(summary(&whole), summary(&incremental));
 }
 
 #[test]
-fn a_question_that_is_asked_twice_has_the_same_answer_twice() {
+fn duplicate_properties_get_the_same_answer() {
     let search = search("token-lua", "pause=1", &[Property::MutualExclusion; 2]);
     let answers: Vec<_> = search.answers().map(|(_, answer)| answer).collect();
-    assert!(matches!(answers[0], Answer::Broken(_)) && answers[0] == answers[1], "{}", told(&search));
+    assert!(matches!(answers[0], Answer::Violated(_)) && answers[0] == answers[1], "{}", summary(&search));
 }
 
-fn asked(lock: &str, faults: &str, properties: &[Property]) -> Vec<(Property, Answer)> {
-    asked_of("expiry/gc-pause", "", lock, faults, properties)
+fn search_gc_pause(lock: &str, faults: &str, properties: &[Property]) -> Vec<(Property, Answer)> {
+    search_built_in("expiry/gc-pause", "", lock, faults, properties)
 }
 
 /// Searches a built-in scenario with an optional override.
-fn asked_of(name: &str, change: &str, lock: &str, faults: &str, properties: &[Property]) -> Vec<(Property, Answer)> {
+fn search_built_in(
+    name: &str,
+    change: &str,
+    lock: &str,
+    faults: &str,
+    properties: &[Property],
+) -> Vec<(Property, Answer)> {
     let text = library::find(name).expect("built-in scenario").text;
     let text = if change.is_empty() { text.to_owned() } else { scenario::set(text, change).expect("valid override") };
     let scenario = Scenario::parse(name, &text).expect("valid input");
-    let allowance = parse_allowance(faults).expect("valid budget");
+    let budget = parse_budget(faults).expect("valid budget");
     let lock = locks::find(lock).expect("built-in lock");
-    let mut search = Search::new(&scenario, lock, allowance, properties).expect("compatible lock");
-    while search.advance(10_000) == Progress::Going {}
+    let mut search = Search::new(&scenario, lock, budget, properties).expect("compatible lock");
+    while search.advance(10_000) == Progress::Running {}
     search.answers().collect()
 }
 
 #[test]
-fn the_simplest_run_is_the_same_whatever_else_is_asked() {
+fn minimal_counterexample_is_independent_of_other_properties() {
     // A deadlock is detected at the end of the run, long after the progress violation.
-    for (property, beside) in asked("setnx-del", "crash=1", &[Property::NoDeadlock, Property::Progress]) {
-        let alone = asked("setnx-del", "crash=1", &[property]);
-        let (Answer::Broken(beside), [(_, Answer::Broken(alone))]) = (beside, &alone[..]) else { panic!("{alone:?}") };
-        assert!(alone.is_run_of(&beside), "{alone:?} {beside:?}");
+    for (property, combined) in search_gc_pause("setnx-del", "crash=1", &[Property::NoDeadlock, Property::Progress]) {
+        let alone = search_gc_pause("setnx-del", "crash=1", &[property]);
+        let (Answer::Violated(combined), [(_, Answer::Violated(alone))]) = (combined, &alone[..]) else {
+            panic!("{alone:?}")
+        };
+        assert!(alone.is_same_run(&combined), "{alone:?} {combined:?}");
     }
 }
 
 #[test]
-fn who_waits_for_a_lost_reply_waits_while_the_lock_is_free_again() {
-    let answers = asked("watchdog", "lost-reply=1", &[Property::Progress]);
-    assert!(matches!(answers[..], [(_, Answer::Broken(_))]), "{answers:?}");
+fn lost_reply_violates_progress() {
+    let answers = search_gc_pause("watchdog", "lost-reply=1", &[Property::Progress]);
+    assert!(matches!(answers[..], [(_, Answer::Violated(_))]), "{answers:?}");
 }
 
 #[test]
-fn what_shows_only_behind_tens_of_thousands_of_steps_is_found() {
+fn finds_violations_after_tens_of_thousands_of_steps() {
     // A polls every millisecond while waiting for its own 30 s lease.
     let name = "redisson/inner-unlock-sets-the-lease";
-    let answers = asked_of(name, "", "fixed-value", "pause=0", &[Property::NoOverrun, Property::NoDeadlock]);
-    assert!(matches!(answers[..], [(_, Answer::Broken(_)), (_, Answer::Broken(_))]), "{answers:?}");
+    let answers = search_built_in(name, "", "fixed-value", "pause=0", &[Property::NoOverrun, Property::NoDeadlock]);
+    assert!(matches!(answers[..], [(_, Answer::Violated(_)), (_, Answer::Violated(_))]), "{answers:?}");
 }
 
 #[test]
-fn a_server_may_die_while_a_client_is_inside_and_nothing_is_on_its_way() {
-    let answers = asked_of("redisson/acquire-sent-twice", "", "redisson", "restart-empty=1", &[Property::NoOverrun]);
-    assert!(matches!(answers[..], [(_, Answer::Broken(_))]), "{answers:?}");
+fn server_can_restart_while_no_message_is_in_flight() {
+    let answers =
+        search_built_in("redisson/acquire-sent-twice", "", "redisson", "restart-empty=1", &[Property::NoOverrun]);
+    assert!(matches!(answers[..], [(_, Answer::Violated(_))]), "{answers:?}");
 }
 
 #[test]
-fn a_wrong_clock_by_which_nobody_counts_changes_no_answer() {
+fn skew_of_an_unused_clock_changes_no_answer() {
     let properties = [Property::NoOverrun, Property::NoStaleWrite, Property::NoFalseSuccess];
-    let wrong = asked_of("expiry/gc-pause", "clocks.B=-2s", "token-lua", "pause=1", &properties);
-    assert_eq!(wrong, asked("token-lua", "pause=1", &properties));
+    let skewed = search_built_in("expiry/gc-pause", "clocks.B=-2s", "token-lua", "pause=1", &properties);
+    assert_eq!(skewed, search_gc_pause("token-lua", "pause=1", &properties));
 }
 
 #[test]
 fn a_master_without_replicas_cannot_fail_over() {
     let scenario = Scenario::parse("small", SMALL).expect("valid input");
-    let allowance = parse_allowance("failover=1").expect("valid budget");
+    let budget = parse_budget("failover=1").expect("valid budget");
     let lock = locks::find("token-lua").expect("built-in lock");
-    assert!(Search::new(&scenario, lock, allowance, &Property::ALL).is_err());
+    assert!(Search::new(&scenario, lock, budget, &Property::ALL).is_err());
 }
 
 #[test]
-fn a_search_that_is_not_over_holds_nothing() {
+fn unfinished_search_answers_unknown() {
     let scenario = Scenario::parse("small", SMALL).expect("valid input");
     let lock = locks::find("fenced").expect("built-in lock");
-    let allowance = parse_allowance("pause=1").expect("valid budget");
-    let mut search = Search::new(&scenario, lock, allowance, &[Property::NoStaleWrite]).expect("compatible lock");
-    assert_eq!(search.advance(10), Progress::Going);
+    let budget = parse_budget("pause=1").expect("valid budget");
+    let mut search = Search::new(&scenario, lock, budget, &[Property::NoStaleWrite]).expect("compatible lock");
+    assert_eq!(search.advance(10), Progress::Running);
     assert_eq!(search.answers().map(|(_, answer)| answer).collect::<Vec<_>>(), [Answer::Unknown]);
 }
-//@ told summary, attack counterexample, allowance budget, TWO_WHO_TRY_ONCE SINGLE_ATTEMPTS, tired limited, pieces incremental, asked search_gc_pause, asked_of search_built_in, beside combined, wrong skewed, who_waits_for_ever_is_found_though_the_run_comes_back_to_no_state_for_minutes finds_a_deadlock_with_a_very_long_cycle, a_pause_ends_where_a_client_then_meets_what_another_does_by_its_own_clock pause_end_times_align_with_other_clients_timers, work_that_outlasts_everybodys_patience_is_waited_for long_work_is_not_mistaken_for_an_idle_run, a_pause_breaks_a_lease_and_the_run_plays_again pause_gives_replayable_counterexamples, a_crash_alone_does_not_break_a_lock_with_a_lease lease_tolerates_a_crash, a_crash_leaves_a_lock_without_a_lease_taken_for_ever crash_deadlocks_a_lock_without_a_lease, a_crash_that_ends_a_session_may_come_behind_what_falls_on_its_instant session_ending_crash_is_reordered_with_simultaneous_events, a_fenced_resource_keeps_its_data_whatever_stops fencing_protects_data_from_pauses_and_crashes, a_fenced_resource_keeps_its_data_whatever_comes_late_or_by_a_wrong_clock fencing_protects_data_from_message_faults_and_clock_jumps, a_search_that_is_interrupted_or_repeated_says_the_same increment_size_does_not_affect_the_result, a_question_that_is_asked_twice_has_the_same_answer_twice duplicate_properties_get_the_same_answer, the_simplest_run_is_the_same_whatever_else_is_asked minimal_counterexample_is_independent_of_other_properties, who_waits_for_a_lost_reply_waits_while_the_lock_is_free_again lost_reply_violates_progress, what_shows_only_behind_tens_of_thousands_of_steps_is_found finds_violations_after_tens_of_thousands_of_steps, a_server_may_die_while_a_client_is_inside_and_nothing_is_on_its_way server_can_restart_while_no_message_is_in_flight, a_wrong_clock_by_which_nobody_counts_changes_no_answer skew_of_an_unused_clock_changes_no_answer, a_search_that_is_not_over_holds_nothing unfinished_search_answers_unknown

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use locklab_core::check::{Judge, Property};
+use locklab_core::check::{Checker, Property};
 use locklab_core::choices::Choices;
-use locklab_core::explore::{Adversity, Answer, Progress, Search, parse_allowance};
-use locklab_core::history::{EndReason, Machine, Trouble, What};
-use locklab_core::locks::{self, Kind};
-use locklab_core::scenario::{Fault, FaultKind, Leg, Moment, Scenario, Trigger};
-use locklab_core::sim::{FaultClass, Lengths, Model, Plan, Recorder, World};
+use locklab_core::explore::{Answer, FaultModel, Progress, Search, parse_budget};
+use locklab_core::history::{EndReason, EventKind, Machine, MessageFault};
+use locklab_core::locks::{self, LockSpec};
+use locklab_core::scenario::{Fault, FaultKind, FaultTime, MessageDirection, Scenario, Trigger};
+use locklab_core::sim::{FaultClass, FaultDurations, Model, Plan, Recorder, World};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, NodeId};
 
@@ -38,8 +38,8 @@ happens = ["A.acquired"]
 /// The brute-force time step, equal to the offset between the clients.
 const TICK: Span = Span(500);
 
-const RUN: u64 = 70;
-const PAUSE: u64 = 30;
+const RUN_TICKS: u64 = 70;
+const MAX_FAULT_TICKS: u64 = 30;
 
 const PROPERTIES: [Property; 6] = [
     Property::MutualExclusion,
@@ -51,30 +51,32 @@ const PROPERTIES: [Property; 6] = [
 ];
 
 /// Returns the earliest start of a violation of each property over all runs.
-fn naive(scenario: &Scenario, lock: &Kind, faults: &[FaultKind]) -> Vec<Option<Time>> {
+fn naive(scenario: &Scenario, lock: &LockSpec, faults: &[FaultKind]) -> Vec<Option<Time>> {
     let base = Plan::new(scenario, lock).expect("compatible lock");
     let mut earliest = vec![None; PROPERTIES.len()];
     // A fault at a tick precedes that tick's events, so also try 1 µs later.
-    let instants = (0..RUN / 2).flat_map(|tick| [TICK.0 * tick, TICK.0 * tick + 1]);
+    let instants = (0..RUN_TICKS / 2).flat_map(|tick| [TICK.0 * tick, TICK.0 * tick + 1]);
     for at in instants {
         for kind in faults {
-            let at = Moment { trigger: Trigger::Start, occurrence: 1, plus: Span(at) };
+            let at = FaultTime { trigger: Trigger::Start, occurrence: 1, delay: Span(at) };
             let faults = vec![Fault { kind: kind.clone(), at }];
-            let until = Some(Time(TICK.0 * RUN));
+            let until = Some(Time(TICK.0 * RUN_TICKS));
             let plan = Arc::new(Plan { faults, until, ..base.clone() });
-            let parts = Model::new(plan.clone());
-            let Ok(mut world) = World::new(plan, parts, Recorder::default(), Choices::scripted());
-            let Ok(end) = world.play(100_000);
-            assert_ne!(end, EndReason::Bound);
-            let mut judge = Judge::start(&base.header, PROPERTIES);
+            let backend = Model::new(plan.clone());
+            let Ok(mut world) = World::new(plan, backend, Recorder::default(), Choices::scripted());
+            let Ok(end) = world.run_to_end(100_000);
+            assert_ne!(end, EndReason::EventLimit);
+            let mut checker = Checker::new(&base.header, PROPERTIES);
             for event in world.into_sink().events {
-                judge.step(&event);
-                let is_over = matches!(event.what, What::End(_));
-                for broken in judge.broken().filter(|property| is_over || *property != Property::NoLostUpdate) {
-                    let place = PROPERTIES.iter().position(|property| *property == broken).expect("a checked property");
-                    let known: &mut Option<Time> = &mut earliest[place];
-                    let began = judge.violations(broken).into_iter().map(|violation| violation.from).min();
-                    *known = known.iter().copied().chain(began).min();
+                checker.step(&event);
+                let is_finished = matches!(event.kind, EventKind::End(_));
+                for violated in checker.violated().filter(|property| is_finished || *property != Property::NoLostUpdate)
+                {
+                    let index =
+                        PROPERTIES.iter().position(|property| *property == violated).expect("a checked property");
+                    let known: &mut Option<Time> = &mut earliest[index];
+                    let start = checker.violations(violated).into_iter().map(|violation| violation.from).min();
+                    *known = known.iter().copied().chain(start).min();
                 }
             }
         }
@@ -82,13 +84,13 @@ fn naive(scenario: &Scenario, lock: &Kind, faults: &[FaultKind]) -> Vec<Option<T
     earliest
 }
 
-fn searched(scenario: &Scenario, lock: &Kind, faults: &str, lengths: Lengths) -> Vec<Option<Time>> {
-    let allowance = parse_allowance(faults).expect("valid budget");
-    let adversity = Adversity::Placed(allowance, lengths);
-    let mut search = Search::against(scenario, lock, adversity, &PROPERTIES).expect("compatible lock");
-    while search.advance(10_000) == Progress::Going {}
+fn exhaustive(scenario: &Scenario, lock: &LockSpec, faults: &str, durations: FaultDurations) -> Vec<Option<Time>> {
+    let budget = parse_budget(faults).expect("valid budget");
+    let fault_model = FaultModel::Searched(budget, durations);
+    let mut search = Search::with_fault_model(scenario, lock, fault_model, &PROPERTIES).expect("compatible lock");
+    while search.advance(10_000) == Progress::Running {}
     let answers = search.answers().map(|(_, answer)| match answer {
-        Answer::Broken(attack) => Some(attack.cost.length()),
+        Answer::Violated(counterexample) => Some(counterexample.cost.time()),
         Answer::Holds | Answer::NotApplicable => None,
         Answer::Unknown => panic!("the search should be conclusive"),
     });
@@ -98,33 +100,37 @@ fn searched(scenario: &Scenario, lock: &Kind, faults: &str, lengths: Lengths) ->
 fn compare(lock: &str, faults: &str, kinds: &[FaultKind]) {
     let scenario = Scenario::parse("ticks", TICKS).expect("valid input");
     let lock = locks::find(lock).expect("built-in lock");
-    let (naive, searched) = (naive(&scenario, lock, kinds), searched(&scenario, lock, faults, Lengths::default()));
-    for ((property, naive), searched) in PROPERTIES.iter().zip(naive).zip(searched) {
-        let both = format!("{} {property}: naive {naive:?}, searched {searched:?}", lock.name);
-        assert_eq!(naive.is_some(), searched.is_some(), "{both}");
-        if let (Some(naive), Some(searched)) = (naive, searched) {
+    let (naive, exhaustive) =
+        (naive(&scenario, lock, kinds), exhaustive(&scenario, lock, faults, FaultDurations::default()));
+    for ((property, naive), exhaustive) in PROPERTIES.iter().zip(naive).zip(exhaustive) {
+        let context = format!("{} {property}: naive {naive:?}, searched {exhaustive:?}", lock.name);
+        assert_eq!(naive.is_some(), exhaustive.is_some(), "{context}");
+        if let (Some(naive), Some(exhaustive)) = (naive, exhaustive) {
             let ticks = |time: Time| time.0.div_ceil(TICK.0);
-            assert_eq!(ticks(naive), ticks(searched), "{both}");
+            assert_eq!(ticks(naive), ticks(exhaustive), "{context}");
         }
     }
 }
 
 fn pauses() -> Vec<FaultKind> {
-    let each = (0..2).flat_map(|client| (1..PAUSE).map(move |ticks| (ClientId(client), ticks)));
-    let pause =
-        |(client, ticks): (ClientId, u64)| FaultKind::Pause { client, task: false, length: Some(Span(TICK.0 * ticks)) };
+    let each = (0..2).flat_map(|client| (1..MAX_FAULT_TICKS).map(move |ticks| (ClientId(client), ticks)));
+    let pause = |(client, ticks): (ClientId, u64)| FaultKind::Pause {
+        client,
+        task: false,
+        duration: Some(Span(TICK.0 * ticks)),
+    };
     each.map(pause).collect()
 }
 
 #[test]
-fn a_naive_search_finds_the_same_pauses_and_the_same_shortest_lengths() {
+fn brute_force_agrees_on_pauses() {
     for lock in ["token-lua", "fenced"] {
         compare(lock, "pause=1", &pauses());
     }
 }
 
 #[test]
-fn a_naive_search_finds_the_same_crashes() {
+fn brute_force_agrees_on_crashes() {
     let crashes = [0, 1].map(|client| FaultKind::Crash { client: ClientId(client), restart: None });
     for lock in ["token-lua", "fenced", "setnx-del", "setnx-unchecked"] {
         compare(lock, "crash=1", &crashes);
@@ -132,53 +138,62 @@ fn a_naive_search_finds_the_same_crashes() {
 }
 
 #[test]
-fn a_naive_search_finds_the_same_late_messages() {
-    let legs = [(0, Leg::Request), (0, Leg::Reply), (1, Leg::Request), (1, Leg::Reply)];
-    let late = (1..PAUSE).flat_map(|ticks| legs.map(|(client, leg)| (ClientId(client), leg, Span(TICK.0 * ticks))));
-    let late = late.map(|(client, leg, by)| FaultKind::Message { client, leg, trouble: Trouble::Delayed(by) });
-    let late: Vec<FaultKind> = late.collect();
+fn brute_force_agrees_on_message_delays() {
+    let legs = [
+        (0, MessageDirection::Request),
+        (0, MessageDirection::Reply),
+        (1, MessageDirection::Request),
+        (1, MessageDirection::Reply),
+    ];
+    let delays = (1..MAX_FAULT_TICKS)
+        .flat_map(|ticks| legs.map(|(client, direction)| (ClientId(client), direction, Span(TICK.0 * ticks))));
+    let delays = delays.map(|(client, direction, by)| FaultKind::Message {
+        client,
+        direction,
+        fault: MessageFault::Delayed(by),
+    });
+    let delays: Vec<FaultKind> = delays.collect();
     for lock in ["token-lua", "setnx-del", "fenced"] {
-        compare(lock, "delay=1", &late);
+        compare(lock, "delay=1", &delays);
     }
 }
 
 #[test]
-fn a_naive_search_finds_the_same_steps_of_a_clock_that_nobody_reads() {
+fn brute_force_agrees_on_clock_jumps() {
     let machines = [Machine::Node(NodeId(0)), Machine::Client(ClientId(0))];
     let steps = (1..=12).flat_map(|ticks| [ticks * 1_000, ticks * -1_000]);
-    let steps = steps.flat_map(|by| machines.map(|machine| FaultKind::Step { machine, by }));
+    let steps = steps.flat_map(|by| machines.map(|machine| FaultKind::ClockJump { machine, by }));
     for lock in ["token-lua", "fenced"] {
         compare(lock, "clock-step=1", &steps.clone().collect::<Vec<_>>());
     }
 }
 
 #[test]
-fn a_naive_search_agrees_on_which_pauses_of_one_length_break_what() {
+fn brute_force_agrees_on_fixed_duration_pauses() {
     let scenario = Scenario::parse("ticks", TICKS).expect("valid input");
-    let mut broken = 0;
+    let mut violated = 0;
     for lock in ["token-lua", "fenced"].map(|name| locks::find(name).expect("built-in lock")) {
         for ticks in [3, 8, 9, 10, 12, 19] {
-            let length = Span(TICK.0 * ticks);
-            let breaks = |length| {
+            let duration = Span(TICK.0 * ticks);
+            let violations = |duration| {
                 let kinds = [0, 1].map(|client| FaultKind::Pause {
                     client: ClientId(client),
                     task: false,
-                    length: Some(length),
+                    duration: Some(duration),
                 });
-                naive(&scenario, lock, &kinds).into_iter().map(|broken| broken.is_some())
+                naive(&scenario, lock, &kinds).into_iter().map(|violated| violated.is_some())
             };
-            let lengths = Lengths::default().with(FaultClass::Pause, length);
-            let searched = searched(&scenario, lock, "pause=1", lengths);
+            let durations = FaultDurations::default().with(FaultClass::Pause, duration);
+            let exhaustive = exhaustive(&scenario, lock, "pause=1", durations);
             // A scripted pause ends before simultaneous events. Adding 1 µs gives the other order.
-            let naive = breaks(length).zip(breaks(length + Span(1)));
-            for ((property, (first, second)), searched) in PROPERTIES.iter().zip(naive).zip(searched) {
-                let both = format!("{} for {length}: {property} {first} {second} {searched:?}", lock.name);
-                assert!(!first || searched.is_some(), "{both}");
-                assert!(searched.is_none() || first || second, "{both}");
-                broken += usize::from(first);
+            let naive = violations(duration).zip(violations(duration + Span(1)));
+            for ((property, (first, second)), exhaustive) in PROPERTIES.iter().zip(naive).zip(exhaustive) {
+                let context = format!("{} for {duration}: {property} {first} {second} {exhaustive:?}", lock.name);
+                assert!(!first || exhaustive.is_some(), "{context}");
+                assert!(exhaustive.is_none() || first || second, "{context}");
+                violated += usize::from(first);
             }
         }
     }
-    assert!(broken > 20, "{broken}");
+    assert!(violated > 20, "{violated}");
 }
-//@ RUN RUN_TICKS, PAUSE MAX_FAULT_TICKS, parts backend, judge checker, is_over is_finished, broken violated, place index, began start, searched exhaustive, lengths durations, length duration, allowance budget, adversity fault_model, attack counterexample, both context, late delays, breaks violations, a_naive_search_finds_the_same_pauses_and_the_same_shortest_lengths brute_force_agrees_on_pauses, a_naive_search_finds_the_same_crashes brute_force_agrees_on_crashes, a_naive_search_finds_the_same_late_messages brute_force_agrees_on_message_delays, a_naive_search_finds_the_same_steps_of_a_clock_that_nobody_reads brute_force_agrees_on_clock_jumps, a_naive_search_agrees_on_which_pauses_of_one_length_break_what brute_force_agrees_on_fixed_duration_pauses

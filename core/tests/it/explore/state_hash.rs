@@ -7,17 +7,17 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use locklab_core::check::{Judge, Property};
-use locklab_core::choices::{ChoiceLabel, Choices};
-use locklab_core::explore::parse_allowance;
-use locklab_core::history::{EndReason, Event, What};
+use locklab_core::check::{Checker, Property};
+use locklab_core::choices::{ChoiceKind, Choices};
+use locklab_core::explore::parse_budget;
+use locklab_core::history::{EndReason, Event, EventKind};
 use locklab_core::i18n::Language;
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
-use locklab_core::sim::{Habits, Lengths, Model, Plan, Progress, Sink, World};
+use locklab_core::sim::{FaultDurations, Model, Plan, Progress, Sink, TimingProfile, World};
 
 /// A scenario template. Words that start with `@` are placeholders.
-const TWO: &str = r#"
+const TWO_CLIENTS: &str = r#"
 title = "two clients"
 @servers
 [lock]
@@ -44,70 +44,70 @@ happens = ["A.acquired"]
 const MAX_STATES_EVERY_LOCK: usize = 150;
 
 /// The state limit per traversal for selected locks with one fault.
-const MOST: usize = 1_000;
+const MAX_STATES: usize = 1_000;
 
 /// The state limit with two faults. The second fault occurs deeper in the state graph.
-const MOST_AFTER_TWO: usize = 3_000;
+const MAX_STATES_TWO_FAULTS: usize = 3_000;
 
 /// A sink that checks properties without recording the history.
 #[derive(Clone)]
-struct Onlooker(Judge);
+struct CheckerSink(Checker);
 
-impl Sink for Onlooker {
-    const LOOKS: bool = true;
+impl Sink for CheckerSink {
+    const ENABLED: bool = true;
 
-    fn take(&mut self, event: Event) {
+    fn on_event(&mut self, event: Event) {
         self.0.step(&event);
     }
 }
 
-type Watched = World<Model, Onlooker>;
+type CheckedWorld = World<Model, CheckerSink>;
 
 /// A node of the state graph.
-struct Met {
+struct State {
     fingerprint: u64,
-    world: Watched,
-    is_over: bool,
+    world: CheckedWorld,
+    is_terminal: bool,
 }
 
-impl Met {
-    fn new(mut world: Watched, is_over: bool) -> Met {
+impl State {
+    fn new(mut world: CheckedWorld, is_terminal: bool) -> State {
         let now = world.now();
-        let judge = &mut world.sink_mut().0;
-        if is_over {
-            judge.step(&Event { at: now, what: What::End(EndReason::Quiet) });
+        let checker = &mut world.sink_mut().0;
+        if is_terminal {
+            checker.step(&Event { at: now, kind: EventKind::End(EndReason::Idle) });
         }
-        judge.advance(now);
+        checker.advance(now);
         let mut hasher = DefaultHasher::new();
-        is_over.hash(&mut hasher);
-        world.remember(&mut hasher);
-        world.sink().0.remember(&mut hasher);
-        Met { fingerprint: hasher.finish(), world, is_over }
+        is_terminal.hash(&mut hasher);
+        world.hash_state(&mut hasher);
+        world.sink().0.hash_state(&mut hasher);
+        State { fingerprint: hasher.finish(), world, is_terminal }
     }
 
     /// Returns the states reachable in one step, by fingerprint.
-    fn successors(&self) -> BTreeMap<u64, Met> {
+    fn successors(&self) -> BTreeMap<u64, State> {
         let mut found = BTreeMap::new();
-        let mut ways = if self.is_over { Vec::new() } else { vec![Vec::new()] };
-        while let Some(answers) = ways.pop() {
+        let mut prefixes = if self.is_terminal { Vec::new() } else { vec![Vec::new()] };
+        while let Some(prefix) = prefixes.pop() {
             let mut world = self.world.clone();
-            world.choices_mut().prepare(&answers);
-            let Ok(progress) = world.stride();
-            for (place, asked) in world.choices().asked().iter().enumerate().skip(answers.len()) {
-                let first = match asked.label {
-                    ChoiceLabel::Order | ChoiceLabel::NodeOrder | ChoiceLabel::Fault | ChoiceLabel::Length => 1,
-                    _ => asked.count - 1,
+            world.choices_mut().prepare(&prefix);
+            let Ok(progress) = world.search_step();
+            for (position, choice) in world.choices().choice_points().iter().enumerate().skip(prefix.len()) {
+                let first = match choice.kind {
+                    ChoiceKind::Order | ChoiceKind::NodeOrder | ChoiceKind::Fault | ChoiceKind::Duration => 1,
+                    _ => choice.count - 1,
                 };
-                for index in first..asked.count {
-                    let mut way: Vec<u32> = answers.clone();
-                    way.resize(place, 0);
-                    way.push(index);
-                    ways.push(way);
+                for index in first..choice.count {
+                    let mut branch: Vec<u32> = prefix.clone();
+                    branch.resize(position, 0);
+                    branch.push(index);
+                    prefixes.push(branch);
                 }
             }
             world.choices_mut().prepare(&[]);
-            let met = Met::new(world, progress != Progress::Going);
-            found.insert(met.fingerprint, met);
+            let state = State::new(world, progress != Progress::Running);
+            found.insert(state.fingerprint, state);
         }
         found
     }
@@ -117,17 +117,17 @@ impl Met {
 ///
 /// Panics if a revisited state has different successors than on its first visit.
 fn compare_merged_states(plan: &Arc<Plan>, faults: &str, max_states: usize) -> usize {
-    let sink = Onlooker(Judge::start(&plan.header, Property::ALL));
+    let sink = CheckerSink(Checker::new(&plan.header, Property::ALL));
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), sink, Choices::enumerated());
-    let budget = parse_allowance(faults).expect("valid fault budget");
-    world.beset(budget, Lengths::default(), Habits::of(plan).expect("supported commands"));
-    let mut frontier = VecDeque::from([Met::new(world, false)]);
+    let budget = parse_budget(faults).expect("valid fault budget");
+    world.set_adversary(budget, FaultDurations::default(), TimingProfile::measure(plan).expect("supported commands"));
+    let mut frontier = VecDeque::from([State::new(world, false)]);
     let mut visited = BTreeMap::new();
     let mut compared = 0;
     while let Some(state) = frontier.pop_front().filter(|_| visited.len() < max_states) {
         let successors = state.successors();
         let fingerprints: BTreeSet<u64> = successors.keys().copied().collect();
-        let path = (state.world.now(), state.world.placed_faults().to_vec());
+        let path = (state.world.now(), state.world.injected_faults().to_vec());
         if let Some((expected, first_path)) = visited.get(&state.fingerprint) {
             let (lock, link) = (&plan.header.lock, plan.network.default);
             assert!(
@@ -147,7 +147,8 @@ fn plan(servers: &str, lock: &str, latency: &str, starts: &str) -> Arc<Plan> {
     // Consul rejects session TTLs below 10 s.
     let ttl = if lock == "consul" { "10s" } else { "1s" };
     let values = [("@servers", servers), ("@lock", lock), ("@ttl", ttl), ("@latency", latency), ("@starts", starts)];
-    let text = values.iter().fold(TWO.to_owned(), |text, (placeholder, value)| text.replace(placeholder, value));
+    let text =
+        values.iter().fold(TWO_CLIENTS.to_owned(), |text, (placeholder, value)| text.replace(placeholder, value));
     let scenario =
         Scenario::parse("two", &text).unwrap_or_else(|errors| panic!("{}", errors.render(Language::English)));
     let plan = Plan::new(&scenario, locks::find(lock).expect("built-in lock")).expect("compatible lock");
@@ -168,26 +169,25 @@ fn assert_sound(servers: &str, locks: &[&str], budgets: &[&str], max_states: usi
 
 #[test]
 fn merged_states_are_equivalent_for_every_built_in_lock() {
-    let locks: Vec<&str> = locks::kinds().iter().map(|lock| &*lock.name).collect();
+    let locks: Vec<&str> = locks::all_specs().iter().map(|lock| &*lock.name).collect();
     assert_sound("", &locks, &["pause=1", "lost-reply=1", "restart-empty=1"], MAX_STATES_EVERY_LOCK);
 }
 
 #[test]
 fn merged_states_are_equivalent_deeper_into_a_run() {
     let faults = ["pause=1", "crash=1", "lost-reply=1", "restart-empty=1", "delay=1"];
-    assert_sound("", &["token-lua", "fenced", "watchdog"], &faults, MOST);
+    assert_sound("", &["token-lua", "fenced", "watchdog"], &faults, MAX_STATES);
 }
 
 #[test]
 fn merged_states_are_equivalent_after_two_faults() {
-    assert_sound("", &["token-lua"], &["pause=1,crash=1", "pause=2"], MOST_AFTER_TWO);
+    assert_sound("", &["token-lua"], &["pause=1,crash=1", "pause=2"], MAX_STATES_TWO_FAULTS);
 }
 
 #[test]
 fn merged_states_are_equivalent_with_several_servers() {
     let replicated = "[servers]\nredis = \"replicated\"\nreplicas = 1\nlag = \"5ms\"";
-    assert_sound(replicated, &["token-lua", "wait"], &["failover=1", "pause=1"], MOST);
+    assert_sound(replicated, &["token-lua", "wait"], &["failover=1", "pause=1"], MAX_STATES);
     let independent = "[servers]\nredis = \"independent\"\nnodes = 3";
-    assert_sound(independent, &["redlock", "redlock-py"], &["pause=1", "clock-step=1", "restart-empty=1"], MOST);
+    assert_sound(independent, &["redlock", "redlock-py"], &["pause=1", "clock-step=1", "restart-empty=1"], MAX_STATES);
 }
-//@ TWO TWO_CLIENTS, MOST MAX_STATES, MOST_AFTER_TWO MAX_STATES_TWO_FAULTS, Onlooker CheckerSink, Watched CheckedWorld, Met State, met state, is_over is_terminal, judge checker, ways prefixes, way branch, answers prefix, place position, asked choice

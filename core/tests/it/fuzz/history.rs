@@ -5,29 +5,28 @@ use locklab_core::history::History;
 use locklab_core::locks;
 use locklab_core::scenario::{Scenario, library};
 
-use super::scenario::played;
+use super::scenario::simulate;
 
 #[test]
 fn a_history_is_rejected_or_round_trips() {
-    super::fuzz(&samples(), WORDS, run);
+    super::fuzz(&samples(), DICTIONARY, run);
 }
 
-const WORDS: &[&str] =
+const DICTIONARY: &[&str] =
     &["{", "}", "[", "]", "\"at\":", "null", "true", "\"client\":", ",", "\\u0000", "\n", "{\"version\":2}\n"];
 
 fn samples() -> Vec<Vec<u8>> {
     let scenarios = library::all().iter().filter_map(|scenario| Scenario::parse(scenario.name, scenario.text).ok());
     let histories =
-        scenarios.flat_map(|scenario| locks::kinds().iter().filter_map(move |kind| played(&scenario, kind)));
-    histories.map(|history| history.to_lines().into_bytes()).filter(|lines| lines.len() < 20_000).take(50).collect()
+        scenarios.flat_map(|scenario| locks::all_specs().iter().filter_map(move |kind| simulate(&scenario, kind)));
+    histories.map(|history| history.to_jsonl().into_bytes()).filter(|lines| lines.len() < 20_000).take(50).collect()
 }
 
 fn run(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
-    if let Ok(history) = History::from_lines(&text) {
-        let again = History::from_lines(&history.to_lines());
-        assert_eq!(again.as_ref(), Ok(&history), "the history round-trips");
+    if let Ok(history) = History::from_jsonl(&text) {
+        let reparsed = History::from_jsonl(&history.to_jsonl());
+        assert_eq!(reparsed.as_ref(), Ok(&history), "the history round-trips");
         check(&history);
     }
 }
-//@ WORDS DICTIONARY, again reparsed

@@ -2,14 +2,14 @@
 
 use locklab_core::i18n::Language;
 use locklab_core::locks;
-use locklab_core::locks::dsl::Listing;
+use locklab_core::locks::dsl::Definition;
 
 #[test]
 fn a_definition_is_parsed_or_rejected_with_a_message() {
-    super::fuzz(&samples(), WORDS, run);
+    super::fuzz(&samples(), DICTIONARY, run);
 }
 
-const WORDS: &[&str] = &[
+const DICTIONARY: &[&str] = &[
     "acquire:\n",
     "release:\n",
     "renew every {ttl}/3:\n",
@@ -41,16 +41,15 @@ const WORDS: &[&str] = &[
 ];
 
 fn samples() -> Vec<Vec<u8>> {
-    locks::kinds().iter().map(|kind| kind.code.as_bytes().to_vec()).collect()
+    locks::all_specs().iter().map(|kind| kind.source.as_bytes().to_vec()).collect()
 }
 
 fn run(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
-    let Err(errors) = Listing::parse(&text) else { return };
+    let Err(errors) = Definition::parse(&text) else { return };
     assert!(!errors.is_empty(), "a failed parse has an error");
     for (error, language) in errors.iter().flat_map(|error| Language::ALL.map(|language| (error, language))) {
         assert!(!error.message().in_language(language).is_empty(), "empty error message");
         error.hint().inspect(|hint| assert!(!hint.in_language(language).is_empty(), "empty hint"));
     }
 }
-//@ WORDS DICTIONARY

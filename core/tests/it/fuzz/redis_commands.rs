@@ -6,10 +6,10 @@ use locklab_core::wire::{ClientId, Command};
 
 #[test]
 fn any_command_sequence_runs_without_panicking() {
-    super::fuzz(&samples(), WORDS, run);
+    super::fuzz(&samples(), DICTIONARY, run);
 }
 
-const WORDS: &[&str] = &[
+const DICTIONARY: &[&str] = &[
     "SET lock A-1 NX PX 100\n",
     "GET lock\n",
     "DEL lock\n",
@@ -57,7 +57,7 @@ const WORDS: &[&str] = &[
 ];
 
 fn samples() -> Vec<Vec<u8>> {
-    WORDS.iter().filter(|word| word.ends_with('\n')).map(|line| line.repeat(2).into_bytes()).collect()
+    DICTIONARY.iter().filter(|word| word.ends_with('\n')).map(|line| line.repeat(2).into_bytes()).collect()
 }
 
 fn run(input: &[u8]) {
@@ -68,7 +68,7 @@ fn run(input: &[u8]) {
     for (number, line) in input.split(|byte| *byte == b'\n').take(200).enumerate() {
         let now = LocalTime { wall: at, monotonic: at };
         let client = ClientId((number % 2) as u16);
-        let execution = redis.execute(now, Some(client), &Command::new(words(line)));
+        let execution = redis.execute(now, Some(client), &Command::new(split_args(line)));
         if execution.reply().is_none() {
             // The command blocked.
             redis.disconnect(client);
@@ -81,16 +81,15 @@ fn run(input: &[u8]) {
 }
 
 /// Splits a line at spaces outside double quotes.
-fn words(line: &[u8]) -> Vec<Vec<u8>> {
-    let mut words = vec![Vec::new()];
+fn split_args(line: &[u8]) -> Vec<Vec<u8>> {
+    let mut args = vec![Vec::new()];
     let mut quoted = false;
     for byte in line {
         match byte {
             b'"' => quoted = !quoted,
-            b' ' if !quoted => words.push(Vec::new()),
-            _ => words.last_mut().expect("the list starts with one argument").push(*byte),
+            b' ' if !quoted => args.push(Vec::new()),
+            _ => args.last_mut().expect("the list starts with one argument").push(*byte),
         }
     }
-    words
+    args
 }
-//@ WORDS DICTIONARY, words.words args, words split_args

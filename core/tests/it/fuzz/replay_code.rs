@@ -1,7 +1,7 @@
 //! Fuzzes the replay code parser.
 
 use locklab_core::i18n::Language;
-use locklab_core::replay::{Address, Change, Check, ChoicesAddress, ScenarioAddress};
+use locklab_core::replay::{Checksum, ChoiceSpec, Override, ReplayCode, ScenarioRef};
 use locklab_core::scenario::library;
 
 #[test]
@@ -11,24 +11,24 @@ fn a_replay_code_is_rejected_or_round_trips() {
 
 fn samples() -> Vec<Vec<u8>> {
     let scenarios = library::all().iter().flat_map(|scenario| {
-        let inside = ScenarioAddress::Inside { name: scenario.name.to_owned(), text: scenario.text.to_owned() };
-        [ScenarioAddress::built_in(scenario.name, scenario.text), inside]
+        let inline = ScenarioRef::Embedded { name: scenario.name.to_owned(), text: scenario.text.to_owned() };
+        [ScenarioRef::built_in(scenario.name, scenario.text), inline]
     });
-    let addresses = scenarios.map(|scenario| Address {
+    let codes = scenarios.map(|scenario| ReplayCode {
         scenario,
         lock: "token-lua".to_owned(),
-        changes: vec![Change { key: "lock.ttl".to_owned(), value: "5s".to_owned() }],
-        choices: ChoicesAddress::Seed(42),
-        check: Check::of("history"),
+        overrides: vec![Override { key: "lock.ttl".to_owned(), value: "5s".to_owned() }],
+        choices: ChoiceSpec::Seed(42),
+        checksum: Checksum::new("history"),
     });
-    addresses.map(|address| address.to_string().into_bytes()).collect()
+    codes.map(|code| code.to_string().into_bytes()).collect()
 }
 
 fn run(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
-    match text.parse::<Address>() {
-        Ok(address) => {
-            assert_eq!(address.to_string().parse::<Address>().as_ref(), Ok(&address), "the code round-trips")
+    match text.parse::<ReplayCode>() {
+        Ok(code) => {
+            assert_eq!(code.to_string().parse::<ReplayCode>().as_ref(), Ok(&code), "the code round-trips")
         }
         Err(error) => {
             for language in Language::ALL {
@@ -37,4 +37,3 @@ fn run(input: &[u8]) {
         }
     }
 }
-//@ address code, addresses codes, inside inline

@@ -6,22 +6,22 @@ use locklab_core::check::check;
 use locklab_core::choices::Choices;
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
-use locklab_core::locks::{self, Kind};
+use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::sim::{Model, Plan, Recorder, World};
 
 /// The maximum number of simulator steps per run.
-const STEPS: u64 = 1_000;
+const MAX_STEPS: u64 = 1_000;
 
 /// To save time, each input runs with every 12th lock, starting at an offset derived from the input's length.
-const SHARE: usize = 12;
+const LOCK_STRIDE: usize = 12;
 
 #[test]
 fn a_scenario_runs_or_is_rejected_with_a_message() {
-    super::fuzz(&samples(), WORDS, run);
+    super::fuzz(&samples(), DICTIONARY, run);
 }
 
-const WORDS: &[&str] = &[
+const DICTIONARY: &[&str] = &[
     "[[fault]]\n",
     "[[client]]\n",
     "[expect.token-lua]\n",
@@ -70,20 +70,19 @@ fn run(input: &[u8]) {
             return;
         }
     };
-    for kind in locks::kinds().iter().skip(input.len() % SHARE).step_by(SHARE) {
-        if let Some(history) = played(&scenario, kind) {
+    for lock in locks::all_specs().iter().skip(input.len() % LOCK_STRIDE).step_by(LOCK_STRIDE) {
+        if let Some(history) = simulate(&scenario, lock) {
             check(&history);
         }
     }
 }
 
 /// Simulates up to [`MAX_STEPS`] steps. Returns `None` if the lock does not apply to the scenario.
-pub fn played(scenario: &Scenario, kind: &Kind) -> Option<History> {
-    let plan = Arc::new(Plan::new(scenario, kind).ok()?);
+pub fn simulate(scenario: &Scenario, lock: &LockSpec) -> Option<History> {
+    let plan = Arc::new(Plan::new(scenario, lock).ok()?);
     let header = plan.header.clone();
-    let parts = Model::new(Arc::clone(&plan));
-    let Ok(mut world) = World::new(plan, parts, Recorder::default(), Choices::seeded(1));
-    let Ok(_) = world.play(STEPS);
+    let backend = Model::new(Arc::clone(&plan));
+    let Ok(mut world) = World::new(plan, backend, Recorder::default(), Choices::seeded(1));
+    let Ok(_) = world.run_to_end(MAX_STEPS);
     Some(History { header, events: world.into_sink().events })
 }
-//@ WORDS DICTIONARY, STEPS MAX_STEPS, SHARE LOCK_STRIDE, played simulate, parts backend, kind lock

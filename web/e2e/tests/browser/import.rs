@@ -15,8 +15,8 @@ fn live_history(scenario: &str, lock: &str) -> (String, String) {
     let parsed = Scenario::parse(scenario, text).expect("valid scenario");
     let kind = locks::find(lock).expect("built-in lock");
     let mut history = sim::run(&parsed, kind, Choices::scripted()).expect("the lock is applicable").history;
-    history.header.played_on = "redis 7.0.15, wall clock".into();
-    (history.to_lines(), history.digest().to_string())
+    history.header.environment = "redis 7.0.15, wall clock".into();
+    (history.to_jsonl(), history.digest().to_string())
 }
 
 async fn select_file(page: &Page<'_>, file: &Path) -> anyhow::Result<()> {

@@ -2,13 +2,13 @@
 
 use locklab_core::i18n::Localize;
 use locklab_core::sim::FaultClass;
-use locklab_core::teach::game::{Attempt, LEVELS, Level, OverBudget};
+use locklab_core::teach::game::{Attempt, AttemptError, LEVELS, Level};
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo};
 
 use crate::browser;
 use crate::components::player::Player;
 use crate::components::prose::typeset;
-use crate::components::run::{Code, Explanation, told_fault};
+use crate::components::run::{Code, Explanation, fault_description};
 use crate::components::timeline::Timeline;
 use crate::messages::{fault_name, messages};
 use crate::state::{Action, GameAction, State};
@@ -27,11 +27,11 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
     let language = state.language;
     let messages = messages(language);
     let (loaded, cursor) = (state.loaded.clone(), state.cursor.clone());
-    let (selection, is_pinned) = state.explained();
+    let (selection, is_pinned) = state.tooltip();
     // Scoring runs the scenario, so avoid repeating it on every render.
     let attempt = use_memo((level.name, loaded.clone()), |(_, loaded)| level.attempt(&loaded.scenario));
     // On a small screen, the result may be out of view.
-    use_effect_with(matches!(&*attempt, Ok(attempt) if attempt.breaks), |breaks| {
+    use_effect_with(matches!(&*attempt, Ok(attempt) if attempt.violates_goal), |breaks| {
         if *breaks {
             browser::dom::reveal_bottom(".attack-panel .verdict");
         }
@@ -45,11 +45,11 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                 <h2>
                     { level.title().in_language(language) }{ " " }<span class="muted mono">{ &*level.lock().name }</span>
                 </h2>
-                <p class="question">{ typeset(level.story().in_language(language)) }</p>
+                <p class="question">{ typeset(level.description().in_language(language)) }</p>
                 <p>
                     <span class="muted">{ messages.goal }{ " " }</span>
                     <strong>{ level.goal().title().in_language(language) }</strong>
-                    <span class="muted">{ " · " }{ level.goal().sentence().in_language(language) }</span>
+                    <span class="muted">{ " · " }{ level.goal().description().in_language(language) }</span>
                 </p>
             </section>
             <section class="card timeline-card" aria-label={messages.timeline}>
@@ -65,18 +65,18 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                 <p class="muted">{ messages.inject_hint }</p>
                 <p class="trigger">
                     <strong>{ cursor.at.localize(language) }</strong>
-                    { " " }{ step.map(|step| step.words.in_language(language).to_owned()) }
-                    { " " }<code class="muted">{ state.moment_at_cursor() }</code>
+                    { " " }{ step.map(|step| step.description.in_language(language).to_owned()) }
+                    { " " }<code class="muted">{ state.trigger_at_cursor() }</code>
                 </p>
                 <div class="inject-buttons">
-                    { for state.budget_left(level).into_iter().map(|(class, left)| strikes(properties, class, left)) }
+                    { for state.budget_left(level).into_iter().map(|(class, remaining)| fault_buttons(properties, class, remaining)) }
                 </div>
                 { score(properties, &attempt) }
                 if faults > 0 {
                     <ol class="fault-list">
                         { for (1..=faults).map(|number| html! {
                             <li>
-                                { told_fault(number, &loaded, language) }
+                                { fault_description(number, &loaded, language) }
                                 <button type="button" onclick={dispatch.reform(move |_| Action::RemoveFault(number))}
                                     aria-label={format!("{} {number}", messages.delete)}>
                                     { "×" }
@@ -91,7 +91,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                         { messages.start_again }
                     </button>
                     { hint_button(properties) }
-                    <button type="button" class="give-up" disabled={state.game.is_given_up}
+                    <button type="button" class="give-up" disabled={state.game.declared_unbreakable}
                         onclick={dispatch.reform(|_| Action::Game(GameAction::DeclareUnbreakable))}>
                         { messages.cannot_be_broken }
                     </button>
@@ -107,32 +107,32 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
 }
 
 /// Renders the result of the attempt and the minimum number of faults needed.
-fn score(properties: &LevelProperties, attempt: &Result<Attempt, OverBudget>) -> Html {
+fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) -> Html {
     let LevelProperties { state, level, .. } = properties;
     let messages = messages(state.language);
-    let breaks = attempt.as_ref().is_ok_and(|attempt| attempt.breaks);
-    let said = match (attempt, state.game.par().map(|par| &**par), state.game.is_given_up) {
+    let breaks = attempt.as_ref().is_ok_and(|attempt| attempt.violates_goal);
+    let status = match (attempt, state.game.solution().map(|par| &**par), state.game.declared_unbreakable) {
         (Err(_), ..) => messages.over_budget,
         (Ok(_), Some(Solution::Unbreakable { .. }), true) => messages.unbreakable_correct,
         (Ok(_), Some(Solution::Breakable { .. }), true) if !breaks => messages.unbreakable_incorrect,
         (Ok(_), None, true) if !breaks => messages.still_searching,
-        (Ok(attempt), ..) if attempt.breaks => messages.you_broke_it,
+        (Ok(attempt), ..) if attempt.violates_goal => messages.you_broke_it,
         _ => messages.not_broken_yet,
     };
-    let par = match state.game.par().map(|par| &**par) {
+    let par = match state.game.solution().map(|par| &**par) {
         None => messages.still_searching.to_owned(),
         Some(Solution::Breakable { faults, .. }) => format!("{}: {faults}", messages.minimum_faults),
         // Do not reveal that the level is unbreakable.
-        Some(Solution::Unbreakable { states }) if state.game.is_given_up => {
+        Some(Solution::Unbreakable { states }) if state.game.declared_unbreakable => {
             format!("{}: {states}", messages.states_searched)
         }
         Some(Solution::Unbreakable { .. }) => format!("{}: ?", messages.minimum_faults),
     };
-    let next = LEVELS.iter().position(|other| other.name == level.name).and_then(|place| LEVELS.get(place + 1));
+    let next = LEVELS.iter().position(|other| other.name == level.name).and_then(|index| LEVELS.get(index + 1));
     let is_solved = state.game.solved.contains_key(level.name);
     html! {
         <div class={classes!("verdict", breaks.then_some("is-solved"))}>
-            <p class="outcome" role="status">{ said }</p>
+            <p class="outcome" role="status">{ status }</p>
             <p class="score">
                 <span class="muted">
                     { format!("{}: {}", messages.faults_used, state.loaded.scenario.faults.len()) }
@@ -147,19 +147,19 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, OverBudget>) ->
     }
 }
 
-fn strikes(properties: &LevelProperties, class: FaultClass, left: u8) -> Html {
+fn fault_buttons(properties: &LevelProperties, class: FaultClass, remaining: u8) -> Html {
     let LevelProperties { state, dispatch, .. } = properties;
     html! {
-        <fieldset disabled={left == 0}>
+        <fieldset disabled={remaining == 0}>
             <legend>
-                { fault_name(class, state.language) }{ " " }<span class="muted">{ format!("× {left}") }</span>
+                { fault_name(class, state.language) }{ " " }<span class="muted">{ format!("× {remaining}") }</span>
             </legend>
-            { for state.victims(class).into_iter().map(|victim| {
-                let struck = victim.clone();
+            { for state.fault_targets(class).into_iter().map(|target| {
+                let name = target.clone();
                 html! {
                     <button type="button" class="inject"
-                        onclick={dispatch.reform(move |_| Action::Game(GameAction::Inject(class, struck.clone())))}>
-                        { victim }
+                        onclick={dispatch.reform(move |_| Action::Game(GameAction::Inject(class, name.clone())))}>
+                        { target }
                     </button>
                 }
             }) }
@@ -170,12 +170,12 @@ fn strikes(properties: &LevelProperties, class: FaultClass, left: u8) -> Html {
 fn hint_button(properties: &LevelProperties) -> Html {
     let LevelProperties { state, dispatch, .. } = properties;
     let messages = messages(state.language);
-    let more = match state.game.par().map(|par| &**par) {
+    let has_more = match state.game.solution().map(|par| &**par) {
         Some(Solution::Breakable { hints, .. }) => state.game.hints < hints.len(),
         _ => false,
     };
     html! {
-        <button type="button" class="hint" disabled={!more}
+        <button type="button" class="hint" disabled={!has_more}
             onclick={dispatch.reform(|_| Action::Game(GameAction::Hint))}>
             { messages.hint }
         </button>
@@ -184,7 +184,9 @@ fn hint_button(properties: &LevelProperties) -> Html {
 
 fn hints(properties: &LevelProperties) -> Html {
     let state = &properties.state;
-    let Some(Solution::Breakable { hints, .. }) = state.game.par().map(|par| &**par) else { return Html::default() };
+    let Some(Solution::Breakable { hints, .. }) = state.game.solution().map(|par| &**par) else {
+        return Html::default();
+    };
     html! {
         <ul class="hints" aria-live="polite">
             { for hints.iter().take(state.game.hints).map(|hint| html! {
@@ -193,4 +195,3 @@ fn hints(properties: &LevelProperties) -> Html {
         </ul>
     }
 }
-//@ said status, strikes fault_buttons, left remaining, victim target, struck name, place index, more has_more

@@ -17,19 +17,19 @@ pub fn levels(language: Language, game: &Game) -> Html {
                 <p class="question">{ messages.game_intro }</p>
             </section>
             <ol class="course">
-                { for LEVELS.iter().enumerate().map(|(place, level)| {
+                { for LEVELS.iter().enumerate().map(|(index, level)| {
                     let is_solved = game.solved.contains_key(level.name);
                     html! {
                         <li>
                             <a class="card" href={format!("#game/{}", level.name)}>
-                                <span class="number" aria-hidden="true">{ place + 1 }</span>
+                                <span class="number" aria-hidden="true">{ index + 1 }</span>
                                 <strong>
                                     { level.title().in_language(language) }
                                     if is_solved {
                                         <span class="solved">{ format!(" ✓ {}", messages.solved) }</span>
                                     }
                                 </strong>
-                                <span class="muted">{ typeset(level.story().in_language(language)) }</span>
+                                <span class="muted">{ typeset(level.description().in_language(language)) }</span>
                             </a>
                         </li>
                     }
@@ -38,4 +38,3 @@ pub fn levels(language: Language, game: &Game) -> Html {
         </>
     }
 }
-//@ place index

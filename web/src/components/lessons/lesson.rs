@@ -25,16 +25,16 @@ pub fn LessonView(properties: &LessonViewProperties) -> Html {
     let LessonViewProperties { state, lesson, content, dispatch } = properties;
     let messages = messages(state.language);
     let stem = COURSE[*lesson];
-    let told = &content.lesson;
+    let document = &content.lesson;
     let progress = &state.lessons;
-    let study = |what: LessonAction| dispatch.reform(move |_| Action::Lesson(what.clone()));
+    let on_click = |action: LessonAction| dispatch.reform(move |_| Action::Lesson(action.clone()));
     html! {
         <>
             <nav class="lesson-nav" aria-label={messages.course}>
                 <a href="#lessons">{ messages.all_lessons }</a>
                 <span class="muted keys">{ messages.lesson_keys }</span>
                 <button type="button" class="enlarge" aria-pressed={progress.large.to_string()}
-                    onclick={study(LessonAction::ToggleLargeText)}>
+                    onclick={on_click(LessonAction::ToggleLargeText)}>
                     { messages.enlarge }
                 </button>
                 <a class="notes-link" href={format!("#lessons/{stem}/notes")} target="_blank" rel="noopener">
@@ -42,17 +42,17 @@ pub fn LessonView(properties: &LessonViewProperties) -> Html {
                 </a>
             </nav>
             <section class="intro">
-                <h2>{ format!("{}. {}", lesson + 1, told.title) }</h2>
-                { prose(&told.story) }
+                <h2>{ format!("{}. {}", lesson + 1, document.title) }</h2>
+                { prose(&document.introduction) }
             </section>
-            { guess(properties) }
+            { quiz(properties) }
             if progress.stage > Stage::Question {
-                { scene(properties) }
+                { lesson_run(properties) }
             }
             if progress.stage >= Stage::Variation {
                 <section class="card key-points">
                     <h3>{ messages.key_point }</h3>
-                    <ul>{ for told.take_home.iter().map(|sentence| html! { <li>{ inline(sentence) }</li> }) }</ul>
+                    <ul>{ for document.key_points.iter().map(|sentence| html! { <li>{ inline(sentence) }</li> }) }</ul>
                 </section>
                 if let Some(next) = COURSE.get(lesson + 1) {
                     <p><a class="primary next-lesson" href={format!("#lessons/{next}")}>{ messages.next_lesson }</a></p>
@@ -63,7 +63,7 @@ pub fn LessonView(properties: &LessonViewProperties) -> Html {
 }
 
 /// Renders the multiple-choice question. After the reveal, each answer is marked.
-fn guess(properties: &LessonViewProperties) -> Html {
+fn quiz(properties: &LessonViewProperties) -> Html {
     let LessonViewProperties { state, content, dispatch, .. } = properties;
     let messages = messages(state.language);
     let progress = &state.lessons;
@@ -74,22 +74,22 @@ fn guess(properties: &LessonViewProperties) -> Html {
             <p class="prompt">{ inline(&content.lesson.question) }</p>
             <fieldset disabled={!is_open}>
                 <legend class="muted">{ messages.predict }</legend>
-                { for content.lesson.answers.iter().zip(&content.right).enumerate().map(|(place, (answer, right))| {
-                    let verdict = (!is_open).then_some(*right);
-                    let is_picked = progress.picked == Some(place);
+                { for content.lesson.answers.iter().zip(&content.correct).enumerate().map(|(index, (answer, correct))| {
+                    let verdict = (!is_open).then_some(*correct);
+                    let is_selected = progress.selected_answer == Some(index);
                     let class = match verdict {
                         None => None,
                         Some(true) => Some("is-correct"),
                         Some(false) => Some("is-incorrect"),
                     };
                     html! {
-                        <label class={classes!("answer", class, is_picked.then_some("is-selected"))}>
-                            <input type="radio" name="answer" checked={is_picked}
-                                onchange={dispatch.reform(move |_| Action::Lesson(LessonAction::SelectAnswer(place)))} />
+                        <label class={classes!("answer", class, is_selected.then_some("is-selected"))}>
+                            <input type="radio" name="answer" checked={is_selected}
+                                onchange={dispatch.reform(move |_| Action::Lesson(LessonAction::SelectAnswer(index)))} />
                             <span>{ inline(&answer.text) }</span>
-                            if let Some(right) = verdict {
+                            if let Some(correct) = verdict {
                                 <span class="mark">
-                                    { if right { format!("✓ {}", messages.correct) }
+                                    { if correct { format!("✓ {}", messages.correct) }
                                         else { format!("✕ {}", messages.incorrect) } }
                                 </span>
                             }
@@ -98,7 +98,7 @@ fn guess(properties: &LessonViewProperties) -> Html {
                 }) }
             </fieldset>
             if is_open {
-                <button type="button" class="primary reveal" disabled={progress.picked.is_none()}
+                <button type="button" class="primary reveal" disabled={progress.selected_answer.is_none()}
                     onclick={dispatch.reform(|_| Action::Lesson(LessonAction::Next))}>
                     { messages.reveal }
                 </button>
@@ -108,15 +108,15 @@ fn guess(properties: &LessonViewProperties) -> Html {
 }
 
 /// Renders the run for the current stage, with its commentary.
-fn scene(properties: &LessonViewProperties) -> Html {
+fn lesson_run(properties: &LessonViewProperties) -> Html {
     let LessonViewProperties { state, content, dispatch, .. } = properties;
     let messages = messages(state.language);
     let language = state.language;
     let (loaded, cursor) = (state.loaded.clone(), state.cursor.clone());
-    let (selection, is_pinned) = state.explained();
+    let (selection, is_pinned) = state.tooltip();
     let is_changed = state.lessons.stage >= Stage::Variation;
-    let told = if is_changed { &content.lesson.change } else { &content.lesson.reveal };
-    let to = |stage: Stage, label: &'static str| {
+    let section = if is_changed { &content.lesson.variation } else { &content.lesson.reveal };
+    let stage_button = |stage: Stage, label: &'static str| {
         let is_shown = is_changed == (stage == Stage::Variation);
         html! {
             <button type="button" aria-pressed={is_shown.to_string()} disabled={is_shown}
@@ -128,8 +128,8 @@ fn scene(properties: &LessonViewProperties) -> Html {
     html! {
         <>
             <div class="stages" role="group" aria-label={messages.timeline}>
-                { to(Stage::Run, messages.original_run) }
-                { to(Stage::Variation, messages.change_one_thing) }
+                { stage_button(Stage::Run, messages.original_run) }
+                { stage_button(Stage::Variation, messages.change_one_thing) }
             </div>
             <section class="card timeline-card" aria-label={messages.timeline}>
                 <Outcome {language} loaded={loaded.clone()} dispatch={dispatch.clone()} />
@@ -141,8 +141,8 @@ fn scene(properties: &LessonViewProperties) -> Html {
                     dispatch={dispatch.clone()} />
             </section>
             <section class="commentary">
-                { prose(&told.text) }
-                <p><a href={format!("#{}", state.replay_code().unwrap_or_default())}>{ messages.open_timeline }</a></p>
+                { prose(&section.text) }
+                <p><a href={format!("#{}", state.permalink().unwrap_or_default())}>{ messages.open_timeline }</a></p>
             </section>
             <Explanation {language} {loaded} show_key_point=false />
             // Repeated here so that the user need not scroll back up.
@@ -157,4 +157,3 @@ fn scene(properties: &LessonViewProperties) -> Html {
         </>
     }
 }
-//@ LessonView.told document, told section, study on_click, what action, guess quiz, place index, right correct, to stage_button, scene lesson_run, is_picked is_selected

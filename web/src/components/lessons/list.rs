@@ -17,8 +17,8 @@ pub fn list(language: Language, lessons: &LessonsState) -> Html {
                 <p class="question">{ messages.course_intro }</p>
             </section>
             <ol class="course">
-                { for COURSE.iter().enumerate().map(|(place, stem)| {
-                    let content = lessons.content(place, language);
+                { for COURSE.iter().enumerate().map(|(index, stem)| {
+                    let content = lessons.content(index, language);
                     let (title, question) = match content {
                         Some(content) => (content.lesson.title.clone(), content.lesson.question.clone()),
                         None => ((*stem).to_owned(), String::new()),
@@ -26,7 +26,7 @@ pub fn list(language: Language, lessons: &LessonsState) -> Html {
                     html! {
                         <li>
                             <a class="card" href={format!("#lessons/{stem}")}>
-                                <span class="number" aria-hidden="true">{ place + 1 }</span>
+                                <span class="number" aria-hidden="true">{ index + 1 }</span>
                                 <strong>{ title }</strong>
                                 <span class="muted">{ inline(&question) }</span>
                             </a>
@@ -37,4 +37,3 @@ pub fn list(language: Language, lessons: &LessonsState) -> Html {
         </>
     }
 }
-//@ place index

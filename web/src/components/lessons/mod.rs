@@ -20,7 +20,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     };
     html! {
         <main key="lesson" class={classes!("lessons", lessons.large.then_some("large"))}>
-            { match lessons.open(state.language) {
+            { match lessons.current(state.language) {
                 None => html! { <p class="muted" role="status">{ messages.loading }</p> },
                 Some(content) if lessons.notes => notes(state.language, lesson, content, lessons.stage),
                 Some(content) => html! {

@@ -25,32 +25,31 @@ pub fn Detail(properties: &DetailProperties) -> Html {
     let DetailProperties { language, open, entry, dispatch } = properties;
     use_effect_with(open.clone(), |_| browser::dom::reveal(".detail"));
     let messages = messages(*language);
-    let (name, threat) = open;
+    let (name, failure_mode) = open;
     let title = mechanisms().into_iter().find(|row| row.name() == *name).map(|row| row.title()).unwrap_or_default();
-    let tried = entry.result.tried.in_language(*language);
+    let tried = entry.result.coverage.in_language(*language);
     html! {
         <section class="detail" role="status">
             <button type="button" class="close" aria-label={messages.close}
                 onclick={dispatch.reform(|_| Action::Matrix(MatrixAction::ToggleDetails(None)))}>
                 { "×" }
             </button>
-            <h3>{ title.in_language(*language) }{ " · " }{ threat.title().in_language(*language) }</h3>
-            <p class="cell-result"><strong>{ entry.result.sentence().in_language(*language) }</strong></p>
+            <h3>{ title.in_language(*language) }{ " · " }{ failure_mode.title().in_language(*language) }</h3>
+            <p class="cell-result"><strong>{ entry.result.summary().in_language(*language) }</strong></p>
             if !tried.is_empty() {
                 <p class="muted small">{ messages.tried }{ " " }{ tried }</p>
             }
-            if let Some(edge) = entry.result.edge {
-                <p class="bound">{ edge.sentence(*threat).in_language(*language) }</p>
+            if let Some(threshold) = entry.result.threshold {
+                <p class="bound">{ threshold.describe(*failure_mode).in_language(*language) }</p>
             }
             if let Some(code) = &entry.replay_code {
                 <p><a class="open-witness" href={format!("#{code}")}>{ messages.open_witness }</a></p>
             }
             if !entry.explanation.is_empty() {
                 <ol class="cause">
-                    { for entry.explanation.iter().map(|said| html! { <li>{ said.in_language(*language) }</li> }) }
+                    { for entry.explanation.iter().map(|sentence| html! { <li>{ sentence.in_language(*language) }</li> }) }
                 </ol>
             }
         </section>
     }
 }
-//@ said sentence, threat failure_mode, edge threshold

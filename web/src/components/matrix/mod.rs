@@ -3,7 +3,7 @@
 mod detail;
 mod row;
 
-use locklab_core::compare::{Threat, workload_note};
+use locklab_core::compare::{FailureMode, workload_note};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 use yew::{Callback, Html, InputEvent, KeyboardEvent, html};
@@ -47,8 +47,8 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                         </label>
                     }
                 </p>
-                if let Some(why) = &matrix.error {
-                    <div class="errors" role="alert">{ error_message(why, language) }</div>
+                if let Some(error) = &matrix.error {
+                    <div class="errors" role="alert">{ error_message(error, language) }</div>
                 }
             </section>
             { legend(language) }
@@ -57,9 +57,9 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                     <p>{ messages.no_rows }</p>
                 } else {
                     <div class="scroll" role="region" tabindex="0" aria-label={messages.matrix_title}
-                        onkeydown={walk()}>
+                        onkeydown={on_arrow_key()}>
                         <table>
-                            { head(language) }
+                            { table_header(language) }
                             <tbody>
                                 { for rows.iter().enumerate().map(|(index, mechanism)| {
                                     let name = mechanism.name();
@@ -81,13 +81,13 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
-fn head(language: Language) -> Html {
+fn table_header(language: Language) -> Html {
     html! {
         <thead>
             <tr>
                 <th scope="col" class="corner">{ messages(language).mechanism }</th>
-                { for Threat::ALL.map(|threat| html! {
-                    <th scope="col" class="failure-mode"><span>{ threat.title().in_language(language) }</span></th>
+                { for FailureMode::ALL.map(|failure_mode| html! {
+                    <th scope="col" class="failure-mode"><span>{ failure_mode.title().in_language(language) }</span></th>
                 }) }
             </tr>
         </thead>
@@ -96,7 +96,7 @@ fn head(language: Language) -> Html {
 
 fn legend(language: Language) -> Html {
     let messages = messages(language);
-    let signs = [
+    let symbols = [
         ("✓", messages.legend_safe),
         ("✕", messages.legend_corrupted),
         ("○", messages.legend_unavailable),
@@ -106,13 +106,13 @@ fn legend(language: Language) -> Html {
     ];
     html! {
         <dl class="matrix-legend small">
-            { for signs.map(|(sign, meaning)| html! { <div><dt>{ sign }</dt><dd>{ meaning }</dd></div> }) }
+            { for symbols.map(|(symbol, meaning)| html! { <div><dt>{ symbol }</dt><dd>{ meaning }</dd></div> }) }
         </dl>
     }
 }
 
 /// Moves the focus between cells with the arrow keys.
-fn walk() -> Callback<KeyboardEvent> {
+fn on_arrow_key() -> Callback<KeyboardEvent> {
     Callback::from(|event: KeyboardEvent| {
         let (down, right) = match event.key().as_str() {
             "ArrowDown" => (1, 0),
@@ -121,7 +121,7 @@ fn walk() -> Callback<KeyboardEvent> {
             "ArrowLeft" => (0, -1),
             _ => return,
         };
-        let Some((row, column)) = browser::input::target_id(&event).and_then(|id| place_of(&id)) else { return };
+        let Some((row, column)) = browser::input::target_id(&event).and_then(|id| parse_cell_id(&id)) else { return };
         let next = row.checked_add_signed(down).zip(column.checked_add_signed(right));
         if next.is_some_and(|(row, column)| browser::dom::focus(&cell_id(row, column))) {
             event.prevent_default();
@@ -130,8 +130,7 @@ fn walk() -> Callback<KeyboardEvent> {
 }
 
 /// Parses a cell id into its row and column.
-fn place_of(id: &str) -> Option<(usize, usize)> {
+fn parse_cell_id(id: &str) -> Option<(usize, usize)> {
     let (row, column) = id.strip_prefix("cell-")?.split_once('-')?;
     row.parse().ok().zip(column.parse().ok())
 }
-//@ walk on_arrow_key, place_of parse_cell_id, why error, head table_header, signs symbols, sign symbol, threat failure_mode

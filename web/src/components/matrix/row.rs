@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::api::compare::CompareCell;
-use locklab_core::compare::{Answer, Found, Mechanism, Threat};
+use locklab_core::compare::{CellResult, CellVerdict, FailureMode, Mechanism};
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
@@ -29,24 +29,24 @@ pub struct RowProperties {
 #[component]
 pub fn Row(properties: &RowProperties) -> Html {
     let RowProperties { language, mechanism, entries, open, dispatch, .. } = properties;
-    let explained = open.as_ref().and_then(|open| {
-        let index = Threat::ALL.iter().position(|threat| *threat == open.1)?;
+    let expanded = open.as_ref().and_then(|open| {
+        let index = FailureMode::ALL.iter().position(|failure_mode| *failure_mode == open.1)?;
         Some((open, entries.get(index)?.as_ref()?))
     });
     html! {
         <>
         <tr>
             <th scope="row">{ mechanism.title().in_language(*language) }</th>
-            { for Threat::ALL.iter().zip(entries).enumerate().map(|(column, (threat, entry))| match entry {
-                Some(entry) => cell(properties, column, *threat, entry),
+            { for FailureMode::ALL.iter().zip(entries).enumerate().map(|(column, (failure_mode, entry))| match entry {
+                Some(entry) => cell(properties, column, *failure_mode, entry),
                 None => html! {
                     <td class="pending"><span class="visually-hidden">{ messages(*language).pending }</span></td>
                 },
             }) }
         </tr>
-        if let Some((open, entry)) = explained {
+        if let Some((open, entry)) = expanded {
             <tr>
-                <td class="detail-row" colspan={(Threat::ALL.len() + 1).to_string()}>
+                <td class="detail-row" colspan={(FailureMode::ALL.len() + 1).to_string()}>
                     <Detail language={*language} open={open.clone()} entry={entry.clone()}
                         dispatch={dispatch.clone()} />
                 </td>
@@ -61,63 +61,62 @@ pub fn cell_id(row: usize, column: usize) -> String {
     format!("cell-{row}-{column}")
 }
 
-fn cell(properties: &RowProperties, column: usize, threat: Threat, entry: &CompareCell) -> Html {
+fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, entry: &CompareCell) -> Html {
     let RowProperties { language, mechanism, index, open, dispatch, .. } = properties;
-    let found = &entry.result;
+    let result = &entry.result;
     let name = mechanism.name();
-    let sentence = match found.edge {
-        Some(edge) => tr!(
+    let sentence = match result.threshold {
+        Some(threshold) => tr!(
             "{sentence}; {bound}",
             "{sentence}；{bound}",
-            sentence = found.sentence(),
-            bound = edge.sentence(threat)
+            sentence = result.summary(),
+            bound = threshold.describe(failure_mode)
         ),
-        None => found.sentence(),
+        None => result.summary(),
     };
-    let (title, against) = (mechanism.title(), threat.title());
-    let said = [&title, &against, &sentence].map(|text| text.in_language(*language));
-    let asked = (name.clone(), threat);
+    let (title, column_title) = (mechanism.title(), failure_mode.title());
+    let labels = [&title, &column_title, &sentence].map(|text| text.in_language(*language));
+    let key = (name.clone(), failure_mode);
     html! {
-        <td class={format!("cell-{}", found.answer.name())}>
-            <button type="button" id={cell_id(*index, column)} data-cell={format!("{name}-{threat}")}
+        <td class={format!("cell-{}", result.verdict.name())}>
+            <button type="button" id={cell_id(*index, column)} data-cell={format!("{name}-{failure_mode}")}
                 // One tab stop per row. The arrow keys reach the other cells.
                 tabindex={if column == 0 { "0" } else { "-1" }}
-                title={said[2].to_owned()}
-                aria-pressed={open.as_ref().is_some_and(|open| open.1 == threat).to_string()}
-                onclick={dispatch.reform(move |_| Action::Matrix(MatrixAction::ToggleDetails(Some(asked.clone()))))}>
+                title={labels[2].to_owned()}
+                aria-pressed={open.as_ref().is_some_and(|open| open.1 == failure_mode).to_string()}
+                onclick={dispatch.reform(move |_| Action::Matrix(MatrixAction::ToggleDetails(Some(key.clone()))))}>
                 <span aria-hidden="true">
-                    { sign(found) }
-                    if !matches!(found.answer, Answer::NotApplicable { .. }) {
-                        <small>{ counted(found) }</small>
+                    { symbol(result) }
+                    if !matches!(result.verdict, CellVerdict::NotApplicable { .. }) {
+                        <small>{ run_counts(result) }</small>
                     }
-                    if let Some(edge) = found.edge {
-                        <small class="bound">{ format!("≤ {}", edge.held.localize(*language)) }</small>
+                    if let Some(threshold) = result.threshold {
+                        <small class="bound">{ format!("≤ {}", threshold.held.localize(*language)) }</small>
                     }
                 </span>
-                <span class="visually-hidden">{ format!("{}, {}: {}", said[0], said[1], said[2]) }</span>
+                <span class="visually-hidden">{ format!("{}, {}: {}", labels[0], labels[1], labels[2]) }</span>
             </button>
         </td>
     }
 }
 
 /// Returns the symbol for a result, with an asterisk if critical sections overlapped.
-fn sign(found: &Found) -> String {
-    let sign = match found.answer {
-        Answer::Held => "✓",
-        Answer::Broken => "✕",
-        Answer::Unavailable => "○",
-        Answer::Unknown => "?",
-        Answer::NotApplicable { .. } => "–",
+fn symbol(result: &CellResult) -> String {
+    let symbol = match result.verdict {
+        CellVerdict::Held => "✓",
+        CellVerdict::Broken => "✕",
+        CellVerdict::Unavailable => "○",
+        CellVerdict::Unknown => "?",
+        CellVerdict::NotApplicable { .. } => "–",
     };
-    format!("{sign}{}", if found.overlapped > 0 { "*" } else { "" })
+    format!("{symbol}{}", if result.overlapped > 0 { "*" } else { "" })
 }
 
 /// Formats `failed/total`, or only the total if no run failed.
-fn counted(found: &Found) -> String {
-    match found.answer {
-        Answer::Broken => format!("{}/{}", found.broken, found.runs),
-        Answer::Unavailable => format!("{}/{}", found.unavailable, found.runs),
-        _ => found.runs.to_string(),
+fn run_counts(result: &CellResult) -> String {
+    match result.verdict {
+        CellVerdict::Broken => format!("{}/{}", result.broken, result.runs),
+        CellVerdict::Unavailable => format!("{}/{}", result.unavailable, result.runs),
+        _ => result.runs.to_string(),
     }
 }
-//@ explained expanded, threat failure_mode, found result, said labels, asked key, against column_title, sign symbol, counted run_counts, edge threshold

@@ -5,7 +5,7 @@ use yew::{Callback, Html, MouseEvent, Properties, classes, component, html, use_
 
 use crate::browser;
 
-const MOST: usize = 8;
+const MAX_SUGGESTIONS: usize = 8;
 
 /// The completions available at the caret.
 #[derive(Clone, Debug, PartialEq)]
@@ -14,42 +14,42 @@ pub struct Suggestions {
     /// Index of the highlighted suggestion.
     pub selected: usize,
     /// The zero-based line and column of the word being completed.
-    place: (usize, usize),
+    position: (usize, usize),
 }
 
 impl Suggestions {
     /// Returns the suggestions at a byte offset, or `None` if there are none.
     pub fn at(text: &str, at: usize) -> Option<Suggestions> {
         let mut completion = complete(text, at);
-        completion.names.truncate(MOST);
+        completion.names.truncate(MAX_SUGGESTIONS);
         let before = text.get(..completion.replaces.start)?;
         let line = before.rfind('\n').map_or(0, |newline| newline + 1);
         // A Chinese character is as wide as two letters.
         let column = before[line..].chars().map(|char| if char.is_ascii() { 1 } else { 2 }).sum();
-        let place = (before.matches('\n').count(), column);
-        (!completion.names.is_empty()).then_some(Suggestions { completion, selected: 0, place })
+        let position = (before.matches('\n').count(), column);
+        (!completion.names.is_empty()).then_some(Suggestions { completion, selected: 0, position })
     }
 
     /// Returns whether the user has typed part of a name.
-    pub fn is_begun(&self) -> bool {
+    pub fn has_prefix(&self) -> bool {
         !self.completion.replaces.is_empty()
     }
 
     /// Highlights the next or previous suggestion, wrapping around.
-    pub fn walked(self, forward: bool) -> Suggestions {
+    pub fn cycle(self, forward: bool) -> Suggestions {
         let count = self.completion.names.len();
         let selected = if forward { self.selected + 1 } else { self.selected + count - 1 } % count;
         Suggestions { selected, ..self }
     }
 
     /// Inserts a suggestion. Returns the new text and the caret's byte offset.
-    pub fn taken(&self, text: &str, index: usize) -> Option<(String, usize)> {
+    pub fn accept(&self, text: &str, index: usize) -> Option<(String, usize)> {
         let Completion { replaces, names, are_keys } = &self.completion;
         let (before, after) = (text.get(..replaces.start)?, text.get(replaces.end..)?);
-        let has_sign = after.lines().next().is_some_and(|rest| rest.contains('='));
-        let sign = if *are_keys && !has_sign { " = " } else { "" };
-        let written = format!("{before}{}{sign}", names.get(index)?);
-        Some((format!("{written}{after}"), written.len()))
+        let has_equals = after.lines().next().is_some_and(|rest| rest.contains('='));
+        let suffix = if *are_keys && !has_equals { " = " } else { "" };
+        let completed = format!("{before}{}{suffix}", names.get(index)?);
+        Some((format!("{completed}{after}"), completed.len()))
     }
 }
 
@@ -61,10 +61,10 @@ pub struct SuggestionListProperties {
 }
 
 /// The DOM id of the list.
-pub const LIST: &str = "offer";
+pub const LIST_ID: &str = "offer";
 
 /// Returns the DOM id of a suggestion.
-pub fn id_of(index: usize) -> String {
+pub fn option_id(index: usize) -> String {
     format!("{LIST}-{index}")
 }
 
@@ -72,7 +72,7 @@ pub fn id_of(index: usize) -> String {
 pub fn SuggestionList(properties: &SuggestionListProperties) -> Html {
     let SuggestionListProperties { label, suggestions, on_accept } = properties;
     let list = use_node_ref();
-    use_effect_with(suggestions.place, {
+    use_effect_with(suggestions.position, {
         let list = list.clone();
         move |(line, column)| {
             let list = list.cast::<web_sys::HtmlElement>();
@@ -80,9 +80,9 @@ pub fn SuggestionList(properties: &SuggestionListProperties) -> Html {
         }
     });
     html! {
-        <ul ref={list} id={LIST} class="suggestions" role="listbox" aria-label={*label}>
+        <ul ref={list} id={LIST_ID} class="suggestions" role="listbox" aria-label={*label}>
             { for suggestions.completion.names.iter().enumerate().map(|(index, name)| html! {
-                <li id={id_of(index)} role="option" aria-selected={(index == suggestions.selected).to_string()}
+                <li id={option_id(index)} role="option" aria-selected={(index == suggestions.selected).to_string()}
                     class={classes!("mono", (index == suggestions.selected).then_some("is-selected"))}
                     onmousedown={on_accept.reform(move |event: MouseEvent| { event.prevent_default(); index })}>
                     { name.clone() }
@@ -99,15 +99,14 @@ mod tests {
     const TEXT: &str = "title = \"t\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"token-lua\"\nre\n[[client]]\nname = \"A\"\n[expect]\nbroken = []\n";
 
     #[test]
-    fn what_is_taken_is_written_in_place_of_what_was_begun() {
+    fn accepting_a_suggestion_replaces_the_prefix() {
         let at = TEXT.find("re\n[[").expect("the text contains the prefix") + 2;
         let suggestions = Suggestions::at(TEXT, at).expect("the prefix matches a key");
-        assert!(suggestions.is_begun() && suggestions.place == (5, 0));
-        let (text, caret) = suggestions.taken(TEXT, 0).expect("there is a suggestion");
+        assert!(suggestions.has_prefix() && suggestions.position == (5, 0));
+        let (text, caret) = suggestions.accept(TEXT, 0).expect("there is a suggestion");
         assert_eq!(text, TEXT.replace("\nre\n", "\nretry = \n"));
         assert!(text[..caret].ends_with("retry = "));
-        assert_eq!(suggestions.clone().walked(true), suggestions, "a single suggestion wraps to itself");
+        assert_eq!(suggestions.clone().cycle(true), suggestions, "a single suggestion wraps to itself");
         assert_eq!(Suggestions::at(TEXT, 3), None, "no other key has this prefix");
     }
 }
-//@ MOST MAX_SUGGESTIONS, place position, is_begun has_prefix, walked cycle, taken accept, has_sign has_equals, sign suffix, written completed, LIST LIST_ID, id_of option_id, what_is_taken_is_written_in_place_of_what_was_begun accepting_a_suggestion_replaces_the_prefix

@@ -7,7 +7,7 @@ use crate::messages::messages;
 use crate::state::{Action, LoadedRun};
 
 /// Renders the list of changes and a reset button, or nothing if the scenario is unmodified.
-pub fn changed_here(loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
+pub fn changes_banner(loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
     let Some(changes) = &loaded.changes else { return Html::default() };
     html! {
         <p class="changes-banner">
@@ -18,4 +18,3 @@ pub fn changed_here(loaded: &LoadedRun, language: Language, dispatch: &Callback<
         </p>
     }
 }
-//@ changed_here changes_banner

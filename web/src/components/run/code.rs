@@ -11,7 +11,7 @@ use crate::messages::messages;
 use crate::state::{Cursor, LoadedRun};
 
 /// Returns whether the client names need a wide gutter.
-fn is_crowded(header: &Header) -> bool {
+fn needs_wide_gutter(header: &Header) -> bool {
     header.clients.iter().map(|client| client.name.chars().count()).sum::<usize>() > 3
 }
 
@@ -28,20 +28,20 @@ pub fn Code(properties: &CodeProperties) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
     let header = &run.history.header;
-    let moment = run.snapshots.after(cursor.events);
-    let at_line = |number: usize| {
-        let clients = moment.clients.iter().zip(&header.clients).enumerate();
+    let snapshot = run.snapshots.after(cursor.events);
+    let clients_at_line = |number: usize| {
+        let clients = snapshot.clients.iter().zip(&header.clients).enumerate();
         clients.filter(move |(_, (client, _))| client.code.is_some_and(|code| usize::from(code.line) == number))
     };
     html! {
         <section class="card code">
             <h3>{ messages.code }{ " " }<span class="muted mono">{ &header.lock }</span></h3>
-            <ol class={classes!("lock-source", is_crowded(header).then_some("wide-gutter"))} lang="en" tabindex="0">
-                { for (1..).zip(header.listing.lines()).map(|(number, line)| {
-                    let here: Vec<Html> = at_line(number).map(|(index, (_, info))| chip(index, &info.name)).collect();
+            <ol class={classes!("lock-source", needs_wide_gutter(header).then_some("wide-gutter"))} lang="en" tabindex="0">
+                { for (1..).zip(header.definition.lines()).map(|(number, line)| {
+                    let markers: Vec<Html> = clients_at_line(number).map(|(index, (_, info))| chip(index, &info.name)).collect();
                     html! {
-                        <li class={classes!((!here.is_empty()).then_some("current-line"))}>
-                            <span class="marks">{ for here }</span>
+                        <li class={classes!((!markers.is_empty()).then_some("current-line"))}>
+                            <span class="marks">{ for markers }</span>
                             <code>{ line }</code>
                         </li>
                     }
@@ -51,4 +51,3 @@ pub fn Code(properties: &CodeProperties) -> Html {
         </section>
     }
 }
-//@ is_crowded needs_wide_gutter, moment snapshot, here markers, at_line clients_at_line

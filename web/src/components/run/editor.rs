@@ -10,10 +10,10 @@ use yew::{
     use_node_ref, use_state_eq,
 };
 
-use super::autocomplete::{LIST, SuggestionList, Suggestions, id_of};
+use super::autocomplete::{LIST_ID, SuggestionList, Suggestions, option_id};
 use crate::browser;
 use crate::messages::messages;
-use crate::state::{Action, Draft, LoadedRun, TokenKind, words_of};
+use crate::state::{Action, Draft, LoadedRun, TokenKind, tokenize};
 
 #[derive(PartialEq, Properties)]
 pub struct EditorProperties {
@@ -36,23 +36,23 @@ pub fn Editor(properties: &EditorProperties) -> Html {
     let field = use_node_ref();
     use_effect_with(((*caret).clone(), text.clone()), {
         let (field, caret) = (field.clone(), caret.setter());
-        move |(wanted, text)| {
+        move |(pending, text)| {
             let field = field.cast::<web_sys::HtmlTextAreaElement>();
-            if let (Some((of, at)), Some(field)) = (wanted, field)
-                && of == text
+            if let (Some((expected, at)), Some(field)) = (pending, field)
+                && expected == text
             {
                 browser::input::set_caret(&field, *at);
                 caret.set(None);
             }
         }
     });
-    let edit = {
+    let on_input = {
         let (dispatch, suggestions) = (dispatch.clone(), suggestions.setter());
         Callback::from(move |event: InputEvent| {
             let field = event.target().and_then(|target| target.dyn_into::<web_sys::HtmlTextAreaElement>().ok());
             let Some(field) = field else { return };
             suggestions
-                .set(Suggestions::at(&field.value(), browser::input::caret(&field)).filter(Suggestions::is_begun));
+                .set(Suggestions::at(&field.value(), browser::input::caret(&field)).filter(Suggestions::has_prefix));
             dispatch.emit(Action::EditText(field.value()));
         })
     };
@@ -60,15 +60,15 @@ pub fn Editor(properties: &EditorProperties) -> Html {
         let (dispatch, suggestions, caret, text) =
             (dispatch.clone(), suggestions.clone(), caret.setter(), text.clone());
         Callback::from(move |index: usize| {
-            let taken = (*suggestions).as_ref().and_then(|suggestions| suggestions.taken(&text, index));
+            let completed = (*suggestions).as_ref().and_then(|suggestions| suggestions.accept(&text, index));
             suggestions.set(None);
-            if let Some((text, at)) = taken {
+            if let Some((text, at)) = completed {
                 caret.set(Some((text.clone(), at)));
                 dispatch.emit(Action::EditText(text));
             }
         })
     };
-    let press = {
+    let on_keydown = {
         let (suggestions, on_accept) = (suggestions.clone(), on_accept.clone());
         Callback::from(move |event: KeyboardEvent| {
             let shown = (*suggestions).clone();
@@ -79,8 +79,8 @@ pub fn Editor(properties: &EditorProperties) -> Html {
                     suggestions
                         .set(field.and_then(|field| Suggestions::at(&field.value(), browser::input::caret(&field))));
                 }
-                ("ArrowDown", Some(shown)) => suggestions.set(Some(shown.walked(true))),
-                ("ArrowUp", Some(shown)) => suggestions.set(Some(shown.walked(false))),
+                ("ArrowDown", Some(shown)) => suggestions.set(Some(shown.cycle(true))),
+                ("ArrowUp", Some(shown)) => suggestions.set(Some(shown.cycle(false))),
                 ("Enter" | "Tab", Some(shown)) => on_accept.emit(shown.selected),
                 ("Escape", Some(_)) => suggestions.set(None),
                 ("ArrowLeft" | "ArrowRight" | "Home" | "End", Some(_)) => return suggestions.set(None),
@@ -89,7 +89,7 @@ pub fn Editor(properties: &EditorProperties) -> Html {
             event.prevent_default();
         })
     };
-    let leave = {
+    let on_blur = {
         let suggestions = suggestions.setter();
         Callback::from(move |_: FocusEvent| suggestions.set(None))
     };
@@ -104,19 +104,19 @@ pub fn Editor(properties: &EditorProperties) -> Html {
             <div class="field">
                 <ol class="line-numbers" aria-hidden="true">
                     { for (1..=lines).map(|line| html! {
-                        <li class={classes!(is_wrong(error, line).then_some("has-error"))}>{ line }</li>
+                        <li class={classes!(has_error(error, line).then_some("has-error"))}>{ line }</li>
                     }) }
                 </ol>
                 <div class="editor-body">
                 <pre class="highlighted" aria-hidden="true">
-                    { for words_of(text).into_iter().map(painted) }{ "\n" }
+                    { for tokenize(text).into_iter().map(highlight_token) }{ "\n" }
                 </pre>
                 <textarea ref={field} class="toml" aria-label={messages.editor}
                     aria-invalid={error.is_some().to_string()} wrap="off"
-                    aria-autocomplete="list" aria-controls={suggestions.as_ref().map(|_| LIST)}
-                    aria-activedescendant={suggestions.as_ref().map(|suggestions| id_of(suggestions.selected))}
-                    spellcheck="false" autocapitalize="off" rows={lines.to_string()} value={text.clone()} oninput={edit}
-                    onkeydown={press} onblur={leave} />
+                    aria-autocomplete="list" aria-controls={suggestions.as_ref().map(|_| LIST_ID)}
+                    aria-activedescendant={suggestions.as_ref().map(|suggestions| option_id(suggestions.selected))}
+                    spellcheck="false" autocapitalize="off" rows={lines.to_string()} value={text.clone()} oninput={on_input}
+                    onkeydown={on_keydown} onblur={on_blur} />
                 if let Some(suggestions) = &*suggestions {
                     <SuggestionList label={messages.suggestions} suggestions={suggestions.clone()} {on_accept} />
                 }
@@ -127,7 +127,7 @@ pub fn Editor(properties: &EditorProperties) -> Html {
                 { match error {
                     Some(Error::File(errors)) => {
                         let rendered = errors.render(*language);
-                        html! { <pre tabindex="0">{ for rendered.split_inclusive('\n').map(explained) }</pre> }
+                        html! { <pre tabindex="0">{ for rendered.split_inclusive('\n').map(diagnostic_line) }</pre> }
                     }
                     Some(Error::Invalid { message, .. }) => html! { <p>{ message.in_language(*language) }</p> },
                     None => Html::default(),
@@ -138,7 +138,7 @@ pub fn Editor(properties: &EditorProperties) -> Html {
 }
 
 /// Renders a highlighted token. The highlighted copy is displayed behind the transparent textarea.
-fn painted((kind, token): (TokenKind, &str)) -> Html {
+fn highlight_token((kind, token): (TokenKind, &str)) -> Html {
     let class = match kind {
         TokenKind::Plain => return html! { { token.to_owned() } },
         TokenKind::Comment => "comment",
@@ -151,13 +151,12 @@ fn painted((kind, token): (TokenKind, &str)) -> Html {
 }
 
 /// Renders one line of a diagnostic, emphasizing lines that are not part of the source snippet.
-fn explained(line: &str) -> Html {
+fn diagnostic_line(line: &str) -> Html {
     let is_detail =
         line.starts_with(' ') || line.trim_start_matches(|char: char| char.is_ascii_digit()).starts_with(" |");
     html! { <span class={classes!((!is_detail).then_some("message-text"))}>{ line.to_owned() }</span> }
 }
 
-fn is_wrong(error: Option<&Error>, line: usize) -> bool {
-    matches!(error, Some(Error::File(errors)) if errors.problems.iter().any(|problem| problem.line == line))
+fn has_error(error: Option<&Error>, line: usize) -> bool {
+    matches!(error, Some(Error::File(errors)) if errors.diagnostics.iter().any(|problem| problem.line == line))
 }
-//@ wanted pending, of expected, edit on_input, taken completed, press on_keydown, leave on_blur, painted highlight_token, explained diagnostic_line, is_wrong has_error

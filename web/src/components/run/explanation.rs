@@ -33,8 +33,8 @@ pub fn Explanation(properties: &ExplanationProperties) -> Html {
             if !run.explanation.is_empty() {
                 <h3>{ messages.explanation }</h3>
                 <ol class="cause">
-                    { for run.explanation.iter().map(|said| html! {
-                        <li>{ typeset(said.in_language(*language)) }</li>
+                    { for run.explanation.iter().map(|sentence| html! {
+                        <li>{ typeset(sentence.in_language(*language)) }</li>
                     }) }
                 </ol>
             }
@@ -45,4 +45,3 @@ pub fn Explanation(properties: &ExplanationProperties) -> Html {
         </section>
     }
 }
-//@ said sentence

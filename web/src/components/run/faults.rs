@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::scenario;
-use locklab_core::view::{Lane, Whose};
+use locklab_core::view::{Lane, LaneOwner};
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::components::chip::chip;
@@ -26,7 +26,7 @@ pub fn Faults(properties: &FaultsProperties) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
     let count = loaded.scenario.faults.len();
-    let lanes = run.scene.lanes.iter().filter(|lane| !LaneFault::for_lane(lane.whose).is_empty());
+    let lanes = run.scene.lanes.iter().filter(|lane| !LaneFault::for_lane(lane.owner).is_empty());
     html! {
         <details class="faults">
             <summary>{ messages.faults }{ " " }<span class="muted">{ count }</span></summary>
@@ -37,7 +37,7 @@ pub fn Faults(properties: &FaultsProperties) -> Html {
             }
             <p class="muted small">{ messages.add_fault }{ " " }<strong>{ cursor.at.localize(*language) }</strong></p>
             <div class="add-faults">
-                { for lanes.map(|lane| offers(lane, properties)) }
+                { for lanes.map(|lane| add_buttons(lane, properties)) }
             </div>
             <p class="muted small">{ messages.drag_hint }</p>
         </details>
@@ -45,30 +45,30 @@ pub fn Faults(properties: &FaultsProperties) -> Html {
 }
 
 /// Renders a fault's description and its TOML definition.
-pub fn told_fault(number: usize, loaded: &LoadedRun, language: Language) -> Html {
+pub fn fault_description(number: usize, loaded: &LoadedRun, language: Language) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
-    let event = loaded.struck().into_iter().find(|(_, struck)| struck.number == number).map(|(event, _)| event);
+    let event = loaded.fault_timings().into_iter().find(|(_, timing)| timing.number == number).map(|(event, _)| event);
     let step = run.steps.iter().find(|step| Some(step.at.event) == event);
     let fault = loaded.scenario.faults.get(number - 1..number).unwrap_or_default();
-    let written = scenario::written_faults(fault, &run.history.header);
+    let toml = scenario::format_faults(fault, &run.history.header);
     html! {
         <span class="fault-description">
             if let Some(step) = step {
-                <span>{ step.words.in_language(language).to_owned() }</span>{ " " }
+                <span>{ step.description.in_language(language).to_owned() }</span>{ " " }
             }
-            <code class="muted">{ written.trim_matches(['[', ']', '{', '}', ' ']).to_owned() }</code>
+            <code class="muted">{ toml.trim_matches(['[', ']', '{', '}', ' ']).to_owned() }</code>
         </span>
     }
 }
 
 fn fault(number: usize, properties: &FaultsProperties) -> Html {
     let FaultsProperties { language, loaded, dispatch, .. } = properties;
-    let struck = loaded.struck().into_iter().map(|(_, struck)| struck).find(|struck| struck.number == number);
+    let timing = loaded.fault_timings().into_iter().map(|(_, timing)| timing).find(|timing| timing.number == number);
     html! {
         <li>
-            { told_fault(number, loaded, *language) }
-            if let Some(struck) = struck {
-                { fault_controls(*language, struck, loaded, dispatch) }
+            { fault_description(number, loaded, *language) }
+            if let Some(timing) = timing {
+                { fault_controls(*language, timing, loaded, dispatch) }
             } else {
                 <button type="button" class="delete-fault"
                     onclick={dispatch.reform(move |_| Action::RemoveFault(number))}>
@@ -80,24 +80,23 @@ fn fault(number: usize, properties: &FaultsProperties) -> Html {
 }
 
 /// Renders the buttons that add a fault to a lane at the cursor.
-fn offers(lane: &Lane, properties: &FaultsProperties) -> Html {
+fn add_buttons(lane: &Lane, properties: &FaultsProperties) -> Html {
     let FaultsProperties { language, cursor, dispatch, .. } = properties;
-    let (whose, at) = (lane.whose, cursor.at);
+    let (owner, at) = (lane.owner, cursor.at);
     let name = lane.name.in_language(*language);
-    let shown = match whose {
-        Whose::Client(client) => chip(usize::from(client.0), name),
+    let label = match owner {
+        LaneOwner::Client(client) => chip(usize::from(client.0), name),
         _ => html! { <span class="mono">{ name.to_owned() }</span> },
     };
     html! {
         <fieldset>
-            <legend>{ shown }</legend>
-            { for LaneFault::for_lane(whose).iter().copied().map(|kind| html! {
+            <legend>{ label }</legend>
+            { for LaneFault::for_lane(owner).iter().copied().map(|kind| html! {
                 <button type="button" data-inject={format!("{} {}", name, kind.tag())}
-                    onclick={dispatch.reform(move |_| Action::AddFault(kind, whose, at))}>
+                    onclick={dispatch.reform(move |_| Action::AddFault(kind, owner, at))}>
                     { "+ " }{ kind.name().in_language(*language).to_owned() }
                 </button>
             }) }
         </fieldset>
     }
 }
-//@ told_fault fault_description, struck timing, written toml, offers add_buttons, whose owner, shown label

@@ -6,7 +6,7 @@ use yew::{Callback, Html, html};
 use crate::messages::messages;
 use crate::state::{Action, LoadedRun};
 
-pub fn recorded(language: Language, loaded: &LoadedRun, can_go_back: bool, dispatch: &Callback<Action>) -> Html {
+pub fn import_info(language: Language, loaded: &LoadedRun, can_go_back: bool, dispatch: &Callback<Action>) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(language);
     let header = &run.history.header;
@@ -18,7 +18,7 @@ pub fn recorded(language: Language, loaded: &LoadedRun, can_go_back: bool, dispa
             <strong class="mono">{ header.lock.clone() }</strong>
             <span class="muted label">{ messages.environment }</span>
             <span class="environment">
-                { header.played_on.words().in_language(language).to_owned() }
+                { header.environment.description().in_language(language).to_owned() }
             </span>
             if can_go_back {
                 <button type="button" class="undo-file" onclick={dispatch.reform(|_| Action::Undo)}>
@@ -28,4 +28,3 @@ pub fn recorded(language: Language, loaded: &LoadedRun, can_go_back: bool, dispa
         </p>
     }
 }
-//@ recorded import_info

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::i18n::Language;
-use locklab_core::locks::{self, Kind, Standing};
+use locklab_core::locks::{self, LockCategory, LockSpec};
 use wasm_bindgen::JsCast;
 use yew::{Callback, Event, Html, Properties, component, html};
 
@@ -24,29 +24,29 @@ pub fn LockPicker(properties: &LockPickerProperties) -> Html {
     let LockPickerProperties { language, loaded, compared, dispatch } = properties;
     let messages = messages(*language);
     let selected = &loaded.lock;
-    let told = loaded.featured_locks();
-    let others = locks::kinds().iter().filter(|kind| !told.contains(&&*kind.name));
-    let is_told = told.contains(&selected.as_str());
+    let featured = loaded.featured_locks();
+    let others = locks::all_specs().iter().filter(|kind| !featured.contains(&&*kind.name));
+    let is_featured = featured.contains(&selected.as_str());
     let is_compared = |lock: &str| compared.iter().any(|other| *other.lock == *lock);
-    let free = locks::kinds().iter().filter(|kind| *kind.name != **selected && !is_compared(&kind.name));
+    let comparable = locks::all_specs().iter().filter(|kind| *kind.name != **selected && !is_compared(&kind.name));
     html! {
         <div class="lock">
             <div class="locks" role="group" aria-label={messages.lock}>
                 <span class="muted label">{ messages.lock }</span>
-                { for told.iter().map(|name| button(name, name == selected, dispatch)) }
+                { for featured.iter().map(|name| button(name, name == selected, dispatch)) }
                 <span class="lock-lists">
                     // A select ignores `selected` attributes after user input, so the key forces a new element.
                     <select key={format!("other-{selected}")}
-                        class={if is_told { "other-lock" } else { "other-lock is-selected" }}
-                        aria-label={messages.other_lock_label} onchange={picked(dispatch, Action::SelectLock)}>
-                        <option value="" disabled={true} selected={is_told}>{ messages.other_lock }</option>
+                        class={if is_featured { "other-lock" } else { "other-lock is-selected" }}
+                        aria-label={messages.other_lock_label} onchange={on_select(dispatch, Action::SelectLock)}>
+                        <option value="" disabled={true} selected={is_featured}>{ messages.other_lock }</option>
                         { lock_options(others, selected, *language) }
                     </select>
                     <select key={format!("compare-{selected}-{}", compared.len())} class="compare"
                         aria-label={messages.compare} disabled={compared.len() == MAX_COMPARED}
-                        onchange={picked(dispatch, Action::ToggleComparison)}>
+                        onchange={on_select(dispatch, Action::ToggleComparison)}>
                         <option value="" selected={true}>{ messages.compare }</option>
-                        { lock_options(free, "", *language) }
+                        { lock_options(comparable, "", *language) }
                     </select>
                 </span>
             </div>
@@ -56,10 +56,11 @@ pub fn LockPicker(properties: &LockPickerProperties) -> Html {
 }
 
 /// Renders lock options in two groups, mechanisms and library presets, with summaries as tooltips.
-pub fn lock_options<'k>(kinds: impl Iterator<Item = &'k Kind>, selected: &str, language: Language) -> Html {
+pub fn lock_options<'k>(kinds: impl Iterator<Item = &'k LockSpec>, selected: &str, language: Language) -> Html {
     let messages = messages(language);
-    let (mechanisms, presets): (Vec<&Kind>, Vec<&Kind>) = kinds.partition(|kind| kind.standing == Standing::Mechanism);
-    let group = |label: &'static str, kinds: Vec<&Kind>| {
+    let (mechanisms, presets): (Vec<&LockSpec>, Vec<&LockSpec>) =
+        kinds.partition(|kind| kind.category == LockCategory::Algorithm);
+    let group = |label: &'static str, kinds: Vec<&LockSpec>| {
         html! {
             <optgroup {label}>
                 { for kinds.into_iter().map(|kind| html! {
@@ -74,7 +75,7 @@ pub fn lock_options<'k>(kinds: impl Iterator<Item = &'k Kind>, selected: &str, l
     html! { <>{ group(messages.mechanisms, mechanisms) }{ group(messages.presets, presets) }</> }
 }
 
-fn picked(dispatch: &Callback<Action>, action: fn(String) -> Action) -> Callback<Event> {
+fn on_select(dispatch: &Callback<Action>, action: fn(String) -> Action) -> Callback<Event> {
     let dispatch = dispatch.clone();
     Callback::from(move |event: Event| {
         let select = event.target().and_then(|target| target.dyn_into::<web_sys::HtmlSelectElement>().ok());
@@ -92,4 +93,3 @@ fn button(name: &str, is_selected: bool, dispatch: &Callback<Action>) -> Html {
         </button>
     }
 }
-//@ told featured, is_told is_featured, free comparable, picked on_select

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::i18n::Language;
-use locklab_core::view::{StateLine, Whose};
+use locklab_core::view::{LaneOwner, StateLine};
 use yew::{Html, Properties, component, html};
 
 use crate::components::chip::chip;
@@ -21,22 +21,22 @@ pub struct MachineStateProperties {
 pub fn MachineState(properties: &MachineStateProperties) -> Html {
     let MachineStateProperties { language, loaded, cursor } = properties;
     let Ok(run) = loaded.run() else { return Html::default() };
-    let mut moment = run.snapshots.after(cursor.events);
-    moment.at = cursor.at;
-    let lines = moment.lines(&run.history.header);
-    let of = |wanted: fn(&Whose) -> bool| lines.iter().filter(move |line| wanted(&line.whose));
+    let mut snapshot = run.snapshots.after(cursor.events);
+    snapshot.at = cursor.at;
+    let lines = snapshot.lines(&run.history.header);
+    let lines_for = |predicate: fn(&LaneOwner) -> bool| lines.iter().filter(move |line| predicate(&line.owner));
     let messages = messages(*language);
     html! {
         <>
             <section class="card clients">
                 <h3>{ messages.clients }</h3>
-                <dl>{ for of(|whose| matches!(whose, Whose::Client(_))).map(|line| machine(line, *language)) }</dl>
+                <dl>{ for lines_for(|owner| matches!(owner, LaneOwner::Client(_))).map(|line| machine(line, *language)) }</dl>
             </section>
             <section class="card servers">
                 <h3>{ messages.servers }</h3>
-                <dl>{ for of(|whose| matches!(whose, Whose::Node(_))).map(|line| machine(line, *language)) }</dl>
+                <dl>{ for lines_for(|owner| matches!(owner, LaneOwner::Node(_))).map(|line| machine(line, *language)) }</dl>
                 <h3>{ messages.resource }</h3>
-                <dl>{ for of(|whose| *whose == Whose::Resource).map(|line| machine(line, *language)) }</dl>
+                <dl>{ for lines_for(|owner| *owner == LaneOwner::Resource).map(|line| machine(line, *language)) }</dl>
             </section>
         </>
     }
@@ -44,8 +44,8 @@ pub fn MachineState(properties: &MachineStateProperties) -> Html {
 
 fn machine(line: &StateLine, language: Language) -> Html {
     let name = line.name.in_language(language);
-    let name = match line.whose {
-        Whose::Client(client) => chip(usize::from(client.0), name),
+    let name = match line.owner {
+        LaneOwner::Client(client) => chip(usize::from(client.0), name),
         _ => html! { <span class="mono">{ name.to_owned() }</span> },
     };
     html! {
@@ -57,4 +57,3 @@ fn machine(line: &StateLine, language: Language) -> Html {
         </>
     }
 }
-//@ moment snapshot, of lines_for, wanted predicate, whose owner

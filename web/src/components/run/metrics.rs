@@ -22,15 +22,14 @@ pub fn Metrics(properties: &MetricsProperties) -> Html {
         <section class="card metrics">
             <h3>{ messages(*language).metrics }</h3>
             <dl>
-                { for run.report.totals.telling().into_iter().map(|(info, amount)| html! {
+                { for run.report.totals.notable_metrics().into_iter().map(|(info, value)| html! {
                     <div data-total={info.name}>
                         <dt><span class="mono">{ info.name }</span></dt>
-                        <dd class="amount">{ amount.localize(*language) }</dd>
-                        <dd class="muted small">{ info.meaning().in_language(*language) }</dd>
+                        <dd class="amount">{ value.localize(*language) }</dd>
+                        <dd class="muted small">{ info.description().in_language(*language) }</dd>
                     </div>
                 }) }
             </dl>
         </section>
     }
 }
-//@ amount value

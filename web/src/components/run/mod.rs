@@ -24,20 +24,20 @@ use std::rc::Rc;
 
 use yew::{Callback, Html, html};
 
-pub use self::changed::changed_here;
+pub use self::changed::changes_banner;
 pub use self::code::Code;
 use self::editor::Editor;
 pub use self::explanation::Explanation;
 use self::faults::Faults;
-pub use self::faults::told_fault;
-use self::imported::recorded;
+pub use self::faults::fault_description;
+use self::imported::import_info;
 use self::lock_picker::LockPicker;
 pub use self::lock_picker::lock_options;
 use self::machine_state::MachineState;
 use self::metrics::Metrics;
 pub use self::notice::{error_message, notice};
 use self::open_file::open_file;
-pub use self::outcome::{Outcome, outcome, verdict_class, verdict_style};
+pub use self::outcome::{Outcome, headline, verdict_class, verdict_style};
 use self::parameters::Parameters;
 use self::scenario_picker::ScenarioPicker;
 use self::share::Share;
@@ -55,7 +55,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     html! {
         <main key="run">
             <div class="sources">
-                <ScenarioPicker {language} open={state.choosing} selected={loaded.source.name().to_owned()}
+                <ScenarioPicker {language} open={state.picker_open} selected={loaded.source.name().to_owned()}
                     dispatch={dispatch.clone()} />
                 { open_file(language, state.import.as_ref().map(|import| &*import.name), dispatch) }
             </div>
@@ -65,31 +65,31 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
             <section class="intro">
                 <h2>{ scenario.title.in_language(language) }</h2>
                 <p class="question">{ typeset(scenario.question.in_language(language)) }</p>
-                { changed_here(&loaded, language, dispatch) }
+                { changes_banner(&loaded, language, dispatch) }
                 if loaded.is_imported() {
-                    { recorded(language, &loaded, state.undo_tree.undo_options().0, dispatch) }
+                    { import_info(language, &loaded, state.undo_tree.undo_options().0, dispatch) }
                 } else {
                     <LockPicker {language} loaded={loaded.clone()} compared={state.compared.clone()}
                         dispatch={dispatch.clone()} />
                 }
             </section>
             { match loaded.run() {
-                Ok(_) => played_out(state, dispatch),
-                Err(why) => html! {
+                Ok(_) => overview(state, dispatch),
+                Err(reason) => html! {
                     <section class="card empty">
                         <p><strong>{ messages(language).not_applicable }</strong></p>
-                        <p>{ why.in_language(language) }</p>
+                        <p>{ reason.in_language(language) }</p>
                     </section>
                 },
             } }
             // Stays mounted when the lock is not applicable: a slider may be passing through an invalid value.
             if !loaded.is_imported() {
                 <Parameters {language} loaded={loaded.clone()} undo_options={state.undo_tree.undo_options()}
-                    has_invalid_draft={state.slip().is_some()}
+                    has_invalid_draft={state.invalid_draft().is_some()}
                     dispatch={dispatch.clone()} />
             }
             if let Ok(run) = loaded.run() {
-                { looked_into(state, run, dispatch) }
+                { details(state, run, dispatch) }
             }
             if !loaded.is_imported() {
                 <Editor {language} loaded={loaded.clone()} draft={state.draft.clone()} dispatch={dispatch.clone()} />
@@ -99,7 +99,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
 }
 
 /// Renders the verdict, timelines and playback controls.
-fn played_out(state: &State, dispatch: &Callback<Action>) -> Html {
+fn overview(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, loaded, cursor) = (state.language, state.loaded.clone(), state.cursor.clone());
     let until = state.common_end();
     html! {
@@ -125,7 +125,7 @@ fn played_out(state: &State, dispatch: &Callback<Action>) -> Html {
 }
 
 /// Renders the panels below the parameters.
-fn looked_into(state: &State, run: &Rc<Run>, dispatch: &Callback<Action>) -> Html {
+fn details(state: &State, run: &Rc<Run>, dispatch: &Callback<Action>) -> Html {
     let (language, loaded, cursor) = (state.language, state.loaded.clone(), state.cursor.clone());
     html! {
         <>
@@ -144,4 +144,3 @@ fn looked_into(state: &State, run: &Rc<Run>, dispatch: &Callback<Action>) -> Htm
         </>
     }
 }
-//@ played_out overview, looked_into details, why reason

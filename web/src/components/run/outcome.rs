@@ -12,7 +12,7 @@ use crate::messages::messages;
 use crate::state::{Action, LoadedRun, Move, RunDiff};
 
 /// Only the first few differences get a button, because later ones usually follow from them.
-const MOST_INSTANTS: usize = 4;
+const MAX_JUMP_BUTTONS: usize = 4;
 
 #[derive(PartialEq, Properties)]
 pub struct OutcomeProperties {
@@ -32,17 +32,17 @@ pub fn Outcome(properties: &OutcomeProperties) -> Html {
     let OutcomeProperties { language, loaded, primary, dispatch, .. } = properties;
     let messages = messages(*language);
     let lock = loaded.lock.clone();
-    let consequence = loaded.run().ok().and_then(|run| run.report.data_summary(&run.history));
+    let data_summary = loaded.run().ok().and_then(|run| run.report.data_summary(&run.history));
     let details = match loaded.run() {
-        Ok(run) => named(run.report.broken(), *language),
-        Err(why) => why.in_language(*language).to_owned(),
+        Ok(run) => violation_list(run.report.violated(), *language),
+        Err(reason) => reason.in_language(*language).to_owned(),
     };
     html! {
         <div class={classes!("compared", verdict_class(loaded))} data-compared={lock.clone()}>
             <strong class="mono">{ lock.clone() }</strong>
-            <span class="verdict-text">{ outcome(loaded, *language) }</span>
-            if let Some(consequence) = consequence {
-                <span class="data-summary">{ consequence.in_language(*language).to_owned() }</span>
+            <span class="verdict-text">{ headline(loaded, *language) }</span>
+            if let Some(data_summary) = data_summary {
+                <span class="data-summary">{ data_summary.in_language(*language).to_owned() }</span>
             }
             <span class="muted small">{ details }</span>
             if let Some(primary) = primary {
@@ -51,7 +51,7 @@ pub fn Outcome(properties: &OutcomeProperties) -> Html {
                     { "×" }
                 </button>
                 if loaded.run().is_ok() {
-                    { apart_from(properties, primary) }
+                    { differences(properties, primary) }
                 }
             }
         </div>
@@ -75,7 +75,7 @@ pub fn verdict_class(loaded: &LoadedRun) -> Option<&'static str> {
 }
 
 /// Returns a run's headline, prefixed with its symbol.
-pub fn outcome(loaded: &LoadedRun, language: Language) -> String {
+pub fn headline(loaded: &LoadedRun, language: Language) -> String {
     match loaded.run() {
         Ok(run) => {
             let (symbol, _) = verdict_style(run.report.run_verdict);
@@ -86,18 +86,17 @@ pub fn outcome(loaded: &LoadedRun, language: Language) -> String {
 }
 
 /// Renders the differing verdicts, and buttons that jump to the times at which the runs differ.
-fn apart_from(properties: &OutcomeProperties, primary: &str) -> Html {
-    let OutcomeProperties { language, diff: RunDiff { instants, broken_here, kept_here, .. }, dispatch, .. } =
-        properties;
-    let kept = (!kept_here.is_empty()).then(|| {
-        let names = named(kept_here.iter().copied(), *language);
+fn differences(properties: &OutcomeProperties, primary: &str) -> Html {
+    let OutcomeProperties { language, diff: RunDiff { times, newly_violated, fixed, .. }, dispatch, .. } = properties;
+    let prevented = (!fixed.is_empty()).then(|| {
+        let names = violation_list(fixed.iter().copied(), *language);
         tr!("prevented, unlike {primary}: {names}", "与 {primary} 相比，避免了：{names}", primary, names)
     });
-    let broken = (!broken_here.is_empty()).then(|| {
-        let names = named(broken_here.iter().copied(), *language);
+    let introduced = (!newly_violated.is_empty()).then(|| {
+        let names = violation_list(newly_violated.iter().copied(), *language);
         tr!("not seen with {primary}: {names}", "与 {primary} 相比，新增违例：{names}", primary, names)
     });
-    let go = |at: &Time| {
+    let jump_button = |at: &Time| {
         let at = *at;
         html! {
             <button type="button" class="diff-time"
@@ -106,25 +105,25 @@ fn apart_from(properties: &OutcomeProperties, primary: &str) -> Html {
             </button>
         }
     };
-    let parts = match instants.is_empty() {
+    let label = match times.is_empty() {
         true => tr!("same timeline as {primary}", "时间线与 {primary} 相同", primary),
         false => tr!("differs from {primary} at", "与 {primary} 不同之处：", primary),
     };
-    let more = instants.len().saturating_sub(MOST_INSTANTS);
+    let more = times.len().saturating_sub(MAX_JUMP_BUTTONS);
     html! {
         <p class="run-diff small">
-            { for [kept, broken].into_iter().flatten().map(|said| html! {
+            { for [prevented, introduced].into_iter().flatten().map(|text| html! {
                 <span class="verdict-diff">
                     <span class="unequal" aria-hidden="true">{ "≠" }</span>
-                    { " " }{ said.in_language(*language).to_owned() }
+                    { " " }{ text.in_language(*language).to_owned() }
                 </span>
             }) }
             <span class="diff-times">
-                if !instants.is_empty() {
+                if !times.is_empty() {
                     <span class="unequal" aria-hidden="true">{ "≠" }</span>{ " " }
                 }
-                { parts.in_language(*language).to_owned() }
-                { for instants.iter().take(MOST_INSTANTS).map(go) }
+                { label.in_language(*language).to_owned() }
+                { for times.iter().take(MAX_JUMP_BUTTONS).map(jump_button) }
                 if more > 0 {
                     <span class="muted">
                         { tr!("and {more} more", "等，另有 {more} 处", more = more as u64)
@@ -136,8 +135,7 @@ fn apart_from(properties: &OutcomeProperties, primary: &str) -> Html {
     }
 }
 
-fn named(properties: impl Iterator<Item = Property>, language: Language) -> String {
+fn violation_list(properties: impl Iterator<Item = Property>, language: Language) -> String {
     let names: Vec<String> = properties.map(|property| property.violation().in_language(language).to_owned()).collect();
     names.join(" · ")
 }
-//@ MOST_INSTANTS MAX_JUMP_BUTTONS, consequence data_summary, why reason, named violation_list, outcome headline, apart_from differences, kept prevented, broken introduced, go jump_button, parts label, said text

@@ -38,14 +38,14 @@ pub fn Parameters(properties: &ParametersProperties) -> Html {
         <section class="card parameters-card">
             <h3>{ messages.parameters }</h3>
             // Repeat the verdict, because the main one may be scrolled out of view.
-            <p class={classes!("sticky-verdict", verdict_class(loaded))}>{ outcome(loaded, *language) }</p>
+            <p class={classes!("sticky-verdict", verdict_class(loaded))}>{ headline(loaded, *language) }</p>
             <div class="parameters" role="group" aria-label={messages.adjust_parameters}>
                 { for parameters.iter().map(|parameter| slider(parameter, *language, dispatch)) }
                 <span class="undo" role="group">
-                    { walk(messages.undo, "undo", Icon::Undo, *can_undo, Action::Undo, dispatch) }
-                    { walk(messages.redo, "redo", Icon::Redo, *can_redo, Action::Redo, dispatch) }
+                    { undo_button(messages.undo, "undo", Icon::Undo, *can_undo, Action::Undo, dispatch) }
+                    { undo_button(messages.redo, "redo", Icon::Redo, *can_redo, Action::Redo, dispatch) }
                     if *has_branch {
-                        { walk(messages.branch, "branch", Icon::Branch, true, Action::SwitchBranch, dispatch) }
+                        { undo_button(messages.branch, "branch", Icon::Branch, true, Action::SwitchBranch, dispatch) }
                     }
                 </span>
                 if loaded.is_changed() || *has_invalid_draft {
@@ -58,46 +58,46 @@ pub fn Parameters(properties: &ParametersProperties) -> Html {
     }
 }
 
-fn walk(
+fn undo_button(
     label: &'static str,
     class: &'static str,
-    sign: Icon,
-    can: bool,
+    glyph: Icon,
+    enabled: bool,
     action: Action,
     dispatch: &Callback<Action>,
 ) -> Html {
     html! {
-        <button type="button" {class} aria-label={label} title={label} disabled={!can}
+        <button type="button" {class} aria-label={label} title={label} disabled={!enabled}
             onclick={dispatch.reform(move |_| action.clone())}>
-            { icon(sign) }
+            { icon(glyph) }
         </button>
     }
 }
 
 fn slider(parameter: &Parameter, language: Language, dispatch: &Callback<Action>) -> Html {
     let value = parameter.value.localize(language);
-    let turn = {
+    let on_slide = {
         let parameter = parameter.clone();
         dispatch.reform(move |event: InputEvent| {
             let slider = event.target().and_then(|target| target.dyn_into::<web_sys::HtmlInputElement>().ok());
-            Action::Override(parameter.turned(slider.map_or(0, |slider| slider.value_as_number() as usize)))
+            Action::Override(parameter.override_at(slider.map_or(0, |slider| slider.value_as_number() as usize)))
         })
     };
     // The text field accepts values between the slider's stops.
-    let write = {
+    let on_type = {
         let (parameter, dispatch) = (parameter.clone(), dispatch.clone());
         Callback::from(move |event: Event| {
-            let written = browser::input::value(&event).map(|value| parameter.written(&value));
-            written.into_iter().for_each(|change| dispatch.emit(Action::Override(change)));
+            let entered = browser::input::value(&event).map(|value| parameter.override_with(&value));
+            entered.into_iter().for_each(|change| dispatch.emit(Action::Override(change)));
         })
     };
     // Revert the inputs if their value was rejected.
-    let (written, position) = (parameter.value.to_string(), parameter.position().to_string());
-    let leave = {
-        let written = written.clone();
-        Callback::from(move |event: FocusEvent| browser::input::set_value(&event, &written))
+    let (entered, position) = (parameter.value.to_string(), parameter.position().to_string());
+    let on_blur = {
+        let entered = entered.clone();
+        Callback::from(move |event: FocusEvent| browser::input::set_value(&event, &entered))
     };
-    let rest = {
+    let on_release = {
         let position = position.clone();
         Callback::from(move |event: Event| browser::input::set_value(&event, &position))
     };
@@ -107,11 +107,10 @@ fn slider(parameter: &Parameter, language: Language, dispatch: &Callback<Action>
             <span class="muted" aria-hidden="true">{ name.clone() }</span>
             <input type="text" class="parameter-value" data-value={parameter.key.clone()} aria-label={name.clone()}
                 size="6" spellcheck="false"
-                autocomplete="off" value={written} onchange={write} onblur={leave} />
+                autocomplete="off" value={entered} onchange={on_type} onblur={on_blur} />
             <input type="range" data-key={parameter.key.clone()} min="0" max={(parameter.stops.len() - 1).to_string()}
                 step="1"
-                value={position} aria-label={name} aria-valuetext={value} oninput={turn} onchange={rest} />
+                value={position} aria-label={name} aria-valuetext={value} oninput={on_slide} onchange={on_release} />
         </div>
     }
 }
-//@ walk undo_button, sign glyph, can enabled, turn on_slide, write on_type, written entered, leave on_blur, rest on_release

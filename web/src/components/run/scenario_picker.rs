@@ -37,33 +37,33 @@ fn entry(scenario: &'static library::BuiltIn) -> Option<Entry> {
 
 impl Entry {
     /// Returns whether the name, topic, title or question contains the lowercase `query` in either language.
-    fn speaks_of(&self, wanted: &str) -> bool {
+    fn matches(&self, query: &str) -> bool {
         let title = [Language::English, Language::Chinese].map(|language| topic(self.topic, language));
         let texts = [&self.title, &self.question]
             .into_iter()
             .flat_map(|text| Language::ALL.map(|language| text.in_language(language)));
-        texts.chain(title).chain([self.name]).any(|text| text.to_lowercase().contains(wanted))
+        texts.chain(title).chain([self.name]).any(|text| text.to_lowercase().contains(query))
     }
 }
 
-const SEARCH: &str = "scenario-search";
+const SEARCH_INPUT_ID: &str = "scenario-search";
 
 #[component]
 pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
     let ScenarioPickerProperties { language, open, selected, dispatch } = properties;
     let filter = use_state_eq(String::new);
-    let write = {
+    let on_input = {
         let filter = filter.setter();
         Callback::from(move |event: InputEvent| filter.set(browser::input::value(&event).unwrap_or_default()))
     };
     use_effect_with(*open, |open| {
         if *open {
-            browser::dom::focus(SEARCH);
+            browser::dom::focus(SEARCH_INPUT_ID);
         }
     });
-    let wanted = filter.trim().to_lowercase();
+    let query = filter.trim().to_lowercase();
     let entries: Vec<&Entry> = match *open {
-        true => ENTRIES.iter().filter(|entry| entry.speaks_of(&wanted)).collect(),
+        true => ENTRIES.iter().filter(|entry| entry.matches(&query)).collect(),
         false => Vec::new(),
     };
     html! {
@@ -78,9 +78,9 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
                 <div class="card topics">
                     <label class="search">
                         <span class="muted label">{ messages(*language).filter }</span>
-                        <input id={SEARCH} type="search" class="filter" value={(*filter).clone()}
+                        <input id={SEARCH_INPUT_ID} type="search" class="filter" value={(*filter).clone()}
                             placeholder={messages(*language).scenario_hint}
-                            oninput={write} />
+                            oninput={on_input} />
                     </label>
                     if entries.is_empty() {
                         <p class="muted">{ messages(*language).no_scenario }</p>
@@ -88,7 +88,7 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
                     { for entries.chunk_by(|one, next| one.topic == next.topic).map(|group| html! {
                         <section>
                             <h2>{ topic(group[0].topic, *language) }</h2>
-                            { for group.iter().map(|entry| link(entry, selected == entry.name, properties)) }
+                            { for group.iter().map(|entry| scenario_button(entry, selected == entry.name, properties)) }
                         </section>
                     }) }
                 </div>
@@ -97,7 +97,7 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
     }
 }
 
-fn link(entry: &'static Entry, is_selected: bool, properties: &ScenarioPickerProperties) -> Html {
+fn scenario_button(entry: &'static Entry, is_selected: bool, properties: &ScenarioPickerProperties) -> Html {
     let language = properties.language;
     html! {
         <button type="button" class="scenario" data-name={entry.name} aria-current={is_selected.then_some("true")}
@@ -107,4 +107,3 @@ fn link(entry: &'static Entry, is_selected: bool, properties: &ScenarioPickerPro
         </button>
     }
 }
-//@ speaks_of matches, wanted query, SEARCH SEARCH_INPUT_ID, write on_input, link scenario_button

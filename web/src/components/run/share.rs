@@ -22,37 +22,37 @@ pub struct ShareProperties {
 
 /// Layouts used to size an embed (phone, article column, full page): the timeline width and the total height of the
 /// surrounding text and controls, in pixels.
-const EMBEDDED: [(u32, i64); 3] = [(336, 320), (600, 250), (980, 270)];
+const EMBED_LAYOUTS: [(u32, i64); 3] = [(336, 320), (600, 250), (980, 270)];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Form {
+enum ExportFormat {
     Svg,
     Html,
     Json,
     Toml,
 }
 
-impl Form {
-    const ALL: [Form; 4] = [Form::Svg, Form::Html, Form::Json, Form::Toml];
+impl ExportFormat {
+    const ALL: [ExportFormat; 4] = [ExportFormat::Svg, ExportFormat::Html, ExportFormat::Json, ExportFormat::Toml];
 
     /// Returns the label, file extension and MIME type.
-    fn names(self) -> (&'static str, &'static str, &'static str) {
+    fn metadata(self) -> (&'static str, &'static str, &'static str) {
         match self {
-            Form::Svg => ("SVG", "svg", "image/svg+xml"),
-            Form::Html => ("HTML", "html", "text/html"),
-            Form::Json => ("JSON", "jsonl", "application/jsonl"),
-            Form::Toml => ("TOML", "toml", "application/toml"),
+            ExportFormat::Svg => ("SVG", "svg", "image/svg+xml"),
+            ExportFormat::Html => ("HTML", "html", "text/html"),
+            ExportFormat::Json => ("JSON", "jsonl", "application/jsonl"),
+            ExportFormat::Toml => ("TOML", "toml", "application/toml"),
         }
     }
 
-    fn text(self, loaded: &LoadedRun, run: &Run, language: Language) -> String {
+    fn export(self, loaded: &LoadedRun, run: &Run, language: Language) -> String {
         match self {
-            Form::Svg => {
+            ExportFormat::Svg => {
                 svg(&run.scene, &Options { language, headline: Some(run.report.headline()), ..Options::default() })
             }
-            Form::Html => view::html(&run.history, &run.report, language),
-            Form::Json => run.history.to_lines(),
-            Form::Toml => loaded.text.clone(),
+            ExportFormat::Html => view::html(&run.history, &run.report, language),
+            ExportFormat::Json => run.history.to_jsonl(),
+            ExportFormat::Toml => loaded.text.clone(),
         }
     }
 }
@@ -76,8 +76,8 @@ pub fn Share(properties: &ShareProperties) -> Html {
         Callback::from(move |_| {
             let Ok(run) = loaded.run() else { return };
             let title = loaded.scenario.title.in_language(language);
-            let heights = EMBEDDED.map(|(width, around)| {
-                around + height_of(&run.scene, &Options { language, width, ..Options::default() })
+            let heights = EMBED_LAYOUTS.map(|(width, controls_height)| {
+                controls_height + height_of(&run.scene, &Options { language, width, ..Options::default() })
             });
             browser::files::copy_to_clipboard(&embed_code(&browser::location::embed_url(language), title, heights));
             is_embed_copied.set(true);
@@ -102,8 +102,8 @@ pub fn Share(properties: &ShareProperties) -> Html {
                     </button>
                 }
                 <span class="muted label">{ messages.save }</span>
-                { for Form::ALL.into_iter().filter(|form| *form != Form::Toml || !loaded.is_imported())
-                    .map(|form| save(form, loaded, *language)) }
+                { for ExportFormat::ALL.into_iter().filter(|format| *format != ExportFormat::Toml || !loaded.is_imported())
+                    .map(|format| download_button(format, loaded, *language)) }
             </p>
         </section>
     }
@@ -112,23 +112,22 @@ pub fn Share(properties: &ShareProperties) -> Html {
 /// Returns the `<iframe>` markup. The CSS `clamp` switches to the taller phone layout below 600 px.
 fn embed_code(link: &str, title: &str, [phone, column, page]: [i64; 3]) -> String {
     let height = column.max(page);
-    let most = phone.max(height);
+    let max_height = phone.max(height);
     let (link, title) = (view::escape(link), view::escape(title));
     format!(
-        "<iframe src=\"{link}\" title=\"{title}\" width=\"100%\" height=\"{most}\" \
-         style=\"height:clamp({height}px,(600px - 100vw)*999,{most}px)\" loading=\"lazy\"></iframe>"
+        "<iframe src=\"{link}\" title=\"{title}\" width=\"100%\" height=\"{max_height}\" \
+         style=\"height:clamp({height}px,(600px - 100vw)*999,{max_height}px)\" loading=\"lazy\"></iframe>"
     )
 }
 
-fn save(form: Form, loaded: &Rc<LoadedRun>, language: Language) -> Html {
-    let (name, ending, mime) = form.names();
+fn download_button(format: ExportFormat, loaded: &Rc<LoadedRun>, language: Language) -> Html {
+    let (name, extension, mime) = format.metadata();
     let loaded = loaded.clone();
-    let save = Callback::from(move |_| {
+    let on_click = Callback::from(move |_| {
         let Ok(run) = loaded.run() else { return };
         let stem = loaded.source.name().rsplit('/').next().unwrap_or("run");
-        let file = format!("{stem}-{}.{ending}", loaded.lock);
-        browser::files::download(&file, mime, &form.text(&loaded, run, language));
+        let file = format!("{stem}-{}.{extension}", loaded.lock);
+        browser::files::download(&file, mime, &format.export(&loaded, run, language));
     });
-    html! { <button type="button" class="save" data-form={ending} onclick={save}>{ name }</button> }
+    html! { <button type="button" class="save" data-form={extension} onclick={on_click}>{ name }</button> }
 }
-//@ EMBEDDED EMBED_LAYOUTS, Form ExportFormat, form format, names metadata, Form.text export, around controls_height, most max_height, ending extension, save.save on_click, save download_button

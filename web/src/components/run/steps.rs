@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Localize};
-use locklab_core::view::{Step, Whose};
+use locklab_core::view::{LaneOwner, Step};
 use yew::{
     Callback, Event, Html, KeyboardEvent, Properties, classes, component, html, use_effect_with, use_node_ref,
     use_state_eq,
@@ -15,7 +15,7 @@ use crate::messages::messages;
 use crate::state::{Action, Cursor, LoadedRun, Move, Run};
 
 /// Maximum number of steps in the DOM at once.
-const PAGE: usize = 100;
+const PAGE_SIZE: usize = 100;
 
 #[derive(PartialEq, Properties)]
 pub struct StepsProperties {
@@ -34,16 +34,16 @@ pub fn Steps(properties: &StepsProperties) -> Html {
         let list = list.clone();
         move |(step, _)| {
             let list = list.cast::<web_sys::HtmlElement>();
-            list.into_iter().for_each(|list| browser::dom::reveal_list_item(&list, &id_of(*step)));
+            list.into_iter().for_each(|list| browser::dom::reveal_list_item(&list, &step_id(*step)));
         }
     });
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
-    let toggled = {
+    let on_toggle = {
         let is_open = is_open.clone();
         Callback::from(move |event: Event| is_open.set(browser::input::is_open(&event)))
     };
-    let walk = {
+    let on_keydown = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: KeyboardEvent| {
             let to = match &*event.key() {
@@ -55,14 +55,14 @@ pub fn Steps(properties: &StepsProperties) -> Html {
             dispatch.emit(Action::MoveCursor(to));
         })
     };
-    let first = cursor.step / PAGE * PAGE;
+    let first = cursor.step / PAGE_SIZE * PAGE_SIZE;
     html! {
-        <details class="card steps" ontoggle={toggled}>
+        <details class="card steps" ontoggle={on_toggle}>
             <summary>{ messages.steps }{ " " }<span class="muted">{ run.steps.len() }</span></summary>
             if *is_open {
                 <p class="muted small">{ messages.steps_keys }</p>
-                <ol ref={list} class="steps-list" onkeydown={walk}>
-                    { for run.steps.iter().enumerate().skip(first).take(PAGE).map(|(index, step)| {
+                <ol ref={list} class="steps-list" onkeydown={on_keydown}>
+                    { for run.steps.iter().enumerate().skip(first).take(PAGE_SIZE).map(|(index, step)| {
                         item(run, index, step, index == cursor.step, properties)
                     }) }
                 </ol>
@@ -74,24 +74,23 @@ pub fn Steps(properties: &StepsProperties) -> Html {
 fn item(run: &Run, index: usize, step: &Step, is_current: bool, properties: &StepsProperties) -> Html {
     let language = properties.language;
     let lane = run.lane_of(step);
-    let who = lane.map(|lane| match lane.whose {
-        Whose::Client(client) => chip(usize::from(client.0), lane.name.in_language(language)),
+    let actor = lane.map(|lane| match lane.owner {
+        LaneOwner::Client(client) => chip(usize::from(client.0), lane.name.in_language(language)),
         _ => html! { <span class="muted mono">{ lane.name.in_language(language).to_owned() }</span> },
     });
     html! {
         <li key={index} aria-setsize={run.steps.len().to_string()} aria-posinset={(index + 1).to_string()}>
-            <button type="button" id={id_of(index)} class={classes!("step", step.is_violation.then_some("is-violated"))}
+            <button type="button" id={step_id(index)} class={classes!("step", step.is_violation.then_some("is-violated"))}
                 aria-current={is_current.then_some("step")}
                 onclick={properties.dispatch.reform(move |_| Action::MoveCursor(Move::To(index)))}>
                 <span class="timestamp">{ step.at.at.localize(language) }</span>
-                <span class="actor" aria-hidden="true">{ who }</span>
-                <span>{ step.words.in_language(language).to_owned() }</span>
+                <span class="actor" aria-hidden="true">{ actor }</span>
+                <span>{ step.description.in_language(language).to_owned() }</span>
             </button>
         </li>
     }
 }
 
-fn id_of(step: usize) -> String {
+fn step_id(step: usize) -> String {
     format!("step-{}", step + 1)
 }
-//@ PAGE PAGE_SIZE, toggled on_toggle, walk on_keydown, who actor, id_of step_id

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::view::svg::Signs;
+use locklab_core::view::svg::Symbols;
 use yew::{Callback, Html, Properties, component, html, use_memo};
 
 use super::outcome::Outcome;
@@ -23,11 +23,11 @@ pub fn Timelines(properties: &TimelinesProperties) -> Html {
     let comparison = use_memo(runs.clone(), |runs| Comparison::new(runs));
     let language = state.language;
     let until = state.common_end();
-    let (selection, is_pinned) = state.explained();
+    let (selection, is_pinned) = state.tooltip();
     let last = runs.len() - 1;
     html! {
         { for runs.iter().zip(&comparison.runs).enumerate().map(|(index, (loaded, diff))| {
-            let legend = until.map(|_| if index == last { comparison.signs } else { Signs::default() });
+            let legend = until.map(|_| if index == last { comparison.symbols } else { Symbols::default() });
             html! {
                 <>
                     if until.is_some() {

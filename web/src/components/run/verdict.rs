@@ -21,20 +21,20 @@ pub fn VerdictCard(properties: &VerdictCardProperties) -> Html {
     let VerdictCardProperties { language, loaded } = properties;
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
-    let (sign, color) = verdict_style(run.report.run_verdict);
+    let (symbol, color) = verdict_style(run.report.run_verdict);
     html! {
         <section class={classes!("verdict", color)}>
             <div role="status">
                 <p class="outcome">
-                    <span class="symbol" aria-hidden="true">{ sign }</span>
+                    <span class="symbol" aria-hidden="true">{ symbol }</span>
                     { run.report.headline().in_language(*language).to_owned() }
                 </p>
-                if let Some(consequence) = run.report.data_summary(&run.history) {
-                    <p class="data-summary">{ consequence.in_language(*language).to_owned() }</p>
+                if let Some(summary) = run.report.data_summary(&run.history) {
+                    <p class="data-summary">{ summary.in_language(*language).to_owned() }</p>
                 }
             </div>
             <div class="properties">
-                { broken(run, *language) }
+                { violations(run, *language) }
                 { row(messages.unknown, "is-unknown", run, *language, |verdict| *verdict == Verdict::Unknown) }
                 if run.is_truncated {
                     <p class="muted">{ messages.truncated }</p>
@@ -45,7 +45,7 @@ pub fn VerdictCard(properties: &VerdictCardProperties) -> Html {
                         <summary>{ messages.property_details }</summary>
                         <dl>
                             { for run.report.verdicts.iter().map(|(property,
-                                verdict)| promise(*property, verdict, *language)) }
+                                verdict)| property_details(*property, verdict, *language)) }
                         </dl>
                     </details>
                 </div>
@@ -55,20 +55,20 @@ pub fn VerdictCard(properties: &VerdictCardProperties) -> Html {
 }
 
 /// Renders a badge for each violated property, with a description of its first violation.
-fn broken(run: &Run, language: Language) -> Html {
+fn violations(run: &Run, language: Language) -> Html {
     // `scene.highlights` is parallel to `report.violations`.
     let first = |property: Property| {
         let mut marked = run.report.violations.iter().zip(&run.scene.highlights);
         marked.find(|(violation, _)| violation.property == property).map(|(_, highlight)| highlight)
     };
-    let named: Vec<Property> = run.report.broken().collect();
-    if named.is_empty() {
+    let matching: Vec<Property> = run.report.violated().collect();
+    if matching.is_empty() {
         return Html::default();
     }
     html! {
         <ul class="tags is-violated violation-list">
-            { for named.into_iter().map(|property| html! {
-                <li data-property={property.name()} title={property.sentence().in_language(language).to_owned()}>
+            { for matching.into_iter().map(|property| html! {
+                <li data-property={property.name()} title={property.description().in_language(language).to_owned()}>
                     <strong>{ property.violation().in_language(language) }</strong>
                     if let Some(highlight) = first(property) {
                         <span class="message-text">{ highlight.label.in_language(language) }</span>
@@ -80,18 +80,18 @@ fn broken(run: &Run, language: Language) -> Html {
 }
 
 /// Renders the properties whose verdict satisfies `predicate`.
-fn row(label: &str, class: &'static str, run: &Run, language: Language, of: fn(&Verdict) -> bool) -> Html {
-    let named: Vec<Property> =
-        run.report.verdicts.iter().filter(|(_, verdict)| of(verdict)).map(|(property, _)| *property).collect();
-    if named.is_empty() {
+fn row(label: &str, class: &'static str, run: &Run, language: Language, predicate: fn(&Verdict) -> bool) -> Html {
+    let matching: Vec<Property> =
+        run.report.verdicts.iter().filter(|(_, verdict)| predicate(verdict)).map(|(property, _)| *property).collect();
+    if matching.is_empty() {
         return Html::default();
     }
     html! {
         <div class={classes!("row", class)}>
             <span class="muted label">{ label }</span>
             <ul class={classes!("tags", class)}>
-                { for named.iter().map(|property| html! {
-                    <li data-property={property.name()} title={property.sentence().in_language(language).to_owned()}>
+                { for matching.iter().map(|property| html! {
+                    <li data-property={property.name()} title={property.description().in_language(language).to_owned()}>
                         { property.title().in_language(language) }
                     </li>
                 }) }
@@ -101,18 +101,17 @@ fn row(label: &str, class: &'static str, run: &Run, language: Language, of: fn(&
 }
 
 /// Renders a property's verdict and definition.
-fn promise(property: Property, verdict: &Verdict, language: Language) -> Html {
+fn property_details(property: Property, verdict: &Verdict, language: Language) -> Html {
     html! {
         <>
             <dt>{ property.title().in_language(language) }</dt>
             <dd>
-                <span class={if verdict.is_broken() { "is-violated" } else { "muted" }}>
+                <span class={if verdict.is_violated() { "is-violated" } else { "muted" }}>
                     { verdict.title().in_language(language) }
                 </span>
                 { " · " }
-                { property.sentence().in_language(language) }
+                { property.description().in_language(language) }
             </dd>
         </>
     }
 }
-//@ sign symbol, consequence summary, broken violations, named matching, of predicate, promise property_details

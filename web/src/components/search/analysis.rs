@@ -8,8 +8,8 @@ use super::envelope::EnvelopeResults;
 use super::risk::RiskResults;
 use crate::browser;
 use crate::components::run::error_message;
-use crate::components::timeline::use_fit;
-use crate::messages::{figure, messages};
+use crate::components::timeline::use_container_width;
+use crate::messages::{axis_name, messages};
 use crate::state::{Action, AnalysisAction, AnalysisKind, AnalysisState, JobStatus, MODELS};
 
 #[derive(PartialEq, Properties)]
@@ -26,13 +26,13 @@ pub fn AnalysisCards(properties: &AnalysisProperties) -> Html {
     let AnalysisProperties { language, analysis, width, .. } = properties;
     let messages = messages(*language);
     let card = use_node_ref();
-    use_fit(&card, &properties.dispatch);
+    use_container_width(&card, &properties.dispatch);
     html! {
         <>
             <section class="card analysis envelope" ref={card}>
                 <h3>{ messages.envelope_title }</h3>
                 <p class="muted">{ messages.envelope_intro }</p>
-                { figures(properties) }
+                { envelope_form(properties) }
                 { progress(&analysis.envelope, *language) }
                 if let JobStatus::Done(envelope) = &analysis.envelope {
                     <EnvelopeResults language={*language} report={envelope.clone()} width={*width} />
@@ -41,7 +41,7 @@ pub fn AnalysisCards(properties: &AnalysisProperties) -> Html {
             <section class="card analysis risk">
                 <h3>{ messages.risk_title }</h3>
                 <p class="muted">{ messages.risk_intro }</p>
-                { model(properties) }
+                { risk_form(properties) }
                 { progress(&analysis.risk, *language) }
                 if let JobStatus::Done(risk) = &analysis.risk {
                     <RiskResults language={*language} report={risk.clone()} />
@@ -51,19 +51,19 @@ pub fn AnalysisCards(properties: &AnalysisProperties) -> Html {
     }
 }
 
-fn figures(properties: &AnalysisProperties) -> Html {
+fn envelope_form(properties: &AnalysisProperties) -> Html {
     let AnalysisProperties { language, analysis, dispatch, .. } = properties;
     let messages = messages(*language);
-    let pick = |weigh: fn(Option<Axis>) -> Option<AnalysisAction>| {
+    let on_select = |action: fn(Option<Axis>) -> Option<AnalysisAction>| {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
             let axis = browser::input::value(&event).and_then(|name| Axis::from_name(&name).ok());
-            weigh(axis).into_iter().for_each(|weigh| dispatch.emit(Action::Analysis(weigh)));
+            action(axis).into_iter().for_each(|action| dispatch.emit(Action::Analysis(action)));
         })
     };
     let option = |axis: Axis, selected: Option<Axis>| {
         html! {
-            <option value={axis.name()} selected={selected == Some(axis)}>{ figure(axis, *language) }</option>
+            <option value={axis.name()} selected={selected == Some(axis)}>{ axis_name(axis, *language) }</option>
         }
     };
     let others = Axis::ALL.into_iter().map(|(_, axis)| axis).filter(|axis| *axis != analysis.axis);
@@ -72,7 +72,7 @@ fn figures(properties: &AnalysisProperties) -> Html {
             <label>
                 <span class="muted label">{ messages.vary }</span>
                 <select key={format!("vary-{}", analysis.axis.name())} class="vary"
-                    onchange={pick(|axis| axis.map(AnalysisAction::SetAxis))}>
+                    onchange={on_select(|axis| axis.map(AnalysisAction::SetAxis))}>
                     { for Axis::ALL.map(|(_, axis)| option(axis, Some(analysis.axis))) }
                 </select>
             </label>
@@ -80,31 +80,31 @@ fn figures(properties: &AnalysisProperties) -> Html {
                 <span class="muted label">{ messages.against }</span>
                 <select key={format!("against-{}-{}", analysis.axis.name(), analysis.against.map_or("", Axis::name))}
                     class="against"
-                    onchange={pick(|axis| Some(AnalysisAction::SetSecondAxis(axis)))}>
+                    onchange={on_select(|axis| Some(AnalysisAction::SetSecondAxis(axis)))}>
                     <option value="" selected={analysis.against.is_none()}>{ messages.no_second_axis }</option>
                     { for others.map(|axis| option(axis, analysis.against)) }
                 </select>
             </label>
-            { ask(properties, AnalysisKind::Envelope, messages.find_threshold) }
+            { start_or_cancel_button(properties, AnalysisKind::Envelope, messages.find_threshold) }
         </p>
     }
 }
 
-fn model(properties: &AnalysisProperties) -> Html {
+fn risk_form(properties: &AnalysisProperties) -> Html {
     let AnalysisProperties { language, analysis, dispatch, .. } = properties;
     let messages = messages(*language);
-    let known = MODELS.iter().position(|(_, text)| *text == analysis.model);
-    let pick = {
+    let preset = MODELS.iter().position(|(_, text)| *text == analysis.model);
+    let on_select = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
             let selected =
-                browser::input::value(&event).and_then(|name| MODELS.iter().find(|(known, _)| *known == name));
+                browser::input::value(&event).and_then(|name| MODELS.iter().find(|(preset, _)| *preset == name));
             selected
                 .into_iter()
                 .for_each(|(_, text)| dispatch.emit(Action::Analysis(AnalysisAction::SetModel((*text).to_owned()))));
         })
     };
-    let write = {
+    let on_input = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: InputEvent| {
             browser::input::value(&event)
@@ -117,45 +117,45 @@ fn model(properties: &AnalysisProperties) -> Html {
             <p class="form-row">
                 <label>
                     <span class="muted label">{ messages.model }</span>
-                    <select key={known.map_or("own", |known| MODELS[known].0)} class="model" onchange={pick}>
-                        if known.is_none() {
+                    <select key={preset.map_or("own", |preset| MODELS[preset].0)} class="model" onchange={on_select}>
+                        if preset.is_none() {
                             <option value="" selected=true>{ messages.custom_model }</option>
                         }
                         { for MODELS.iter().enumerate().map(|(index, (name, _))| html! {
-                            <option value={*name} selected={known == Some(index)}>{ *name }</option>
+                            <option value={*name} selected={preset == Some(index)}>{ *name }</option>
                         }) }
                     </select>
                 </label>
-                { ask(properties, AnalysisKind::Risk, messages.estimate) }
+                { start_or_cancel_button(properties, AnalysisKind::Risk, messages.estimate) }
             </p>
             <details class="model-editor">
                 <summary>{ messages.model_text }</summary>
                 <textarea class="model-text mono" aria-label={messages.model_text} rows="12" spellcheck="false"
                     wrap="off"
-                    value={analysis.model.clone()} oninput={write} />
+                    value={analysis.model.clone()} oninput={on_input} />
             </details>
         </>
     }
 }
 
-fn ask(properties: &AnalysisProperties, asked: AnalysisKind, label: &'static str) -> Html {
+fn start_or_cancel_button(properties: &AnalysisProperties, kind: AnalysisKind, label: &'static str) -> Html {
     let AnalysisProperties { language, analysis, dispatch, .. } = properties;
-    let is_running = analysis.is_running(asked);
-    let (class, label, weigh) = match is_running {
-        true => ("cancel-analysis", messages(*language).stop_search, AnalysisAction::Cancel(asked)),
-        false => ("primary start-analysis", label, AnalysisAction::Start(asked)),
+    let is_running = analysis.is_running(kind);
+    let (class, label, action) = match is_running {
+        true => ("cancel-analysis", messages(*language).stop_search, AnalysisAction::Cancel(kind)),
+        false => ("primary start-analysis", label, AnalysisAction::Start(kind)),
     };
     html! {
-        <button type="button" {class} onclick={dispatch.reform(move |_| Action::Analysis(weigh.clone()))}>
+        <button type="button" {class} onclick={dispatch.reform(move |_| Action::Analysis(action.clone()))}>
             { label }
         </button>
     }
 }
 
 /// Renders a progress bar or an error.
-fn progress<A>(finding: &JobStatus<A>, language: Language) -> Html {
+fn progress<A>(status: &JobStatus<A>, language: Language) -> Html {
     let messages = messages(language);
-    match finding {
+    match status {
         JobStatus::Running(progress) => html! {
             <p class="memory" role="status">
                 <label>
@@ -171,10 +171,9 @@ fn progress<A>(finding: &JobStatus<A>, language: Language) -> Html {
                 </span>
             </p>
         },
-        JobStatus::Failed(why) => {
-            html! { <div role="alert"><p>{ messages.search_failed }</p>{ error_message(why, language) }</div> }
+        JobStatus::Failed(error) => {
+            html! { <div role="alert"><p>{ messages.search_failed }</p>{ error_message(error, language) }</div> }
         }
         JobStatus::Idle | JobStatus::Done(_) => Html::default(),
     }
 }
-//@ figures envelope_form, model risk_form, pick on_select, weigh action, write on_input, known preset, ask start_or_cancel_button, asked kind, finding status, why error

@@ -26,7 +26,7 @@ pub fn EnvelopeResults(properties: &EnvelopeResultsProperties) -> Html {
     let (language, report) = (properties.language, &properties.report);
     let messages = messages(language);
     let width = properties.width.saturating_sub(CARD_PADDING_PIXELS).max(MIN_CHART_PIXELS);
-    let chart = report.chart(language).svg(language, width.into(), StyleSheet::Outside);
+    let chart = report.chart(language).svg(language, width.into(), StyleSheet::External);
     let notes = report.notes().into_iter().chain([report.coverage()]);
     html! {
         <div class="envelope-results" role="status">
@@ -55,14 +55,19 @@ pub fn EnvelopeResults(properties: &EnvelopeResultsProperties) -> Html {
 fn intervals(report: &EnvelopeReport, language: Language) -> Html {
     let items = report.by_property().map(|(against, result)| {
         let name = with_second_axis(result.property.title(), against);
-        let line = tr!("{name}: {ranges}", "{name}：{ranges}", name, ranges = report.axis.tell(&result.intervals));
+        let line = tr!(
+            "{name}: {ranges}",
+            "{name}：{ranges}",
+            name,
+            ranges = report.axis.describe_intervals(&result.intervals)
+        );
         html! { <li>{ line.in_language(language) }</li> }
     });
     html! { <ul class="envelope-text">{ for items }</ul> }
 }
 
 fn threshold_link(report: &EnvelopeReport, threshold: &Threshold, language: Language) -> Html {
-    let point = with_second_axis(report.axis.at(threshold.value), threshold.against);
+    let point = with_second_axis(report.axis.label(threshold.value), threshold.against);
     html! {
         <li>
             <a href={format!("#{}", threshold.counterexample.replay_code)}>
@@ -74,5 +79,5 @@ fn threshold_link(report: &EnvelopeReport, threshold: &Threshold, language: Lang
 }
 
 fn with_second_axis(label: Text, against: Option<AxisValue>) -> Text {
-    Text::joined([label].into_iter().chain(against.map(AxisValue::label)))
+    Text::join_clauses([label].into_iter().chain(against.map(AxisValue::label)))
 }

@@ -10,7 +10,7 @@ use crate::messages::{fault_class, messages};
 use crate::state::{Action, SearchAction, SearchState};
 
 /// Larger budgets are impractical in a browser. They are offered only if the scenario already has that many faults.
-const MOST: u8 = 3;
+const MAX_FAULTS_PER_CLASS: u8 = 3;
 
 #[derive(PartialEq, Properties)]
 pub struct FormProperties {
@@ -24,14 +24,14 @@ pub fn Form(properties: &FormProperties) -> Html {
     let FormProperties { language, search, dispatch } = properties;
     let messages = messages(*language);
     let is_running = search.status.is_running();
-    let ask = {
+    let on_property_change = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
-            let asked = browser::input::value(&event).and_then(|name| name.parse::<Property>().ok());
-            dispatch.emit(Action::Search(SearchAction::SetProperty(asked)));
+            let choice = browser::input::value(&event).and_then(|name| name.parse::<Property>().ok());
+            dispatch.emit(Action::Search(SearchAction::SetProperty(choice)));
         })
     };
-    let (class, label, seek) = match is_running {
+    let (class, label, action) = match is_running {
         true => ("stop", messages.stop_search, SearchAction::Cancel),
         false => ("primary start", messages.start_search, SearchAction::Start),
     };
@@ -39,12 +39,12 @@ pub fn Form(properties: &FormProperties) -> Html {
         <section class="card search-form">
             <fieldset class="fault-budget">
                 <legend>{ messages.fault_budget }</legend>
-                { for FaultClass::ALL.map(|(name, class)| allowed(properties, name, class)) }
+                { for FaultClass::ALL.map(|(name, class)| budget_select(properties, name, class)) }
             </fieldset>
             <p class="form-row">
                 <label>
                     <span class="muted label">{ messages.property }</span>
-                    <select key={search.property.map_or("all", Property::name)} class="property" onchange={ask}>
+                    <select key={search.property.map_or("all", Property::name)} class="property" onchange={on_property_change}>
                         <option value="all" selected={search.property.is_none()}>{ messages.all_properties }</option>
                         { for Property::ALL.map(|property| html! {
                             <option value={property.name()} selected={search.property == Some(property)}>
@@ -53,7 +53,7 @@ pub fn Form(properties: &FormProperties) -> Html {
                         }) }
                     </select>
                 </label>
-                <button type="button" {class} onclick={dispatch.reform(move |_| Action::Search(seek.clone()))}>
+                <button type="button" {class} onclick={dispatch.reform(move |_| Action::Search(action.clone()))}>
                     { label }
                 </button>
             </p>
@@ -62,10 +62,10 @@ pub fn Form(properties: &FormProperties) -> Html {
 }
 
 /// Renders the budget selector for one fault class.
-fn allowed(properties: &FormProperties, name: &'static str, class: FaultClass) -> Html {
+fn budget_select(properties: &FormProperties, name: &'static str, class: FaultClass) -> Html {
     let FormProperties { language, search, dispatch } = properties;
-    let count = search.faults.of(class);
-    let allow = {
+    let count = search.faults.count(class);
+    let on_change = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
             let count = browser::input::value(&event).and_then(|count| count.parse().ok());
@@ -75,12 +75,11 @@ fn allowed(properties: &FormProperties, name: &'static str, class: FaultClass) -
     html! {
         <label class={if count > 0 { "budget-item is-nonzero" } else { "budget-item" }}>
             <span>{ fault_class(class, *language) }</span>
-            <select key={count} data-fault={name} onchange={allow}>
-                { for (0..=count.max(MOST)).map(|each| html! {
-                    <option value={each.to_string()} selected={each == count}>{ each }</option>
+            <select key={count} data-fault={name} onchange={on_change}>
+                { for (0..=count.max(MAX_FAULTS_PER_CLASS)).map(|option| html! {
+                    <option value={option.to_string()} selected={option == count}>{ option }</option>
                 }) }
             </select>
         </label>
     }
 }
-//@ MOST MAX_FAULTS_PER_CLASS, ask on_property_change, asked choice, seek action, allowed budget_select, allow on_change, each option

@@ -40,7 +40,7 @@ pub fn SearchView(properties: &SearchViewProperties) -> Html {
             <section class="intro">
                 <h2>{ messages.search_title }</h2>
                 <p class="question">{ messages.search_intro }</p>
-                { subject(properties) }
+                { scenario_and_lock(properties) }
             </section>
             { match &*bounds {
                 Err(why) => html! {
@@ -81,13 +81,13 @@ pub fn SearchView(properties: &SearchViewProperties) -> Html {
 }
 
 /// Renders the scenario link and the lock selector.
-fn subject(properties: &SearchViewProperties) -> Html {
+fn scenario_and_lock(properties: &SearchViewProperties) -> Html {
     let SearchViewProperties { state, dispatch } = properties;
     let messages = messages(state.language);
     let selected = &state.loaded.lock;
     // A user-defined lock is not in the registry.
-    let is_listed = locks::kinds().iter().any(|kind| *kind.name == **selected);
-    let pick = {
+    let is_built_in = locks::all_specs().iter().any(|kind| *kind.name == **selected);
+    let on_change = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
             browser::input::value(&event).into_iter().for_each(|lock| dispatch.emit(Action::SelectLock(lock)));
@@ -96,19 +96,18 @@ fn subject(properties: &SearchViewProperties) -> Html {
     html! {
         <p class="subject">
             <span class="muted label">{ messages.scenario }</span>
-            <a href={format!("#{}", state.replay_code().unwrap_or_default())}>
+            <a href={format!("#{}", state.permalink().unwrap_or_default())}>
                 { state.loaded.scenario.title.in_language(state.language) }
             </a>
             <label>
                 <span class="muted label">{ messages.lock }</span>
-                <select key={selected.clone()} class="search-lock" onchange={pick}>
-                    if !is_listed {
+                <select key={selected.clone()} class="search-lock" onchange={on_change}>
+                    if !is_built_in {
                         <option value={selected.clone()} selected=true>{ selected }</option>
                     }
-                    { lock_options(locks::kinds().iter(), selected, state.language) }
+                    { lock_options(locks::all_specs().iter(), selected, state.language) }
                 </select>
             </label>
         </p>
     }
 }
-//@ why error, subject scenario_and_lock, is_listed is_built_in, pick on_change

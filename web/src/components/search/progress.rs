@@ -16,7 +16,7 @@ pub fn card(language: Language, progress: &Progress) -> Html {
         rate = progress.work * 1_000 / progress.elapsed_millis.max(1),
         queued = progress.frontier
     );
-    let coverage = tr!("Fully covered: {runs}.", "已完整覆盖：{runs}。", runs = progress.reached.done_before());
+    let coverage = tr!("Fully covered: {runs}.", "已完整覆盖：{runs}。", runs = progress.reached.coverage());
     let (used, limit) = (progress.bytes >> 20, MAX_MEMORY >> 20);
     html! {
         <section class="card search-progress">

@@ -70,7 +70,7 @@ fn property_row(report: &ExploreReport, verdict: SearchVerdict, language: Langua
             <span class="muted label">{ label }</span>
             <ul class={classes!("tags", class)}>
                 { for properties.into_iter().map(|property| html! {
-                    <li data-property={property.name()} title={property.sentence().in_language(language).to_owned()}>
+                    <li data-property={property.name()} title={property.description().in_language(language).to_owned()}>
                         { name(property).in_language(language) }
                     </li>
                 }) }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::api::risk::{PropertyRisk, RiskReport};
-use locklab_core::explore::risk::shown;
+use locklab_core::explore::risk::format_number;
 use locklab_core::i18n::Language;
 use yew::{Html, Properties, component, html};
 
@@ -37,7 +37,7 @@ pub fn RiskResults(properties: &RiskResultsProperties) -> Html {
                         { for report.strata.iter().map(|stratum| html! {
                             <tr>
                                 <th scope="row">{ stratum.title.in_language(language) }</th>
-                                <td>{ shown(stratum.weight) }</td>
+                                <td>{ format_number(stratum.weight) }</td>
                                 <td>{ report.contribution(stratum).in_language(language) }</td>
                             </tr>
                         }) }
@@ -51,7 +51,8 @@ pub fn RiskResults(properties: &RiskResultsProperties) -> Html {
 
 fn estimates(risk: &PropertyRisk, language: Language) -> Html {
     let messages = messages(language);
-    let rates = [(messages.per_acquisition, risk.acquisition.words()), (messages.per_year, risk.year.words())];
+    let rates =
+        [(messages.per_acquisition, risk.acquisition.description()), (messages.per_year, risk.year.description())];
     html! {
         <div data-risk={risk.property.name()}>
             <dt>{ risk.property.violation().in_language(language) }</dt>

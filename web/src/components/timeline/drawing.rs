@@ -3,8 +3,8 @@
 use locklab_core::i18n::Language;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::Axis;
-use locklab_core::view::svg::{Hover, Options, Signs, StyleSheet, Theme, plot_of, svg_on};
-use locklab_core::view::{AxisMode, Difference, Element, Point, Whose};
+use locklab_core::view::svg::{Hover, Options, StyleSheet, Symbols, Theme, plot_of, svg_with_axis};
+use locklab_core::view::{AxisMode, Difference, Element, LaneOwner, Point};
 use yew::AttrValue;
 
 use crate::state::{Cursor, LoadedRun, Move, Run, TRACK_LENGTH, Target, Viewport};
@@ -22,7 +22,7 @@ pub struct DrawingInput {
     /// Elements to mark as different from the compared run.
     pub differing: std::rc::Rc<[Difference]>,
     /// The symbols to list in the legend.
-    pub legend: Option<Signs>,
+    pub legend: Option<Symbols>,
     /// The range to render.
     pub viewport: Viewport,
 }
@@ -34,14 +34,14 @@ pub struct Drawing {
     /// The plot's offset from the left edge, in pixels.
     pub left: i64,
     /// The plot's width in pixels.
-    pub plot: i64,
+    pub plot_width: i64,
     viewport: Viewport,
-    lanes: Vec<Whose>,
+    lanes: Vec<LaneOwner>,
 }
 
 impl Drawing {
-    pub fn render(subject: &DrawingInput) -> Option<Drawing> {
-        let DrawingInput { language, theme, width, loaded, until, index, differing, legend, viewport } = subject;
+    pub fn render(input: &DrawingInput) -> Option<Drawing> {
+        let DrawingInput { language, theme, width, loaded, until, index, differing, legend, viewport } = input;
         let run = loaded.run().ok()?;
         let prefix = if *index == 0 { String::new() } else { format!("compared-{index}-") };
         let options = Options {
@@ -49,37 +49,37 @@ impl Drawing {
             theme: *theme,
             width: (*width).max(200),
             axis: if until.is_some() { AxisMode::Linear } else { AxisMode::Readable },
-            style: StyleSheet::Outside,
+            style: StyleSheet::External,
             prefix: prefix.clone(),
             hover: Hover::Page,
             zoom: None,
             headline: None,
             legend: *legend,
-            differing: differing.to_vec(),
+            differences: differing.to_vec(),
         };
-        let (left, plot) = plot_of(&run.scene, &options);
+        let (left, plot_width) = plot_of(&run.scene, &options);
         let axis = until.map_or_else(|| run.track.clone(), |until| Axis::linear(&run.scene, until, TRACK_LENGTH));
-        let options = Options { zoom: viewport.zoom(plot), ..options };
-        let markup = svg_on(&run.scene, &axis, &options).into();
-        let lanes = run.scene.lanes.iter().map(|lane| lane.whose).collect();
-        Some(Drawing { markup, prefix, left, plot, viewport: *viewport, lanes })
+        let options = Options { zoom: viewport.zoom(plot_width), ..options };
+        let markup = svg_with_axis(&run.scene, &axis, &options).into();
+        let lanes = run.scene.lanes.iter().map(|lane| lane.owner).collect();
+        Some(Drawing { markup, prefix, left, plot_width, viewport: *viewport, lanes })
     }
 
     /// Converts a track position to pixels from the left edge.
     pub fn x(&self, position: i64) -> i64 {
-        self.left + self.viewport.pixels(position - self.viewport.from, self.plot)
+        self.left + self.viewport.to_pixels(position - self.viewport.from, self.plot_width)
     }
 
     /// Returns the pixel offset that pans this rendering to `viewport`, or zero if the zoom level differs.
-    pub fn shift(&self, viewport: Viewport) -> i64 {
+    pub fn pan_offset(&self, viewport: Viewport) -> i64 {
         match viewport.length == self.viewport.length {
-            true => self.viewport.pixels(self.viewport.from - viewport.from, self.plot),
+            true => self.viewport.to_pixels(self.viewport.from - viewport.from, self.plot_width),
             false => 0,
         }
     }
 
     /// Resolves a DOM id to an element or lane of this timeline.
-    pub fn spotted(&self, id: &str) -> Option<Target> {
+    pub fn resolve_id(&self, id: &str) -> Option<Target> {
         let id = id.strip_prefix(&*self.prefix)?;
         match id.strip_prefix("lane-") {
             Some(index) => self.lanes.get(index.parse::<usize>().ok()?).copied().map(Target::Lane),
@@ -97,7 +97,7 @@ impl Drawing {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Scale {
     pub left: i64,
-    pub plot: i64,
+    pub plot_width: i64,
     pub viewport: Viewport,
     pub until: Option<Time>,
 }
@@ -105,11 +105,11 @@ pub struct Scale {
 impl Scale {
     /// Converts pixels to a track position.
     pub fn position_at(&self, x: i64) -> i64 {
-        self.viewport.from + self.viewport.units(x - self.left, self.plot)
+        self.viewport.from + self.viewport.to_units(x - self.left, self.plot_width)
     }
 
     /// Converts pixels to a time within the run.
-    pub fn instant(&self, x: i64, run: &Run) -> Time {
+    pub fn time_at(&self, x: i64, run: &Run) -> Time {
         let position = self.position_at(x).clamp(0, i64::from(TRACK_LENGTH));
         match self.until {
             Some(until) => Time((u128::from(until.0) * position as u128 / u128::from(TRACK_LENGTH)) as u64),
@@ -119,15 +119,15 @@ impl Scale {
 
     /// Converts pixels to a time. Past the end of the axis each pixel adds 1% of the run's duration, so that a fault
     /// can be extended beyond the run.
-    pub fn instant_or_later(&self, x: i64, run: &Run) -> Time {
-        let end = self.left + self.viewport.pixels(i64::from(TRACK_LENGTH) - self.viewport.from, self.plot);
+    pub fn extrapolated_time_at(&self, x: i64, run: &Run) -> Time {
+        let end = self.left + self.viewport.to_pixels(i64::from(TRACK_LENGTH) - self.viewport.from, self.plot_width);
         let beyond = (x - end).max(0) as u64;
-        self.instant(x, run) + Span(run.scene.end.0 / 100 * beyond)
+        self.time_at(x, run) + Span(run.scene.end.0 / 100 * beyond)
     }
 
     /// Returns the duration that `pixels` would cover on a linear axis.
-    pub fn mean(&self, pixels: u64, run: &Run) -> Span {
-        let units = u128::from(pixels) * self.viewport.length as u128 / self.plot.max(1) as u128;
+    pub fn linear_duration(&self, pixels: u64, run: &Run) -> Span {
+        let units = u128::from(pixels) * self.viewport.length as u128 / self.plot_width.max(1) as u128;
         Span((u128::from(run.scene.end.0) * units / u128::from(TRACK_LENGTH)) as u64)
     }
 
@@ -135,7 +135,7 @@ impl Scale {
     pub fn x_of_point(&self, point: Point, run: &Run) -> i64 {
         match self.until {
             Some(_) => self.x_of(point.at, run),
-            None => self.left + self.viewport.pixels(run.track.x(point) - self.viewport.from, self.plot),
+            None => self.left + self.viewport.to_pixels(run.track.x(point) - self.viewport.from, self.plot_width),
         }
     }
 
@@ -145,11 +145,11 @@ impl Scale {
             Some(until) => (u128::from(at.0) * u128::from(TRACK_LENGTH) / u128::from(until.0.max(1))) as i64,
             None => run.track.x_of_time(at),
         };
-        self.left + self.viewport.pixels(position - self.viewport.from, self.plot)
+        self.left + self.viewport.to_pixels(position - self.viewport.from, self.plot_width)
     }
 
     /// Returns the cursor movement to a pixel position.
-    pub fn to(&self, x: i64) -> Move {
+    pub fn move_to(&self, x: i64) -> Move {
         let position = self.position_at(x).clamp(0, i64::from(TRACK_LENGTH));
         match self.until {
             Some(until) => Move::At(Time((u128::from(until.0) * position as u128 / u128::from(TRACK_LENGTH)) as u64)),
@@ -159,7 +159,6 @@ impl Scale {
 }
 
 /// Returns the cursor's track position on the displayed axis.
-pub fn place_of(cursor: &Cursor, until: Option<Time>) -> i64 {
-    until.map_or(cursor.x, |until| cursor.on_shared(until))
+pub fn cursor_position(cursor: &Cursor, until: Option<Time>) -> i64 {
+    until.map_or(cursor.x, |until| cursor.linear_position(until))
 }
-//@ subject input, plot plot_width, shift pan_offset, spotted resolve_id, instant time_at, instant_or_later extrapolated_time_at, mean linear_duration, to move_to, place_of cursor_position

@@ -9,17 +9,17 @@ use crate::state::{Action, FaultEdit, FaultTiming, LoadedRun};
 
 pub fn fault_controls(
     language: Language,
-    struck: FaultTiming,
+    timing: FaultTiming,
     loaded: &LoadedRun,
     dispatch: &Callback<Action>,
 ) -> Html {
-    let (messages, FaultTiming { number, at, until, .. }) = (messages(language), struck);
-    let step = loaded.grain();
-    let button = |sign: &'static str, label: &'static str, turn: FaultEdit| {
+    let (messages, FaultTiming { number, at, until, .. }) = (messages(language), timing);
+    let step = loaded.snap_interval();
+    let button = |symbol: &'static str, label: &'static str, edit: FaultEdit| {
         html! {
             <button type="button" aria-label={label} title={label}
-                onclick={dispatch.reform(move |_| Action::EditFault(number, turn))}>
-                { sign }
+                onclick={dispatch.reform(move |_| Action::EditFault(number, edit))}>
+                { symbol }
             </button>
         }
     };
@@ -38,4 +38,3 @@ pub fn fault_controls(
         </p>
     }
 }
-//@ struck timing, sign symbol, turn edit

@@ -12,13 +12,13 @@ use std::rc::Rc;
 use locklab_core::i18n::Language;
 use locklab_core::time::Time;
 use locklab_core::view::Difference;
-use locklab_core::view::svg::{Signs, Theme};
+use locklab_core::view::svg::{Symbols, Theme};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
-use self::drawing::{Drawing, DrawingInput, Scale, place_of};
+use self::drawing::{Drawing, DrawingInput, Scale, cursor_position};
 pub use self::fault::fault_controls;
-pub use self::hooks::use_fit;
-use self::hooks::{use_drawn, use_pointers, use_wheel};
+pub use self::hooks::use_container_width;
+use self::hooks::{use_pointers, use_render_range, use_wheel};
 use self::tooltip::Tooltip;
 use crate::browser;
 use crate::state::{Action, Cursor, LoadedRun, Selection, Viewport};
@@ -41,7 +41,7 @@ pub struct TimelineProperties {
     pub differing: Rc<[Difference]>,
     /// The symbols to list in the legend. Defaults to those that this timeline uses.
     #[prop_or_default]
-    pub legend: Option<Signs>,
+    pub legend: Option<Symbols>,
     #[prop_or_default]
     pub viewport: Viewport,
     /// The tooltip's target, which may be on another timeline.
@@ -57,8 +57,8 @@ pub struct TimelineProperties {
 pub fn Timeline(properties: &TimelineProperties) -> Html {
     let TimelineProperties { language, theme, width, loaded, until, index, viewport, .. } = properties;
     let container = use_node_ref();
-    let drawn = use_drawn(*viewport, properties.cursor.x);
-    let subject = DrawingInput {
+    let rendered = use_render_range(*viewport, properties.cursor.x);
+    let input = DrawingInput {
         language: *language,
         theme: *theme,
         width: *width,
@@ -67,28 +67,31 @@ pub fn Timeline(properties: &TimelineProperties) -> Html {
         index: *index,
         differing: properties.differing.clone(),
         legend: properties.legend,
-        viewport: drawn,
+        viewport: rendered,
     };
-    let drawing = use_memo(subject, Drawing::render);
-    use_fit(&container, &properties.dispatch);
-    use_showing(&container, &drawing, properties);
+    let drawing = use_memo(input, Drawing::render);
+    use_container_width(&container, &properties.dispatch);
+    use_dom_updates(&container, &drawing, properties);
     let scale = match &*drawing {
-        Some(drawing) => Scale { left: drawing.left, plot: drawing.plot, viewport: *viewport, until: *until },
+        Some(drawing) => {
+            Scale { left: drawing.left, plot_width: drawing.plot_width, viewport: *viewport, until: *until }
+        }
         None => Scale::default(),
     };
     use_wheel(&container, scale, &properties.dispatch);
-    let pointers = use_pointers(&container, &drawing, scale, *index, loaded, &properties.dispatch);
-    let Some(drawn) = &*drawing else { return Html::default() };
-    let selection = properties.selection.filter(|selection| selection.index == *index && viewport.shows(selection.x));
+    let on_pointer = use_pointers(&container, &drawing, scale, *index, loaded, &properties.dispatch);
+    let Some(rendered) = &*drawing else { return Html::default() };
+    let selection =
+        properties.selection.filter(|selection| selection.index == *index && viewport.contains(selection.x));
     html! {
-        <div class="timeline" ref={container} data-zoomed={(!viewport.is_whole()).to_string()}
-            onpointerdown={pointers.clone()} onpointermove={pointers.clone()} onpointerup={pointers.clone()}
-            onpointercancel={pointers.clone()} onpointerleave={pointers}>
+        <div class="timeline" ref={container} data-zoomed={(!viewport.is_full()).to_string()}
+            onpointerdown={on_pointer.clone()} onpointermove={on_pointer.clone()} onpointerup={on_pointer.clone()}
+            onpointercancel={on_pointer.clone()} onpointerleave={on_pointer}>
             <Markup drawing={drawing.clone()} />
             <svg class="cursor-overlay" aria-hidden="true"></svg>
             if let Some(selection) = selection {
                 <Tooltip language={*language} loaded={loaded.clone()} {selection}
-                    x={drawn.left + viewport.pixels(selection.x - viewport.from, drawn.plot)}
+                    x={rendered.left + viewport.to_pixels(selection.x - viewport.from, rendered.plot_width)}
                     is_pinned={properties.is_pinned} dispatch={properties.dispatch.clone()} />
             }
         </div>
@@ -115,13 +118,13 @@ fn Markup(properties: &MarkupProperties) -> Html {
 
 /// Updates the pinned element, pan offset, slider and cursor directly in the DOM.
 #[yew::hook]
-fn use_showing(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, properties: &TimelineProperties) {
+fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, properties: &TimelineProperties) {
     let TimelineProperties { loaded, cursor, until, viewport, .. } = properties;
     let (container, drawing, loaded, until, index) =
         (container.clone(), drawing.clone(), loaded.clone(), *until, properties.index);
-    let drawn = Rc::as_ptr(&drawing);
+    let drawing_id = Rc::as_ptr(&drawing);
     let pinned = properties.selection.filter(|_| properties.is_pinned);
-    yew::use_effect_with((drawn, pinned), {
+    yew::use_effect_with((drawing_id, pinned), {
         let (container, drawing) = (container.clone(), drawing.clone());
         move |(_, pinned)| {
             let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
@@ -131,26 +134,30 @@ fn use_showing(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, properti
             );
         }
     });
-    yew::use_effect_with((drawn, *viewport), {
+    yew::use_effect_with((drawing_id, *viewport), {
         let (container, drawing) = (container.clone(), drawing.clone());
         move |(_, viewport)| {
             let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
-            browser::timeline::pan(&container, drawing.shift(*viewport));
+            browser::timeline::pan(&container, drawing.pan_offset(*viewport));
             if let Some(card) = container.parent_element() {
-                browser::timeline::align_slider(&card, drawing.left, drawing.plot, (viewport.from, viewport.length));
+                browser::timeline::align_slider(
+                    &card,
+                    drawing.left,
+                    drawing.plot_width,
+                    (viewport.from, viewport.length),
+                );
             }
         }
     });
-    yew::use_effect_with((drawn, cursor.clone()), move |(_, cursor)| {
+    yew::use_effect_with((drawing_id, cursor.clone()), move |(_, cursor)| {
         let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
         let step = loaded.run().ok().and_then(|run| run.steps.get(cursor.step));
         // The cursor's step index refers to the primary run.
         let element = step.and_then(|step| step.element).filter(|_| index == 0).map(|element| drawing.id(element));
         browser::timeline::show_cursor(
             &container,
-            drawing.x(place_of(cursor, until)) - drawing.left,
+            drawing.x(cursor_position(cursor, until)) - drawing.left,
             element.as_deref(),
         );
     });
 }
-//@ subject input, use_showing use_dom_updates, use_showing.drawn drawing_id, drawn rendered, pointers on_pointer

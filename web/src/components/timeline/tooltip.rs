@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::time::Time;
-use locklab_core::view::{Element, Exchange, Scene, Whose};
+use locklab_core::view::{Element, Exchange, LaneOwner, Scene};
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_node_ref};
 
 use super::fault::fault_controls;
@@ -36,7 +36,7 @@ pub fn Tooltip(properties: &TooltipProperties) -> Html {
         }
     });
     // Focus a pinned tooltip so that its buttons are next in the tab order.
-    use_effect_with((selection.what, *is_pinned), {
+    use_effect_with((selection.target, *is_pinned), {
         let card = card.clone();
         move |(_, is_pinned)| {
             let card = card.cast::<web_sys::HtmlElement>().filter(|_| *is_pinned);
@@ -44,9 +44,9 @@ pub fn Tooltip(properties: &TooltipProperties) -> Html {
         }
     });
     let Ok(run) = loaded.run() else { return Html::default() };
-    let said = match selection.what {
-        Target::Element(element) => element_of(properties, run, element),
-        Target::Lane(whose) => lane_menu(properties, run, whose),
+    let body = match selection.target {
+        Target::Element(element) => element_details(properties, run, element),
+        Target::Lane(owner) => lane_menu(properties, run, owner),
     };
     html! {
         <div class={classes!("tooltip", is_pinned.then_some("pinned"))} ref={card} role="note" tabindex="-1"
@@ -57,15 +57,15 @@ pub fn Tooltip(properties: &TooltipProperties) -> Html {
                     { "×" }
                 </button>
             }
-            { said }
+            { body }
         </div>
     }
 }
 
 /// Describes an element. A pinned fault also gets edit buttons.
-fn element_of(properties: &TooltipProperties, run: &Run, element: Element) -> Html {
+fn element_details(properties: &TooltipProperties, run: &Run, element: Element) -> Html {
     let TooltipProperties { language, loaded, selection, is_pinned, dispatch, .. } = properties;
-    let Some((from, until)) = span_of(&run.scene, element) else { return Html::default() };
+    let Some((from, until)) = time_range(&run.scene, element) else { return Html::default() };
     let fault = if *is_pinned && selection.index == 0 { loaded.fault_of(element) } else { None };
     html! {
         <>
@@ -76,30 +76,30 @@ fn element_of(properties: &TooltipProperties, run: &Run, element: Element) -> Ht
                     <span class="muted">{ " · " }{ until.since(from).localize(*language) }</span>
                 }
             </p>
-            <p>{ run.scene.words(element).in_language(*language).to_owned() }</p>
+            <p>{ run.scene.description(element).in_language(*language).to_owned() }</p>
             if let Element::Exchange(index) = element {
-                { run.scene.exchanges.get(index as usize).map(|exchange| exchange_of(exchange, *language)) }
+                { run.scene.exchanges.get(index as usize).map(|exchange| exchange_details(exchange, *language)) }
             }
-            if let Some(struck) = fault {
-                { fault_controls(*language, struck, loaded, dispatch) }
+            if let Some(timing) = fault {
+                { fault_controls(*language, timing, loaded, dispatch) }
             }
         </>
     }
 }
 
 /// Renders the buttons that add a fault to a lane at the clicked time.
-fn lane_menu(properties: &TooltipProperties, run: &Run, whose: Whose) -> Html {
+fn lane_menu(properties: &TooltipProperties, run: &Run, owner: LaneOwner) -> Html {
     let TooltipProperties { language, loaded, selection, dispatch, .. } = properties;
-    let at = loaded.rounded(run.track.time_at(selection.x));
-    let lane = run.scene.lanes.iter().find(|lane| lane.whose == whose);
+    let at = loaded.snap(run.track.time_at(selection.x));
+    let lane = run.scene.lanes.iter().find(|lane| lane.owner == owner);
     html! {
         <>
             <p class="timestamp">{ at.localize(*language) }</p>
-            <p>{ lane.map(|lane| lane.words.in_language(*language).to_owned()) }</p>
+            <p>{ lane.map(|lane| lane.description.in_language(*language).to_owned()) }</p>
             <p class="buttons">
-                { for LaneFault::for_lane(whose).iter().copied().map(|kind| html! {
+                { for LaneFault::for_lane(owner).iter().copied().map(|kind| html! {
                     <button type="button" class="add-fault" data-add-fault={kind.tag()}
-                        onclick={dispatch.reform(move |_| Action::AddFault(kind, whose, at))}>
+                        onclick={dispatch.reform(move |_| Action::AddFault(kind, owner, at))}>
                         { "+ " }{ kind.name().in_language(*language).to_owned() }
                     </button>
                 }) }
@@ -109,23 +109,23 @@ fn lane_menu(properties: &TooltipProperties, run: &Run, whose: Whose) -> Html {
 }
 
 /// Renders a request in full, with its reply and effects.
-fn exchange_of(exchange: &Exchange, language: Language) -> Html {
-    let say = |text: &Text| text.in_language(language).to_owned();
+fn exchange_details(exchange: &Exchange, language: Language) -> Html {
+    let localize = |text: &Text| text.in_language(language).to_owned();
     html! {
         <>
             <p class="request-text">
-                <code>{ say(&exchange.asked) }</code>
-                if let Some(answer) = &exchange.answer {
-                    <code>{ " → " }{ say(answer) }</code>
+                <code>{ localize(&exchange.request) }</code>
+                if let Some(reply) = &exchange.reply {
+                    <code>{ " → " }{ localize(reply) }</code>
                 }
             </p>
-            { for exchange.effects.iter().map(|effect| html! { <p class="muted">{ say(effect) }</p> }) }
+            { for exchange.effects.iter().map(|effect| html! { <p class="muted">{ localize(effect) }</p> }) }
         </>
     }
 }
 
 /// Returns an element's start and end times, or `None` if it is not in the scene.
-fn span_of(scene: &Scene, element: Element) -> Option<(Time, Time)> {
+fn time_range(scene: &Scene, element: Element) -> Option<(Time, Time)> {
     match element {
         Element::Bar(index) => scene.bars.get(index as usize).map(|bar| (bar.from.at, bar.until.at)),
         Element::Mark(index) => scene.marks.get(index as usize).map(|mark| (mark.at.at, mark.at.at)),
@@ -135,4 +135,3 @@ fn span_of(scene: &Scene, element: Element) -> Option<(Time, Time)> {
         Element::Fold(index) => scene.folds.get(index as usize).map(|fold| (fold.from.at, fold.until.at)),
     }
 }
-//@ said body, element_of element_details, whose owner, struck timing, exchange_of exchange_details, say localize, answer reply, span_of time_range

@@ -5,25 +5,25 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use locklab_core::check::{Judge, Property};
-use locklab_core::choices::{Asked, ChoiceLabel, Choices};
-use locklab_core::history::{EndReason, Event, What};
+use locklab_core::check::{Checker, Property};
+use locklab_core::choices::{ChoiceKind, ChoicePoint, Choices};
+use locklab_core::history::{EndReason, Event, EventKind};
 use locklab_core::sim::{self, Plan, Progress, Sink, World};
 use stateright::{Checker, Model};
 
-use super::Question;
+use super::Case;
 
 /// A benchmark case as a stateright model.
-pub struct InStateright {
+pub struct Adapter {
     plan: Arc<Plan>,
-    question: Question,
+    case: Case,
 }
 
 /// A simulator state, including its checker.
 #[derive(Clone)]
 pub struct State {
-    world: World<sim::Model, Onlooker>,
-    is_over: bool,
+    world: World<sim::Model, CheckerSink>,
+    is_terminal: bool,
 }
 
 /// A transition, represented by its successor state.
@@ -32,23 +32,23 @@ pub struct Step(State);
 
 /// An event sink that checks properties without recording the history.
 #[derive(Clone)]
-pub struct Onlooker {
-    judge: Judge,
+pub struct CheckerSink {
+    checker: Checker,
 }
 
-impl Sink for Onlooker {
-    const LOOKS: bool = true;
+impl Sink for CheckerSink {
+    const ENABLED: bool = true;
 
-    fn take(&mut self, event: Event) {
-        self.judge.step(&event);
+    fn on_event(&mut self, event: Event) {
+        self.checker.step(&event);
     }
 }
 
-impl InStateright {
+impl Adapter {
     /// Creates the model. Fails if the lock does not apply to the scenario.
-    pub fn new(question: Question) -> anyhow::Result<InStateright> {
-        let plan = Arc::new(Plan { order_is_chosen: true, ..question.plan()? });
-        Ok(InStateright { plan, question })
+    pub fn new(case: Case) -> anyhow::Result<Adapter> {
+        let plan = Arc::new(Plan { order_is_chosen: true, ..case.plan()? });
+        Ok(Adapter { plan, case })
     }
 
     /// Searches exhaustively on one thread. Returns the number of distinct states and whether the property holds.
@@ -58,46 +58,46 @@ impl InStateright {
     }
 }
 
-impl Model for InStateright {
+impl Model for Adapter {
     type State = State;
     type Action = Step;
 
     fn init_states(&self) -> Vec<State> {
-        let judge = Judge::start(&self.plan.header, [self.question.property]);
-        let parts = sim::Model::new(Arc::clone(&self.plan));
-        let Ok(mut world) = World::new(Arc::clone(&self.plan), parts, Onlooker { judge }, Choices::enumerated());
-        world.beset(
-            self.question.allowance,
-            sim::Lengths::default(),
-            sim::Habits::of(&self.plan).expect("it is modelled").patient(),
+        let checker = Checker::new(&self.plan.header, [self.case.property]);
+        let backend = sim::Model::new(Arc::clone(&self.plan));
+        let Ok(mut world) = World::new(Arc::clone(&self.plan), backend, CheckerSink { checker }, Choices::enumerated());
+        world.set_adversary(
+            self.case.fault_budget,
+            sim::FaultDurations::default(),
+            sim::TimingProfile::measure(&self.plan).expect("it is modelled").without_polling_reduction(),
         );
-        vec![State { world, is_over: false }.settled()]
+        vec![State { world, is_terminal: false }.sync_checker()]
     }
 
     fn actions(&self, state: &State, steps: &mut Vec<Step>) {
-        if state.is_over {
+        if state.is_terminal {
             return;
         }
-        let mut ways = vec![Vec::new()];
-        while let Some(answers) = ways.pop() {
+        let mut prefixes = vec![Vec::new()];
+        while let Some(prefix) = prefixes.pop() {
             let mut world = state.world.clone();
-            world.choices_mut().prepare(&answers);
-            let Ok(progress) = world.stride();
-            for (place, asked) in world.choices().asked().iter().enumerate().skip(answers.len()) {
-                for index in alternatives(*asked) {
-                    let mut way: Vec<u32> = answers.clone();
-                    way.resize(place, 0);
-                    way.push(index);
-                    ways.push(way);
+            world.choices_mut().prepare(&prefix);
+            let Ok(progress) = world.search_step();
+            for (position, point) in world.choices().choice_points().iter().enumerate().skip(prefix.len()) {
+                for index in alternatives(*point) {
+                    let mut branch: Vec<u32> = prefix.clone();
+                    branch.resize(position, 0);
+                    branch.push(index);
+                    prefixes.push(branch);
                 }
             }
             world.choices_mut().prepare(&[]);
-            let is_over = progress != Progress::Going;
-            if is_over {
-                let end = Event { at: world.now(), what: What::End(EndReason::Quiet) };
-                world.sink_mut().judge.step(&end);
+            let is_terminal = progress != Progress::Running;
+            if is_terminal {
+                let end = Event { at: world.now(), kind: EventKind::End(EndReason::Idle) };
+                world.sink_mut().checker.step(&end);
             }
-            steps.push(Step(State { world, is_over }.settled()));
+            steps.push(Step(State { world, is_terminal }.sync_checker()));
         }
     }
 
@@ -107,47 +107,46 @@ impl Model for InStateright {
 
     fn properties(&self) -> Vec<stateright::Property<Self>> {
         vec![stateright::Property::always("the checked property", |model, state: &State| {
-            !state.world.sink().judge.broken().any(|broken: Property| broken == model.question.property)
+            !state.world.sink().checker.violated().any(|violated: Property| violated == model.case.property)
         })]
     }
 }
 
 impl State {
     /// Advances the checker to the simulator's current time.
-    fn settled(mut self) -> State {
+    fn sync_checker(mut self) -> State {
         let now = self.world.now();
-        self.world.sink_mut().judge.advance(now);
+        self.world.sink_mut().checker.advance(now);
         self
     }
 }
 
 impl Hash for State {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.is_over.hash(hasher);
-        self.world.remember(hasher);
-        self.world.sink().judge.remember(hasher);
+        self.is_terminal.hash(hasher);
+        self.world.hash_state(hasher);
+        self.world.sink().checker.hash_state(hasher);
     }
 }
 
 /// stateright compares states only to reconstruct a path, so comparing hashes is sufficient.
 impl PartialEq for State {
     fn eq(&self, other: &State) -> bool {
-        let of = |state: &State| {
+        let fingerprint = |state: &State| {
             let mut hasher = std::hash::DefaultHasher::new();
             state.hash(&mut hasher);
             hasher.finish()
         };
-        of(self) == of(other)
+        fingerprint(self) == fingerprint(other)
     }
 }
 
 /// Returns the non-default options that Locklab's search tries at a choice point.
-fn alternatives(asked: Asked) -> Vec<u32> {
-    match asked.label {
-        ChoiceLabel::Order | ChoiceLabel::NodeOrder | ChoiceLabel::Fault | ChoiceLabel::Length => {
-            (1..asked.count).collect()
+fn alternatives(point: ChoicePoint) -> Vec<u32> {
+    match point.kind {
+        ChoiceKind::Order | ChoiceKind::NodeOrder | ChoiceKind::Fault | ChoiceKind::Duration => {
+            (1..point.count).collect()
         }
-        ChoiceLabel::Delay | ChoiceLabel::Jitter | ChoiceLabel::Loss | ChoiceLabel::Duplicate => vec![asked.count - 1],
+        ChoiceKind::Delay | ChoiceKind::Jitter | ChoiceKind::Loss | ChoiceKind::Duplicate => vec![point.count - 1],
     }
 }
-//@ InStateright Adapter, question case, Onlooker CheckerSink, judge checker, is_over is_terminal, parts backend, settled sync_checker, ways prefixes, way branch, answers prefix, place position, asked point, of fingerprint, broken violated

@@ -37,9 +37,9 @@ enum Phase {
     /// Seconds until the next acquire attempt.
     Waiting(u8),
     /// `SET NX PX` is in flight.
-    Asking,
+    Acquiring,
     /// The reply to `SET NX PX` is in flight.
-    Told {
+    AcquireReply {
         granted: bool,
     },
     /// Seconds of work remaining.
@@ -55,11 +55,11 @@ enum Phase {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Delivers a client's pending message or fires its timer.
-    Go(usize),
+    Step(usize),
     Pause(usize),
     Resume(usize),
     Crash(usize),
-    Second,
+    Tick,
 }
 
 impl TokenLua {
@@ -86,10 +86,10 @@ impl Model for TokenLua {
                 continue;
             }
             // A request reaches the server even if its sender is paused.
-            let at_server = matches!(client.phase, Phase::Asking | Phase::Releasing);
-            let now = !matches!(client.phase, Phase::Waiting(1..) | Phase::Working(1..));
-            if now && (at_server || !client.is_paused) {
-                actions.push(Action::Go(index));
+            let at_server = matches!(client.phase, Phase::Acquiring | Phase::Releasing);
+            let is_ready = !matches!(client.phase, Phase::Waiting(1..) | Phase::Working(1..));
+            if is_ready && (at_server || !client.is_paused) {
+                actions.push(Action::Step(index));
                 is_due = true;
             }
             match client.is_paused {
@@ -103,14 +103,14 @@ impl Model for TokenLua {
         }
         let is_timed = |client: &Client| matches!(client.phase, Phase::Waiting(1..) | Phase::Working(1..));
         if !is_due && (state.lease.is_some() || state.clients.iter().any(is_timed)) {
-            actions.push(Action::Second);
+            actions.push(Action::Tick);
         }
     }
 
     fn next_state(&self, last: &State, action: Action) -> Option<State> {
         let mut state = last.clone();
         match action {
-            Action::Go(index) => state.go(index),
+            Action::Step(index) => state.step(index),
             Action::Pause(index) => {
                 state.pauses -= 1;
                 state.clients[index].is_paused = true;
@@ -120,7 +120,7 @@ impl Model for TokenLua {
                 state.crashes -= 1;
                 state.clients[index] = Client { phase: Phase::Crashed, is_paused: false };
             }
-            Action::Second => state.pass(),
+            Action::Tick => state.tick(),
         }
         Some(state)
     }
@@ -133,24 +133,24 @@ impl Model for TokenLua {
 }
 
 impl State {
-    fn go(&mut self, index: usize) {
-        let own = index as u8;
+    fn step(&mut self, index: usize) {
+        let client = index as u8;
         let phase = &mut self.clients[index].phase;
         *phase = match *phase {
-            Phase::Waiting(_) => Phase::Asking,
-            Phase::Asking => {
+            Phase::Waiting(_) => Phase::Acquiring,
+            Phase::Acquiring => {
                 let granted = self.lease.is_none();
                 if granted {
-                    self.lease = Some((own, TTL));
+                    self.lease = Some((client, TTL));
                 }
-                Phase::Told { granted }
+                Phase::AcquireReply { granted }
             }
-            Phase::Told { granted: true } => Phase::Working(WORK[index]),
-            Phase::Told { granted: false } => Phase::Waiting(RETRY),
+            Phase::AcquireReply { granted: true } => Phase::Working(WORK[index]),
+            Phase::AcquireReply { granted: false } => Phase::Waiting(RETRY),
             Phase::Working(_) => Phase::Releasing,
             Phase::Releasing => {
                 // The release script deletes the key only if the token matches.
-                self.lease = self.lease.filter(|(holder, _)| *holder != own);
+                self.lease = self.lease.filter(|(holder, _)| *holder != client);
                 Phase::Released
             }
             Phase::Released | Phase::Done => Phase::Done,
@@ -160,12 +160,12 @@ impl State {
 
     /// Returns whether both clients are in the critical section.
     fn overlap(&self) -> bool {
-        let inside = |client: &Client| matches!(client.phase, Phase::Working(_) | Phase::Releasing);
-        self.clients.iter().all(inside)
+        let in_critical_section = |client: &Client| matches!(client.phase, Phase::Working(_) | Phase::Releasing);
+        self.clients.iter().all(in_critical_section)
     }
 
     /// Advances time by one second. Timers and the lease keep running during a pause.
-    fn pass(&mut self) {
+    fn tick(&mut self) {
         self.lease = self.lease.and_then(|(holder, left)| (left > 1).then_some((holder, left - 1)));
         for client in &mut self.clients {
             if let Phase::Waiting(left) | Phase::Working(left) = &mut client.phase {
@@ -202,4 +202,3 @@ mod tests {
         }
     }
 }
-//@ Asking Acquiring, Told AcquireReply, Go Step, go step, Second Tick, pass tick, own client, inside in_critical_section, now is_ready

@@ -8,33 +8,33 @@ mod handwritten;
 
 use anyhow::{Context, anyhow, ensure};
 use locklab_core::check::Property;
-use locklab_core::explore::{Adversity, Answer, Progress, Reductions, Search, parse_allowance};
+use locklab_core::explore::{Answer, FaultModel, Progress, Reductions, Search, parse_budget};
 use locklab_core::i18n::Language;
-use locklab_core::locks::{self, Kind};
+use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::sim::{Allowance, Lengths, Plan};
+use locklab_core::sim::{FaultBudget, FaultDurations, Plan};
 use serde::Serialize;
 
 use crate::stopwatch::Stopwatch;
-use adapter::InStateright;
+use adapter::Adapter;
 use handwritten::TokenLua;
 
 /// Each search repeats for at least this many seconds, and the fastest round is reported.
-const AT_LEAST: f64 = 2.0;
+const MIN_SECONDS: f64 = 2.0;
 
 /// The input of a search benchmark.
 #[derive(Clone)]
-pub struct Question {
+pub struct Case {
     scenario: Scenario,
-    lock: Kind,
-    pub allowance: Allowance,
+    lock: LockSpec,
+    pub fault_budget: FaultBudget,
     /// The property to check.
     pub property: Property,
 }
 
 /// The throughput of one search implementation.
 #[derive(Clone, Debug, Serialize)]
-pub struct Searched {
+pub struct Throughput {
     /// The number of distinct states.
     pub states: u64,
     /// States per CPU second.
@@ -43,86 +43,87 @@ pub struct Searched {
 
 /// The results for all three implementations.
 #[derive(Clone, Debug, Serialize)]
-pub struct Figures {
+pub struct Results {
     /// Locklab's search.
-    pub locklab: Searched,
+    pub locklab: Throughput,
     /// Memory per state at the end of Locklab's search.
-    pub bytes_a_state: f64,
+    pub bytes_per_state: f64,
     /// Peak memory use, including the frontier.
-    pub most_bytes: usize,
+    pub peak_bytes: usize,
     /// Locklab's model, searched by stateright.
-    pub world_in_stateright: Searched,
+    pub adapter: Throughput,
     /// The hand-written stateright model.
-    pub by_hand_in_stateright: Searched,
+    pub handwritten: Throughput,
 }
 
-impl Question {
+impl Case {
     /// Parses a scenario and a fault budget.
-    pub fn new(name: &str, text: &str, lock: &str, faults: &str, property: Property) -> anyhow::Result<Question> {
+    pub fn new(name: &str, text: &str, lock: &str, faults: &str, property: Property) -> anyhow::Result<Case> {
         let scenario = Scenario::parse(name, text).map_err(|errors| anyhow!(errors.render(Language::English)))?;
         let lock = locks::find(lock).ok().context("unknown lock")?.clone();
-        let allowance = parse_allowance(faults).map_err(|error| anyhow!(error.message.en))?;
-        Ok(Question { scenario, lock, allowance, property })
+        let fault_budget = parse_budget(faults).map_err(|error| anyhow!(error.message.english()))?;
+        Ok(Case { scenario, lock, fault_budget, property })
     }
 
     /// Starts Locklab's search with the default settings.
     pub fn search(&self) -> anyhow::Result<Search> {
-        Search::new(&self.scenario, &self.lock, self.allowance, &[self.property]).map_err(|error| anyhow!(error.why.en))
+        Search::new(&self.scenario, &self.lock, self.fault_budget, &[self.property])
+            .map_err(|error| anyhow!(error.reason.english()))
     }
 
     /// Starts the search without reductions, for comparison with stateright.
-    fn plain_search(&self) -> anyhow::Result<Search> {
-        let adversity = Adversity::Placed(self.allowance, Lengths::default());
-        Search::with(&self.scenario, &self.lock, adversity, &[self.property], Reductions::Off)
-            .map_err(|error| anyhow!(error.why.en))
+    fn unreduced_search(&self) -> anyhow::Result<Search> {
+        let fault_model = FaultModel::Searched(self.fault_budget, FaultDurations::default());
+        Search::with_reductions(&self.scenario, &self.lock, fault_model, &[self.property], Reductions::Off)
+            .map_err(|error| anyhow!(error.reason.english()))
     }
 
     fn plan(&self) -> anyhow::Result<Plan> {
         let scenario = Scenario { faults: Vec::new(), until: None, ..self.scenario.clone() };
-        Plan::new(&scenario, &self.lock).map_err(|error| anyhow!(error.why.en))
+        Plan::new(&scenario, &self.lock).map_err(|error| anyhow!(error.reason.english()))
     }
 }
 
 /// Runs the benchmark.
-pub fn measure() -> anyhow::Result<Figures> {
-    let question = headline()?;
-    let (mut most_bytes, mut last_bytes) = (0, 0);
-    let locklab = searched(|| {
-        let mut search = question.plain_search()?;
-        while search.advance(64) == Progress::Going {
-            most_bytes = most_bytes.max(search.bytes());
+pub fn measure() -> anyhow::Result<Results> {
+    let case = default_case()?;
+    let (mut peak_bytes, mut last_bytes) = (0, 0);
+    let locklab = measure_throughput(|| {
+        let mut search = case.unreduced_search()?;
+        while search.advance(64) == Progress::Running {
+            peak_bytes = peak_bytes.max(search.bytes());
         }
         last_bytes = search.bytes();
         let holds = search.answers().all(|(_, answer)| answer == Answer::Holds);
         Ok((search.states() as u64, holds))
     })?;
-    let world_in_stateright = searched(|| Ok(InStateright::new(question.clone())?.search()))?;
-    let (own, others) = (locklab.states, world_in_stateright.states);
-    ensure!(own == others, "state counts differ: Locklab found {own}, stateright {others}");
-    Ok(Figures {
-        bytes_a_state: last_bytes as f64 / locklab.states as f64,
-        most_bytes,
+    let adapter = measure_throughput(|| Ok(Adapter::new(case.clone())?.search()))?;
+    let (ours, theirs) = (locklab.states, adapter.states);
+    ensure!(ours == theirs, "state counts differ: Locklab found {ours}, stateright {theirs}");
+    Ok(Results {
+        bytes_per_state: last_bytes as f64 / locklab.states as f64,
+        peak_bytes,
         locklab,
-        world_in_stateright,
-        by_hand_in_stateright: searched(|| Ok(TokenLua { faults: (1, 1) }.search()))?,
+        adapter,
+        handwritten: measure_throughput(|| Ok(TokenLua { faults: (1, 1) }.search()))?,
     })
 }
 
-fn headline() -> anyhow::Result<Question> {
+fn default_case() -> anyhow::Result<Case> {
     let found = library::find("expiry/gc-pause").context("a built-in scenario")?;
-    Question::new(found.name, found.text, "token-lua", "pause=1,crash=1", Property::NoForeignRelease)
+    Case::new(found.name, found.text, "token-lua", "pause=1,crash=1", Property::NoForeignRelease)
 }
 
-fn searched(mut search: impl FnMut() -> anyhow::Result<(u64, bool)>) -> anyhow::Result<Searched> {
+fn measure_throughput(mut search: impl FnMut() -> anyhow::Result<(u64, bool)>) -> anyhow::Result<Throughput> {
     let stopwatch = Stopwatch::start();
-    let (mut states, mut quickest) = (0, f64::INFINITY);
-    while stopwatch.seconds() < AT_LEAST {
+    let (mut states, mut fastest) = (0, f64::INFINITY);
+    while stopwatch.seconds() < MIN_SECONDS {
         let round = Stopwatch::start();
-        let (met, holds) = search()?;
+        let (explored, holds) = search()?;
         ensure!(holds, "the search stopped early at a violation");
-        (states, quickest) = (met, quickest.min(round.seconds()));
+        (states, fastest) = (explored, fastest.min(round.seconds()));
     }
-    Ok(Searched { states, per_second: states as f64 / quickest })
+    Ok(Throughput { states, per_second: states as f64 / fastest })
 }
 
 #[cfg(test)]
@@ -130,16 +131,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stateright_meets_exactly_as_many_states_as_the_search() -> anyhow::Result<()> {
+    fn stateright_finds_the_same_number_of_states() -> anyhow::Result<()> {
         for faults in ["none", "crash=1", "pause=1"] {
-            let question = Question { allowance: parse_allowance(faults).expect("valid fault budget"), ..headline()? };
-            let mut search = question.plain_search()?;
-            while search.advance(10_000) == Progress::Going {}
-            let (states, holds) = InStateright::new(question)?.search();
+            let case = Case { fault_budget: parse_budget(faults).expect("valid fault budget"), ..default_case()? };
+            let mut search = case.unreduced_search()?;
+            while search.advance(10_000) == Progress::Running {}
+            let (states, holds) = Adapter::new(case)?.search();
             assert!(holds);
             assert_eq!(search.states() as u64, states, "{faults}");
         }
         Ok(())
     }
 }
-//@ AT_LEAST MIN_SECONDS, Question Case, question case, allowance fault_budget, Searched Throughput, searched measure_throughput, Figures Results, bytes_a_state bytes_per_state, most_bytes peak_bytes, adversity fault_model, plain_search unreduced_search, headline default_case, own ours, others theirs, met explored, quickest fastest, world_in_stateright adapter, by_hand_in_stateright handwritten, stateright_meets_exactly_as_many_states_as_the_search stateright_finds_the_same_number_of_states

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use anyhow::{Context, anyhow, ensure};
 use locklab_core::choices::Choices;
-use locklab_core::history::{EndReason, GrantEvent, What};
+use locklab_core::history::{EndReason, EventKind, GrantEvent};
 use locklab_core::i18n::Language;
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
-use locklab_core::sim::{Model, Nobody, Plan, Recorder, Sink, World};
+use locklab_core::sim::{Model, NullSink, Plan, Recorder, Sink, World};
 
-use super::workload::{Played, Workload};
+use super::workload::{Counts, Workload};
 
 const LOCK: &str = "token-lua";
 
@@ -32,25 +32,25 @@ impl Locklab {
     }
 
     /// Runs the workload and records its history.
-    pub fn play_with_history(&self) -> anyhow::Result<Played> {
-        let (recorder, commands) = self.play(Recorder::default())?;
-        let granted = |what: &What| matches!(what, What::Grant { event: GrantEvent::Granted { .. }, .. });
-        let grants = recorder.events.iter().filter(|event| granted(&event.what)).count();
-        Ok(Played { commands, grants: Some(grants as u64) })
+    pub fn run_with_history(&self) -> anyhow::Result<Counts> {
+        let (recorder, commands) = self.run(Recorder::default())?;
+        let granted = |kind: &EventKind| matches!(kind, EventKind::Grant { event: GrantEvent::Granted { .. }, .. });
+        let grants = recorder.events.iter().filter(|event| granted(&event.kind)).count();
+        Ok(Counts { commands, grants: Some(grants as u64) })
     }
 
     /// Runs the workload and discards its events.
-    pub fn play_without_history(&self) -> anyhow::Result<Played> {
-        let (Nobody, commands) = self.play(Nobody)?;
-        Ok(Played { commands, grants: None })
+    pub fn run_without_history(&self) -> anyhow::Result<Counts> {
+        let (NullSink, commands) = self.run(NullSink)?;
+        Ok(Counts { commands, grants: None })
     }
 
-    fn play<S: Sink>(&self, sink: S) -> anyhow::Result<(S, u64)> {
-        let parts = Model::new(Arc::clone(&self.plan));
-        let Ok(mut world) = World::new(Arc::clone(&self.plan), parts, sink, Choices::scripted());
-        let Ok(end) = world.play(u64::MAX);
-        ensure!(end == EndReason::Until, "the run ended early: {end:?}");
-        let commands = world.commands();
+    fn run<S: Sink>(&self, sink: S) -> anyhow::Result<(S, u64)> {
+        let backend = Model::new(Arc::clone(&self.plan));
+        let Ok(mut world) = World::new(Arc::clone(&self.plan), backend, sink, Choices::scripted());
+        let Ok(end) = world.run_to_end(u64::MAX);
+        ensure!(end == EndReason::TimeLimit, "the run ended early: {end:?}");
+        let commands = world.command_count();
         Ok((world.into_sink(), commands))
     }
 }
@@ -85,4 +85,3 @@ happens = ["client-1.acquired"]
 "#
     )
 }
-//@ play run, play_with_history run_with_history, play_without_history run_without_history, what kind, parts backend

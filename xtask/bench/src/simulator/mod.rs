@@ -12,29 +12,29 @@ mod workload;
 use anyhow::Context;
 
 use locklab::Locklab;
-pub use results::Figures;
-use results::Measured;
+use results::Measurement;
+pub use results::Results;
 use workload::WORKLOAD;
 
 const ROUNDS: u32 = 3;
 
 /// Runs the benchmark.
-pub fn measure() -> anyhow::Result<Figures> {
+pub fn measure() -> anyhow::Result<Results> {
     let locklab = Locklab::new(&WORKLOAD)?;
-    let mut best: Option<[Measured; 3]> = None;
+    let mut best: Option<[Measurement; 3]> = None;
     for _ in 0..ROUNDS {
         let round = [
-            Measured::of(|| on_turmoil::play(&WORKLOAD))?,
-            Measured::of(|| locklab.play_without_history())?,
-            Measured::of(|| locklab.play_with_history())?,
+            Measurement::time(|| on_turmoil::run(&WORKLOAD))?,
+            Measurement::time(|| locklab.run_without_history())?,
+            Measurement::time(|| locklab.run_with_history())?,
         ];
         best = Some(match best {
             None => round,
-            Some([a, b, c]) => [a.better(round[0]), b.better(round[1]), c.better(round[2])],
+            Some([a, b, c]) => [a.faster(round[0]), b.faster(round[1]), c.faster(round[2])],
         });
     }
     let [turmoil, without_history, with_history] = best.context("no round was run")?;
-    Ok(Figures::new(WORKLOAD, turmoil, with_history, without_history))
+    Ok(Results::new(WORKLOAD, turmoil, with_history, without_history))
 }
 
 #[cfg(test)]
@@ -47,15 +47,14 @@ mod tests {
     fn both_simulators_do_the_same_work() -> anyhow::Result<()> {
         let short = Workload { simulated_ms: 1_000, ..WORKLOAD };
         let locklab = Locklab::new(&short)?;
-        let (here, there) = (locklab.play_with_history()?, on_turmoil::play(&short)?);
-        let begun = u64::from(short.clients) * 2;
-        assert!(here.commands.abs_diff(there.commands) <= begun, "{here:?} {there:?}");
+        let (ours, theirs) = (locklab.run_with_history()?, on_turmoil::run(&short)?);
+        let tolerance = u64::from(short.clients) * 2;
+        assert!(ours.commands.abs_diff(theirs.commands) <= tolerance, "{ours:?} {theirs:?}");
         assert!(
-            here.grants.zip(there.grants).is_some_and(|(here, there)| here.abs_diff(there) <= 1),
-            "{here:?} {there:?}"
+            ours.grants.zip(theirs.grants).is_some_and(|(ours, theirs)| ours.abs_diff(theirs) <= 1),
+            "{ours:?} {theirs:?}"
         );
-        assert_eq!(here.commands, locklab.play_without_history()?.commands);
+        assert_eq!(ours.commands, locklab.run_without_history()?.commands);
         Ok(())
     }
 }
-//@ here ours, there theirs, begun tolerance

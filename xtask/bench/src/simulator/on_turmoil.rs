@@ -10,7 +10,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::time::{Instant, sleep};
 use turmoil::net::{TcpListener, TcpStream};
 
-use super::workload::{Played, Workload};
+use super::workload::{Counts, Workload};
 
 const PORT: u16 = 6379;
 
@@ -23,7 +23,7 @@ struct Store {
 }
 
 /// Runs the workload.
-pub fn play(workload: &Workload) -> anyhow::Result<Played> {
+pub fn run(workload: &Workload) -> anyhow::Result<Counts> {
     let workload = *workload;
     let latency = Duration::from_millis(workload.latency_ms);
     let mut simulation = turmoil::Builder::new()
@@ -40,7 +40,7 @@ pub fn play(workload: &Workload) -> anyhow::Result<Played> {
         simulation.client(name.clone(), contend(name, workload));
     }
     simulation.run().map_err(|error| anyhow::anyhow!("turmoil: {error}"))?;
-    Ok(Played { commands: store.commands.get(), grants: Some(store.grants.get()) })
+    Ok(Counts { commands: store.commands.get(), grants: Some(store.grants.get()) })
 }
 
 async fn serve(store: Rc<Store>) -> turmoil::Result {
@@ -48,11 +48,11 @@ async fn serve(store: Rc<Store>) -> turmoil::Result {
     loop {
         let (stream, _) = listener.accept().await?;
         let store = Rc::clone(&store);
-        tokio::task::spawn_local(async move { converse(stream, &store).await });
+        tokio::task::spawn_local(async move { handle_connection(stream, &store).await });
     }
 }
 
-async fn converse(stream: TcpStream, store: &Store) -> std::io::Result<()> {
+async fn handle_connection(stream: TcpStream, store: &Store) -> std::io::Result<()> {
     let (reader, mut writer) = stream.into_split();
     let mut reader = BufReader::new(reader);
     let mut line = String::new();
@@ -71,8 +71,8 @@ impl Store {
         if holder.as_ref().is_some_and(|(_, until)| *until < Instant::now()) {
             *holder = None;
         }
-        let words: Vec<&str> = command.split(' ').collect();
-        match words.as_slice() {
+        let args: Vec<&str> = command.split(' ').collect();
+        match args.as_slice() {
             ["SET", "lock", token, "NX", "PX", millis] => {
                 let Ok(millis) = millis.parse() else { return "-ERR value is not an integer or out of range\n" };
                 if holder.is_some() {
@@ -83,11 +83,11 @@ impl Store {
                 "+OK\n"
             }
             ["EVAL", "release", "1", "lock", token] => {
-                let is_own = holder.as_ref().is_some_and(|(owner, _)| owner == token);
-                if is_own {
+                let is_owner = holder.as_ref().is_some_and(|(owner, _)| owner == token);
+                if is_owner {
                     *holder = None;
                 }
-                if is_own { ":1\n" } else { ":0\n" }
+                if is_owner { ":1\n" } else { ":0\n" }
             }
             _ => "-ERR unknown command\n",
         }
@@ -124,4 +124,3 @@ async fn contend(name: String, workload: Workload) -> turmoil::Result {
     }
     Ok(())
 }
-//@ play run, converse handle_connection, words args, is_own is_owner

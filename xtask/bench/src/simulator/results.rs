@@ -7,48 +7,48 @@ use locklab_core::i18n::Text;
 use locklab_core::tr;
 use serde::Serialize;
 
-use super::workload::{Played, Workload};
+use super::workload::{Counts, Workload};
 use crate::stopwatch::Stopwatch;
 
 /// One simulator's run of the workload.
 #[derive(Clone, Copy, Debug, Serialize)]
-pub struct Measured {
+pub struct Measurement {
     commands: u64,
     grants: Option<u64>,
     seconds: f64,
     commands_per_second: f64,
 }
 
-impl Measured {
+impl Measurement {
     /// Measures a run.
-    pub fn of(play: impl FnOnce() -> anyhow::Result<Played>) -> anyhow::Result<Measured> {
+    pub fn time(run: impl FnOnce() -> anyhow::Result<Counts>) -> anyhow::Result<Measurement> {
         let stopwatch = Stopwatch::start();
-        let Played { commands, grants } = play()?;
+        let Counts { commands, grants } = run()?;
         let seconds = stopwatch.seconds();
         ensure!(commands > 0 && grants != Some(0), "no client acquired the lock");
-        Ok(Measured { commands, grants, seconds, commands_per_second: commands as f64 / seconds })
+        Ok(Measurement { commands, grants, seconds, commands_per_second: commands as f64 / seconds })
     }
 
     /// Returns the faster measurement.
-    pub fn better(self, other: Measured) -> Measured {
+    pub fn faster(self, other: Measurement) -> Measurement {
         if other.commands_per_second > self.commands_per_second { other } else { self }
     }
 }
 
 /// The results for all configurations, as written by `--json`.
 #[derive(Clone, Debug, Serialize)]
-pub struct Figures {
+pub struct Results {
     version: u32,
     workload: Workload,
-    turmoil: Measured,
-    with_history: Measured,
-    without_history: Measured,
+    turmoil: Measurement,
+    with_history: Measurement,
+    without_history: Measurement,
     /// Throughput relative to turmoil.
     ratio_with_history: f64,
     ratio_without_history: f64,
 }
 
-impl Figures {
+impl Results {
     /// Returns each configuration's label, commands per second, and throughput relative to turmoil.
     pub fn rows(&self) -> [(Text, f64, f64); 3] {
         [
@@ -67,8 +67,13 @@ impl Figures {
     }
 
     /// Combines the three measurements and computes the ratios.
-    pub fn new(workload: Workload, turmoil: Measured, with_history: Measured, without_history: Measured) -> Figures {
-        Figures {
+    pub fn new(
+        workload: Workload,
+        turmoil: Measurement,
+        with_history: Measurement,
+        without_history: Measurement,
+    ) -> Results {
+        Results {
             version: 1,
             workload,
             turmoil,
@@ -80,7 +85,7 @@ impl Figures {
     }
 }
 
-impl fmt::Display for Figures {
+impl fmt::Display for Results {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Workload { clients, ttl_ms, work_ms, retry_ms, latency_ms, simulated_ms } = self.workload;
         writeln!(formatter, "{clients} clients, one token-lua lock, {} s simulated on one core", simulated_ms / 1000)?;
@@ -91,11 +96,10 @@ impl fmt::Display for Figures {
             ("locklab, without", self.without_history, self.ratio_without_history),
         ];
         writeln!(formatter, "{:<24}{:>10}{:>9}{:>14}{:>9}", "", "commands", "grants", "commands/s", "ratio")?;
-        for (name, Measured { commands, grants, commands_per_second, .. }, ratio) in rows {
+        for (name, Measurement { commands, grants, commands_per_second, .. }, ratio) in rows {
             let grants = grants.map_or("-".to_owned(), |grants| grants.to_string());
             writeln!(formatter, "{name:<24}{commands:>10}{grants:>9}{commands_per_second:>14.0}{ratio:>9.1}")?;
         }
         Ok(())
     }
 }
-//@ Measured Measurement, of time, play run, better faster, Figures Results

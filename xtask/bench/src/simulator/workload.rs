@@ -25,10 +25,9 @@ pub const WORKLOAD: Workload =
 
 /// The work done in one run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Played {
+pub struct Counts {
     /// The number of Redis commands executed, including failed acquire attempts.
     pub commands: u64,
     /// The number of successful acquires, or `None` if no history was recorded.
     pub grants: Option<u64>,
 }
-//@ Played Counts

@@ -2,12 +2,12 @@
 
 use expect_test::expect;
 
-use super::tests::{int, ok, staged, staged_with};
+use super::tests::{harness_with, int, new_harness, ok};
 use crate::time::Span;
 
 #[test]
-fn entries_that_the_process_counts_end_with_the_last_release() {
-    staged("spring-registry")
+fn reentrant_lock_is_freed_by_the_outermost_release() {
+    new_harness("spring-registry")
         .acquire(None)
         .reply(int(1))
         .acquire(None)
@@ -16,7 +16,7 @@ fn entries_that_the_process_counts_end_with_the_last_release() {
         .release()
         .reply(int(1))
         .acquire(None)
-        .shows(expect![[r#"
+        .assert_log(expect![[r#"
             0s Acquiring
             0s #0 Acquire line 3: EVAL <script> 1 lock A 60000
             0s Acquired { token: Some(Opaque("A")), valid_for: Some(Span(60000000)) }
@@ -34,15 +34,15 @@ fn entries_that_the_process_counts_end_with_the_last_release() {
 }
 
 #[test]
-fn a_timer_that_looks_at_its_clock_stops_once_the_lease_is_over() {
-    staged_with("shedlock-keep-alive", |params| params.ttl = Span::from_secs(30))
+fn keep_alive_stops_renewing_an_expired_lease() {
+    harness_with("shedlock-keep-alive", |params| params.ttl = Span::from_secs(30))
         .acquire(None)
         .reply(ok())
         .advance_to(15_000)
         .reply(ok())
-        .asleep_until(60_000)
+        .pause_until(60_000)
         .advance_to(200_000)
-        .shows(expect![[r#"
+        .assert_log(expect![[r#"
             0s Acquiring
             0s #0 Acquire line 3: SET lock A-1 NX PX 30000
             0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(30000000)) }
@@ -51,4 +51,3 @@ fn a_timer_that_looks_at_its_clock_stops_once_the_lease_is_over() {
             1m ExtendFailed { why: Expired }
         "#]]);
 }
-//@ entries_that_the_process_counts_end_with_the_last_release reentrant_lock_is_freed_by_the_outermost_release, a_timer_that_looks_at_its_clock_stops_once_the_lease_is_over keep_alive_stops_renewing_an_expired_lease, why reason, staged new_harness

@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use crate::history::{Refusal, Section};
-use crate::locks::dsl::{Case, Line, Listing, Outcome, Part, Pattern, RenewalTiming, Unit, Word};
+use crate::history::{LockFailure, Section};
+use crate::locks::dsl::{Case, Definition, Line, Outcome, Part, Pattern, RenewalInterval, Template, Unit};
 use crate::locks::{Identity, Params, Value};
-use crate::time::{Span, between};
+use crate::time::{Span, span_between};
 use crate::wire::{Bytes, Command, NodeId, Reply};
 
 /// A lock definition bound to one client's parameters. Immutable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Program {
-    pub listing: Arc<Listing>,
+    pub definition: Arc<Definition>,
     pub identity: Identity,
     pub params: Params,
     /// The values of the declared parameters, after applying the scenario's overrides.
@@ -31,7 +31,7 @@ pub(super) struct Program {
 
 /// The result of a request.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Answer<'a> {
+pub(super) enum Response<'a> {
     Reply(&'a Reply),
     Timeout,
     Disconnected,
@@ -39,35 +39,35 @@ pub(super) enum Answer<'a> {
 
 /// The values of the placeholders that vary between acquisitions.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Spoken<'a> {
+pub(super) struct Bindings<'a> {
     pub number: u32,
-    pub kept: Option<&'a [Reply]>,
+    pub variables: Option<&'a [Reply]>,
     /// The client's wall clock in milliseconds.
     pub now: i64,
     /// The wall-clock expiry of the current attempt's lease, in milliseconds.
-    pub until: i64,
+    pub expires_at: i64,
 }
 
 /// The replies saved with `name = COMMAND`, by variable index.
-pub(super) type Kept = Option<Arc<Vec<Reply>>>;
+pub(super) type Variables = Option<Arc<Vec<Reply>>>;
 
 impl Program {
-    pub fn new(listing: Arc<Listing>, params: Params, identity: Identity) -> Program {
-        let chosen = |(name, default): &(String, Value)| params.extra.get(name).unwrap_or(default).clone();
-        let values = listing.parameters.iter().map(chosen).collect();
-        let has_token = listing.mentions(Section::Acquire, |part| *part == Part::Token);
-        let lease = listing.has_lease().then_some(params.ttl);
-        let renew_every = listing.renewal.map(|timing| match (params.span(super::RENEW_EVERY), timing) {
-            (Some(every), _) => every,
-            (_, RenewalTiming::Every(every)) => every,
-            (_, RenewalTiming::Part(part)) => whole_millis(Span(params.ttl.micros() / u64::from(part))),
+    pub fn new(definition: Arc<Definition>, params: Params, identity: Identity) -> Program {
+        let resolve = |(name, default): &(String, Value)| params.extra.get(name).unwrap_or(default).clone();
+        let values = definition.parameters.iter().map(resolve).collect();
+        let has_token = definition.uses(Section::Acquire, |part| *part == Part::Token);
+        let lease = definition.has_lease().then_some(params.ttl);
+        let renew_every = definition.renewal.map(|timing| match (params.span(super::RENEW_EVERY), timing) {
+            (Some(interval), _) => interval,
+            (_, RenewalInterval::Fixed(interval)) => interval,
+            (_, RenewalInterval::TtlDivisor(part)) => whole_millis(Span(params.ttl.micros() / u64::from(part))),
         });
-        let renew_every = renew_every.map(|every| every.max(Span(1)));
-        let max_renewals = params.number(super::MAX_RENEWALS).map(|most| u32::try_from(most).unwrap_or(u32::MAX));
-        let reads_clock = listing.reads_clock();
+        let renew_every = renew_every.map(|interval| interval.max(Span(1)));
+        let max_renewals = params.integer(super::MAX_RENEWALS).map(|max| u32::try_from(max).unwrap_or(u32::MAX));
+        let reads_clock = definition.reads_clock();
         let constant = Vec::new();
         let mut program = Program {
-            listing,
+            definition,
             identity,
             params,
             values,
@@ -78,20 +78,21 @@ impl Program {
             max_renewals,
             reads_clock,
         };
-        program.constant = program.listing.lines.iter().map(|line| program.constant(line)).collect();
+        program.constant = program.definition.lines.iter().map(|line| program.constant(line)).collect();
         program
     }
 
     fn constant(&self, line: &Line) -> Vec<Option<Bytes>> {
-        let varies = |part: &Part| part.is_clock() || matches!(part, Part::Token | Part::Kept(_));
-        let constant =
-            |word: &Word| (!word.parts().iter().any(varies)).then(|| Bytes::from(self.word(word, Spoken::default())));
-        line.words.iter().map(constant).collect()
+        let varies = |part: &Part| part.is_clock() || matches!(part, Part::Token | Part::Variable(_));
+        let constant = |argument: &Template| {
+            (!argument.parts().iter().any(varies)).then(|| Bytes::from(self.render(argument, Bindings::default())))
+        };
+        line.args.iter().map(constant).collect()
     }
 
     /// Returns whether a renewal scheduled for `due` is so late that the lease has expired by the client's clock.
-    pub fn is_over(&self, now: i64, due: i64) -> bool {
-        self.lease.zip(self.renew_every).is_some_and(|(lease, every)| between(due, now) + every >= lease)
+    pub fn lease_expired(&self, now: i64, due: i64) -> bool {
+        self.lease.zip(self.renew_every).is_some_and(|(lease, interval)| span_between(due, now) + interval >= lease)
     }
 
     /// Returns the node that receives all commands.
@@ -107,87 +108,94 @@ impl Program {
     /// Pre-renders the command of each line. An entry is `None` if it depends on the clock or on a saved reply.
     pub fn commands(&self, number: u32) -> Arc<[Option<Arc<Command>>]> {
         let token = self.token(number).into();
-        let ready = |(index, line): (usize, &Line)| {
-            let waits =
-                line.words.iter().flat_map(Word::parts).any(|part| part.is_clock() || matches!(part, Part::Kept(_)));
-            (!waits).then(|| Arc::new(self.command(index, Spoken { number, ..Spoken::default() }, &token)))
+        let prerender = |(index, line): (usize, &Line)| {
+            let is_dynamic = line
+                .args
+                .iter()
+                .flat_map(Template::parts)
+                .any(|part| part.is_clock() || matches!(part, Part::Variable(_)));
+            (!is_dynamic).then(|| Arc::new(self.command(index, Bindings { number, ..Bindings::default() }, &token)))
         };
-        self.listing.lines.iter().enumerate().map(ready).collect()
+        self.definition.lines.iter().enumerate().map(prerender).collect()
     }
 
     /// Renders the command of one line.
-    pub fn command(&self, line: usize, spoken: Spoken, token: &Bytes) -> Command {
-        let word = |(word, constant): (&Word, &Option<Bytes>)| match (constant, word.parts()) {
+    pub fn command(&self, line: usize, bindings: Bindings, token: &Bytes) -> Command {
+        let argument = |(argument, constant): (&Template, &Option<Bytes>)| match (constant, argument.parts()) {
             (Some(constant), _) => constant.clone(),
             (None, [Part::Token]) => token.clone(),
-            (None, _) => self.word(word, spoken).into(),
+            (None, _) => self.render(argument, bindings).into(),
         };
-        self.listing.lines[line].words.iter().zip(&self.constant[line]).map(word).collect()
+        self.definition.lines[line].args.iter().zip(&self.constant[line]).map(argument).collect()
     }
 
     /// Returns the outcome of a response, and the reason to report if that outcome is a failure.
-    pub fn outcome(&self, line: &Line, answer: Answer, spoken: Spoken) -> (Outcome, Refusal) {
-        let matches = |pattern: &Pattern| self.matches(pattern, answer, spoken);
+    pub fn outcome(&self, line: &Line, response: Response, bindings: Bindings) -> (Outcome, LockFailure) {
+        let matches = |pattern: &Pattern| self.matches(pattern, response, bindings);
         let case = line.cases.iter().find(|case: &&Case| case.patterns.iter().any(matches));
-        let why = match answer {
-            Answer::Timeout => Refusal::TimedOut,
-            Answer::Disconnected => Refusal::Disconnected,
-            Answer::Reply(reply) => match reply.error_code() {
-                Some(code) => Refusal::Error(code.into()),
-                None if case.is_none() && !line.cases.is_empty() => Refusal::Error(Refusal::UNEXPECTED.into()),
-                None if line.section == Section::Acquire => Refusal::Held,
-                None => Refusal::NotHolder,
+        let reason = match response {
+            Response::Timeout => LockFailure::TimedOut,
+            Response::Disconnected => LockFailure::Disconnected,
+            Response::Reply(reply) => match reply.error_code() {
+                Some(code) => LockFailure::Error(code.into()),
+                None if case.is_none() && !line.cases.is_empty() => LockFailure::Error(LockFailure::UNEXPECTED.into()),
+                None if line.section == Section::Acquire => LockFailure::Held,
+                None => LockFailure::NotHolder,
             },
         };
         let outcome = match case {
             Some(case) => case.outcome,
-            None if line.cases.is_empty() && matches!(why, Refusal::Held | Refusal::NotHolder) => Outcome::Next,
-            None => unlisted(line.section, &why),
+            None if line.cases.is_empty() && matches!(reason, LockFailure::Held | LockFailure::NotHolder) => {
+                Outcome::Next
+            }
+            None => default_outcome(line.section, &reason),
         };
-        (outcome, why)
+        (outcome, reason)
     }
 
-    fn matches(&self, pattern: &Pattern, answer: Answer, spoken: Spoken) -> bool {
-        match (pattern, answer) {
-            (Pattern::Timeout, Answer::Timeout) | (Pattern::Disconnected, Answer::Disconnected) => true,
-            (_, Answer::Timeout | Answer::Disconnected) => false,
-            (pattern, Answer::Reply(reply)) => match (pattern, reply) {
+    fn matches(&self, pattern: &Pattern, response: Response, bindings: Bindings) -> bool {
+        match (pattern, response) {
+            (Pattern::Timeout, Response::Timeout) | (Pattern::Disconnected, Response::Disconnected) => true,
+            (_, Response::Timeout | Response::Disconnected) => false,
+            (pattern, Response::Reply(reply)) => match (pattern, reply) {
                 (Pattern::Error(None), Reply::Error(_)) => true,
                 (Pattern::Error(Some(code)), Reply::Error(_)) => reply.error_code() == Some(code),
                 (Pattern::Any, reply) => !matches!(reply, Reply::Error(_)),
-                (Pattern::Integer(wanted), Reply::Integer(number)) => wanted == number,
-                (Pattern::AtLeast(word), Reply::Integer(_) | Reply::Bulk(_)) => {
+                (Pattern::Integer(expected), Reply::Integer(number)) => expected == number,
+                (Pattern::AtLeast(argument), Reply::Integer(_) | Reply::Bulk(_)) => {
                     let number = |text: String| text.parse::<i64>().ok();
-                    let (reply, least) = (reply.text().and_then(number), number(self.word(word, spoken)));
-                    reply.zip(least).is_some_and(|(reply, least)| reply >= least)
+                    let (reply, min) = (reply.text().and_then(number), number(self.render(argument, bindings)));
+                    reply.zip(min).is_some_and(|(reply, min)| reply >= min)
                 }
-                (Pattern::Status(wanted), Reply::Status(text)) => **wanted == **text,
+                (Pattern::Status(expected), Reply::Status(text)) => **expected == **text,
                 (Pattern::Nil, Reply::Nil | Reply::NilArray) => true,
-                (Pattern::Text(word), reply) => reply.text().is_some_and(|text| text == self.word(word, spoken)),
+                (Pattern::Text(argument), reply) => {
+                    reply.text().is_some_and(|text| text == self.render(argument, bindings))
+                }
                 _ => false,
             },
         }
     }
 
-    fn word(&self, word: &Word, spoken: Spoken) -> String {
+    fn render(&self, argument: &Template, bindings: Bindings) -> String {
         let mut text = String::new();
-        for part in word.parts() {
+        for part in argument.parts() {
             match part {
                 Part::Text(plain) => text.push_str(plain),
                 Part::Script(source) => text.push_str(source),
                 Part::ScriptHash(_, hash) => text.push_str(hash),
                 Part::Key => text.push_str(&self.params.key),
-                Part::Token => text.push_str(&self.token(spoken.number)),
+                Part::Token => text.push_str(&self.token(bindings.number)),
                 Part::Client => text.push_str(&self.identity.name),
                 Part::TtlMillis => text.push_str(&self.params.ttl.as_millis().to_string()),
                 Part::TtlSeconds => text.push_str(&whole_seconds(self.params.ttl).to_string()),
-                Part::NowMillis => text.push_str(&spoken.now.to_string()),
-                Part::UntilMillis => text.push_str(&spoken.until.to_string()),
-                Part::Kept(index) => {
-                    let reply = spoken.kept.and_then(|kept| kept.get(usize::from(*index)));
+                Part::NowMillis => text.push_str(&bindings.now.to_string()),
+                Part::UntilMillis => text.push_str(&bindings.expires_at.to_string()),
+                Part::Variable(index) => {
+                    let reply = bindings.variables.and_then(|variables| variables.get(usize::from(*index)));
                     text.push_str(&reply.and_then(Reply::text).unwrap_or_default());
                 }
-                Part::Parameter(index, unit) => text.push_str(&write_value(&self.values[usize::from(*index)], *unit)),
+                Part::Parameter(index, unit) => text.push_str(&format_value(&self.values[usize::from(*index)], *unit)),
             }
         }
         text
@@ -196,22 +204,22 @@ impl Program {
 
 /// Returns the outcome of a response that matches no case. An acquire without a reply may have succeeded, so it is
 /// rolled back.
-fn unlisted(section: Section, why: &Refusal) -> Outcome {
-    match (section, why) {
-        (Section::Acquire, Refusal::TimedOut | Refusal::Disconnected) => Outcome::ReleaseThenRefused,
+fn default_outcome(section: Section, reason: &LockFailure) -> Outcome {
+    match (section, reason) {
+        (Section::Acquire, LockFailure::TimedOut | LockFailure::Disconnected) => Outcome::ReleaseThenRefused,
         (Section::Acquire, _) => Outcome::Refused,
         (Section::Renew, _) => Outcome::Retry,
         (Section::Release | Section::Check, _) => Outcome::Lost,
     }
 }
 
-fn write_value(value: &Value, unit: Unit) -> String {
+fn format_value(value: &Value, unit: Unit) -> String {
     match (value, unit) {
         (Value::Span(span), Unit::Seconds) => whole_seconds(*span).to_string(),
         (Value::Span(span), _) => span.as_millis().to_string(),
-        (Value::Number(number), _) => number.to_string(),
-        (Value::Word(word), _) => word.clone(),
-        (Value::Switch(on), _) => u8::from(*on).to_string(),
+        (Value::Integer(number), _) => number.to_string(),
+        (Value::Keyword(argument), _) => argument.clone(),
+        (Value::Bool(on), _) => u8::from(*on).to_string(),
     }
 }
 
@@ -227,4 +235,3 @@ fn whole_millis(span: Span) -> Span {
         millis => Span::from_millis(millis),
     }
 }
-//@ Spoken Bindings, spoken bindings, Kept Variables, kept variables, chosen resolve, is_over lease_expired, ready prerender, waits is_dynamic, Program.word render, word argument, unlisted default_outcome, write_value format_value, every interval, wanted expected, until expires_at, why reason, answer response, Answer Response, listing definition, least min, most max

@@ -3,29 +3,29 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use super::program::{Answer, Kept, Program, Spoken};
-use crate::history::Refusal;
+use super::program::{Bindings, Program, Response, Variables};
+use crate::history::LockFailure;
 use crate::locks::LockRequest;
 use crate::time::Span;
 use crate::wire::{Command, Reply};
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) enum Work {
+pub(super) enum State {
     #[default]
     Idle,
     /// An `acquire` command is in flight.
-    Acquiring(Attempt, Sent),
+    Acquiring(Attempt, PendingRequest),
     /// The attempt failed, and the driver is choosing the retry jitter.
-    Drawing(Attempt, Refusal),
+    ChoosingJitter(Attempt, LockFailure),
     /// Waiting to retry at the given time.
-    Delaying(Attempt, i64),
+    BackingOff(Attempt, i64),
     /// A `release` command is in flight to clean up after a failed attempt.
-    Undoing(Attempt, After, Sent),
+    RollingBack(Attempt, AfterRollback, PendingRequest),
     /// A `release` command is in flight.
-    Releasing(Acquisition, Sent),
+    Releasing(Acquisition, PendingRequest),
     /// A `check` command is in flight.
-    Checking(Sent),
+    Checking(PendingRequest),
 }
 
 /// An attempt to acquire the lock.
@@ -35,21 +35,21 @@ pub(super) struct Attempt {
     /// The latest time at which a retry may start.
     pub deadline: Option<i64>,
     /// When the first command was sent.
-    pub began: i64,
+    pub started_at: i64,
     /// The retry delay if this attempt fails.
     pub delay: Span,
 }
 
 /// The action to take after rolling back a failed attempt.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum After {
-    Retry(Refusal),
-    Refuse(Refusal),
+pub(super) enum AfterRollback {
+    Retry(LockFailure),
+    Refuse(LockFailure),
 }
 
 /// A request in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Sent {
+pub(super) struct PendingRequest {
     pub line: u16,
     pub request: LockRequest,
     pub at: i64,
@@ -64,9 +64,9 @@ pub(super) struct Hold {
     pub released: bool,
     pub renewal: Renewal,
     /// The number of renewals. Counted only if `max_renewals` is set.
-    pub extended: u32,
+    pub renewal_count: u32,
     /// The reentrancy depth. Always 1 for a non-reentrant lock.
-    pub entries: u32,
+    pub depth: u32,
 }
 
 /// The state of a hold's renewal timer.
@@ -77,7 +77,7 @@ pub(super) enum Renewal {
     /// Scheduled for the given time.
     Due(i64),
     /// A `renew` command is in flight. `ignored` is set once a line has had the outcome `ignore`.
-    Running { sent: Sent, fired: i64, ignored: bool },
+    Running { sent: PendingRequest, fired_at: i64, ignored: bool },
 }
 
 /// The data of one acquisition. Its sequence number determines the owner token.
@@ -85,38 +85,38 @@ pub(super) enum Renewal {
 pub(super) struct Acquisition {
     pub number: u32,
     /// The value of `{until_ms}` in wall-clock milliseconds, or 0 if the definition never reads the clock.
-    pub until: i64,
-    kept: Kept,
+    pub expires_at: i64,
+    variables: Variables,
     /// Cached commands, so that retries need not render them again.
     commands: Arc<[Option<Arc<Command>>]>,
 }
 
 impl Acquisition {
     pub fn new(number: u32, program: &Program) -> Acquisition {
-        Acquisition { number, until: 0, kept: None, commands: program.commands(number) }
+        Acquisition { number, expires_at: 0, variables: None, commands: program.commands(number) }
     }
 
-    pub fn kept(&self) -> Option<&[Reply]> {
-        self.kept.as_deref().map(Vec::as_slice)
+    pub fn variables(&self) -> Option<&[Reply]> {
+        self.variables.as_deref().map(Vec::as_slice)
     }
 
-    pub fn spoken(&self, now: i64) -> Spoken<'_> {
-        Spoken { number: self.number, kept: self.kept(), now, until: self.until }
+    pub fn bindings(&self, now: i64) -> Bindings<'_> {
+        Bindings { number: self.number, variables: self.variables(), now, expires_at: self.expires_at }
     }
 
-    pub fn keep(&mut self, index: u8, reply: Reply) {
-        let kept = Arc::make_mut(self.kept.get_or_insert_default());
+    pub fn save_reply(&mut self, index: u8, reply: Reply) {
+        let variables = Arc::make_mut(self.variables.get_or_insert_default());
         let index = usize::from(index);
-        if kept.len() <= index {
-            kept.resize(index + 1, Reply::Nil);
+        if variables.len() <= index {
+            variables.resize(index + 1, Reply::Nil);
         }
-        kept[index] = reply;
+        variables[index] = reply;
     }
 
     /// Saves the reply if the line assigns it to a variable.
-    pub fn keep_answer(&mut self, index: Option<u8>, answer: Answer) {
-        if let (Some(index), Answer::Reply(reply)) = (index, answer) {
-            self.keep(index, reply.clone());
+    pub fn save_response(&mut self, index: Option<u8>, response: Response) {
+        if let (Some(index), Response::Reply(reply)) = (index, response) {
+            self.save_reply(index, reply.clone());
         }
     }
 
@@ -124,14 +124,14 @@ impl Acquisition {
         let line = usize::from(line);
         match &self.commands[line] {
             Some(command) => command.clone(),
-            None => Arc::new(program.command(line, self.spoken(wall), &program.token(self.number).into())),
+            None => Arc::new(program.command(line, self.bindings(wall), &program.token(self.number).into())),
         }
     }
 }
 
 impl PartialEq for Acquisition {
     fn eq(&self, other: &Acquisition) -> bool {
-        self.number == other.number && self.until == other.until && self.kept == other.kept
+        self.number == other.number && self.expires_at == other.expires_at && self.variables == other.variables
     }
 }
 
@@ -142,57 +142,58 @@ impl Hash for Acquisition {
         let Acquisition {
             commands: _, // Derived from `number`.
             number,
-            until,
-            kept,
+            expires_at,
+            variables,
         } = self;
         // The expiry is hashed as an absolute time, because the server stores it as one.
-        (number, until).hash(hasher);
-        kept.hash(hasher);
+        (number, expires_at).hash(hasher);
+        variables.hash(hasher);
     }
 }
 
-impl Work {
+impl State {
     pub fn is_idle(&self) -> bool {
-        matches!(self, Work::Idle)
+        matches!(self, State::Idle)
     }
 
     /// Returns the in-flight request, if any.
-    pub fn sent(&self) -> Option<&Sent> {
+    pub fn sent(&self) -> Option<&PendingRequest> {
         match self {
-            Work::Idle | Work::Drawing(..) | Work::Delaying(..) => None,
-            Work::Acquiring(_, sent) | Work::Undoing(_, _, sent) | Work::Releasing(_, sent) | Work::Checking(sent) => {
-                Some(sent)
-            }
+            State::Idle | State::ChoosingJitter(..) | State::BackingOff(..) => None,
+            State::Acquiring(_, sent)
+            | State::RollingBack(_, _, sent)
+            | State::Releasing(_, sent)
+            | State::Checking(sent) => Some(sent),
         }
     }
 
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
         std::mem::discriminant(self).hash(hasher);
         match self {
-            Work::Idle => {}
-            Work::Acquiring(attempt, sent) => {
+            State::Idle => {}
+            State::Acquiring(attempt, sent) => {
                 attempt.hash_state(now, hasher);
-                (attempt.began - now).hash(hasher);
+                (attempt.started_at - now).hash(hasher);
                 sent.hash_state(now, requests, hasher);
             }
-            Work::Drawing(attempt, why) => {
+            State::ChoosingJitter(attempt, reason) => {
                 attempt.hash_state(now, hasher);
-                why.hash(hasher);
+                reason.hash(hasher);
             }
-            Work::Delaying(attempt, at) => {
+            State::BackingOff(attempt, at) => {
                 attempt.hash_state(now, hasher);
                 (at - now).hash(hasher);
             }
-            Work::Undoing(attempt, after, sent) => {
+            State::RollingBack(attempt, after, sent) => {
                 attempt.hash_state(now, hasher);
                 after.hash(hasher);
                 sent.hash_state(now, requests, hasher);
             }
-            Work::Releasing(acquisition, sent) => {
+            State::Releasing(acquisition, sent) => {
                 acquisition.hash(hasher);
                 sent.hash_state(now, requests, hasher);
             }
-            Work::Checking(sent) => sent.hash_state(now, requests, hasher),
+            State::Checking(sent) => sent.hash_state(now, requests, hasher),
         }
     }
 }
@@ -200,7 +201,7 @@ impl Work {
 impl Attempt {
     fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
         let Attempt {
-            began: _, // Only matters in the `Acquiring` state, which hashes it.
+            started_at: _, // Only matters in the `Acquiring` state, which hashes it.
             acquisition,
             deadline,
             delay,
@@ -211,9 +212,9 @@ impl Attempt {
     }
 }
 
-impl Sent {
+impl PendingRequest {
     fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
-        let Sent { line, request, at } = self;
+        let PendingRequest { line, request, at } = self;
         line.hash(hasher);
         (requests - request.0).hash(hasher);
         (at - now).hash(hasher);
@@ -222,16 +223,16 @@ impl Sent {
 
 impl Hold {
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
-        let Hold { acquisition, lost, released, renewal, extended, entries } = self;
+        let Hold { acquisition, lost, released, renewal, renewal_count, depth } = self;
         acquisition.hash(hasher);
-        (lost, released, extended, entries).hash(hasher);
+        (lost, released, renewal_count, depth).hash(hasher);
         std::mem::discriminant(renewal).hash(hasher);
         match renewal {
             Renewal::Off => {}
             Renewal::Due(at) => (at - now).hash(hasher),
-            Renewal::Running { sent, fired, ignored } => {
+            Renewal::Running { sent, fired_at, ignored } => {
                 sent.hash_state(now, requests, hasher);
-                (fired - now).hash(hasher);
+                (fired_at - now).hash(hasher);
                 ignored.hash(hasher);
             }
         }
@@ -240,11 +241,10 @@ impl Hold {
 
 impl Renewal {
     /// Returns the in-flight request, if any.
-    pub fn sent(&self) -> Option<&Sent> {
+    pub fn sent(&self) -> Option<&PendingRequest> {
         match self {
             Renewal::Off | Renewal::Due(_) => None,
             Renewal::Running { sent, .. } => Some(sent),
         }
     }
 }
-//@ After AfterRollback, extended renewal_count, entries depth, kept variables, spoken bindings, keep save_reply, keep_answer save_response, until expires_at, why reason, Work State, answer response, began started_at, fired fired_at, Drawing ChoosingJitter, Delaying BackingOff, Undoing RollingBack, Sent PendingRequest

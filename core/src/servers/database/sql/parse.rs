@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::super::SqlError;
 use super::super::calendar::EPOCH;
 use super::super::datum::{Datum, Type};
-use super::lexer::{Symbol, symbols};
+use super::lexer::{Token, tokenize};
 use super::statement::{
     Advisory, AdvisoryCall, AdvisoryKey, Column, Comparison, Condition, Expression, Locking, Operator, Output, Setting,
     Statement,
@@ -18,10 +18,10 @@ impl Statement {
     /// # Errors
     /// Returns 42601 at the first unexpected token, or 0A000 for a PostgreSQL feature that the model lacks.
     pub fn parse(text: &str) -> Result<Statement, SqlError> {
-        let symbols = symbols(text)?;
-        let mut reader = Reader { symbols: &symbols, depth: 0 };
-        let statement = reader.statement()?;
-        match reader.symbols {
+        let tokens = tokenize(text)?;
+        let mut parser = Parser { tokens: &tokens, depth: 0 };
+        let statement = parser.statement()?;
+        match parser.tokens {
             [] => Ok(statement),
             [next, ..] => Err(SqlError::syntax(next.text())),
         }
@@ -29,14 +29,14 @@ impl Statement {
 }
 
 /// Limits expression nesting, so that recursion cannot overflow the stack.
-const DEEPEST: usize = 20;
+const MAX_DEPTH: usize = 20;
 
-struct Reader<'a> {
-    symbols: &'a [Symbol],
+struct Parser<'a> {
+    tokens: &'a [Token],
     depth: usize,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> Parser<'a> {
     fn statement(&mut self) -> Result<Statement, SqlError> {
         match self.word()?.as_str() {
             "begin" => Ok(Statement::Begin),
@@ -59,19 +59,19 @@ impl<'a> Reader<'a> {
             "idle_in_transaction_session_timeout" => Setting::IdleInTransaction,
             other => return Err(SqlError::unsupported(&format!("the setting {other}"))),
         };
-        if !self.takes("to") {
-            self.mark("=")?;
+        if !self.eat_keyword("to") {
+            self.expect_punct("=")?;
         }
-        let millis = self.whole_number()?;
+        let millis = self.integer()?;
         let millis = u64::try_from(millis).ok().filter(|millis| *millis <= i32::MAX as u64);
         let millis = millis.ok_or_else(|| SqlError::new("22023", "a time-out is 0 to 2147483647 ms"))?;
         Ok(Statement::Set(setting, Span::from_millis(millis)))
     }
 
     fn create(&mut self) -> Result<Statement, SqlError> {
-        self.keyword("table")?;
+        self.expect_keyword("table")?;
         let table = self.name()?;
-        self.mark("(")?;
+        self.expect_punct("(")?;
         let mut columns = Vec::new();
         let mut primary = None;
         loop {
@@ -83,11 +83,11 @@ impl<'a> Reader<'a> {
                 ));
             }
             columns.push(column);
-            if !self.takes_mark(",") {
+            if !self.eat_punct(",") {
                 break;
             }
         }
-        self.mark(")")?;
+        self.expect_punct(")")?;
         let primary = primary.ok_or_else(|| SqlError::unsupported("a table without a primary key"))?;
         Ok(Statement::Create { table, columns, primary })
     }
@@ -97,25 +97,25 @@ impl<'a> Reader<'a> {
         let kind = match self.word()?.as_str() {
             "bigint" => Type::Integer,
             "text" => Type::Text,
-            "timestamptz" => Type::Instant,
+            "timestamptz" => Type::Timestamp,
             other => return Err(SqlError::unsupported(&format!("the type {other}"))),
         };
         let default = Expression::Literal(Datum::Null);
         let mut column = Column { name, kind, not_null: false, default, check: None };
         let mut primary = false;
         loop {
-            if self.takes("primary") {
-                self.keyword("key")?;
+            if self.eat_keyword("primary") {
+                self.expect_keyword("key")?;
                 (primary, column.not_null) = (true, true);
-            } else if self.takes("not") {
-                self.keyword("null")?;
+            } else if self.eat_keyword("not") {
+                self.expect_keyword("null")?;
                 column.not_null = true;
-            } else if self.takes("default") {
+            } else if self.eat_keyword("default") {
                 column.default = self.term()?;
-            } else if self.takes("check") {
-                self.mark("(")?;
+            } else if self.eat_keyword("check") {
+                self.expect_punct("(")?;
                 column.check = Some(self.condition()?);
-                self.mark(")")?;
+                self.expect_punct(")")?;
             } else {
                 return Ok((column, primary));
             }
@@ -123,15 +123,15 @@ impl<'a> Reader<'a> {
     }
 
     fn insert(&mut self) -> Result<Statement, SqlError> {
-        self.keyword("into")?;
+        self.expect_keyword("into")?;
         let table = self.name()?;
-        self.mark("(")?;
-        let columns = self.listed(Reader::name)?;
-        self.mark(")")?;
-        self.keyword("values")?;
-        self.mark("(")?;
-        let values = self.listed(Reader::expression)?;
-        self.mark(")")?;
+        self.expect_punct("(")?;
+        let columns = self.comma_separated(Parser::name)?;
+        self.expect_punct(")")?;
+        self.expect_keyword("values")?;
+        self.expect_punct("(")?;
+        let values = self.comma_separated(Parser::expression)?;
+        self.expect_punct(")")?;
         if columns.len() != values.len() {
             let more = if values.len() > columns.len() {
                 "expressions than target columns"
@@ -140,56 +140,56 @@ impl<'a> Reader<'a> {
             };
             return Err(SqlError::new("42601", format!("INSERT has more {more}")));
         }
-        let or_nothing = self.takes("on");
-        if or_nothing {
-            self.keyword("conflict")?;
-            self.keyword("do")?;
-            self.keyword("nothing")?;
+        let ignore_conflict = self.eat_keyword("on");
+        if ignore_conflict {
+            self.expect_keyword("conflict")?;
+            self.expect_keyword("do")?;
+            self.expect_keyword("nothing")?;
         }
-        Ok(Statement::Insert { table, columns, values, or_nothing, returning: self.returning()? })
+        Ok(Statement::Insert { table, columns, values, ignore_conflict, returning: self.returning()? })
     }
 
     fn update(&mut self) -> Result<Statement, SqlError> {
         let table = self.name()?;
-        self.keyword("set")?;
-        let sets = self.listed(|reader| {
-            let column = reader.name()?;
-            reader.mark("=")?;
-            Ok((column, reader.expression()?))
+        self.expect_keyword("set")?;
+        let assignments = self.comma_separated(|parser| {
+            let column = parser.name()?;
+            parser.expect_punct("=")?;
+            Ok((column, parser.expression()?))
         })?;
         let filter = self.filter()?;
-        Ok(Statement::Update { table, sets, filter, returning: self.returning()? })
+        Ok(Statement::Update { table, assignments, filter, returning: self.returning()? })
     }
 
     fn delete(&mut self) -> Result<Statement, SqlError> {
-        self.keyword("from")?;
+        self.expect_keyword("from")?;
         let table = self.name()?;
         let filter = self.filter()?;
         Ok(Statement::Delete { table, filter, returning: self.returning()? })
     }
 
     fn select(&mut self) -> Result<Statement, SqlError> {
-        if let Some(Symbol::Word(name)) = self.symbols.first()
+        if let Some(Token::Word(name)) = self.tokens.first()
             && name.starts_with("pg_")
         {
             return self.advisory();
         }
-        let output = if self.takes("count") {
-            self.mark("(")?;
-            self.mark("*")?;
-            self.mark(")")?;
+        let output = if self.eat_keyword("count") {
+            self.expect_punct("(")?;
+            self.expect_punct("*")?;
+            self.expect_punct(")")?;
             Output::CountRow
         } else {
-            Output::Columns(self.listed(Reader::name)?)
+            Output::Columns(self.comma_separated(Parser::name)?)
         };
-        self.keyword("from")?;
+        self.expect_keyword("from")?;
         let table = self.name()?;
         if *table == *"pg_locks" {
-            return self.own_locks(&output);
+            return self.pg_locks_query(&output);
         }
         let filter = self.filter()?;
-        let locking = if self.takes("for") {
-            self.keyword("update")?;
+        let locking = if self.eat_keyword("for") {
+            self.expect_keyword("update")?;
             Some(self.locking()?)
         } else {
             None
@@ -201,11 +201,11 @@ impl<'a> Reader<'a> {
     }
 
     fn locking(&mut self) -> Result<Locking, SqlError> {
-        if self.takes("nowait") {
+        if self.eat_keyword("nowait") {
             return Ok(Locking::NoWait);
         }
-        if self.takes("skip") {
-            self.keyword("locked")?;
+        if self.eat_keyword("skip") {
+            self.expect_keyword("locked")?;
             return Ok(Locking::SkipLocked);
         }
         Ok(Locking::Wait)
@@ -220,37 +220,37 @@ impl<'a> Reader<'a> {
             "pg_advisory_xact_lock" => AdvisoryCall::TransactionLock,
             "pg_try_advisory_xact_lock" => AdvisoryCall::TryTransactionLock,
             "pg_advisory_unlock_all" => {
-                self.mark("(")?;
-                self.mark(")")?;
+                self.expect_punct("(")?;
+                self.expect_punct(")")?;
                 return Ok(Statement::Advisory(Advisory::UnlockAll));
             }
             other => return Err(SqlError::new("42883", format!("function {other} does not exist"))),
         };
-        self.mark("(")?;
-        let key = if self.takes("hashtext") {
-            self.mark("(")?;
-            let text = self.quoted()?;
-            self.mark(")")?;
+        self.expect_punct("(")?;
+        let key = if self.eat_keyword("hashtext") {
+            self.expect_punct("(")?;
+            let text = self.string_literal()?;
+            self.expect_punct(")")?;
             AdvisoryKey::Text(text)
         } else {
-            AdvisoryKey::Number(self.whole_number()?)
+            AdvisoryKey::Number(self.integer()?)
         };
-        self.mark(")")?;
+        self.expect_punct(")")?;
         Ok(Statement::Advisory(Advisory::Call(call, key)))
     }
 
     /// Parses the only supported `pg_locks` query, which counts the session's advisory locks.
-    fn own_locks(&mut self, output: &Output) -> Result<Statement, SqlError> {
-        self.keyword("where")?;
-        self.keyword("locktype")?;
-        self.mark("=")?;
-        let advisory = *self.quoted()? == *"advisory";
-        self.keyword("and")?;
-        self.keyword("pid")?;
-        self.mark("=")?;
-        self.keyword("pg_backend_pid")?;
-        self.mark("(")?;
-        self.mark(")")?;
+    fn pg_locks_query(&mut self, output: &Output) -> Result<Statement, SqlError> {
+        self.expect_keyword("where")?;
+        self.expect_keyword("locktype")?;
+        self.expect_punct("=")?;
+        let advisory = *self.string_literal()? == *"advisory";
+        self.expect_keyword("and")?;
+        self.expect_keyword("pid")?;
+        self.expect_punct("=")?;
+        self.expect_keyword("pg_backend_pid")?;
+        self.expect_punct("(")?;
+        self.expect_punct(")")?;
         if !advisory || *output != Output::CountRow {
             return Err(SqlError::unsupported("this question to pg_locks"));
         }
@@ -258,14 +258,18 @@ impl<'a> Reader<'a> {
     }
 
     fn returning(&mut self) -> Result<Output, SqlError> {
-        if self.takes("returning") { Ok(Output::Columns(self.listed(Reader::name)?)) } else { Ok(Output::Count) }
+        if self.eat_keyword("returning") {
+            Ok(Output::Columns(self.comma_separated(Parser::name)?))
+        } else {
+            Ok(Output::Count)
+        }
     }
 
     /// Parses the `WHERE` clause. It is mandatory, so that a statement cannot lock or modify every row by accident.
     fn filter(&mut self) -> Result<Vec<Condition>, SqlError> {
-        self.keyword("where")?;
+        self.expect_keyword("where")?;
         let mut conditions = vec![self.condition()?];
-        while self.takes("and") {
+        while self.eat_keyword("and") {
             conditions.push(self.condition()?);
         }
         Ok(conditions)
@@ -274,12 +278,12 @@ impl<'a> Reader<'a> {
     fn condition(&mut self) -> Result<Condition, SqlError> {
         let column = self.name()?;
         let comparison = match self.next()? {
-            Symbol::Mark("=") => Comparison::Equal,
-            Symbol::Mark("<>") => Comparison::Unequal,
-            Symbol::Mark("<") => Comparison::Less,
-            Symbol::Mark("<=") => Comparison::AtMost,
-            Symbol::Mark(">") => Comparison::Greater,
-            Symbol::Mark(">=") => Comparison::AtLeast,
+            Token::Punct("=") => Comparison::Equal,
+            Token::Punct("<>") => Comparison::NotEqual,
+            Token::Punct("<") => Comparison::Less,
+            Token::Punct("<=") => Comparison::LessOrEqual,
+            Token::Punct(">") => Comparison::Greater,
+            Token::Punct(">=") => Comparison::GreaterOrEqual,
             other => return Err(SqlError::syntax(other.text())),
         };
         Ok(Condition { column, comparison, expression: self.expression()? })
@@ -288,37 +292,37 @@ impl<'a> Reader<'a> {
     fn expression(&mut self) -> Result<Expression, SqlError> {
         let mut sum = self.term()?;
         loop {
-            let operator = match self.symbols.first() {
-                Some(Symbol::Mark("+")) => Operator::Plus,
-                Some(Symbol::Mark("-")) => Operator::Minus,
-                Some(Symbol::Mark("||")) => Operator::Concat,
+            let operator = match self.tokens.first() {
+                Some(Token::Punct("+")) => Operator::Plus,
+                Some(Token::Punct("-")) => Operator::Minus,
+                Some(Token::Punct("||")) => Operator::Concat,
                 _ => return Ok(sum),
             };
             self.next()?;
-            self.deeper()?;
+            self.descend()?;
             sum = Expression::Binary(Box::new(sum), operator, Box::new(self.term()?));
         }
     }
 
     fn term(&mut self) -> Result<Expression, SqlError> {
         match self.next()?.clone() {
-            Symbol::Number(digits) => Ok(Expression::Literal(Datum::Integer(whole(&digits, false)?))),
-            Symbol::Mark("-") => match self.next()? {
-                Symbol::Number(digits) => Ok(Expression::Literal(Datum::Integer(whole(digits, true)?))),
+            Token::Number(digits) => Ok(Expression::Literal(Datum::Integer(parse_integer(&digits, false)?))),
+            Token::Punct("-") => match self.next()? {
+                Token::Number(digits) => Ok(Expression::Literal(Datum::Integer(parse_integer(digits, true)?))),
                 other => Err(SqlError::syntax(other.text())),
             },
-            Symbol::Quoted(text) => Ok(Expression::Quoted(Arc::from(text))),
-            Symbol::Word(word) => self.named(&word),
+            Token::Quoted(text) => Ok(Expression::Quoted(Arc::from(text))),
+            Token::Word(word) => self.identifier_term(&word),
             other => Err(SqlError::syntax(other.text())),
         }
     }
 
-    fn named(&mut self, word: &str) -> Result<Expression, SqlError> {
-        let called = matches!(self.symbols.first(), Some(Symbol::Mark("(")));
-        match (word, called) {
+    fn identifier_term(&mut self, word: &str) -> Result<Expression, SqlError> {
+        let is_call = matches!(self.tokens.first(), Some(Token::Punct("(")));
+        match (word, is_call) {
             ("null", false) => Ok(Expression::Literal(Datum::Null)),
             ("interval", false) => {
-                let text = self.quoted()?;
+                let text = self.string_literal()?;
                 interval(&text).map(|micros| Expression::Literal(Datum::Interval(micros))).ok_or_else(|| {
                     SqlError::unsupported(&format!("the interval '{text}' (but '250 ms' and '5 seconds' are)"))
                 })
@@ -326,54 +330,57 @@ impl<'a> Reader<'a> {
             (_, false) if !is_reserved(word) => Ok(Expression::Column(Arc::from(word))),
             (_, false) => Err(SqlError::syntax(word)),
             ("now" | "clock_timestamp", true) => {
-                self.mark("(")?;
-                self.mark(")")?;
+                self.expect_punct("(")?;
+                self.expect_punct(")")?;
                 Ok(if word == "now" { Expression::Now } else { Expression::Clock })
             }
             ("to_timestamp", true) => {
-                self.mark("(")?;
-                let negative = self.takes_mark("-");
+                self.expect_punct("(")?;
+                let negative = self.eat_punct("-");
                 let micros = match self.next()? {
-                    Symbol::Number(digits) => micros(digits)?,
+                    Token::Number(digits) => micros(digits)?,
                     other => return Err(SqlError::syntax(other.text())),
                 };
-                self.mark(")")?;
+                self.expect_punct(")")?;
                 let micros = if negative { -micros } else { micros };
-                Ok(Expression::Literal(Datum::Instant(micros - EPOCH)))
+                Ok(Expression::Literal(Datum::Timestamp(micros - EPOCH)))
             }
             ("trim", true) => {
-                self.deeper()?;
-                self.mark("(")?;
+                self.descend()?;
+                self.expect_punct("(")?;
                 let inner = self.expression()?;
-                self.mark(")")?;
+                self.expect_punct(")")?;
                 Ok(Expression::Trim(Box::new(inner)))
             }
             (other, true) => Err(SqlError::new("42883", format!("function {other} does not exist"))),
         }
     }
 
-    fn deeper(&mut self) -> Result<(), SqlError> {
+    fn descend(&mut self) -> Result<(), SqlError> {
         self.depth += 1;
-        if self.depth > DEEPEST { Err(SqlError::new("54001", "stack depth limit exceeded")) } else { Ok(()) }
+        if self.depth > MAX_DEPTH { Err(SqlError::new("54001", "stack depth limit exceeded")) } else { Ok(()) }
     }
 
-    fn listed<T>(&mut self, mut one: impl FnMut(&mut Self) -> Result<T, SqlError>) -> Result<Vec<T>, SqlError> {
-        let mut all = vec![one(self)?];
-        while self.takes_mark(",") {
-            all.push(one(self)?);
+    fn comma_separated<T>(
+        &mut self,
+        mut parse_item: impl FnMut(&mut Self) -> Result<T, SqlError>,
+    ) -> Result<Vec<T>, SqlError> {
+        let mut items = vec![parse_item(self)?];
+        while self.eat_punct(",") {
+            items.push(parse_item(self)?);
         }
-        Ok(all)
+        Ok(items)
     }
 
-    fn next(&mut self) -> Result<&'a Symbol, SqlError> {
-        let (next, rest) = self.symbols.split_first().ok_or_else(|| SqlError::syntax(""))?;
-        self.symbols = rest;
+    fn next(&mut self) -> Result<&'a Token, SqlError> {
+        let (next, rest) = self.tokens.split_first().ok_or_else(|| SqlError::syntax(""))?;
+        self.tokens = rest;
         Ok(next)
     }
 
     fn word(&mut self) -> Result<String, SqlError> {
         match self.next()? {
-            Symbol::Word(word) => Ok(word.clone()),
+            Token::Word(word) => Ok(word.clone()),
             other => Err(SqlError::syntax(other.text())),
         }
     }
@@ -384,47 +391,47 @@ impl<'a> Reader<'a> {
         if is_reserved(&word) { Err(SqlError::syntax(&word)) } else { Ok(Arc::from(word)) }
     }
 
-    fn quoted(&mut self) -> Result<Arc<str>, SqlError> {
+    fn string_literal(&mut self) -> Result<Arc<str>, SqlError> {
         match self.next()? {
-            Symbol::Quoted(text) => Ok(Arc::from(text.as_str())),
+            Token::Quoted(text) => Ok(Arc::from(text.as_str())),
             other => Err(SqlError::syntax(other.text())),
         }
     }
 
-    fn whole_number(&mut self) -> Result<i64, SqlError> {
-        let negative = self.takes_mark("-");
+    fn integer(&mut self) -> Result<i64, SqlError> {
+        let negative = self.eat_punct("-");
         match self.next()? {
-            Symbol::Number(digits) => whole(digits, negative),
+            Token::Number(digits) => parse_integer(digits, negative),
             other => Err(SqlError::syntax(other.text())),
         }
     }
 
-    fn keyword(&mut self, wanted: &str) -> Result<(), SqlError> {
+    fn expect_keyword(&mut self, expected: &str) -> Result<(), SqlError> {
         match self.next()? {
-            Symbol::Word(word) if word == wanted => Ok(()),
+            Token::Word(word) if word == expected => Ok(()),
             other => Err(SqlError::syntax(other.text())),
         }
     }
 
-    fn mark(&mut self, wanted: &str) -> Result<(), SqlError> {
+    fn expect_punct(&mut self, expected: &str) -> Result<(), SqlError> {
         match self.next()? {
-            Symbol::Mark(mark) if *mark == wanted => Ok(()),
+            Token::Punct(punct) if *punct == expected => Ok(()),
             other => Err(SqlError::syntax(other.text())),
         }
     }
 
-    fn takes(&mut self, wanted: &str) -> bool {
-        let found = matches!(self.symbols.first(), Some(Symbol::Word(word)) if word == wanted);
+    fn eat_keyword(&mut self, expected: &str) -> bool {
+        let found = matches!(self.tokens.first(), Some(Token::Word(word)) if word == expected);
         if found {
-            self.symbols = &self.symbols[1..];
+            self.tokens = &self.tokens[1..];
         }
         found
     }
 
-    fn takes_mark(&mut self, wanted: &str) -> bool {
-        let found = matches!(self.symbols.first(), Some(Symbol::Mark(mark)) if *mark == wanted);
+    fn eat_punct(&mut self, expected: &str) -> bool {
+        let found = matches!(self.tokens.first(), Some(Token::Punct(punct)) if *punct == expected);
         if found {
-            self.symbols = &self.symbols[1..];
+            self.tokens = &self.tokens[1..];
         }
         found
     }
@@ -433,14 +440,14 @@ impl<'a> Reader<'a> {
 /// Parses a single-unit interval such as `5 seconds` into microseconds.
 fn interval(text: &str) -> Option<i64> {
     let (number, unit) = text.split_once(' ')?;
-    let each = match unit {
+    let unit_micros = match unit {
         "ms" | "millisecond" | "milliseconds" => 1_000,
         "s" | "sec" | "secs" | "second" | "seconds" => 1_000_000,
         "min" | "mins" | "minute" | "minutes" => 60_000_000,
         "h" | "hour" | "hours" => 3_600_000_000,
         _ => return None,
     };
-    number.parse::<i64>().ok()?.checked_mul(each)
+    number.parse::<i64>().ok()?.checked_mul(unit_micros)
 }
 
 /// Covers the PostgreSQL reserved words that are relevant to this grammar.
@@ -471,7 +478,7 @@ fn is_reserved(word: &str) -> bool {
     RESERVED.contains(&word)
 }
 
-fn whole(digits: &str, negative: bool) -> Result<i64, SqlError> {
+fn parse_integer(digits: &str, negative: bool) -> Result<i64, SqlError> {
     if digits.contains('.') {
         return Err(SqlError::unsupported("numbers with a fraction"));
     }
@@ -482,10 +489,9 @@ fn whole(digits: &str, negative: bool) -> Result<i64, SqlError> {
 /// Parses seconds with up to six decimal places into microseconds.
 fn micros(digits: &str) -> Result<i64, SqlError> {
     let (seconds, fraction) = digits.split_once('.').unwrap_or((digits, ""));
-    let fits = fraction.len() <= 6 && fraction.bytes().all(|byte| byte.is_ascii_digit());
-    let fraction = if fits { format!("{fraction:0<6}").parse::<i64>().ok() } else { None };
+    let is_valid = fraction.len() <= 6 && fraction.bytes().all(|byte| byte.is_ascii_digit());
+    let fraction = if is_valid { format!("{fraction:0<6}").parse::<i64>().ok() } else { None };
     let seconds = seconds.parse::<i64>().ok().and_then(|seconds| seconds.checked_mul(1_000_000));
     let total = seconds.zip(fraction).and_then(|(seconds, fraction)| seconds.checked_add(fraction));
     total.filter(|total| *total < i64::MAX / 4).ok_or_else(|| SqlError::new("22008", "timestamp out of range"))
 }
-//@ symbols tokens, Reader Parser, reader parser, DEEPEST MAX_DEPTH, takes eat_keyword, takes_mark eat_punct, Reader.mark expect_punct, mark punct, keyword expect_keyword, whole_number integer, whole parse_integer, listed comma_separated, one parse_item, all items, or_nothing ignore_conflict, sets assignments, own_locks pg_locks_query, named identifier_term, called is_call, deeper descend, quoted string_literal, wanted expected, each unit_micros, fits is_valid

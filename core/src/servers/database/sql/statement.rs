@@ -34,7 +34,7 @@ pub enum Statement {
         /// One value per target column.
         values: Vec<Expression>,
         /// `ON CONFLICT DO NOTHING`
-        or_nothing: bool,
+        ignore_conflict: bool,
         /// The `RETURNING` clause.
         returning: Output,
     },
@@ -43,7 +43,7 @@ pub enum Statement {
         /// The table.
         table: Arc<str>,
         /// Columns and their new values.
-        sets: Vec<(Arc<str>, Expression)>,
+        assignments: Vec<(Arc<str>, Expression)>,
         /// The `WHERE` conditions, joined by `AND`.
         filter: Vec<Condition>,
         /// The `RETURNING` clause.
@@ -138,15 +138,15 @@ pub enum Comparison {
     /// `=`
     Equal,
     /// `<>`
-    Unequal,
+    NotEqual,
     /// `<`
     Less,
     /// `<=`
-    AtMost,
+    LessOrEqual,
     /// `>`
     Greater,
     /// `>=`
-    AtLeast,
+    GreaterOrEqual,
 }
 
 /// A scalar expression.
@@ -219,11 +219,11 @@ impl Comparison {
     pub fn symbol(self) -> &'static str {
         match self {
             Comparison::Equal => "=",
-            Comparison::Unequal => "<>",
+            Comparison::NotEqual => "<>",
             Comparison::Less => "<",
-            Comparison::AtMost => "<=",
+            Comparison::LessOrEqual => "<=",
             Comparison::Greater => ">",
-            Comparison::AtLeast => ">=",
+            Comparison::GreaterOrEqual => ">=",
         }
     }
 }
@@ -238,4 +238,3 @@ impl Operator {
         }
     }
 }
-//@ or_nothing ignore_conflict, sets assignments, Unequal NotEqual, AtMost LessOrEqual, AtLeast GreaterOrEqual

@@ -6,10 +6,10 @@ use crate::servers::redis::number;
 use crate::wire::{Bytes, Reply};
 
 /// The maximum nesting depth of a script result.
-const DEEPEST: usize = 100;
+const MAX_DEPTH: usize = 100;
 
 /// Converts a reply to Lua. Nil becomes `false`, a status `{ok = ...}` and an error `{err = ...}`.
-pub(super) fn value_of(lua: &Lua, reply: &Reply) -> omnilua::Result<Value> {
+pub(super) fn reply_to_lua(lua: &Lua, reply: &Reply) -> omnilua::Result<Value> {
     Ok(match reply {
         Reply::Integer(number) => Value::Number(*number as f64),
         Reply::Bulk(bytes) => Value::String(lua.create_string(bytes)?),
@@ -19,7 +19,7 @@ pub(super) fn value_of(lua: &Lua, reply: &Reply) -> omnilua::Result<Value> {
         Reply::Array(items) => {
             let table = lua.create_table()?;
             for (index, item) in items.iter().enumerate() {
-                table.raw_set(index as i64 + 1, value_of(lua, item)?)?;
+                table.raw_set(index as i64 + 1, reply_to_lua(lua, item)?)?;
             }
             Value::Table(table)
         }
@@ -34,24 +34,24 @@ pub(super) fn single_field(lua: &Lua, field: &str, text: &str) -> omnilua::Resul
 }
 
 /// Creates an array of strings.
-pub(super) fn array_of(lua: &Lua, words: &[Bytes]) -> omnilua::Result<Table> {
+pub(super) fn string_array(lua: &Lua, args: &[Bytes]) -> omnilua::Result<Table> {
     let table = lua.create_table()?;
-    for (index, word) in words.iter().enumerate() {
-        table.raw_set(index as i64 + 1, lua.create_string(word)?)?;
+    for (index, arg) in args.iter().enumerate() {
+        table.raw_set(index as i64 + 1, lua.create_string(arg)?)?;
     }
     Ok(table)
 }
 
 /// Converts a script result to a reply. Numbers are truncated, and an array ends at its first nil.
-pub(super) fn reply_of(value: &Value, depth: usize) -> omnilua::Result<Reply> {
-    if depth > DEEPEST {
+pub(super) fn lua_to_reply(value: &Value, depth: usize) -> omnilua::Result<Reply> {
+    if depth > MAX_DEPTH {
         return Ok(Reply::Error("ERR reached lua stack limit".into()));
     }
     Ok(match value {
         Value::String(text) => Reply::Bulk(text.as_bytes()?),
         Value::Boolean(true) => Reply::Integer(1),
         Value::Integer(number) => Reply::Integer(*number),
-        Value::Number(number) => Reply::Integer(whole(*number)),
+        Value::Number(number) => Reply::Integer(truncate(*number)),
         Value::Table(table) => {
             if let Value::String(text) = table.raw_get("err")? {
                 return Ok(Reply::Error(one_line(&text.as_bytes()?)));
@@ -63,7 +63,7 @@ pub(super) fn reply_of(value: &Value, depth: usize) -> omnilua::Result<Reply> {
             loop {
                 match table.raw_get(items.len() as i64 + 1)? {
                     Value::Nil => return Ok(Reply::Array(items)),
-                    item => items.push(reply_of(&item, depth + 1)?),
+                    item => items.push(lua_to_reply(&item, depth + 1)?),
                 }
             }
         }
@@ -72,9 +72,9 @@ pub(super) fn reply_of(value: &Value, depth: usize) -> omnilua::Result<Reply> {
 }
 
 /// Truncates like a C cast on x86-64, where out-of-range values become `i64::MIN`.
-fn whole(number: f64) -> i64 {
-    const BEYOND: f64 = i64::MAX as f64;
-    if (-BEYOND..BEYOND).contains(&number) { number as i64 } else { i64::MIN }
+fn truncate(number: f64) -> i64 {
+    const LIMIT: f64 = i64::MAX as f64;
+    if (-LIMIT..LIMIT).contains(&number) { number as i64 } else { i64::MIN }
 }
 
 /// Replaces line breaks, which status and error replies cannot contain.
@@ -83,21 +83,19 @@ fn one_line(text: &[u8]) -> String {
 }
 
 /// Converts a string or number to a command argument. Returns `None` for other types.
-pub(super) fn word_of(value: &Value) -> omnilua::Result<Option<Bytes>> {
+pub(super) fn lua_to_arg(value: &Value) -> omnilua::Result<Option<Bytes>> {
     Ok(match value {
         Value::String(text) => Some(text.as_bytes()?.into()),
         Value::Integer(number) => Some(number.to_string().into_bytes().into()),
-        Value::Number(number) => Some(print_number(*number).into_bytes().into()),
+        Value::Number(number) => Some(format_number(*number).into_bytes().into()),
         _ => None,
     })
 }
 
 /// Formats a number like C's `%.17g`.
-pub(super) fn print_number(number: f64) -> String {
+pub(super) fn format_number(number: f64) -> String {
     if number.is_nan() {
         return if number.is_sign_negative() { "-nan" } else { "nan" }.into();
     }
-    number::print_double(number)
+    number::format_double(number)
 }
-//@ DEEPEST MAX_DEPTH, value_of reply_to_lua, array_of string_array, reply_of lua_to_reply, whole truncate, BEYOND LIMIT, word_of lua_to_arg, print_number format_number
-//@ words args, word arg

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use omnilua::{Function, Lua, LuaVersion, SandboxConfig, Table, TripReason, Value, Variadic};
 
-use super::convert::{array_of, reply_of, value_of, word_of};
+use super::convert::{lua_to_arg, lua_to_reply, reply_to_lua, string_array};
 use super::libraries;
 use crate::wire::{Bytes, Reply};
 
@@ -31,7 +31,7 @@ impl Default for ScriptBudget {
 /// Executes the commands that a script calls.
 pub(super) trait Host {
     /// Runs one command and returns its reply, which may be an error.
-    fn run(&mut self, words: Vec<Bytes>) -> Reply;
+    fn run(&mut self, args: Vec<Bytes>) -> Reply;
 }
 
 /// A script with its keys and arguments.
@@ -43,7 +43,7 @@ pub(super) struct Program<'a> {
 
 /// The result of running a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum ScriptResult {
     /// The script returned a value.
     Reply(Reply),
     /// The script raised an error.
@@ -54,7 +54,7 @@ pub(super) enum Ending {
         line: Option<i64>,
     },
     /// The script failed to compile, with this message.
-    Malformed(String),
+    CompileError(String),
 }
 
 /// The error that Redis returns after SCRIPT KILL.
@@ -87,17 +87,24 @@ pub(super) fn compile(source: &[u8]) -> Result<(), String> {
 }
 
 /// Runs a script to completion.
-pub(super) fn run(program: &Program<'_>, budget: ScriptBudget, host: &mut dyn Host) -> Ending {
+pub(super) fn run(program: &Program<'_>, budget: ScriptBudget, host: &mut dyn Host) -> ScriptResult {
     let lua = Lua::new_versioned(LuaVersion::V51);
     match run_in(&lua, program, budget, host) {
-        Ok(ending) => ending,
-        Err((error, stopped)) => Ending::Failed { error: stopped_text(&error.to_string(), stopped), line: None },
+        Ok(result) => result,
+        Err((error, trip_reason)) => {
+            ScriptResult::Failed { error: error_message(&error.to_string(), trip_reason), line: None }
+        }
     }
 }
 
-type Stopped = (omnilua::Error, Option<TripReason>);
+type SandboxError = (omnilua::Error, Option<TripReason>);
 
-fn run_in(lua: &Lua, program: &Program<'_>, budget: ScriptBudget, host: &mut dyn Host) -> Result<Ending, Stopped> {
+fn run_in(
+    lua: &Lua,
+    program: &Program<'_>,
+    budget: ScriptBudget,
+    host: &mut dyn Host,
+) -> Result<ScriptResult, SandboxError> {
     let limits = SandboxConfig {
         instruction_limit: Some(budget.instructions),
         memory_limit_bytes: Some(budget.memory),
@@ -114,41 +121,47 @@ fn run_in(lua: &Lua, program: &Program<'_>, budget: ScriptBudget, host: &mut dyn
         let redis = libraries::redis(lua)?;
         redis.set(
             "call",
-            scope.create_function(lua, |lua, words: Variadic<Value>| {
-                let reply = call(lua, &host, words)?;
-                match failure_of(&reply) {
+            scope.create_function(lua, |lua, args: Variadic<Value>| {
+                let reply = call(lua, &host, args)?;
+                match as_error_table(&reply) {
                     Some(failure) => Err(raise(lua, failure)),
                     None => Ok(reply),
                 }
             })?,
         )?;
-        redis.set("pcall", scope.create_function(lua, |lua, words: Variadic<Value>| call(lua, &host, words))?)?;
+        redis.set("pcall", scope.create_function(lua, |lua, args: Variadic<Value>| call(lua, &host, args))?)?;
         functions.get::<_, Table>("libraries")?.set("redis", redis)?;
         functions.set("source", lua.create_string(program.source)?)?;
-        functions.set("keys", array_of(lua, program.keys)?)?;
-        functions.set("arguments", array_of(lua, program.arguments)?)?;
+        functions.set("keys", string_array(lua, program.keys)?)?;
+        functions.set("arguments", string_array(lua, program.arguments)?)?;
         let results: Variadic<Value> = prelude.call(functions)?;
-        ending_of(results.into_vec())
+        parse_result(results.into_vec())
     });
     outcome.map_err(|error| (error, sandbox.tripped()))
 }
 
 /// Implements `redis.pcall`: validates the arguments and executes the command.
-fn call(lua: &Lua, host: &RefCell<&mut dyn Host>, words: Variadic<Value>) -> omnilua::Result<Value> {
-    let words = words.into_vec();
-    if words.is_empty() {
-        return value_of(lua, &Reply::Error("ERR Please specify at least one argument for this redis lib call".into()));
+fn call(lua: &Lua, host: &RefCell<&mut dyn Host>, args: Variadic<Value>) -> omnilua::Result<Value> {
+    let args = args.into_vec();
+    if args.is_empty() {
+        return reply_to_lua(
+            lua,
+            &Reply::Error("ERR Please specify at least one argument for this redis lib call".into()),
+        );
     }
-    let words: omnilua::Result<Option<Vec<Bytes>>> = words.iter().map(word_of).collect();
-    let Some(words) = words? else {
-        return value_of(lua, &Reply::Error("ERR Lua redis lib command arguments must be strings or integers".into()));
+    let args: omnilua::Result<Option<Vec<Bytes>>> = args.iter().map(lua_to_arg).collect();
+    let Some(args) = args? else {
+        return reply_to_lua(
+            lua,
+            &Reply::Error("ERR Lua redis lib command arguments must be strings or integers".into()),
+        );
     };
-    let reply = host.borrow_mut().run(words);
-    value_of(lua, &reply)
+    let reply = host.borrow_mut().run(args);
+    reply_to_lua(lua, &reply)
 }
 
 /// Returns `value` as a table if it is an error reply.
-fn failure_of(value: &Value) -> Option<&Table> {
+fn as_error_table(value: &Value) -> Option<&Table> {
     let Value::Table(table) = value else { return None };
     matches!(table.raw_get("err"), Ok(Value::String(_))).then_some(table)
 }
@@ -160,7 +173,7 @@ fn raise(lua: &Lua, failure: &Table) -> omnilua::Error {
 }
 
 /// Parses the prelude's return values.
-fn ending_of(results: Vec<Value>) -> omnilua::Result<Ending> {
+fn parse_result(results: Vec<Value>) -> omnilua::Result<ScriptResult> {
     let mut results = results.into_iter();
     let kind = match results.next() {
         Some(Value::String(kind)) => kind.as_bytes()?,
@@ -168,7 +181,7 @@ fn ending_of(results: Vec<Value>) -> omnilua::Result<Ending> {
     };
     let result = results.next().unwrap_or(Value::Nil);
     Ok(match (kind.as_slice(), &result) {
-        (b"done", _) => Ending::Reply(reply_of(&result, 0)?),
+        (b"done", _) => ScriptResult::Reply(lua_to_reply(&result, 0)?),
         (b"failed", Value::Table(failure)) => {
             let error = text(&failure.raw_get("err")?)?;
             let line = match failure.raw_get("line")? {
@@ -176,10 +189,10 @@ fn ending_of(results: Vec<Value>) -> omnilua::Result<Ending> {
                 Value::Number(line) => Some(line as i64),
                 _ => None,
             };
-            Ending::Failed { error, line }
+            ScriptResult::Failed { error, line }
         }
-        (b"failed", _) => Ending::Failed { error: "ERR unknown error".into(), line: None },
-        _ => Ending::Malformed(text(&result)?),
+        (b"failed", _) => ScriptResult::Failed { error: "ERR unknown error".into(), line: None },
+        _ => ScriptResult::CompileError(text(&result)?),
     })
 }
 
@@ -191,12 +204,10 @@ fn text(value: &Value) -> omnilua::Result<String> {
 }
 
 /// Formats an interpreter error. Real Redis replies BUSY until SCRIPT KILL; the instruction limit simulates that kill.
-fn stopped_text(error: &str, stopped: Option<TripReason>) -> String {
-    match stopped {
+fn error_message(error: &str, trip_reason: Option<TripReason>) -> String {
+    match trip_reason {
         Some(TripReason::Instructions) => KILLED.into(),
         Some(TripReason::Memory) => "ERR not enough memory".into(),
         None => format!("ERR {error}"),
     }
 }
-//@ Ending ScriptResult, ending result, Malformed CompileError, Stopped SandboxError, stopped trip_reason, failure_of as_error_table, ending_of parse_result, stopped_text error_message
-//@ least min, words args

@@ -19,26 +19,26 @@ pub(super) fn functions(lua: &Lua) -> omnilua::Result<Table> {
     let libraries = lua.create_table()?;
     for name in NOT_MODELLED {
         let missing = lua.create_table()?;
-        let behaviour = lua.create_table()?;
-        let refuse = lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> {
+        let metatable = lua.create_table()?;
+        let unsupported = lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> {
             Err(LuaError::runtime(format_args!("the library '{name}' is not modelled")).into())
         })?;
-        behaviour.set("__index", refuse)?;
-        missing.set_metatable(Some(&behaviour))?;
+        metatable.set("__index", unsupported)?;
+        missing.set_metatable(Some(&metatable))?;
         libraries.set(*name, missing)?;
     }
-    let mathematics = lua.create_table()?;
+    let math = lua.create_table()?;
     for name in TRANSCENDENTAL {
-        let refuse = lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> {
+        let unsupported = lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> {
             Err(LuaError::runtime(format_args!("math.{name} is not modelled: its result differs between platforms"))
                 .into())
         })?;
-        mathematics.set(*name, refuse)?;
+        math.set(*name, unsupported)?;
     }
-    add_random(lua, &mathematics)?;
+    add_random(lua, &math)?;
     let functions = lua.create_table()?;
     functions.set("libraries", libraries)?;
-    functions.set("mathematics", mathematics)?;
+    functions.set("mathematics", math)?;
     functions.set("nan", f64::NAN)?;
     Ok(functions)
 }
@@ -63,15 +63,15 @@ pub(super) fn redis(lua: &Lua) -> omnilua::Result<Table> {
     redis.set("REDIS_VERSION", "7.0.15")?;
     let sha1hex = |lua: &Lua, arguments: Variadic<Value>| match arguments.into_vec().as_slice() {
         [argument] => {
-            let bytes = super::convert::word_of(argument)?.unwrap_or_else(|| "".into());
+            let bytes = super::convert::lua_to_arg(argument)?.unwrap_or_else(|| "".into());
             Ok(Value::String(lua.create_string(script_digest(&bytes))?))
         }
         _ => Err(LuaError::runtime(format_args!("wrong number of arguments")).into()),
     };
     redis.set("sha1hex", lua.create_function(sha1hex)?)?;
-    redis.set("error_reply", lua.create_function(|lua, arguments| single_text(lua, arguments, error_table))?)?;
+    redis.set("error_reply", lua.create_function(|lua, arguments| with_string_arg(lua, arguments, error_table))?)?;
     let status = |lua: &Lua, text: &str| single_field(lua, "ok", text);
-    redis.set("status_reply", lua.create_function(move |lua, arguments| single_text(lua, arguments, status))?)?;
+    redis.set("status_reply", lua.create_function(move |lua, arguments| with_string_arg(lua, arguments, status))?)?;
     let log = |_: &Lua, arguments: Variadic<Value>| match arguments.into_vec().len() {
         0 | 1 => Err(LuaError::runtime(format_args!("redis.log() requires two arguments or more.")).into()),
         _ => Ok(()),
@@ -84,7 +84,7 @@ pub(super) fn redis(lua: &Lua) -> omnilua::Result<Table> {
     Ok(redis)
 }
 
-fn single_text(
+fn with_string_arg(
     lua: &Lua,
     arguments: Variadic<Value>,
     make: impl Fn(&Lua, &str) -> omnilua::Result<Value>,
@@ -103,17 +103,17 @@ fn error_table(lua: &Lua, text: &str) -> omnilua::Result<Value> {
 }
 
 /// Adds `math.random` and `math.randomseed` using Redis's `drand48` generator. Each script starts with the same seed.
-fn add_random(lua: &Lua, mathematics: &Table) -> omnilua::Result<()> {
-    const START: u64 = 0x1234_abcd_330e;
-    const LOW: u64 = 0x330e;
-    const MOST: u64 = i32::MAX as u64;
-    let state = std::rc::Rc::new(Cell::new(START));
+fn add_random(lua: &Lua, math: &Table) -> omnilua::Result<()> {
+    const DEFAULT_SEED: u64 = 0x1234_abcd_330e;
+    const SEED_LOW_BITS: u64 = 0x330e;
+    const RAND_MAX: u64 = i32::MAX as u64;
+    let state = std::rc::Rc::new(Cell::new(DEFAULT_SEED));
     let next = state.clone();
     let random = move |_: &Lua, bounds: Variadic<f64>| {
         next.set(next.get().wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & 0xffff_ffff_ffff);
-        let share = ((next.get() >> 17) % MOST) as f64 / MOST as f64;
+        let fraction = ((next.get() >> 17) % RAND_MAX) as f64 / RAND_MAX as f64;
         let (low, high) = match *bounds.into_vec().as_slice() {
-            [] => return Ok(share),
+            [] => return Ok(fraction),
             [high] => (1.0, high),
             [low, high] => (low, high),
             _ => return Err(LuaError::runtime(format_args!("wrong number of arguments")).into()),
@@ -121,13 +121,12 @@ fn add_random(lua: &Lua, mathematics: &Table) -> omnilua::Result<()> {
         if low > high {
             return Err(LuaError::runtime(format_args!("bad argument #1 to 'random' (interval is empty)")).into());
         }
-        Ok((share * (high - low + 1.0)).floor() + low)
+        Ok((fraction * (high - low + 1.0)).floor() + low)
     };
-    mathematics.set("random", lua.create_function(random)?)?;
+    math.set("random", lua.create_function(random)?)?;
     let seed = move |_: &Lua, seed: f64| {
-        state.set(((seed as i64 as u64 & 0xffff_ffff) << 16) | LOW);
+        state.set(((seed as i64 as u64 & 0xffff_ffff) << 16) | SEED_LOW_BITS);
         Ok(())
     };
-    mathematics.set("randomseed", lua.create_function(seed)?)
+    math.set("randomseed", lua.create_function(seed)?)
 }
-//@ behaviour metatable, refuse unsupported, mathematics math, single_text with_string_arg, START DEFAULT_SEED, LOW SEED_LOW_BITS, MOST RAND_MAX, share fraction

@@ -10,77 +10,75 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use super::pattern::{EndShape, Piece, Shape};
+use super::pattern::{SymbolicReply, SymbolicResult, Term};
 use crate::servers::redis::data::Bytes;
 
 /// The node count at which the cache is cleared.
-const MOST_NODES: usize = 50_000;
+const MAX_NODES: usize = 50_000;
 
 /// The maximum number of distinct replies stored for one command.
-const MOST_BRANCHES: usize = 4_096;
+const MAX_BRANCHES: usize = 4_096;
 
 /// The known continuations of a script run.
 #[derive(Debug)]
-pub(super) enum Path {
+pub(super) enum Trace {
     /// The script ends with this result.
-    End(EndShape),
+    End(SymbolicResult),
     /// The script executes a command and branches on its reply.
-    Command { words: Vec<Piece>, branches: BTreeMap<Shape, Path> },
+    Command { args: Vec<Term>, branches: BTreeMap<SymbolicReply, Trace> },
 }
 
 /// One command of a run and its reply.
-pub(super) type Step = (Vec<Piece>, Shape);
+pub(super) type Step = (Vec<Term>, SymbolicReply);
 
 /// The traces, keyed by script digest and then by the EVAL arguments from `numkeys` onwards.
 #[derive(Debug, Default)]
 pub(super) struct Memo {
-    paths: BTreeMap<Bytes, BTreeMap<Vec<Piece>, Path>>,
+    traces: BTreeMap<Bytes, BTreeMap<Vec<Term>, Trace>>,
     nodes: usize,
 }
 
 impl Memo {
     /// Returns the trace for a script and its arguments.
-    pub(super) fn find(&self, digest: &Bytes, words: &[Piece]) -> Option<&Path> {
-        self.paths.get(digest)?.get(words)
+    pub(super) fn find(&self, digest: &Bytes, args: &[Term]) -> Option<&Trace> {
+        self.traces.get(digest)?.get(args)
     }
 
     /// Stores a complete run.
-    pub(super) fn learn(&mut self, digest: &Bytes, words: Vec<Piece>, steps: Vec<Step>, ending: EndShape) {
-        if self.nodes >= MOST_NODES {
+    pub(super) fn insert(&mut self, digest: &Bytes, args: Vec<Term>, steps: Vec<Step>, result: SymbolicResult) {
+        if self.nodes >= MAX_NODES {
             *self = Memo::default();
         }
-        match self.paths.entry(digest.clone()).or_default().entry(words) {
-            Entry::Occupied(known) => self.nodes += extend(known.into_mut(), steps, ending),
-            Entry::Vacant(place) => {
+        match self.traces.entry(digest.clone()).or_default().entry(args) {
+            Entry::Occupied(known) => self.nodes += extend(known.into_mut(), steps, result),
+            Entry::Vacant(entry) => {
                 self.nodes += steps.len() + 1;
-                place.insert(path_of(steps, ending));
+                entry.insert(linear_trace(steps, result));
             }
         }
     }
 }
 
-fn path_of(steps: Vec<Step>, ending: EndShape) -> Path {
-    steps.into_iter().rev().fold(Path::End(ending), |rest, (words, reply)| Path::Command {
-        words,
+fn linear_trace(steps: Vec<Step>, result: SymbolicResult) -> Trace {
+    steps.into_iter().rev().fold(Trace::End(result), |rest, (args, reply)| Trace::Command {
+        args,
         branches: BTreeMap::from([(reply, rest)]),
     })
 }
 
 /// Merges a run into a trace and returns the number of new nodes.
-fn extend(path: &mut Path, steps: Vec<Step>, ending: EndShape) -> usize {
+fn extend(trace: &mut Trace, steps: Vec<Step>, result: SymbolicResult) -> usize {
     let mut steps = steps.into_iter();
-    let Path::Command { branches, .. } = path else { return 0 };
+    let Trace::Command { branches, .. } = trace else { return 0 };
     let Some((_, reply)) = steps.next() else { return 0 };
     if let Some(rest) = branches.get_mut(&reply) {
-        return extend(rest, steps.collect(), ending);
+        return extend(rest, steps.collect(), result);
     }
-    if branches.len() == MOST_BRANCHES {
+    if branches.len() == MAX_BRANCHES {
         return 0;
     }
     let steps: Vec<Step> = steps.collect();
     let nodes = steps.len() + 1;
-    branches.insert(reply, path_of(steps, ending));
+    branches.insert(reply, linear_trace(steps, result));
     nodes
 }
-//@ MOST_NODES MAX_NODES, MOST_BRANCHES MAX_BRANCHES, Path Trace, path trace, paths traces, learn insert, ending result, path_of linear_trace, place entry, known entry
-//@ words args

@@ -13,27 +13,27 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::Role;
-use super::call::{Answer, Call, Words};
+use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
 use super::data::Bytes;
-use super::error::Refusal;
+use super::error::CommandError;
 use super::number;
 use super::settings::Memory;
 use crate::wire::{Reply, script_digest};
-use engine::Ending;
+use engine::ScriptResult;
 use memo::Memo;
-use run::{Rules, Run};
+use run::{Run, ScriptState};
 
 /// The Lua runtime: resource limits and a memoization cache. Clones share the cache, which never affects results.
 #[derive(Clone, Debug)]
 pub struct Scripting {
     budget: ScriptBudget,
     /// `None` disables memoization.
-    library: Option<Arc<Mutex<Library>>>,
+    cache: Option<Arc<Mutex<Cache>>>,
 }
 
 #[derive(Debug, Default)]
-struct Library {
+struct Cache {
     digests: BTreeMap<Bytes, Bytes>,
     /// The result of [`pattern::literals`] for each script digest.
     literals: BTreeMap<Bytes, Option<Vec<Bytes>>>,
@@ -41,11 +41,11 @@ struct Library {
 }
 
 /// The size at which per-script caches are cleared, in case a lock generates a new script for each acquisition.
-const MOST_DIGESTS: usize = 1_000;
+const MAX_CACHED_SCRIPTS: usize = 1_000;
 
 impl Default for Scripting {
     fn default() -> Scripting {
-        Scripting { budget: ScriptBudget::default(), library: Some(Arc::default()) }
+        Scripting { budget: ScriptBudget::default(), cache: Some(Arc::default()) }
     }
 }
 
@@ -65,116 +65,116 @@ impl Scripting {
     }
 
     /// Creates a runtime that interprets every call. Tests use it as the reference for memoization.
-    pub fn without_memory(budget: ScriptBudget) -> Scripting {
-        Scripting { budget, library: None }
+    pub fn without_memoization(budget: ScriptBudget) -> Scripting {
+        Scripting { budget, cache: None }
     }
 
-    fn library(&self) -> Option<MutexGuard<'_, Library>> {
+    fn cache(&self) -> Option<MutexGuard<'_, Cache>> {
         // Poisoning is harmless because only complete runs are inserted.
-        self.library.as_ref().map(|library| library.lock().unwrap_or_else(PoisonError::into_inner))
+        self.cache.as_ref().map(|cache| cache.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Returns the script's SHA-1 digest in hexadecimal.
     fn digest(&self, source: &[u8]) -> Bytes {
-        let Some(mut library) = self.library() else { return script_digest(source).into() };
-        if let Some(digest) = library.digests.get(source) {
+        let Some(mut cache) = self.cache() else { return script_digest(source).into() };
+        if let Some(digest) = cache.digests.get(source) {
             return digest.clone();
         }
-        if library.digests.len() >= MOST_DIGESTS {
-            library.digests.clear();
+        if cache.digests.len() >= MAX_CACHED_SCRIPTS {
+            cache.digests.clear();
         }
         let digest = Bytes::from(script_digest(source));
-        library.digests.insert(source.into(), digest.clone());
+        cache.digests.insert(source.into(), digest.clone());
         digest
     }
 }
 
 /// A script's optional `#!lua flags=...` line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Header<'a> {
+struct Shebang<'a> {
     /// The source after the shebang. It keeps the newline to preserve line numbers.
     body: &'a [u8],
     /// Whether there is a shebang. If so, write checks happen before the script starts instead of at its first write.
-    is_declared: bool,
+    is_present: bool,
     no_writes: bool,
     allow_oom: bool,
 }
 
-impl Header<'_> {
-    fn parse(source: &[u8]) -> Result<Header<'_>, Refusal> {
-        let mut header = Header { body: source, ..Header::default() };
-        let Some(rest) = source.strip_prefix(b"#!") else { return Ok(header) };
+impl Shebang<'_> {
+    fn parse(source: &[u8]) -> Result<Shebang<'_>, CommandError> {
+        let mut shebang = Shebang { body: source, ..Shebang::default() };
+        let Some(rest) = source.strip_prefix(b"#!") else { return Ok(shebang) };
         let Some(end) = rest.iter().position(|byte| *byte == b'\n') else {
             return Err("ERR Invalid script shebang".into());
         };
         let line = String::from_utf8_lossy(&rest[..end]);
-        let mut words = line.split_whitespace();
-        let engine = words.next().unwrap_or_default();
+        let mut args = line.split_whitespace();
+        let engine = args.next().unwrap_or_default();
         if engine != "lua" {
             return Err(format!("ERR Unexpected engine in script shebang: {engine}").into());
         }
-        for word in words {
-            let Some(flags) = word.strip_prefix("flags=") else {
-                return Err(format!("ERR Unknown lua shebang option: {word}").into());
+        for arg in args {
+            let Some(flags) = arg.strip_prefix("flags=") else {
+                return Err(format!("ERR Unknown lua shebang option: {arg}").into());
             };
             for flag in flags.split(',').filter(|flag| !flag.is_empty()) {
                 match flag {
-                    "no-writes" => header.no_writes = true,
-                    "allow-oom" => header.allow_oom = true,
+                    "no-writes" => shebang.no_writes = true,
+                    "allow-oom" => shebang.allow_oom = true,
                     "allow-stale" | "no-cluster" | "allow-cross-slot-keys" => {}
                     _ => return Err(format!("ERR Unexpected flag in script shebang: {flag}").into()),
                 }
             }
         }
-        header.body = &rest[end..];
-        header.is_declared = true;
-        Ok(header)
+        shebang.body = &rest[end..];
+        shebang.is_present = true;
+        Ok(shebang)
     }
 }
 
 impl Call<'_> {
-    pub(super) fn eval(&mut self, verb: Verb, words: Words<'_>) -> Answer {
+    pub(super) fn eval(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let by_digest = matches!(verb, Verb::Evalsha | Verb::EvalshaRo);
-        if by_digest && words[1].len() != 40 {
-            return Err(Refusal::NO_SCRIPT);
+        if by_digest && args[1].len() != 40 {
+            return Err(CommandError::NO_SCRIPT);
         }
-        let keys = number::integer(&words[2]).ok_or(Refusal::NOT_INTEGER)?;
-        if keys > words.len() as i64 - 3 {
+        let keys = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
+        if keys > args.len() as i64 - 3 {
             return Err("ERR Number of keys can't be greater than number of args".into());
         }
         let keys = usize::try_from(keys).map_err(|_| "ERR Number of keys can't be negative")?;
         let (digest, source) = if by_digest {
-            let digest = Bytes::from(words[1].to_ascii_lowercase());
-            let source = self.redis.scripts.get(&digest).cloned().ok_or(Refusal::NO_SCRIPT)?;
+            let digest = Bytes::from(args[1].to_ascii_lowercase());
+            let source = self.redis.scripts.get(&digest).cloned().ok_or(CommandError::NO_SCRIPT)?;
             (digest, Some(source))
         } else {
-            (self.redis.scripting.digest(&words[1]), None)
+            (self.redis.scripting.digest(&args[1]), None)
         };
-        let header = Header::parse(source.as_deref().unwrap_or(&words[1]))?;
+        let shebang = Shebang::parse(source.as_deref().unwrap_or(&args[1]))?;
         let is_read_only = matches!(verb, Verb::EvalRo | Verb::EvalshaRo);
-        if header.is_declared {
-            self.check_declared(&header, is_read_only)?;
+        if shebang.is_present {
+            self.check_flags(&shebang, is_read_only)?;
         }
-        let rules = Rules::new(&header, is_read_only);
-        let run = Run { digest: &digest, body: header.body, words: &words[2..], keys, rules };
+        let state = ScriptState::new(&shebang, is_read_only);
+        let run = Run { digest: &digest, body: shebang.body, args: &args[2..], keys, state };
         let reply = match self.run_script(run) {
-            Ending::Reply(reply) => reply,
-            Ending::Failed { error, line } => {
-                let digest = digest.text();
-                let place = line.map_or(String::new(), |line| format!(" script: {digest}, on @user_script:{line}."));
-                Reply::Error(error + &place)
+            ScriptResult::Reply(reply) => reply,
+            ScriptResult::Failed { error, line } => {
+                let digest = digest.to_string_lossy();
+                let location = line.map_or(String::new(), |line| format!(" script: {digest}, on @user_script:{line}."));
+                Reply::Error(error + &location)
             }
-            Ending::Malformed(problem) => return Err(malformed(&problem)),
+            ScriptResult::CompileError(message) => return Err(compile_error(&message)),
         };
         if source.is_none() && !self.redis.scripts.contains_key(&digest) {
-            Arc::make_mut(&mut self.redis.scripts).insert(digest, words[1].clone());
+            Arc::make_mut(&mut self.redis.scripts).insert(digest, args[1].clone());
         }
         Ok(reply)
     }
 
     /// Checks a script's declared flags against the server state.
-    fn check_declared(&self, header: &Header<'_>, is_read_only: bool) -> Result<(), Refusal> {
-        if !header.no_writes {
+    fn check_flags(&self, shebang: &Shebang<'_>, is_read_only: bool) -> Result<(), CommandError> {
+        if !shebang.no_writes {
             if is_read_only {
                 return Err("ERR Can not execute a script with write flag using *_ro command.".into());
             }
@@ -183,7 +183,7 @@ impl Call<'_> {
             }
             self.check_write()?;
         }
-        if self.redis.settings.memory == Memory::Full && !header.allow_oom && !header.no_writes {
+        if self.redis.settings.memory == Memory::Full && !shebang.allow_oom && !shebang.no_writes {
             return Err(
                 "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'".into()
             );
@@ -191,21 +191,21 @@ impl Call<'_> {
         Ok(())
     }
 
-    pub(super) fn script(&mut self, words: Words<'_>) -> Answer {
-        match words[1].to_ascii_uppercase().as_slice() {
+    pub(super) fn script(&mut self, args: Args<'_>) -> CommandResult {
+        match args[1].to_ascii_uppercase().as_slice() {
             b"LOAD" => {
-                let header = Header::parse(&words[2])?;
-                engine::compile(header.body).map_err(|problem| malformed(&problem))?;
-                let digest = self.redis.scripting.digest(&words[2]);
-                Arc::make_mut(&mut self.redis.scripts).insert(digest.clone(), words[2].clone());
+                let shebang = Shebang::parse(&args[2])?;
+                engine::compile(shebang.body).map_err(|message| compile_error(&message))?;
+                let digest = self.redis.scripting.digest(&args[2]);
+                Arc::make_mut(&mut self.redis.scripts).insert(digest.clone(), args[2].clone());
                 Ok(Reply::bulk(&*digest))
             }
             b"EXISTS" => {
                 let known = |digest: &[u8]| self.redis.scripts.contains_key(digest.to_ascii_lowercase().as_slice());
-                Ok(Reply::Array(words[2..].iter().map(|digest| Reply::Integer(known(digest).into())).collect()))
+                Ok(Reply::Array(args[2..].iter().map(|digest| Reply::Integer(known(digest).into())).collect()))
             }
-            b"FLUSH" => match words.get(2).map(|word| word.to_ascii_uppercase()).as_deref() {
-                None | Some(b"ASYNC" | b"SYNC") if words.len() <= 3 => {
+            b"FLUSH" => match args.get(2).map(|arg| arg.to_ascii_uppercase()).as_deref() {
+                None | Some(b"ASYNC" | b"SYNC") if args.len() <= 3 => {
                     self.redis.flush_scripts();
                     Ok(Reply::ok())
                 }
@@ -217,8 +217,6 @@ impl Call<'_> {
     }
 }
 
-fn malformed(problem: &str) -> Refusal {
-    format!("ERR Error compiling script (new function): {problem}").into()
+fn compile_error(message: &str) -> CommandError {
+    format!("ERR Error compiling script (new function): {message}").into()
 }
-//@ Library Cache, library cache, MOST_DIGESTS MAX_CACHED_SCRIPTS, without_memory without_memoization, Header Shebang, header shebang, is_declared is_present, check_declared check_flags, place location, malformed compile_error, problem message
-//@ words args, word arg

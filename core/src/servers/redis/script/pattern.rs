@@ -9,32 +9,32 @@
 //! `KEYS[n]`, `ARGV[n]`, locals, plain literals, `==`, `~=`, `and`, `or`, `not`, `if` and `return`. It rejects loops,
 //! arithmetic, ordering comparisons, concatenation and library calls.
 
-use super::engine::Ending;
+use super::engine::ScriptResult;
 use crate::wire::{Bytes, Reply};
 
 /// A symbolic or concrete string.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Piece {
+pub(super) enum Term {
     /// An index into the current run's [`Symbols`].
     Symbol(u16),
-    Fixed(Bytes),
+    Concrete(Bytes),
 }
 
 /// A reply whose strings and integers are [`Term`]s.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Shape {
-    Integer(Piece),
-    Bulk(Piece),
-    Array(Vec<Shape>),
+pub(super) enum SymbolicReply {
+    Integer(Term),
+    Bulk(Term),
+    Array(Vec<SymbolicReply>),
     /// A status, error or nil reply, which is always concrete.
     Plain(Reply),
 }
 
 /// A script result whose reply is symbolic.
 #[derive(Clone, Debug)]
-pub(super) enum EndShape {
-    Reply(Shape),
-    Other(Ending),
+pub(super) enum SymbolicResult {
+    Reply(SymbolicReply),
+    Other(ScriptResult),
 }
 
 /// The symbol table of one run.
@@ -42,103 +42,103 @@ pub(super) enum EndShape {
 pub(super) struct Symbols {
     strings: Vec<Bytes>,
     /// Set if the script is not equality-only, in which case every term is concrete.
-    looks_inside: bool,
+    is_concrete: bool,
 }
 
 impl Symbols {
     /// Creates a table from the result of [`literals`].
     pub(super) fn new(literals: Option<&[Bytes]>) -> Symbols {
         /// Enough for the keys, arguments and replies of most runs.
-        const FEW: usize = 6;
+        const EXTRA_CAPACITY: usize = 6;
         let known = literals.unwrap_or_default();
-        let mut strings = Vec::with_capacity(known.len() + FEW);
+        let mut strings = Vec::with_capacity(known.len() + EXTRA_CAPACITY);
         strings.extend_from_slice(known);
-        Symbols { strings, looks_inside: literals.is_none() }
+        Symbols { strings, is_concrete: literals.is_none() }
     }
 
     /// Converts a key or argument to a term, allocating a symbol if the string is new.
-    pub(super) fn given(&mut self, string: &Bytes) -> Piece {
-        self.symbol(string, || string.clone())
+    pub(super) fn intern(&mut self, string: &Bytes) -> Term {
+        self.intern_with(string, || string.clone())
     }
 
     /// Converts a string produced by the script. One that has no symbol must be a constant.
-    pub(super) fn sent(&self, string: &[u8]) -> Piece {
+    pub(super) fn lookup(&self, string: &[u8]) -> Term {
         match self.find(string) {
-            Some(symbol) if !self.looks_inside => Piece::Symbol(symbol),
-            _ => Piece::Fixed(string.into()),
+            Some(symbol) if !self.is_concrete => Term::Symbol(symbol),
+            _ => Term::Concrete(string.into()),
         }
     }
 
     /// Converts a command's reply, allocating symbols for new strings.
-    pub(super) fn received(&mut self, reply: &Reply) -> Shape {
+    pub(super) fn intern_reply(&mut self, reply: &Reply) -> SymbolicReply {
         match reply {
             Reply::Integer(number) => {
                 let digits = number.to_string();
-                Shape::Integer(self.symbol(digits.as_bytes(), || digits.as_str().into()))
+                SymbolicReply::Integer(self.intern_with(digits.as_bytes(), || digits.as_str().into()))
             }
-            Reply::Bulk(bytes) => Shape::Bulk(self.symbol(bytes, || bytes.as_slice().into())),
-            Reply::Array(items) => Shape::Array(items.iter().map(|item| self.received(item)).collect()),
-            Reply::Status(_) | Reply::Error(_) | Reply::Nil | Reply::NilArray => Shape::Plain(reply.clone()),
+            Reply::Bulk(bytes) => SymbolicReply::Bulk(self.intern_with(bytes, || bytes.as_slice().into())),
+            Reply::Array(items) => SymbolicReply::Array(items.iter().map(|item| self.intern_reply(item)).collect()),
+            Reply::Status(_) | Reply::Error(_) | Reply::Nil | Reply::NilArray => SymbolicReply::Plain(reply.clone()),
         }
     }
 
     /// Converts the script's result.
-    pub(super) fn ended(&self, ending: &Ending) -> EndShape {
-        match ending {
-            Ending::Reply(reply) => EndShape::Reply(self.returned(reply)),
-            other => EndShape::Other(other.clone()),
+    pub(super) fn lookup_result(&self, result: &ScriptResult) -> SymbolicResult {
+        match result {
+            ScriptResult::Reply(reply) => SymbolicResult::Reply(self.lookup_reply(reply)),
+            other => SymbolicResult::Other(other.clone()),
         }
     }
 
-    fn returned(&self, reply: &Reply) -> Shape {
+    fn lookup_reply(&self, reply: &Reply) -> SymbolicReply {
         match reply {
-            Reply::Integer(number) => Shape::Integer(self.sent(number.to_string().as_bytes())),
-            Reply::Bulk(bytes) => Shape::Bulk(self.sent(bytes)),
-            Reply::Array(items) => Shape::Array(items.iter().map(|item| self.returned(item)).collect()),
-            Reply::Status(_) | Reply::Error(_) | Reply::Nil | Reply::NilArray => Shape::Plain(reply.clone()),
+            Reply::Integer(number) => SymbolicReply::Integer(self.lookup(number.to_string().as_bytes())),
+            Reply::Bulk(bytes) => SymbolicReply::Bulk(self.lookup(bytes)),
+            Reply::Array(items) => SymbolicReply::Array(items.iter().map(|item| self.lookup_reply(item)).collect()),
+            Reply::Status(_) | Reply::Error(_) | Reply::Nil | Reply::NilArray => SymbolicReply::Plain(reply.clone()),
         }
     }
 
     /// Returns the value of a term in this run.
-    pub(super) fn string<'a>(&'a self, piece: &'a Piece) -> &'a Bytes {
-        match piece {
-            Piece::Symbol(symbol) => &self.strings[usize::from(*symbol)],
-            Piece::Fixed(string) => string,
+    pub(super) fn resolve<'a>(&'a self, term: &'a Term) -> &'a Bytes {
+        match term {
+            Term::Symbol(symbol) => &self.strings[usize::from(*symbol)],
+            Term::Concrete(string) => string,
         }
     }
 
     /// Returns the value of a symbolic result in this run.
-    pub(super) fn ending(&self, shape: &EndShape) -> Ending {
-        match shape {
-            EndShape::Reply(shape) => Ending::Reply(self.reply(shape)),
-            EndShape::Other(ending) => ending.clone(),
+    pub(super) fn resolve_result(&self, symbolic: &SymbolicResult) -> ScriptResult {
+        match symbolic {
+            SymbolicResult::Reply(symbolic) => ScriptResult::Reply(self.resolve_reply(symbolic)),
+            SymbolicResult::Other(result) => result.clone(),
         }
     }
 
-    fn reply(&self, shape: &Shape) -> Reply {
-        match shape {
-            Shape::Integer(piece) => {
-                let digits = std::str::from_utf8(self.string(piece)).ok().and_then(|digits| digits.parse().ok());
+    fn resolve_reply(&self, symbolic: &SymbolicReply) -> Reply {
+        match symbolic {
+            SymbolicReply::Integer(term) => {
+                let digits = std::str::from_utf8(self.resolve(term)).ok().and_then(|digits| digits.parse().ok());
                 Reply::Integer(digits.expect("an integer term resolves to digits"))
             }
-            Shape::Bulk(piece) => Reply::Bulk(self.string(piece).to_vec()),
-            Shape::Array(items) => Reply::Array(items.iter().map(|item| self.reply(item)).collect()),
-            Shape::Plain(reply) => reply.clone(),
+            SymbolicReply::Bulk(term) => Reply::Bulk(self.resolve(term).to_vec()),
+            SymbolicReply::Array(items) => Reply::Array(items.iter().map(|item| self.resolve_reply(item)).collect()),
+            SymbolicReply::Plain(reply) => reply.clone(),
         }
     }
 
     fn find(&self, string: &[u8]) -> Option<u16> {
-        self.strings.iter().position(|known| **known == *string).map(|place| place as u16)
+        self.strings.iter().position(|known| **known == *string).map(|position| position as u16)
     }
 
-    fn symbol(&mut self, string: &[u8], own: impl FnOnce() -> Bytes) -> Piece {
+    fn intern_with(&mut self, string: &[u8], to_owned: impl FnOnce() -> Bytes) -> Term {
         // Far more than any lock script needs. Further strings stay concrete.
-        const MOST_SYMBOLS: usize = 1_000;
-        if self.looks_inside || self.strings.len() >= MOST_SYMBOLS {
-            return Piece::Fixed(own());
+        const MAX_SYMBOLS: usize = 1_000;
+        if self.is_concrete || self.strings.len() >= MAX_SYMBOLS {
+            return Term::Concrete(to_owned());
         }
-        Piece::Symbol(self.find(string).unwrap_or_else(|| {
-            self.strings.push(own());
+        Term::Symbol(self.find(string).unwrap_or_else(|| {
+            self.strings.push(to_owned());
             self.strings.len() as u16 - 1
         }))
     }
@@ -151,25 +151,25 @@ pub(super) fn literals(source: &[u8]) -> Option<Vec<Bytes>> {
     let mut locals: Vec<&str> = Vec::new();
     let mut literals: Vec<Bytes> = Vec::new();
     for (index, token) in tokens.iter().enumerate() {
-        let before = index.checked_sub(1).map(|before| &tokens[before]);
+        let previous = index.checked_sub(1).map(|previous| &tokens[previous]);
         let next = tokens.get(index + 1);
         match token {
             Token::Literal(text) => literals.push((*text).into()),
             Token::Name(name) => match *name {
                 "if" | "then" | "else" | "elseif" | "end" | "return" | "and" | "or" | "not" | "local" | "nil"
                 | "true" | "false" => {}
-                "redis" if next == Some(&Token::Sign(".")) => {}
-                "call" | "pcall" if before == Some(&Token::Sign(".")) && next == Some(&Token::Sign("(")) => {}
-                "KEYS" | "ARGV" if next == Some(&Token::Sign("[")) => {}
-                name if before == Some(&Token::Name("local")) => locals.push(name),
-                name if before != Some(&Token::Sign(".")) && locals.contains(&name) => {}
+                "redis" if next == Some(&Token::Punct(".")) => {}
+                "call" | "pcall" if previous == Some(&Token::Punct(".")) && next == Some(&Token::Punct("(")) => {}
+                "KEYS" | "ARGV" if next == Some(&Token::Punct("[")) => {}
+                name if previous == Some(&Token::Name("local")) => locals.push(name),
+                name if previous != Some(&Token::Punct(".")) && locals.contains(&name) => {}
                 _ => return None,
             },
-            Token::Sign("[") if !matches!(before, Some(Token::Name("KEYS" | "ARGV"))) => return None,
-            Token::Sign(".") if before != Some(&Token::Name("redis")) => return None,
+            Token::Punct("[") if !matches!(previous, Some(Token::Name("KEYS" | "ARGV"))) => return None,
+            Token::Punct(".") if previous != Some(&Token::Name("redis")) => return None,
             // Calls through a local variable are not analyzed.
-            Token::Sign("(") if matches!(before, Some(Token::Name(name)) if locals.contains(name)) => return None,
-            Token::Sign(_) => {}
+            Token::Punct("(") if matches!(previous, Some(Token::Name(name)) if locals.contains(name)) => return None,
+            Token::Punct(_) => {}
         }
     }
     Some(literals)
@@ -180,12 +180,12 @@ enum Token<'a> {
     Name(&'a str),
     /// A string without its quotes, or an integer.
     Literal(&'a str),
-    Sign(&'static str),
+    Punct(&'static str),
 }
 
 /// Tokenizes a script. Returns `None` on any token that an equality-only script cannot contain.
 fn tokens(source: &str) -> Option<Vec<Token<'_>>> {
-    const SIGNS: [&str; 10] = ["==", "~=", "=", "(", ")", "[", "]", ",", ";", "."];
+    const PUNCTUATION: [&str; 10] = ["==", "~=", "=", "(", ")", "[", "]", ",", ";", "."];
     let mut tokens: Vec<Token> = Vec::new();
     let mut rest = source.trim_start();
     while let Some(first) = rest.chars().next() {
@@ -217,11 +217,11 @@ fn tokens(source: &str) -> Option<Vec<Token<'_>>> {
             }
             (Token::Literal(&text[..end]), end + 2)
         } else {
-            let sign = SIGNS.into_iter().find(|sign| rest.starts_with(sign))?;
+            let punct = PUNCTUATION.into_iter().find(|punct| rest.starts_with(punct))?;
             if rest.starts_with("..") {
                 return None;
             }
-            (Token::Sign(sign), sign.len())
+            (Token::Punct(punct), punct.len())
         };
         tokens.push(token);
         rest = rest[length..].trim_start();
@@ -233,19 +233,19 @@ fn tokens(source: &str) -> Option<Vec<Token<'_>>> {
 mod tests {
     use super::*;
 
-    fn compares(source: &str) -> bool {
+    fn is_equality_only(source: &str) -> bool {
         literals(source.as_bytes()).is_some()
     }
 
     #[test]
-    fn a_script_that_only_compares_is_told_from_one_that_looks_inside() {
-        assert!(compares(
+    fn detects_equality_only_scripts() {
+        assert!(is_equality_only(
             "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) else return 0 end"
         ));
-        assert!(compares(
+        assert!(is_equality_only(
             "local ok = redis.call('SET', KEYS[1], ARGV[1], 'NX') -- take it\nif not ok then return nil end\nreturn 1"
         ));
-        for looks_inside in [
+        for source in [
             "return redis.call('SET', KEYS[1], ARGV[1] .. 'x')",
             "return tonumber(ARGV[1]) + 1",
             "if redis.call('GET', KEYS[1]) < ARGV[1] then return 1 end",
@@ -261,20 +261,18 @@ mod tests {
             "return {ARGV[1]}",
             "return -1",
         ] {
-            assert!(!compares(looks_inside), "{looks_inside}");
+            assert!(!is_equality_only(source), "{source}");
         }
     }
 
     #[test]
-    fn equal_strings_are_one_symbol_and_a_literal_is_known_from_an_argument() {
+    fn equal_strings_share_a_symbol() {
         let literals = literals(b"return redis.call('SET', KEYS[1], 30)").expect("the script is equality-only");
         let mut symbols = Symbols::new(Some(&literals));
-        assert_eq!(symbols.given(&"lock".into()), Piece::Symbol(3));
-        assert_eq!(symbols.given(&"30".into()), Piece::Symbol(2), "an argument equal to a literal shares its symbol");
-        assert_eq!(symbols.given(&"lock".into()), Piece::Symbol(3));
-        assert_eq!(symbols.received(&Reply::Integer(30)), Shape::Integer(Piece::Symbol(2)));
-        assert_eq!(symbols.received(&Reply::Bulk(b"30".to_vec())), Shape::Bulk(Piece::Symbol(2)));
+        assert_eq!(symbols.intern(&"lock".into()), Term::Symbol(3));
+        assert_eq!(symbols.intern(&"30".into()), Term::Symbol(2), "an argument equal to a literal shares its symbol");
+        assert_eq!(symbols.intern(&"lock".into()), Term::Symbol(3));
+        assert_eq!(symbols.intern_reply(&Reply::Integer(30)), SymbolicReply::Integer(Term::Symbol(2)));
+        assert_eq!(symbols.intern_reply(&Reply::Bulk(b"30".to_vec())), SymbolicReply::Bulk(Term::Symbol(2)));
     }
 }
-//@ Piece Term, piece term, Fixed Concrete, Shape SymbolicReply, shape symbolic, EndShape SymbolicResult, Symbols.looks_inside is_concrete, looks_inside source, FEW EXTRA_CAPACITY, given intern, sent lookup, received intern_reply, ended lookup_result, returned lookup_reply, Symbols.string resolve, Symbols.ending resolve_result, ending result, Symbols.reply resolve_reply, Symbols.symbol intern_with, own to_owned, MOST_SYMBOLS MAX_SYMBOLS, Sign Punct, SIGNS PUNCTUATION, sign punct, before previous, compares is_equality_only, a_script_that_only_compares_is_told_from_one_that_looks_inside detects_equality_only_scripts, equal_strings_are_one_symbol_and_a_literal_is_known_from_an_argument equal_strings_share_a_symbol
-//@ place position

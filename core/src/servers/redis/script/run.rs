@@ -1,23 +1,23 @@
 //! Runs a script against a server, from the memoization cache where possible.
 
-use super::engine::{self, Ending, Host, KILLED, Program};
-use super::memo::Path;
-use super::pattern::{self, Piece, Symbols};
-use super::{Header, Library, MOST_DIGESTS, Scripting};
-use crate::servers::redis::call::{Call, Context, Words};
+use super::engine::{self, Host, KILLED, Program, ScriptResult};
+use super::memo::Trace;
+use super::pattern::{self, Symbols, Term};
+use super::{Cache, MAX_CACHED_SCRIPTS, Scripting, Shebang};
+use crate::servers::redis::call::{Args, Call, Context};
 use crate::servers::redis::command_table::Spec;
 use crate::servers::redis::data::Bytes;
 use crate::servers::redis::dispatch::look_up;
-use crate::servers::redis::error::Refusal;
+use crate::servers::redis::error::CommandError;
 use crate::servers::redis::outcome::Outcome;
 use crate::servers::redis::settings::Memory;
 use crate::wire::Reply;
 
 /// The permissions and counters of a running script.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Rules {
+pub(super) struct ScriptState {
     pub(super) may_write: bool,
-    pub(super) may_grow_when_full: bool,
+    pub(super) allow_oom: bool,
     /// After its first write, a script is no longer subject to OOM errors.
     has_written: bool,
     /// The number of commands executed so far.
@@ -25,14 +25,14 @@ pub(super) struct Rules {
 }
 
 /// The number of commands after which a script is killed. The instruction limit does not cover the cost of commands.
-const MOST_COMMANDS: u32 = 1_000;
+const MAX_COMMANDS: u32 = 1_000;
 
-impl Rules {
+impl ScriptState {
     /// Derives the permissions from the shebang. `is_read_only` is set for EVAL_RO and EVALSHA_RO.
-    pub(super) fn new(header: &Header<'_>, is_read_only: bool) -> Rules {
-        Rules {
-            may_write: !is_read_only && !header.no_writes,
-            may_grow_when_full: header.allow_oom,
+    pub(super) fn new(shebang: &Shebang<'_>, is_read_only: bool) -> ScriptState {
+        ScriptState {
+            may_write: !is_read_only && !shebang.no_writes,
+            allow_oom: shebang.allow_oom,
             has_written: false,
             commands: 0,
         }
@@ -44,107 +44,113 @@ pub(super) struct Run<'a> {
     pub(super) digest: &'a Bytes,
     pub(super) body: &'a [u8],
     /// The EVAL arguments from `numkeys` onwards.
-    pub(super) words: Words<'a>,
+    pub(super) args: Args<'a>,
     pub(super) keys: usize,
-    pub(super) rules: Rules,
+    pub(super) state: ScriptState,
 }
 
 impl Call<'_> {
     /// Runs a script to completion.
-    pub(super) fn run_script(&mut self, mut run: Run<'_>) -> Ending {
-        let outside = std::mem::replace(&mut self.context, Context::Script);
+    pub(super) fn run_script(&mut self, mut run: Run<'_>) -> ScriptResult {
+        let outer_context = std::mem::replace(&mut self.context, Context::Script);
         let scripting = self.redis.scripting.clone();
-        let ending = match scripting.library() {
+        let result = match scripting.cache() {
             None => self.interpret(&scripting, &mut run, Vec::new()).1,
-            Some(mut library) => self.recall(&scripting, &mut run, &mut library),
+            Some(mut cache) => self.run_memoized(&scripting, &mut run, &mut cache),
         };
-        self.context = outside;
-        ending
+        self.context = outer_context;
+        result
     }
 
-    fn recall(&mut self, scripting: &Scripting, run: &mut Run<'_>, library: &mut Library) -> Ending {
-        let Library { memo, literals, .. } = library;
-        if literals.len() >= MOST_DIGESTS {
+    fn run_memoized(&mut self, scripting: &Scripting, run: &mut Run<'_>, cache: &mut Cache) -> ScriptResult {
+        let Cache { memo, literals, .. } = cache;
+        if literals.len() >= MAX_CACHED_SCRIPTS {
             literals.clear();
         }
         let known = literals.entry(run.digest.clone()).or_insert_with(|| pattern::literals(run.body));
         let mut symbols = Symbols::new(known.as_deref());
         // `numkeys` determines how the other arguments are split, so it must stay concrete.
-        let keys = Piece::Fixed(run.words[0].clone());
-        let pieces: Vec<Piece> =
-            std::iter::once(keys).chain(run.words[1..].iter().map(|word| symbols.given(word))).collect();
-        let mut given = Vec::with_capacity(2);
-        let mut path = memo.find(run.digest, &pieces);
-        while let Some(known) = path {
-            let (words, branches) = match known {
-                Path::End(shape) => return symbols.ending(shape),
-                Path::Command { words, branches } => (words, branches),
+        let keys = Term::Concrete(run.args[0].clone());
+        let terms: Vec<Term> =
+            std::iter::once(keys).chain(run.args[1..].iter().map(|arg| symbols.intern(arg))).collect();
+        let mut replies = Vec::with_capacity(2);
+        let mut trace = memo.find(run.digest, &terms);
+        while let Some(known) = trace {
+            let (args, branches) = match known {
+                Trace::End(symbolic) => return symbols.resolve_result(symbolic),
+                Trace::Command { args, branches } => (args, branches),
             };
-            let words: Vec<Bytes> = words.iter().map(|word| symbols.string(word).clone()).collect();
-            let reply = self.run_from_script(&words, &mut run.rules);
-            path = branches.get(&symbols.received(&reply));
-            given.push(reply);
+            let args: Vec<Bytes> = args.iter().map(|arg| symbols.resolve(arg).clone()).collect();
+            let reply = self.run_from_script(&args, &mut run.state);
+            trace = branches.get(&symbols.intern_reply(&reply));
+            replies.push(reply);
         }
-        let (steps, ending) = self.interpret(scripting, run, given);
+        let (steps, result) = self.interpret(scripting, run, replies);
         let mut symbols = Symbols::new(known.as_deref());
-        run.words[1..].iter().for_each(|word| drop(symbols.given(word)));
+        run.args[1..].iter().for_each(|arg| drop(symbols.intern(arg)));
         let steps = steps
             .into_iter()
-            .map(|(words, reply)| (words.iter().map(|word| symbols.sent(word)).collect(), symbols.received(&reply)))
+            .map(|(args, reply)| (args.iter().map(|arg| symbols.lookup(arg)).collect(), symbols.intern_reply(&reply)))
             .collect();
-        memo.learn(run.digest, pieces, steps, symbols.ended(&ending));
-        ending
+        memo.insert(run.digest, terms, steps, symbols.lookup_result(&result));
+        result
     }
 
     /// Interprets a script. Its first commands have already been executed and get their results from `replies`.
-    fn interpret(&mut self, scripting: &Scripting, run: &mut Run<'_>, given: Vec<Reply>) -> (Vec<Command>, Ending) {
-        let (keys, arguments) = run.words[1..].split_at(run.keys);
+    fn interpret(
+        &mut self,
+        scripting: &Scripting,
+        run: &mut Run<'_>,
+        replies: Vec<Reply>,
+    ) -> (Vec<Command>, ScriptResult) {
+        let (keys, arguments) = run.args[1..].split_at(run.keys);
         let program = Program { source: run.body, keys, arguments };
-        let mut recorder = Recorder { call: self, rules: &mut run.rules, given: given.into_iter(), steps: Vec::new() };
-        let ending = engine::run(&program, scripting.budget, &mut recorder);
-        (recorder.steps, ending)
+        let mut recorder =
+            Recorder { call: self, state: &mut run.state, replies: replies.into_iter(), steps: Vec::new() };
+        let result = engine::run(&program, scripting.budget, &mut recorder);
+        (recorder.steps, result)
     }
 
     /// Runs one command of a script.
-    fn run_from_script(&mut self, words: Words<'_>, rules: &mut Rules) -> Reply {
-        match self.admit_from_script(words, rules) {
-            Err(refusal) => refusal.reply(),
-            Ok(spec) => match self.run(spec, words) {
+    fn run_from_script(&mut self, args: Args<'_>, state: &mut ScriptState) -> Reply {
+        match self.validate_script_command(args, state) {
+            Err(error) => error.into_reply(),
+            Ok(spec) => match self.run(spec, args) {
                 Ok(Outcome::Reply(reply)) => reply,
                 Ok(_) => unreachable!("blocking and subscription commands are flagged noscript"),
-                Err(refusal) => refusal.reply(),
+                Err(error) => error.into_reply(),
             },
         }
     }
 
-    fn admit_from_script(&self, words: Words<'_>, rules: &mut Rules) -> Result<&'static Spec, Refusal> {
-        rules.commands += 1;
-        if rules.commands > MOST_COMMANDS {
+    fn validate_script_command(&self, args: Args<'_>, state: &mut ScriptState) -> Result<&'static Spec, CommandError> {
+        state.commands += 1;
+        if state.commands > MAX_COMMANDS {
             return Err(KILLED.into());
         }
-        let spec = look_up(words).map_err(|refusal| {
-            Refusal::from(match refusal.0.starts_with("ERR wrong number") {
+        let spec = look_up(args).map_err(|error| {
+            CommandError::from(match error.0.starts_with("ERR wrong number") {
                 true => "ERR Wrong number of args calling Redis command from script",
                 false => "ERR Unknown Redis command called from script",
             })
         })?;
-        if spec.flags.is_barred_from_scripts() {
+        if spec.flags.is_noscript() {
             return Err("ERR This Redis command is not allowed from script".into());
         }
         if spec.flags.writes() {
-            if !rules.may_write {
+            if !state.may_write {
                 return Err("ERR Write commands are not allowed from read-only scripts.".into());
             }
             self.check_write()?;
         }
         if self.redis.settings.memory == Memory::Full
-            && spec.flags.grows()
-            && !rules.has_written
-            && !rules.may_grow_when_full
+            && spec.flags.denies_oom()
+            && !state.has_written
+            && !state.allow_oom
         {
-            return Err(Refusal::OUT_OF_MEMORY);
+            return Err(CommandError::OUT_OF_MEMORY);
         }
-        rules.has_written |= spec.flags.writes();
+        state.has_written |= spec.flags.writes();
         Ok(spec)
     }
 }
@@ -155,20 +161,18 @@ type Command = (Vec<Bytes>, Reply);
 /// Executes a script's commands and records them for memoization.
 struct Recorder<'a, 'b> {
     call: &'a mut Call<'b>,
-    rules: &'a mut Rules,
-    given: std::vec::IntoIter<Reply>,
+    state: &'a mut ScriptState,
+    replies: std::vec::IntoIter<Reply>,
     steps: Vec<Command>,
 }
 
 impl Host for Recorder<'_, '_> {
-    fn run(&mut self, words: Vec<Bytes>) -> Reply {
-        let reply = match self.given.next() {
+    fn run(&mut self, args: Vec<Bytes>) -> Reply {
+        let reply = match self.replies.next() {
             Some(reply) => reply,
-            None => self.call.run_from_script(&words, self.rules),
+            None => self.call.run_from_script(&args, self.state),
         };
-        self.steps.push((words, reply.clone()));
+        self.steps.push((args, reply.clone()));
         reply
     }
 }
-//@ Rules ScriptState, rules state, may_grow_when_full allow_oom, MOST_COMMANDS MAX_COMMANDS, header shebang, outside outer_context, ending result, library cache, recall run_memoized, pieces terms, given replies, path trace, shape symbolic, admit_from_script validate_script_command
-//@ words args, word arg, refusal error
