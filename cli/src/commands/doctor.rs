@@ -31,7 +31,7 @@ pub fn doctor(language: Language) -> Result<Exit, CliError> {
     status(&mut doc, "PostgreSQL", postgresql.map(|path| Text::same(path.display().to_string())), Some("postgresql"));
     status(&mut doc, "PgBouncer", pgbouncer.map(Text::same), None);
     for name in ["Kubernetes", "Consul"] {
-        row(&mut doc, &format!("{FAINT}-{FAINT:#}"), name, &tr!("simulation only", "仅支持模拟"));
+        row(&mut doc, &format!("{DIM}-{DIM:#}"), name, &tr!("simulation only", "仅支持模拟"));
     }
 
     Output::stdout().write(&doc.finish())?;
@@ -41,11 +41,11 @@ pub fn doctor(language: Language) -> Result<Exit, CliError> {
 /// Adds the result of one probe. `package` is the Debian package to suggest if the error does not name one.
 fn status(doc: &mut Document, name: &str, probe: Result<Text, LiveError>, package: Option<&str>) {
     let (problem, packages) = match probe {
-        Ok(details) => return row(doc, &format!("{FINE}✓{FINE:#}"), name, &details),
+        Ok(details) => return row(doc, &format!("{SUCCESS}✓{SUCCESS:#}"), name, &details),
         Err(LiveError::NotInstalled { packages, .. }) => (tr!("not installed", "未安装"), Some(packages)),
         Err(error) => (error.message(), package),
     };
-    row(doc, &format!("{ALARM}✗{ALARM:#}"), name, &problem);
+    row(doc, &format!("{ERROR}✗{ERROR:#}"), name, &problem);
     if let Some(packages) = packages {
         row(doc, " ", "", &Text::same(format!("Debian/Ubuntu: apt-get install {packages}")));
     }

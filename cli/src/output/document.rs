@@ -35,7 +35,7 @@ impl Document {
         if !self.text.is_empty() {
             self.line("");
         }
-        self.line(&format!("{STRONG}{}{STRONG:#}", self.localize(heading)));
+        self.line(&format!("{BOLD}{}{BOLD:#}", self.localize(heading)));
     }
 
     /// Appends a wrapped paragraph, unless it is empty.

@@ -7,7 +7,7 @@ use crate::output::terminal::BOLD;
 
 /// Formats the line, without a trailing newline.
 pub fn subject(title: &Text, scenario: &str, lock: &str, language: Language) -> String {
-    let bold = |text: &str| format!("{STRONG}{text}{STRONG:#}");
+    let bold = |text: &str| format!("{BOLD}{text}{BOLD:#}");
     let line = tr!(
         "Scenario: {title} ({scenario}), lock: {lock}",
         "场景：{title}（{scenario}），锁：{lock}",

@@ -16,7 +16,7 @@ pub struct FaultInfo {
 impl FaultInfo {
     /// Returns a short description.
     pub fn summary(&self) -> Text {
-        Text::new(self.english(), self.chinese())
+        Text::new(self.en, self.zh)
     }
 }
 

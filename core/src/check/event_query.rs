@@ -22,7 +22,7 @@ struct NamedEvent {
 
 /// Returns each event name, without the client prefix, and its description.
 pub fn event_names() -> impl Iterator<Item = (&'static str, Text)> {
-    NAMED_EVENTS.iter().map(|named_event| (named_event.name, Text::new(named_event.english(), named_event.chinese())))
+    NAMED_EVENTS.iter().map(|named_event| (named_event.name, Text::new(named_event.en, named_event.zh)))
 }
 
 /// Returns whether `history` contains an event that matches `name`, such as `A.write-refused` or `any.acquired`.

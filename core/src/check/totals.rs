@@ -117,7 +117,7 @@ impl TotalInfo {
 
     /// Returns the definition.
     pub fn description(&self) -> Text {
-        Text::new(self.english(), self.chinese())
+        Text::new(self.en, self.zh)
     }
 }
 

@@ -82,7 +82,7 @@ mod tests {
 
     #[test]
     fn describes_the_completed_layers() {
-        let coverage = |faults, choices| Cost::new(faults, choices, Time::START).coverage().english();
+        let coverage = |faults, choices| Cost::new(faults, choices, Time::START).coverage().english().to_owned();
         assert_eq!(coverage(0, 0), "no runs yet");
         assert_eq!(coverage(1, 0), "all fault-free runs");
         let one = "all fault-free runs, and runs with 1 fault and default scheduling";

@@ -39,11 +39,16 @@ fn run_with_faults(faults: &str, expected: &str) -> (Report, Vec<String>) {
     let run = support::run(&scenario, "token-lua");
     let report = check(&run.history);
     let differences = scenario.expectations[0].compare(&report, &run.history).differences;
-    (report, differences.into_iter().map(|difference| difference.english()).collect())
+    (report, differences.into_iter().map(|difference| difference.english().to_owned()).collect())
 }
 
 fn reasons(faults: &str) -> Vec<String> {
-    run_with_faults(faults, "").0.ineffective_faults.into_iter().map(|fault| fault.reason.english()).collect()
+    run_with_faults(faults, "")
+        .0
+        .ineffective_faults
+        .into_iter()
+        .map(|fault| fault.reason.english().to_owned())
+        .collect()
 }
 
 #[test]

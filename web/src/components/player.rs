@@ -85,7 +85,8 @@ pub fn Player(properties: &PlayerProperties) -> Html {
                 <span class="zoom" role="group" aria-label={messages.zoom}>
                     { button(messages.zoom_out, Icon::ZoomOut, "zoom-out",
                         Action::Viewport(ViewportAction::ZoomOut), viewport.is_full()) }
-                    { button(messages.zoom_in, Icon::ZoomIn, "zoom-in", Action::Viewport(ViewportAction::ZoomIn), false) }
+                    { button(messages.zoom_in, Icon::ZoomIn, "zoom-in",
+                        Action::Viewport(ViewportAction::ZoomIn), false) }
                     { button(messages.zoom_reset, Icon::ResetZoom, "zoom-reset",
                         Action::Viewport(ViewportAction::ResetZoom), viewport.is_full()) }
                 </span>

@@ -9,7 +9,6 @@ use locklab_core::sim::FaultClass;
 use locklab_core::tr;
 
 use super::MAX_FILE_BYTES;
-use crate::messages::fault_class;
 
 /// Describes how `spec`, which produced `scenario`, differs from the original scenario.
 pub fn changes(spec: &RunSpec, scenario: &Scenario) -> Text {
@@ -30,7 +29,9 @@ fn text_edits(original: &Scenario, edited: &Scenario) -> Vec<Text> {
         let [before, after] = [original, edited]
             .map(|scenario| scenario.faults.iter().filter(|fault| fault_class(fault, true) == Some(class)).count());
         if before != after {
-            parts.push(Text::from_fn(|language| format!("{} {before} → {after}", fault_class(class, language))));
+            parts.push(Text::from_fn(|language| {
+                format!("{} {before} → {after}", crate::messages::fault_class(class, language))
+            }));
         }
     }
     if parts.is_empty() { vec![tr!("scenario text", "场景文本")] } else { parts }

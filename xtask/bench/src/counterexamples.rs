@@ -44,8 +44,8 @@ pub fn measure() -> anyhow::Result<Vec<Measurement>> {
         ("token-lua, pause=1", pause, "token-lua", "pause=1"),
     ] {
         for retry in RETRIES {
-            let text =
-                scenario::set(text, &format!("retry={retry}")).map_err(|error| anyhow!(error.message.english()))?;
+            let text = scenario::set(text, &format!("retry={retry}"))
+                .map_err(|error| anyhow!(error.message.english().to_owned()))?;
             let case = Case::new("bench/counterexample", &text, lock, faults, Property::MutualExclusion)?;
             measurements.push(measure_case(name, retry, &case)?);
         }

@@ -32,7 +32,7 @@ pub fn measure(cores: usize) -> anyhow::Result<Sample> {
     let model = RiskModel::parse("model", MODEL, |log| Err(Text::same(log)))?;
     let stopwatch = Stopwatch::start();
     let risk = Sampler::new(&scenario, lock, model, &[Property::MutualExclusion], 1);
-    let risk = risk.map_err(|error| anyhow!(error.reason.english()))?;
+    let risk = risk.map_err(|error| anyhow!(error.reason.english().to_owned()))?;
     let runs_per_core = RUNS.div_ceil(cores as u64);
     let completed: u64 = std::thread::scope(|scope| {
         let runs = |core: u64| (core * runs_per_core).min(RUNS)..((core + 1) * runs_per_core).min(RUNS);

@@ -116,7 +116,7 @@ impl Client {
             Output::Event(event) => {
                 ClientOutput::Event(encode_event(now, EventKind::Client { client: self.id, event }))
             }
-            Output::Choose { label, count } => ClientOutput::Choose { kind: label.into(), count },
+            Output::Choose { label, count } => ClientOutput::Choose { kind: label, count },
             Output::Wait { until } => ClientOutput::Wait(until),
         })
     }

@@ -109,28 +109,3 @@ pub enum ClientOutput {
     /// The process is exiting because of an error.
     Failed(String),
 }
-
-/// The kinds of nondeterministic choice that a client makes.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ChoiceKind {
-    /// The random part of a delay.
-    Jitter,
-    /// The order of nodes.
-    NodeOrder,
-}
-
-impl From<ChoiceKind> for ChoiceKind {
-    fn from(label: ChoiceKind) -> ChoiceKind {
-        if label == ChoiceKind::NodeOrder { ChoiceKind::NodeOrder } else { ChoiceKind::Jitter }
-    }
-}
-
-impl From<ChoiceKind> for ChoiceKind {
-    fn from(kind: ChoiceKind) -> ChoiceKind {
-        match kind {
-            ChoiceKind::Jitter => ChoiceKind::Jitter,
-            ChoiceKind::NodeOrder => ChoiceKind::NodeOrder,
-        }
-    }
-}

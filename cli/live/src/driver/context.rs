@@ -140,7 +140,7 @@ macro_rules! delegate_to_context {
         }
 
         fn freeze(&mut self, client: ClientId, frozen: bool) -> Result<(), LiveError> {
-            self.context.freeze(client, frozen)
+            self.context.set_paused(client, frozen)
         }
 
         fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
@@ -153,7 +153,7 @@ macro_rules! delegate_to_context {
             _request: RequestId,
             operation: &ResourceRequest,
         ) -> Result<Outcome, LiveError> {
-            Ok(self.context.answer(client, operation))
+            Ok(self.context.access_resource(client, operation))
         }
     };
 }

@@ -104,7 +104,7 @@ mod tests {
         for mode in ["require", "verify-ca", "verify-full"] {
             let error = PostgresEndpoint::parse(&format!("postgres://me@localhost?sslmode={mode}")).unwrap_err();
             assert!(error.is_bad_input() && error.to_string().contains("requires TLS"), "{error}");
-            let hint = error.hint().unwrap().english();
+            let hint = error.hint().unwrap().english().to_owned();
             assert!(hint.contains("remove sslmode") && hint.contains("ssh -L 15432:127.0.0.1:5432 HOST"), "{hint}");
         }
     }

@@ -203,7 +203,7 @@ fn remaining_lease_sql(now: Time) -> String {
     let run = EPOCH.saturating_add_unsigned(now.0);
     format!(
         "(extract(epoch FROM lock_until - CASE WHEN lock_until < to_timestamp({EPOCH} / 1000000) + interval \
-         '{LONGEST_RUN}' THEN to_timestamp({run} / 1000000.0) ELSE clock_timestamp() END) * 1000000)::bigint"
+         '{MAX_RUN_INTERVAL}' THEN to_timestamp({run} / 1000000.0) ELSE clock_timestamp() END) * 1000000)::bigint"
     )
 }
 

@@ -175,7 +175,7 @@ fn write(file: &Path, text: &str) -> std::io::Result<()> {
 }
 
 fn application_name(client: Option<ClientId>) -> String {
-    client.map_or_else(|| OPERATOR.into(), |client| format!("{CLIENT}{}", client.0))
+    client.map_or_else(|| OPERATOR.into(), |client| format!("{CLIENT_PREFIX}{}", client.0))
 }
 
 fn parse_application_name(name: &str) -> Option<Option<ClientId>> {

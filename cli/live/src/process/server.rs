@@ -57,7 +57,7 @@ impl ServerProcess {
             let failure = match process.try_wait() {
                 Ok(Some(status)) => status.to_string(),
                 _ if is_ready(process.id()) => return Ok(()),
-                _ if Instant::now() > deadline => format!("not ready after {PATIENCE:?}"),
+                _ if Instant::now() > deadline => format!("not ready after {IO_TIMEOUT:?}"),
                 _ => {
                     thread::sleep(POLL_INTERVAL);
                     continue;

@@ -126,7 +126,7 @@ impl LiveClient {
                 let EventKind::Client { event, .. } = parse_event(&json)? else { return Err(invalid_event(&json)) };
                 Output::Event(event)
             }
-            ClientOutput::Choose { kind, count } => Output::Choose { label: kind.into(), count },
+            ClientOutput::Choose { kind, count } => Output::Choose { label: kind, count },
             ClientOutput::Wait(until) => Output::Wait { until },
             ClientOutput::Failed(reason) => return Err(LiveError::Internal(reason)),
         })

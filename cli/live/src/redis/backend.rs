@@ -121,7 +121,7 @@ impl RedisBackend {
     fn reply(&mut self, client: ClientId, link: usize, connection: ConnectionId) -> Result<Reply, LiveError> {
         let reply = self.client(client).links[link]
             .receive(connection, IO_TIMEOUT)?
-            .ok_or_else(|| LiveError::Internal(format!("no reply from a server within {PATIENCE:?}")))?;
+            .ok_or_else(|| LiveError::Internal(format!("no reply from a server within {IO_TIMEOUT:?}")))?;
         guard_error(&reply).map_or(Ok(reply), Err)
     }
 

@@ -126,7 +126,7 @@ mod tests {
     fn tls_url_is_rejected_with_a_workaround() {
         let error = RedisEndpoint::parse("rediss://:secret@localhost").unwrap_err();
         assert!(error.is_bad_input() && error.to_string().contains("requires TLS"), "{error}");
-        let hint = error.hint().unwrap().english();
+        let hint = error.hint().unwrap().english().to_owned();
         assert!(hint.contains("use redis://") && hint.contains("ssh -L 16379:127.0.0.1:6379 HOST"), "{hint}");
     }
 }

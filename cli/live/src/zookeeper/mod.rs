@@ -82,7 +82,7 @@ impl ZooKeeper {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, free_port()?));
         let configuration = format!(
             "tickTime={tick}\nclientPort={port}\nclientPortAddress=127.0.0.1\ndataDir={data}\n\
-             minSessionTimeout={shortest}\nmaxSessionTimeout={LONGEST}\nmaxClientCnxns=0\n",
+             minSessionTimeout={shortest}\nmaxSessionTimeout={MAX_SESSION_TIMEOUT_MS}\nmaxClientCnxns=0\n",
             tick = TICK.as_millis(),
             shortest = 2 * TICK.as_millis(),
             port = address.port(),

@@ -106,7 +106,7 @@ impl Prompter {
     }
 
     fn heading(&self, text: &Text) {
-        let _ = writeln!(anstream::stderr(), "\n{STRONG}{}{STRONG:#}", text.in_language(self.language));
+        let _ = writeln!(anstream::stderr(), "\n{BOLD}{}{BOLD:#}", text.in_language(self.language));
     }
 
     fn print(&self, text: &Text) {

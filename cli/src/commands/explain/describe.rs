@@ -112,7 +112,7 @@ pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), CliError> {
 
 pub fn entry(doc: &mut Document, topic: Topic, entry: &Entry) {
     title(doc, &entry.name, &entry.summary);
-    doc.line(&format!("{FAINT}{}{FAINT:#}", doc.localize(&topic.heading())));
+    doc.line(&format!("{DIM}{}{DIM:#}", doc.localize(&topic.heading())));
 }
 
 /// Lists how a library preset differs from its base lock.

@@ -29,8 +29,8 @@ pub fn append(doc: &mut Document, markdown: &Text) {
             // Chinese lines are joined without a space.
             Event::SoftBreak if !text.ends_with(|last: char| last.width() == Some(2)) => text.push(' '),
             Event::HardBreak => text.push('\n'),
-            Event::Start(Tag::Emphasis | Tag::Strong) => text.push_str(&format!("{STRONG}")),
-            Event::End(TagEnd::Emphasis | TagEnd::Strong) => text.push_str(&format!("{STRONG:#}")),
+            Event::Start(Tag::Emphasis | Tag::Strong) => text.push_str(&format!("{BOLD}")),
+            Event::End(TagEnd::Emphasis | TagEnd::Strong) => text.push_str(&format!("{BOLD:#}")),
             Event::Start(Tag::List(first_number)) => lists.push(first_number),
             Event::End(TagEnd::List(_)) => _ = lists.pop(),
             Event::Start(Tag::Item) => marker = next_marker(&mut lists),

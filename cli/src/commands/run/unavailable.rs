@@ -97,7 +97,7 @@ mod tests {
             let mut errors = ServerErrors::default();
             errors.record("a".to_owned(), server_error("no Redis")).expect("server errors are recorded");
             match errors.into_error(executed) {
-                Some(CliError::Server { message, .. }) => message.english(),
+                Some(CliError::Server { message, .. }) => message.english().to_owned(),
                 other => panic!("{other:?}"),
             }
         };

@@ -21,7 +21,7 @@ const MAX_DETAILED_CELLS: usize = 24;
 pub(super) fn render(view: &View) -> Result<String, CliError> {
     let mut document = Document::new(view.language);
     if let Some(warning) = messages::stopped(view.report) {
-        document.line(&format!("{ALARM}{}{ALARM:#}\n", document.localize(&warning)));
+        document.line(&format!("{ERROR}{}{ERROR:#}\n", document.localize(&warning)));
     }
     let cells: Vec<_> = view.report.cells().collect();
     if let [(row, cell)] = cells[..] {
@@ -54,7 +54,7 @@ pub(super) fn render(view: &View) -> Result<String, CliError> {
 fn write_table(document: &mut Document, view: &View) {
     let mut table = Table::default();
     let headings = view.headings();
-    let bold = |text: &str| format!("{STRONG}{text}{STRONG:#}");
+    let bold = |text: &str| format!("{BOLD}{text}{BOLD:#}");
     table.push(bold(document.localize(&messages::fault_heading())), headings.iter().map(|(name, _)| bold(name)));
     table.push("", headings.iter().map(|(_, detail)| *detail));
     view.push_rows(&mut table, |verdict, word| styled(verdict, &word));
@@ -71,7 +71,7 @@ fn write_cell(document: &mut Document, row: &CompareRow, cell: &CompareCell) {
         document.item("  ", &line);
     }
     if let Some(code) = &cell.replay_code {
-        document.line(&format!("  {FAINT}locklab replay {code}{FAINT:#}"));
+        document.line(&format!("  {DIM}locklab replay {code}{DIM:#}"));
     }
 }
 

@@ -11,9 +11,9 @@ use crate::output::terminal::{BOLD, DIM, ERROR, SUCCESS};
 /// Renders a run's pass/fail mark, scenario, lock and verdict.
 pub fn line(result: &RunResult, batch: &Batch, language: Language) -> String {
     let mark = match result.passed() {
-        Some(true) => format!("{FINE}✓{FINE:#}"),
-        Some(false) => format!("{ALARM}✗{ALARM:#}"),
-        None => format!("{FAINT}·{FAINT:#}"),
+        Some(true) => format!("{SUCCESS}✓{SUCCESS:#}"),
+        Some(false) => format!("{ERROR}✗{ERROR:#}"),
+        None => format!("{DIM}·{DIM:#}"),
     };
     let (headline, style) = messages::headline(result);
     format!(
@@ -29,7 +29,7 @@ pub fn line(result: &RunResult, batch: &Batch, language: Language) -> String {
 pub fn safety_metrics(result: &RunResult, language: Language) -> Option<String> {
     let metrics = result.checked()?.report.totals.safety_metrics();
     let list = Text::list(metrics.iter().map(|(info, value)| format!("{} {}", info.name, value.localize(language))));
-    (!metrics.is_empty()).then(|| format!("  {FAINT}{}{FAINT:#}\n", list.in_language(language)))
+    (!metrics.is_empty()).then(|| format!("  {DIM}{}{DIM:#}\n", list.in_language(language)))
 }
 
 /// Renders the last line, such as `303 passed, 0 failed (201 scenarios; use -v for details)`.
@@ -55,5 +55,5 @@ pub fn summary(batch: &Batch, counts: &Counts, options: &Options) -> String {
     };
     let style = if counts.failed + not_run > 0 { ERROR } else { BOLD };
     let (totals, suffix) = (totals.in_language(options.language), suffix.in_language(options.language));
-    format!("\n{style}{totals}{style:#}{FAINT}{suffix}{FAINT:#}\n")
+    format!("\n{style}{totals}{style:#}{DIM}{suffix}{DIM:#}\n")
 }

@@ -155,5 +155,5 @@ fn replay_command(doc: &mut Document, run: &CheckedRun, options: &Options) {
     };
     // The command is never wrapped, so that it can be pasted into a shell.
     let (heading, suffix) = (doc.localize(&heading), doc.localize(&suffix));
-    doc.line(&format!("\n{STRONG}{heading}{STRONG:#}{FAINT}{suffix}{FAINT:#}\n  {command}"));
+    doc.line(&format!("\n{BOLD}{heading}{BOLD:#}{DIM}{suffix}{DIM:#}\n  {command}"));
 }

@@ -39,12 +39,12 @@ impl RunSpec {
         read_file: impl FnOnce(&str) -> Result<ScenarioSource, E>,
     ) -> Result<(RunSpec, Option<ReplayWarning>), E> {
         let (scenario, checksum) = match &code.scenario {
-            ScenarioRef::BuiltIn { name, checksum: checksum } => {
+            ScenarioRef::BuiltIn { name, checksum } => {
                 let source = ScenarioSource::built_in(name).map_err(|error| error.hint(messages::version_hint()))?;
                 (source, Some(*checksum))
             }
             ScenarioRef::Embedded { name, text } => (ScenarioSource::new(name, text), None),
-            ScenarioRef::File { path, checksum: checksum } => (read_file(path)?, Some(*checksum)),
+            ScenarioRef::File { path, checksum } => (read_file(path)?, Some(*checksum)),
         };
         let changed = checksum.is_some_and(|checksum| checksum != Checksum::new(&scenario.text));
         let warning = changed.then(|| ReplayWarning::ScenarioChanged(code.scenario.name().to_owned()));

@@ -104,7 +104,7 @@ mod tests {
     #[test]
     fn imprecise_estimates_lead_with_the_range() {
         let describe = |unobserved| {
-            Estimate { probability: Some(0.02), low: 0.01, high: 0.04, unobserved }.description().english()
+            Estimate { probability: Some(0.02), low: 0.01, high: 0.04, unobserved }.description().english().to_owned()
         };
         assert_eq!(describe(0.0), "0.0200 (95% CI: 0.0100 to 0.0400)");
         assert!(describe(0.03).starts_with("0.0200 (95% CI: 0.0100 to 0.0400), plus at most 0.0300"));

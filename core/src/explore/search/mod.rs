@@ -38,7 +38,7 @@ use std::sync::Arc;
 use super::{Cost, Counterexample};
 use crate::check::{Checker, Property};
 use crate::choices::{ChoiceKind, ChoicePoint, Choices};
-use crate::explore::sink::{CheckerSink};
+use crate::explore::sink::CheckerSink;
 use crate::history::{EndReason, Event, EventKind};
 use crate::locks::LockSpec;
 use crate::scenario::Scenario;
@@ -586,8 +586,6 @@ impl Search {
             FaultModel::Searched(..) | FaultModel::Scripted => false,
         }
     }
-
-
 }
 
 /// Returns the non-default alternatives that the search tries at a choice point.

@@ -363,7 +363,7 @@ fn state_hash_is_independent_of_absolute_time() {
             "redisson-fair" => (fingerprint_at(0), fingerprint_at(0)),
             _ => (fingerprint_at(0), fingerprint_at(7_000_000)),
         };
-        assert_eq!(now, later, "{kind}");
+        assert_eq!(now, later, "{lock}");
     }
 }
 

@@ -47,7 +47,7 @@ impl Service for Database {
     }
 
     fn next_deadline(&self, clock: &LocalClock, now: Time) -> Option<Time> {
-        self.next_deadline().map(|at| clock.time_at_monotonic(now, at))
+        self.earliest_timer().map(|at| clock.time_at_monotonic(now, at))
     }
 
     fn stop(&mut self, _now: LocalTime) {

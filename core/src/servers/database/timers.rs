@@ -18,7 +18,7 @@ enum Timer {
 
 impl Database {
     /// Returns the earliest deadline, in microseconds on the server's monotonic clock.
-    pub(super) fn next_deadline(&self) -> Option<i64> {
+    pub(super) fn earliest_timer(&self) -> Option<i64> {
         self.timers().map(|(at, ..)| at).min()
     }
 

@@ -31,7 +31,7 @@ fn begin_chart(title: &str, (width, height): (u64, u64), style: StyleSheet) -> M
     );
     out.text("title", &[], title);
     if style == StyleSheet::Embedded {
-        out.raw(&format!("<style>{STYLE}{CHART}</style>\n"));
+        out.raw(&format!("<style>{STYLE}{CHART_STYLE}</style>\n"));
     }
     out.leaf("rect", &[("class", &"paper"), ("width", &width), ("height", &height)]);
     out.open("g", &[("class", &"chart")]);

@@ -63,7 +63,7 @@ fn every_metric_has_description_and_value() {
     for total in TOTALS {
         let amount = totals.by_name(total.name).expect("the name comes from TOTALS");
         assert!(!amount.localize(Language::English).is_empty());
-        assert!(total.english().ends_with('.') && total.chinese().ends_with('。'), "{}", total.name);
+        assert!(total.en.ends_with('.') && total.zh.ends_with('。'), "{}", total.name);
     }
     assert_eq!(totals.by_name("overlap_conflicting"), totals.by_name("overlap"));
     let error = totals.by_name("overlapp").expect_err("a typo");

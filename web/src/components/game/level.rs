@@ -69,7 +69,8 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                     { " " }<code class="muted">{ state.trigger_at_cursor() }</code>
                 </p>
                 <div class="inject-buttons">
-                    { for state.budget_left(level).into_iter().map(|(class, remaining)| fault_buttons(properties, class, remaining)) }
+                    { for state.budget_left(level).into_iter().map(|(class,
+                        remaining)| fault_buttons(properties, class, remaining)) }
                 </div>
                 { score(properties, &attempt) }
                 if faults > 0 {

@@ -47,7 +47,9 @@ pub fn Detail(properties: &DetailProperties) -> Html {
             }
             if !entry.explanation.is_empty() {
                 <ol class="cause">
-                    { for entry.explanation.iter().map(|sentence| html! { <li>{ sentence.in_language(*language) }</li> }) }
+                    { for entry.explanation.iter().map(|sentence| html! {
+                        <li>{ sentence.in_language(*language) }</li>
+                    }) }
                 </ol>
             }
         </section>

@@ -87,7 +87,9 @@ fn table_header(language: Language) -> Html {
             <tr>
                 <th scope="col" class="corner">{ messages(language).mechanism }</th>
                 { for FailureMode::ALL.map(|failure_mode| html! {
-                    <th scope="col" class="failure-mode"><span>{ failure_mode.title().in_language(language) }</span></th>
+                    <th scope="col" class="failure-mode">
+                        <span>{ failure_mode.title().in_language(language) }</span>
+                    </th>
                 }) }
             </tr>
         </thead>

@@ -65,7 +65,7 @@ pub const LIST_ID: &str = "offer";
 
 /// Returns the DOM id of a suggestion.
 pub fn option_id(index: usize) -> String {
-    format!("{LIST}-{index}")
+    format!("{LIST_ID}-{index}")
 }
 
 #[component]

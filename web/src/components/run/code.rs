@@ -36,7 +36,8 @@ pub fn Code(properties: &CodeProperties) -> Html {
     html! {
         <section class="card code">
             <h3>{ messages.code }{ " " }<span class="muted mono">{ &header.lock }</span></h3>
-            <ol class={classes!("lock-source", needs_wide_gutter(header).then_some("wide-gutter"))} lang="en" tabindex="0">
+            <ol class={classes!("lock-source", needs_wide_gutter(header).then_some("wide-gutter"))} lang="en"
+                tabindex="0">
                 { for (1..).zip(header.definition.lines()).map(|(number, line)| {
                     let markers: Vec<Html> = clients_at_line(number).map(|(index, (_, info))| chip(index, &info.name)).collect();
                     html! {

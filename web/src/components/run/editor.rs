@@ -115,7 +115,8 @@ pub fn Editor(properties: &EditorProperties) -> Html {
                     aria-invalid={error.is_some().to_string()} wrap="off"
                     aria-autocomplete="list" aria-controls={suggestions.as_ref().map(|_| LIST_ID)}
                     aria-activedescendant={suggestions.as_ref().map(|suggestions| option_id(suggestions.selected))}
-                    spellcheck="false" autocapitalize="off" rows={lines.to_string()} value={text.clone()} oninput={on_input}
+                    spellcheck="false" autocapitalize="off" rows={lines.to_string()} value={text.clone()}
+                    oninput={on_input}
                     onkeydown={on_keydown} onblur={on_blur} />
                 if let Some(suggestions) = &*suggestions {
                     <SuggestionList label={messages.suggestions} suggestions={suggestions.clone()} {on_accept} />

@@ -30,11 +30,16 @@ pub fn MachineState(properties: &MachineStateProperties) -> Html {
         <>
             <section class="card clients">
                 <h3>{ messages.clients }</h3>
-                <dl>{ for lines_for(|owner| matches!(owner, LaneOwner::Client(_))).map(|line| machine(line, *language)) }</dl>
+                <dl>
+                    { for lines_for(|owner| matches!(owner, LaneOwner::Client(_)))
+                        .map(|line| machine(line, *language)) }
+                </dl>
             </section>
             <section class="card servers">
                 <h3>{ messages.servers }</h3>
-                <dl>{ for lines_for(|owner| matches!(owner, LaneOwner::Node(_))).map(|line| machine(line, *language)) }</dl>
+                <dl>
+                    { for lines_for(|owner| matches!(owner, LaneOwner::Node(_))).map(|line| machine(line, *language)) }
+                </dl>
                 <h3>{ messages.resource }</h3>
                 <dl>{ for lines_for(|owner| *owner == LaneOwner::Resource).map(|line| machine(line, *language)) }</dl>
             </section>

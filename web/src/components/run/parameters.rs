@@ -6,7 +6,7 @@ use locklab_core::i18n::{Language, Localize};
 use wasm_bindgen::JsCast;
 use yew::{Callback, Event, FocusEvent, Html, InputEvent, Properties, classes, component, html, use_memo};
 
-use super::{outcome, verdict_class};
+use super::{headline, verdict_class};
 use crate::browser;
 use crate::components::icon::{Icon, icon};
 use crate::messages::messages;

@@ -80,7 +80,8 @@ fn item(run: &Run, index: usize, step: &Step, is_current: bool, properties: &Ste
     });
     html! {
         <li key={index} aria-setsize={run.steps.len().to_string()} aria-posinset={(index + 1).to_string()}>
-            <button type="button" id={step_id(index)} class={classes!("step", step.is_violation.then_some("is-violated"))}
+            <button type="button" id={step_id(index)}
+                class={classes!("step", step.is_violation.then_some("is-violated"))}
                 aria-current={is_current.then_some("step")}
                 onclick={properties.dispatch.reform(move |_| Action::MoveCursor(Move::To(index)))}>
                 <span class="timestamp">{ step.at.at.localize(language) }</span>

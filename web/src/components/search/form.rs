@@ -44,7 +44,8 @@ pub fn Form(properties: &FormProperties) -> Html {
             <p class="form-row">
                 <label>
                     <span class="muted label">{ messages.property }</span>
-                    <select key={search.property.map_or("all", Property::name)} class="property" onchange={on_property_change}>
+                    <select key={search.property.map_or("all", Property::name)} class="property"
+                        onchange={on_property_change}>
                         <option value="all" selected={search.property.is_none()}>{ messages.all_properties }</option>
                         { for Property::ALL.map(|property| html! {
                             <option value={property.name()} selected={search.property == Some(property)}>

@@ -9,7 +9,7 @@ use locklab_core::check::{Checker, Property};
 use locklab_core::choices::{ChoiceKind, ChoicePoint, Choices};
 use locklab_core::history::{EndReason, Event, EventKind};
 use locklab_core::sim::{self, Plan, Progress, Sink, World};
-use stateright::{Checker, Model};
+use stateright::{Checker as _, Model};
 
 use super::Case;
 

@@ -61,26 +61,26 @@ impl Case {
     pub fn new(name: &str, text: &str, lock: &str, faults: &str, property: Property) -> anyhow::Result<Case> {
         let scenario = Scenario::parse(name, text).map_err(|errors| anyhow!(errors.render(Language::English)))?;
         let lock = locks::find(lock).ok().context("unknown lock")?.clone();
-        let fault_budget = parse_budget(faults).map_err(|error| anyhow!(error.message.english()))?;
+        let fault_budget = parse_budget(faults).map_err(|error| anyhow!(error.message.english().to_owned()))?;
         Ok(Case { scenario, lock, fault_budget, property })
     }
 
     /// Starts Locklab's search with the default settings.
     pub fn search(&self) -> anyhow::Result<Search> {
         Search::new(&self.scenario, &self.lock, self.fault_budget, &[self.property])
-            .map_err(|error| anyhow!(error.reason.english()))
+            .map_err(|error| anyhow!(error.reason.english().to_owned()))
     }
 
     /// Starts the search without reductions, for comparison with stateright.
     fn unreduced_search(&self) -> anyhow::Result<Search> {
         let fault_model = FaultModel::Searched(self.fault_budget, FaultDurations::default());
         Search::with_reductions(&self.scenario, &self.lock, fault_model, &[self.property], Reductions::Off)
-            .map_err(|error| anyhow!(error.reason.english()))
+            .map_err(|error| anyhow!(error.reason.english().to_owned()))
     }
 
     fn plan(&self) -> anyhow::Result<Plan> {
         let scenario = Scenario { faults: Vec::new(), until: None, ..self.scenario.clone() };
-        Plan::new(&scenario, &self.lock).map_err(|error| anyhow!(error.reason.english()))
+        Plan::new(&scenario, &self.lock).map_err(|error| anyhow!(error.reason.english().to_owned()))
     }
 }
 
