@@ -28,7 +28,7 @@ messages! {
     scenarios: "Scenarios", "场景";
     lock: "Lock", "锁";
     other_lock: "another lock…", "其他锁……";
-    other_lock_label: "Run with another lock", "换一种锁";
+    other_lock_label: "Run with another lock", "使用其他锁运行";
     mechanisms: "Mechanisms", "机制";
     presets: "Library and article presets", "库与文章中的实现";
     compare: "compare with…", "并排对比……";
@@ -92,7 +92,7 @@ messages! {
     clients: "Client state", "客户端状态";
     servers: "Server state", "服务器状态";
     resource: "Resource state", "资源状态";
-    explanation: "Explanation", "原因";
+    explanation: "Explanation", "原因分析";
     metrics: "Metrics", "指标";
     key_point: "Key point", "要点";
     reproduce: "Reproduce this run", "复现本次运行";
@@ -240,8 +240,8 @@ messages! {
     legend_overlap: "critical sections overlapped in at least one run", "某次运行中，两个客户端同时处于临界区";
     legend_threshold: "safe in the tested runs up to this fault duration, clock jump or work time",
         "故障时长、时钟跳变或工作时长不超过此阈值时，已测试的运行均安全";
-    tried: "Tested:", "测试范围：";
-    open_witness: "Open the run", "打开这次运行";
+    coverage: "Tested:", "测试范围：";
+    open_run: "Open the run", "打开这次运行";
     matrix_keys: "Use the arrow keys to move between cells and Enter for details.",
         "方向键在格子间移动，回车查看说明。";
     close: "Close", "关闭";

@@ -71,11 +71,11 @@ impl Page<'_> {
         }
     }
 
-    /// Saves a screenshot to `target/pictures/NAME.png` for manual review.
+    /// Saves a screenshot to `target/screenshots/NAME.png` for manual review.
     pub async fn save_screenshot(&self, name: &str) -> anyhow::Result<PathBuf> {
         let program = std::env::current_exe()?;
         let folder =
-            program.ancestors().nth(3).context("the test binary is not in the target directory")?.join("pictures");
+            program.ancestors().nth(3).context("the test binary is not in the target directory")?.join("screenshots");
         fs::create_dir_all(&folder)?;
         let file = folder.join(format!("{name}.png"));
         fs::write(&file, self.screenshot_as_png().await?)?;
@@ -110,3 +110,4 @@ async fn wait_for_render(driver: &WebDriver) -> anyhow::Result<()> {
     driver.query(By::Css("h1")).first().await.context("the page did not render")?;
     Ok(())
 }
+//@ folder directory, program test_binary

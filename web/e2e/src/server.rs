@@ -91,3 +91,4 @@ fn respond(mut stream: TcpStream, path: &str, dist: &Path) -> std::io::Result<()
     )?;
     stream.write_all(&body)
 }
+//@ folder directory

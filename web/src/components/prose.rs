@@ -101,3 +101,4 @@ mod tests {
         assert_eq!(html, "<p><em>a</em> <code>b</code> &lt;i&gt;c</p><p>租约</p>2.");
     }
 }
+//@ parts words

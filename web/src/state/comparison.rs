@@ -40,18 +40,18 @@ impl Comparison {
             symbols = symbols.union(Symbols::used_by(&run.scene));
         }
         let mut primary_differences = Vec::new();
-        let mut diff = vec![RunDiff::default()];
+        let mut diffs = vec![RunDiff::default()];
         for other in others {
             let mut missing = scene_differences(primary, other);
-            diff.push(diff_against_primary(primary, other, &missing));
+            diffs.push(diff_against_primary(primary, other, &missing));
             primary_differences.append(&mut missing);
         }
         // Keep the earliest difference for each element.
         primary_differences.sort_unstable_by_key(|difference: &Difference| (difference.element, difference.at));
         primary_differences.dedup_by_key(|difference| difference.element);
-        let differs = diff.iter().any(|diff| !diff.times.is_empty());
-        diff[0].differing = primary_differences.into();
-        Comparison { runs: diff, symbols: if differs { symbols.union(Symbols::DIFFERENCE) } else { symbols } }
+        let differs = diffs.iter().any(|diff| !diff.times.is_empty());
+        diffs[0].differing = primary_differences.into();
+        Comparison { runs: diffs, symbols: if differs { symbols.union(Symbols::DIFFERENCE) } else { symbols } }
     }
 }
 

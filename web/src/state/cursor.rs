@@ -124,6 +124,7 @@ impl Cursor {
     pub fn is_at_end(&self, loaded: &LoadedRun) -> bool {
         loaded.run().is_ok_and(|run| self.step + 1 >= run.steps.len())
     }
+
     /// Recounts the events by timestamp, because track units are coarser than microseconds.
     fn include_simultaneous_events(self, run: &Run) -> Cursor {
         let event_count = run.scene.times.partition_point(|time| *time <= self.at);

@@ -89,22 +89,23 @@ impl LoadedRun {
         let faults = &self.scenario.faults;
         let mut unmatched: Vec<bool> = vec![true; faults.len()];
         let mut timings = Vec::new();
-        for (event, at) in (0..).zip(&run.history.events) {
-            let EventKind::IneffectiveFault { fault, triggered, .. } = at.kind else { continue };
+        for (event_index, event) in (0..).zip(&run.history.events) {
+            let EventKind::IneffectiveFault { fault, triggered, .. } = event.kind else { continue };
             let Some(unmatched) = unmatched.get_mut(fault as usize - 1) else { continue };
             *unmatched = false;
-            timings.push((event, FaultTiming { number: fault as usize, at: at.at, triggered, until: None }));
+            timings.push((event_index, FaultTiming { number: fault as usize, at: event.at, triggered, until: None }));
         }
-        for (event, at) in (0..).zip(&run.history.events) {
-            let EventKind::Fault(fault_event) = &at.kind else { continue };
+        for (event_index, event) in (0..).zip(&run.history.events) {
+            let EventKind::Fault(fault_event) = &event.kind else { continue };
             let is_match = |index: &usize| unmatched[*index] && matches_event(&faults[*index].kind, fault_event);
-            let exact =
-                |index: &usize| faults[*index].at.trigger == Trigger::Start && Time(faults[*index].at.delay.0) == at.at;
+            let exact = |index: &usize| {
+                faults[*index].at.trigger == Trigger::Start && Time(faults[*index].at.delay.0) == event.at
+            };
             let candidates: Vec<usize> = (0..faults.len()).filter(is_match).collect();
             let Some(index) = candidates.iter().find(|index| exact(index)).or(candidates.first()) else { continue };
             unmatched[*index] = false;
-            let until = duration_field(&faults[*index].kind).map(|(_, length)| at.at + length);
-            timings.push((event, FaultTiming { number: index + 1, at: at.at, triggered: true, until }));
+            let until = duration_field(&faults[*index].kind).map(|(_, duration)| event.at + duration);
+            timings.push((event_index, FaultTiming { number: index + 1, at: event.at, triggered: true, until }));
         }
         timings
     }
@@ -160,7 +161,7 @@ impl LoadedRun {
         }
     }
 
-    /// Returns the run's spec with a fault added at `at`.
+    /// Returns the run's source with a fault added at `at`.
     pub(super) fn with_fault(&self, kind: LaneFault, owner: LaneOwner, at: Time) -> Result<RunSource, Error> {
         let Some(name) = self.name_of(owner) else { return Ok(self.source.clone()) };
         let (at, duration) = (Span(at.0).to_string(), round_duration(Span(self.end().0 / 8)).to_string());
@@ -172,7 +173,7 @@ impl LoadedRun {
         self.with_edited_text(scenario::with_fault(&self.text, &keys))
     }
 
-    /// Returns the run's spec with a fault removed.
+    /// Returns the run's source with a fault removed.
     pub(super) fn without_fault(&self, number: usize) -> Result<RunSource, Error> {
         self.with_edited_text(scenario::without_fault(&self.text, number))
     }
@@ -212,10 +213,9 @@ impl LoadedRun {
 /// Returns whether a scenario fault could have produced `event`.
 fn matches_event(kind: &FaultKind, event: &FaultEvent) -> bool {
     match (kind, event) {
-        (
-            FaultKind::Pause { client, duration: length, .. },
-            FaultEvent::Paused { client: target, duration: duration, .. },
-        ) => client == target && length == duration,
+        (FaultKind::Pause { client, duration, .. }, FaultEvent::Paused { client: target, duration: actual, .. }) => {
+            client == target && duration == actual
+        }
         (FaultKind::Crash { client, .. }, FaultEvent::Crashed { client: target }) => client == target,
         (FaultKind::Down { node, .. }, FaultEvent::Down { node: target }) => node == target,
         (FaultKind::ClockJump { machine, by }, FaultEvent::ClockJumped { machine: target, by: offset }) => {
@@ -266,3 +266,4 @@ fn round_duration(span: Span) -> Span {
 pub(super) fn floor_power_of_ten(span: Span) -> u64 {
     span.0.checked_ilog10().map_or(1, |power| 10_u64.pow(power))
 }
+//@ moment fault_time, plus delay, begin trigger_time, length duration, fault_of.at point, round_duration.first digit, keys fields

@@ -188,7 +188,7 @@ impl State {
 
 /// Returns the TOML fields of a new fault. Durations exceed the lease; the player can shorten them on the timeline.
 fn fault_fields<'k>(class: FaultClass, target: &'k str, at: &'k str) -> Vec<(&'static str, &'k str)> {
-    let mut fault_fields = match class {
+    let mut fields = match class {
         FaultClass::Pause => vec![("pause", target), ("for", "15s")],
         FaultClass::Crash => vec![("crash", target)],
         FaultClass::ClockStep => vec![("clock", target), ("step", "+11s")],
@@ -201,6 +201,7 @@ fn fault_fields<'k>(class: FaultClass, target: &'k str, at: &'k str) -> Vec<(&'s
         FaultClass::Duplicate => vec![("duplicate", "request"), ("of", target)],
         FaultClass::Delay => vec![("delay", "request"), ("of", target), ("by", "15s")],
     };
-    fault_fields.push(("at", at));
-    fault_fields
+    fields.push(("at", at));
+    fields
 }
+//@ moment fault_time

@@ -82,3 +82,4 @@ mod tests {
         }
     }
 }
+//@ name name_len, is_capital is_uppercase

@@ -232,3 +232,4 @@ fn scene_spec(scene: &Demo) -> Result<RunSource, Error> {
     let spec = RunSpec::new(ScenarioSource::built_in(&scene.scenario)?);
     Ok(RunSource::Simulated(spec).with_lock(&scene.lock))
 }
+//@ scene_spec demo_source, scene demo

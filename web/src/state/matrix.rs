@@ -95,3 +95,4 @@ impl State {
         self
     }
 }
+//@ against failure_mode

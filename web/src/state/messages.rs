@@ -86,3 +86,4 @@ pub fn file_too_large() -> Error {
 pub fn import_timed_out() -> Error {
     Error::new(tr!("checking timed out; use locklab check-history instead", "检查超时，请改用 locklab check-history"))
 }
+//@ parts clauses

@@ -131,6 +131,15 @@ impl Selection {
     }
 }
 
+/// The part of a timeline under the pointer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Target {
+    /// A bar, marker or message.
+    Element(Element),
+    /// An empty part of a lane.
+    Lane(LaneOwner),
+}
+
 impl Target {
     /// Returns the element, or `None` for an empty part of a lane.
     pub fn element(self) -> Option<Element> {
@@ -139,15 +148,6 @@ impl Target {
             Target::Lane(_) => None,
         }
     }
-}
-
-/// The part of a timeline under the pointer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Target {
-    /// A bar, marker or message.
-    Element(Element),
-    /// An empty part of a lane.
-    Lane(LaneOwner),
 }
 
 /// An input to the reducer.
@@ -282,7 +282,7 @@ impl State {
             Action::Reset => state.load(Ok(self.loaded.source.reset())),
             Action::Navigate(route) => state.navigate(&route),
             Action::MoveCursor(to) => state.move_cursor(to),
-            Action::Viewport(zoom) => State { viewport: self.viewport.apply(zoom, self.cursor_on_axis()), ..state },
+            Action::Viewport(action) => State { viewport: self.viewport.apply(action, self.cursor_on_axis()), ..state },
             Action::Hover(hovered) => State { hovered, ..state },
             Action::Pin(selection) => state.toggle_pin(selection),
             Action::Escape if self.picker_open => State { picker_open: false, ..state },
@@ -482,3 +482,4 @@ impl Reducible for State {
         Rc::new(self.apply(action))
     }
 }
+//@ is_same is_same_scenario

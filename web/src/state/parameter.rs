@@ -59,13 +59,13 @@ impl LoadedRun {
     pub fn parameters(&self) -> Vec<Parameter> {
         let Scenario { lock, clients, faults, network, servers, .. } = &self.scenario;
         // Some locks only accept leases in whole seconds.
-        let mut parameters = vec![span("ttl", tr!("Lease", "租约"), lock.ttl, 1_000)];
+        let mut parameters = vec![duration_parameter("ttl", tr!("Lease", "租约"), lock.ttl, 1_000)];
         for client in clients {
             let mut work_times =
                 client.steps.iter().filter_map(|step| if let Step::Work(span) = step { Some(*span) } else { None });
             if let (Some(work), None) = (work_times.next(), work_times.next()) {
                 let name = tr!("{client} work time", "{client} 的工作时长", client = &*client.name);
-                parameters.push(span(&format!("{}.work", client.name), name, work, 0));
+                parameters.push(duration_parameter(&format!("{}.work", client.name), name, work, 0));
             }
         }
         for (number, fault) in (1..).zip(faults) {
@@ -76,10 +76,14 @@ impl LoadedRun {
             let key = format!("clocks.{name}");
             // A clock with both an offset and drift can only be changed in the editor.
             match (*offset, *ppm) {
-                (offset, 0) => {
-                    parameters.push(step(&key, tr!("{name} clock offset", "{name} 的时钟偏移", name), offset))
+                (offset, 0) => parameters.push(offset_parameter(
+                    &key,
+                    tr!("{name} clock offset", "{name} 的时钟偏移", name),
+                    offset,
+                )),
+                (0, ppm) => {
+                    parameters.push(drift_parameter(&key, tr!("{name} clock drift", "{name} 的时钟漂移", name), ppm))
                 }
-                (0, ppm) => parameters.push(drift(&key, tr!("{name} clock drift", "{name} 的时钟漂移", name), ppm)),
                 _ => {}
             }
         }
@@ -87,7 +91,7 @@ impl LoadedRun {
             // Per-replica lags can only be changed in the editor.
             Some(Topology::Replicated { lags }) if lags.windows(2).all(|pair| pair[0] == pair[1]) => {
                 let name = tr!("Replication lag", "复制延迟");
-                parameters.extend(lags.first().map(|lag| span("servers.lag", name, *lag, 0)));
+                parameters.extend(lags.first().map(|lag| duration_parameter("servers.lag", name, *lag, 0)));
             }
             Some(Topology::Independent { nodes }) => {
                 let stops = NODE_STOPS.into_iter().map(ParameterValue::Count);
@@ -99,7 +103,7 @@ impl LoadedRun {
             }
             _ => {}
         }
-        parameters.push(span("network.latency", tr!("Latency", "网络延迟"), network.default.latency, 0));
+        parameters.push(duration_parameter("network.latency", tr!("Latency", "网络延迟"), network.default.latency, 0));
         parameters.retain(|parameter| self.accepts(&parameter.key, parameter.value));
         parameters
     }
@@ -109,15 +113,15 @@ impl LoadedRun {
             FaultKind::Pause { client, duration: Some(length), .. } => {
                 let client = &*self.scenario.clients[usize::from(client.0)].name;
                 let name = tr!("{client} pause", "{client} 的暂停时长", client);
-                Some(span(&format!("fault.{number}.for"), name, *length, 1))
+                Some(duration_parameter(&format!("fault.{number}.for"), name, *length, 1))
             }
             FaultKind::ClockJump { machine, by } => {
                 let name = tr!("{name} clock jump", "{name} 的时钟跳变", name = self.machine_name(*machine)?);
-                Some(step(&format!("fault.{number}.step"), name, *by))
+                Some(offset_parameter(&format!("fault.{number}.step"), name, *by))
             }
             FaultKind::ClockDrift { machine, ppm, .. } => {
                 let name = tr!("{name} clock drift", "{name} 的时钟漂移", name = self.machine_name(*machine)?);
-                Some(drift(&format!("fault.{number}.drift"), name, *ppm))
+                Some(drift_parameter(&format!("fault.{number}.drift"), name, *ppm))
             }
             _ => None,
         }
@@ -132,7 +136,7 @@ impl LoadedRun {
         }
     }
 
-    /// Returns the run's spec with an override added.
+    /// Returns the run's source with an override added.
     ///
     /// # Errors
     /// Fails if the value is a duration without a unit.
@@ -197,12 +201,12 @@ impl Localize for ParameterValue {
 }
 
 /// Creates a duration parameter whose stops start at `min_millis`.
-fn span(key: &str, name: Text, value: Span, min_millis: u64) -> Parameter {
+fn duration_parameter(key: &str, name: Text, value: Span, min_millis: u64) -> Parameter {
     let presets = DURATION_STOPS.into_iter().filter(|millis| *millis >= min_millis);
     parameter(key, name, ParameterValue::Span(value), presets.map(Span::from_millis).map(ParameterValue::Span))
 }
 
-fn step(key: &str, name: Text, value: i64) -> Parameter {
+fn offset_parameter(key: &str, name: Text, value: i64) -> Parameter {
     let presets = OFFSET_STOPS.into_iter().flat_map(|seconds| [-seconds, seconds]);
     parameter(
         key,
@@ -212,7 +216,7 @@ fn step(key: &str, name: Text, value: i64) -> Parameter {
     )
 }
 
-fn drift(key: &str, name: Text, value: i64) -> Parameter {
+fn drift_parameter(key: &str, name: Text, value: i64) -> Parameter {
     let presets = DRIFT_STOPS.into_iter().flat_map(|ppm| [-ppm, ppm]);
     parameter(key, name, ParameterValue::Drift(value), presets.map(ParameterValue::Drift))
 }
@@ -223,3 +227,4 @@ fn parameter(key: &str, name: Text, value: ParameterValue, presets: impl Iterato
     stops.dedup();
     Parameter { key: key.to_owned(), name, value, stops }
 }
+//@ length duration

@@ -142,3 +142,4 @@ impl State {
         })
     }
 }
+//@ open_permalink.run replay_code, open_permalink.rest options, part option

@@ -77,10 +77,10 @@ impl<'a> Driver<'a> {
     pub fn stream_cells(mut self, keys: Vec<CellKey>) -> Result<Message, Error> {
         let mechanisms = compare::mechanisms();
         let mut batch = Vec::new();
-        for (name, against) in keys {
+        for (name, failure_mode) in keys {
             let Some(&mechanism) = mechanisms.iter().find(|mechanism| mechanism.name() == name) else { continue };
-            let cell = CompareCell::evaluate(Cell { mechanism, failure_mode: against })?;
-            batch.push(((name, against), Rc::new(cell)));
+            let cell = CompareCell::evaluate(Cell { mechanism, failure_mode })?;
+            batch.push(((name, failure_mode), Rc::new(cell)));
             if self.tick() {
                 (self.send)(Message::Cells(std::mem::take(&mut batch)));
             }

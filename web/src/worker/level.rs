@@ -10,14 +10,14 @@ use super::JobError;
 /// The best possible result of a level.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Solution {
-    /// An attack exists.
+    /// A counterexample exists.
     Breakable {
-        /// The number of faults in the smallest attack.
+        /// The number of faults in the minimal counterexample.
         faults: usize,
-        /// Increasingly specific hints, ending with the attack itself.
+        /// Increasingly specific hints, ending with the counterexample itself.
         hints: Vec<Text>,
     },
-    /// No attack exists within the level's fault budget.
+    /// No counterexample exists within the level's fault budget.
     Unbreakable {
         /// The number of states explored.
         states: usize,
@@ -36,3 +36,4 @@ pub(super) fn solve(index: usize) -> Result<Solution, JobError> {
         _ => Solution::Unbreakable { states: search.states() },
     })
 }
+//@ attack counterexample

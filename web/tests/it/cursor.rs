@@ -128,3 +128,4 @@ proptest! {
         }
     }
 }
+//@ moment snapshot

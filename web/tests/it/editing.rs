@@ -14,6 +14,7 @@ fn violation_count(state: &State) -> usize {
 fn is_built_in(state: &State) -> bool {
     state.loaded.source.spec().is_some_and(|spec| spec.scenario.is_built_in())
 }
+
 fn edited(state: &State, from: &str, to: &str) -> State {
     let text = state.draft.as_ref().map_or(&state.loaded.text, |draft| &draft.text);
     assert!(text.contains(from), "{from}");
@@ -196,3 +197,4 @@ fn a_missing_unit_gets_a_hint() {
     let nodes = Action::Override(Override { key: "servers.nodes".into(), value: "3".into() });
     assert_eq!(with_default_lock("redlock/uncontended").apply(nodes).error, None);
 }
+//@ listing definition, refused rejected

@@ -97,3 +97,4 @@ fn every_level_opens_in_both_languages() {
         }
     }
 }
+//@ reports messages, report message, par solution

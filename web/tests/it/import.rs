@@ -78,3 +78,4 @@ fn scenario_files_are_validated_and_run() {
     let wrong = before.apply(Action::Import(ImportAction::File { name: "mine.toml".into(), text: "x = 1".into() }));
     assert!(matches!(wrong.error, Some(Error::File(_))));
 }
+//@ reports messages, report message, struck edited, live live_history, wrong invalid

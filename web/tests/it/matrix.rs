@@ -75,3 +75,4 @@ fn the_matrix_is_localized() {
     let html = render(with_one_cell().apply(Action::SetLanguage(Language::Chinese)));
     assert!(html.contains("客户端暂停") && html.contains("次数据损坏") && !html.contains("client pauses"));
 }
+//@ reports messages, report message, run replay_code

@@ -1,5 +1,4 @@
-use locklab_core::api::Error;
-use locklab_core::api::RunSpec;
+use locklab_core::api::{Error, RunSpec};
 use locklab_core::i18n::Language;
 use locklab_core::replay::Override;
 use locklab_core::scenario::library;
@@ -14,6 +13,7 @@ fn replay_code(state: &State) -> String {
 fn overrides(state: &State) -> &[Override] {
     &state.loaded.source.spec().expect("the run is simulated").overrides
 }
+
 #[test]
 fn a_replay_code_reopens_its_run() {
     let shown = with_run("expiry/gc-pause", "fenced");

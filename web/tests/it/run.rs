@@ -58,14 +58,14 @@ fn violations_are_listed_and_explained() {
         assert!(html.contains(&format!("data-property=\"{property}\"")), "{property}");
     }
     assert!(html.contains("Data corrupted") && html.contains("The resource has no fencing check"));
-    assert!(html.contains("data-total=\"overlap\""));
+    assert!(html.contains("data-metric=\"overlap\""));
     assert!(html.contains("locklab replay L1-"));
 }
 
 #[test]
 fn fencing_rejects_the_stale_write() {
     let html = render(with_run("expiry/gc-pause", "fenced"));
-    assert!(html.contains("data-total=\"rejected_writes\"") && !html.contains("data-total=\"lost_updates\""));
+    assert!(html.contains("data-metric=\"rejected_writes\"") && !html.contains("data-metric=\"lost_updates\""));
 }
 
 #[test]
@@ -179,7 +179,7 @@ fn compared_locks_share_an_axis() {
 
 /// B polls every millisecond for an hour, because the crashed holder's lock never expires.
 const ENDLESS: &str = r#"
-title = "For ever"
+title = "Forever"
 question = "Does the page freeze?"
 lesson = "It does not."
 until = "1h"
@@ -213,9 +213,10 @@ fn a_long_run_is_truncated() {
 
 #[test]
 fn html_in_a_title_is_escaped() {
-    let text = ENDLESS.replace("For ever", "</title><script>alert(1)</script>").replace("1ms", "10m");
+    let text = ENDLESS.replace("Forever", "</title><script>alert(1)</script>").replace("1ms", "10m");
     let source = RunSource::from_text("<b>x", &text);
     let loaded = std::rc::Rc::new(LoadedRun::new(&source).expect("valid scenario"));
     let html = render(State { loaded, ..State::new(Language::English) });
     assert!(!html.contains("<script") && !html.contains("<b>x"));
 }
+//@ kind spec, listing definition, problem diagnostic, one loaded, scripted render_with_acquire_script

@@ -59,3 +59,4 @@ fn navigation_keeps_the_embedded_view() {
     let html = render(state);
     assert!(html.contains("<svg") && html.contains(&format!("./#{replay_code}")) && !html.contains("textarea"));
 }
+//@ run replay_code, rest options

@@ -114,3 +114,4 @@ proptest! {
         }
     }
 }
+//@ drawn rendered

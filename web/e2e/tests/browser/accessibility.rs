@@ -52,7 +52,7 @@ fn lessons_and_game_pass_axe() -> anyhow::Result<()> {
                 ("lessons/01-setnx/notes", ".answer-key"),
                 ("lessons/01-setnx", ".quiz"),
                 ("game", ".game .course"),
-                ("game/token", ".attack-panel"),
+                ("game/token", ".fault-panel"),
             ] {
                 page.goto("about:blank").await?;
                 page.open(&format!("?lang={}#{route}", appearance.language.tag())).await?;
@@ -65,8 +65,8 @@ fn lessons_and_game_pass_axe() -> anyhow::Result<()> {
                     ensure_accessible(page, &format!("{route} revealed, {}", appearance.name())).await?;
                 }
             }
-            page.click(".attack-panel .inject").await?;
-            page.query(By::Css(".attack-panel .fault-list li")).first().await?;
+            page.click(".fault-panel .inject").await?;
+            page.query(By::Css(".fault-panel .fault-list li")).first().await?;
             ensure_accessible(page, &format!("a level with a fault, {}", appearance.name())).await?;
         }
         Ok(())

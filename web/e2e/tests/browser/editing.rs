@@ -215,7 +215,7 @@ fn a_run_can_be_downloaded_linked_and_embedded() -> anyhow::Result<()> {
         for (format, prefix) in
             [("svg", "<svg"), ("html", "<!doctype html>"), ("jsonl", "{\"version\""), ("toml", "title")]
         {
-            page.click(&format!("button[data-form={format}]")).await?;
+            page.click(&format!("button[data-format={format}]")).await?;
             let newest = "return new Promise((done) => setTimeout(() => done(saved.at(-1)), 200))";
             let text: String = page.execute(newest, vec![]).await?.convert()?;
             assert!(text.starts_with(prefix), "{format}: {:.40}", text);
@@ -316,3 +316,4 @@ fn safe_data_is_distinguished_from_corrupted_data() -> anyhow::Result<()> {
         page.ensure_clean_console().await
     })
 }
+//@ write type_value

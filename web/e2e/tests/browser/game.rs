@@ -23,12 +23,12 @@ fn a_well_timed_fault_solves_a_level() -> anyhow::Result<()> {
         page.click(".course a[href='#game/setnx']").await?;
         assert!(page.text_of(".outcome").await?.contains("still holds"));
         step_until(page, "SETNX").await?;
-        page.click(".attack-panel .inject").await?;
+        page.click(".fault-panel .inject").await?;
         page.query(By::Css(".verdict.is-solved")).first().await?;
         assert!(page.text_of(".outcome").await?.contains("You broke it"));
         page.query(By::Css(".timeline .bars .dead")).first().await?;
 
-        page.click(".attack-panel .fault-list button").await?;
+        page.click(".fault-panel .fault-list button").await?;
         assert!(page.text_of(".outcome").await?.contains("still holds"));
         page.goto("about:blank").await?;
         page.open("#game").await?;
@@ -43,7 +43,7 @@ fn the_result_scrolls_into_view_on_a_phone() -> anyhow::Result<()> {
         page.browser().set_width(360).await?;
         page.open("#game/setnx").await?;
         step_until(page, "SETNX").await?;
-        page.click(".attack-panel .inject").await?;
+        page.click(".fault-panel .inject").await?;
         page.query(By::Css(".verdict.is-solved")).first().await?;
         let is_visible = "return ['.outcome', '.next-level'].every((target) => {
             const rect = document.querySelector(target).getBoundingClientRect();
@@ -82,12 +82,12 @@ fn levels_fit_every_appearance() -> anyhow::Result<()> {
             page.open(&format!("?lang={}#game/token", appearance.language.tag())).await?;
             page.click(".control.next").await?;
             page.click(".control.next").await?;
-            page.click(".attack-panel .inject").await?;
-            page.query(By::Css(".attack-panel .fault-list li")).first().await?;
+            page.click(".fault-panel .inject").await?;
+            page.query(By::Css(".fault-panel .fault-list li")).first().await?;
             page.ensure_no_overflow().await?;
             page.save_screenshot(&format!("level-{}", appearance.name())).await?;
-            page.execute("document.querySelector('.attack-panel').scrollIntoView()", vec![]).await?;
-            page.save_screenshot(&format!("level-strikes-{}", appearance.name())).await?;
+            page.execute("document.querySelector('.fault-panel').scrollIntoView()", vec![]).await?;
+            page.save_screenshot(&format!("level-faults-{}", appearance.name())).await?;
         }
         page.ensure_clean_console().await
     })

@@ -67,3 +67,4 @@ fn valid_histories_open_and_invalid_ones_report_the_line() -> anyhow::Result<()>
         page.ensure_clean_console().await
     })
 }
+//@ live_history.kind spec, half malformed_lines, good valid, broken malformed, folder directory

@@ -198,18 +198,18 @@ fn large_text_scales_the_timeline_and_pointer_positions() -> anyhow::Result<()> 
         page.open("#lessons/05-a-lease-is-not-a-mutex").await?;
         page.click(".answer input").await?;
         page.click("button.reveal").await?;
-        let stage = page.query(By::Css(".timeline")).first().await?;
+        let timeline = page.query(By::Css(".timeline")).first().await?;
         let height = "return document.querySelector('.timeline .axis text').getBoundingClientRect().height";
         let small: f64 = page.execute(height, vec![]).await?.convert()?;
         page.click("button.enlarge").await?;
         let large: f64 = page.execute(height, vec![]).await?.convert()?;
         assert!(large > small * 1.5 && large >= 18.0, "{small} px, then {large} px");
         page.ensure_no_overflow().await?;
-        stage.scroll_into_view().await?;
-        page.action_chain().move_to_element_center(&stage).click().perform().await?;
-        let distance = "const [stage, line] = ['.timeline', '.timeline .cursor'].map(
+        timeline.scroll_into_view().await?;
+        page.action_chain().move_to_element_center(&timeline).click().perform().await?;
+        let distance = "const [timeline, line] = ['.timeline', '.timeline .cursor'].map(
                 (selector) => document.querySelector(selector).getBoundingClientRect());
-            return Math.abs(stage.left + stage.width / 2 - line.left)";
+            return Math.abs(timeline.left + timeline.width / 2 - line.left)";
         let distance: f64 = page.execute(distance, vec![]).await?.convert()?;
         assert!(distance <= 4.0, "the cursor is {distance} px from where the pointer is");
         page.save_screenshot("lesson-projector").await?;

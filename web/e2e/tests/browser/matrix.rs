@@ -26,7 +26,7 @@ fn the_matrix_fills_in_and_cells_link_to_runs() -> anyhow::Result<()> {
         reached.click().await?;
         assert!(page.text_of(".detail .cell-result").await?.contains("data corrupted in"));
         page.save_screenshot("matrix").await?;
-        page.click(".detail .open-witness").await?;
+        page.click(".detail .open-run").await?;
         page.query(By::Css(".verdict.verdict-error")).first().await?;
         assert!(page.find_all(By::Css(".notice")).await?.is_empty(), "the replay reproduces the cell's run");
         page.back().await?;

@@ -74,11 +74,11 @@ const FIRST_PAINT: &str = "return new Promise((done) => {
 const EDITS: &str = "return (async () => {
     const frame = () => new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
     const samples = [];
-    for (let turn = 0; turn < 40; turn += 1) {
+    for (let i = 0; i < 40; i += 1) {
         const slider = document.querySelector(\"input[data-key='A.work']\");
         await frame();
         const start = performance.now();
-        slider.value = 5 + (turn % 5);
+        slider.value = 5 + (i % 5);
         slider.dispatchEvent(new Event('input', { bubbles: true }));
         await frame();
         samples.push(performance.now() - start);
@@ -98,7 +98,7 @@ fn frames(step: &str) -> String {
             const frame = () => new Promise((done) => requestAnimationFrame(done));
             const samples = [];
             let last = await frame();
-            for (let turn = 0; turn < 240; turn += 1) {{
+            for (let i = 0; i < 240; i += 1) {{
                 {step}
                 const now = await frame();
                 samples.push(now - last);
@@ -110,12 +110,12 @@ fn frames(step: &str) -> String {
 }
 
 const SCRUB: &str = "const slider = document.querySelector('input.time-slider');
-    slider.value = Number(slider.max) * turn / 240;
+    slider.value = Number(slider.max) * i / 240;
     slider.dispatchEvent(new Event('input', { bubbles: true }));";
 
-const PAN: &str = "const stage = document.querySelector('.timeline'), rect = stage.getBoundingClientRect();
-    stage.dispatchEvent(new WheelEvent('wheel',
-        { deltaX: turn < 120 ? 40 : -40, clientX: rect.left + 400, clientY: rect.top + 50, bubbles: true, cancelable: true }));";
+const PAN: &str = "const timeline = document.querySelector('.timeline'), rect = timeline.getBoundingClientRect();
+    timeline.dispatchEvent(new WheelEvent('wheel',
+        { deltaX: i < 120 ? 40 : -40, clientX: rect.left + 400, clientY: rect.top + 50, bubbles: true, cancelable: true }));";
 
 struct Measurement {
     name: Text,

@@ -50,7 +50,7 @@ fn browser_digests_match_native_digests() -> anyhow::Result<()> {
         wait_for_digest(page, digest("expiry/gc-pause", "token-lua")).await?;
         page.click("button[data-lock=fenced]").await?;
         wait_for_digest(page, digest("expiry/gc-pause", "fenced")).await?;
-        page.element("[data-total=rejected_writes]").await?;
+        page.element("[data-metric=rejected_writes]").await?;
         page.click(".browse-button").await?;
         page.click("button[data-name='release/get-then-del']").await?;
         page.query(By::Css("button[data-lock=get-then-del][aria-pressed=true]")).first().await?;
@@ -307,3 +307,4 @@ fn the_run_view_fits_a_narrow_phone() -> anyhow::Result<()> {
         Ok(())
     })
 }
+//@ kind spec, stage timeline, folder directory

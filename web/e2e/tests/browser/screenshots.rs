@@ -1,4 +1,4 @@
-//! Generates the screenshots for the README and docs. Run with `cargo xtask pictures`.
+//! Generates the screenshots for the README and docs. Run with `cargo xtask screenshots`.
 
 use std::fs;
 use std::path::Path;
@@ -44,7 +44,7 @@ const SCREENSHOTS: [Screenshot; 10] = [
         ".timeline svg",
         ".timeline-card",
     ),
-    Screenshot("game", Size::Desktop, Scheme::Light, "#game/token", &[], ".attack-panel", "body"),
+    Screenshot("game", Size::Desktop, Scheme::Light, "#game/token", &[], ".fault-panel", "body"),
     Screenshot("embed", Size::Phone, Scheme::Dark, "?embed", &[], "main.embed .timeline svg", "body"),
 ];
 
@@ -58,7 +58,7 @@ async fn save(page: &Page<'_>, name: &str) -> anyhow::Result<()> {
 }
 
 #[test]
-#[ignore = "overwrites docs/pictures; run with cargo xtask pictures"]
+#[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
 fn capture() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         for Screenshot(name, size, scheme, suffix, clicks, shown, top) in SCREENSHOTS {

@@ -12,14 +12,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 fn a_counterexample_opens_as_a_timeline() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.click(".views a[href='#search']").await?;
-        page.query(By::Css("select[data-fault=pause] option[value='1'][selected], select[data-fault=pause]"))
-            .first()
-            .await?;
+        page.element("select[data-fault=pause]").await?;
         page.click("select.property option[value=no-stale-write]").await?;
         page.click("button.start").await?;
         page.query(By::Css(".verdict.verdict-error .tags.is-violated [data-property=no-stale-write]")).first().await?;
         assert!(page.text_of(".cause").await?.contains("The resource has no fencing check"));
-        page.save_screenshot("search-broken").await?;
+        page.save_screenshot("search-violated").await?;
         page.click("a.open-counterexample").await?;
         page.query(By::Css(".timeline svg")).first().await?;
         page.query(By::Css(".tags.is-violated [data-property=no-stale-write]")).first().await?;
@@ -40,7 +38,7 @@ fn a_search_can_be_cancelled_and_restarted() -> anyhow::Result<()> {
         }
         page.click("button.start").await?;
         page.query(By::Css(".search-progress progress")).first().await?;
-        page.save_screenshot("search-going").await?;
+        page.save_screenshot("search-running").await?;
         page.click("button.stop").await?;
         assert!(page.find_all(By::Css(".search-progress")).await?.is_empty());
         for class in ["pause", "crash", "clock-step", "delay"] {
@@ -91,8 +89,8 @@ fn the_envelope_chart_resizes_with_the_window() -> anyhow::Result<()> {
         page.query(By::Css(".envelope-results svg")).wait(TIMEOUT, POLL_INTERVAL).first().await?;
         // The resize event fires in the next frame.
         let excess = "return new Promise((resolve) => requestAnimationFrame(() => setTimeout(() => { \
-            const rect = document.querySelector('.chart-scroll'); \
-            resolve(Math.abs(rect.clientWidth - Number(rect.querySelector('svg').getAttribute('width')))); }, 100)))";
+            const container = document.querySelector('.chart-scroll'); \
+            resolve(Math.abs(container.clientWidth - Number(container.querySelector('svg').getAttribute('width')))); }, 100)))";
         for width in [1_200, 700, 360, 1_000] {
             page.browser().set_width(width).await?;
             let difference: i64 = page.execute(excess, vec![]).await?.convert()?;

@@ -115,7 +115,7 @@ fn the_page_fits_every_window() -> anyhow::Result<()> {
             page.browser().emulate(appearance).await?;
             page.open(&format!("?lang={}", appearance.language.tag())).await?;
             page.ensure_no_overflow().await?;
-            page.save_screenshot(&format!("opening-{}", appearance.name())).await?;
+            page.save_screenshot(&format!("startup-{}", appearance.name())).await?;
         }
         page.ensure_clean_console().await
     })

@@ -64,7 +64,7 @@ fn buttons_keys_and_the_wheel_zoom() -> anyhow::Result<()> {
             page.cdp().send_raw("Input.dispatchMouseEvent", wheel).await?;
         }
         page.query(By::Css(".timeline[data-zoomed=true]")).first().await?;
-        page.save_screenshot("near").await?;
+        page.save_screenshot("zoomed").await?;
         page.ensure_no_overflow().await?;
         page.ensure_clean_console().await
     })
@@ -308,3 +308,4 @@ fn the_service_worker_registers_under_a_subpath() -> anyhow::Result<()> {
         Ok(())
     })
 }
+//@ axis svg, legend legend_y

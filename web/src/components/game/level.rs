@@ -33,7 +33,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
     // On a small screen, the result may be out of view.
     use_effect_with(matches!(&*attempt, Ok(attempt) if attempt.violates_goal), |breaks| {
         if *breaks {
-            browser::dom::reveal_bottom(".attack-panel .verdict");
+            browser::dom::reveal_bottom(".fault-panel .verdict");
         }
     });
     let faults = loaded.scenario.faults.len();
@@ -60,7 +60,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                     cursor={cursor.clone()}
                     viewport={state.viewport} dispatch={dispatch.clone()} />
             </section>
-            <section class="card attack-panel">
+            <section class="card fault-panel">
                 <h3>{ messages.inject_fault }</h3>
                 <p class="muted">{ messages.inject_hint }</p>
                 <p class="trigger">
@@ -69,8 +69,8 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                     { " " }<code class="muted">{ state.trigger_at_cursor() }</code>
                 </p>
                 <div class="inject-buttons">
-                    { for state.budget_left(level).into_iter().map(|(class,
-                        remaining)| fault_buttons(properties, class, remaining)) }
+                    { for state.budget_left(level).into_iter()
+                        .map(|(class, remaining)| fault_buttons(properties, class, remaining)) }
                 </div>
                 { score(properties, &attempt) }
                 if faults > 0 {
@@ -92,7 +92,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                         { messages.start_again }
                     </button>
                     { hint_button(properties) }
-                    <button type="button" class="give-up" disabled={state.game.declared_unbreakable}
+                    <button type="button" class="declare-unbreakable" disabled={state.game.declared_unbreakable}
                         onclick={dispatch.reform(|_| Action::Game(GameAction::DeclareUnbreakable))}>
                         { messages.cannot_be_broken }
                     </button>
@@ -120,7 +120,7 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
         (Ok(attempt), ..) if attempt.violates_goal => messages.you_broke_it,
         _ => messages.not_broken_yet,
     };
-    let par = match state.game.solution().map(|par| &**par) {
+    let minimum = match state.game.solution().map(|par| &**par) {
         None => messages.still_searching.to_owned(),
         Some(Solution::Breakable { faults, .. }) => format!("{}: {faults}", messages.minimum_faults),
         // Do not reveal that the level is unbreakable.
@@ -138,7 +138,7 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
                 <span class="muted">
                     { format!("{}: {}", messages.faults_used, state.loaded.scenario.faults.len()) }
                 </span>
-                <span class="muted">{ " · " }{ par }</span>
+                <span class="muted">{ " · " }{ minimum }</span>
                 if let Some(next) = next.filter(|_| is_solved) {
                     { " " }
                     <a class="next-level" href={format!("#game/{}", next.name)}>{ messages.next_level }</a>
@@ -196,3 +196,4 @@ fn hints(properties: &LevelProperties) -> Html {
         </ul>
     }
 }
+//@ par solution, breaks violates_goal

@@ -157,3 +157,4 @@ fn lesson_run(properties: &LessonViewProperties) -> Html {
         </>
     }
 }
+//@ is_changed is_variation

@@ -1,4 +1,4 @@
-//! Details of a matrix cell: the faults tried, the result, its explanation and a link to an example run.
+//! Details of a matrix cell: the faults coverage, the result, its explanation and a link to an example run.
 
 use std::rc::Rc;
 
@@ -27,7 +27,7 @@ pub fn Detail(properties: &DetailProperties) -> Html {
     let messages = messages(*language);
     let (name, failure_mode) = open;
     let title = mechanisms().into_iter().find(|row| row.name() == *name).map(|row| row.title()).unwrap_or_default();
-    let tried = entry.result.coverage.in_language(*language);
+    let coverage = entry.result.coverage.in_language(*language);
     html! {
         <section class="detail" role="status">
             <button type="button" class="close" aria-label={messages.close}
@@ -36,14 +36,14 @@ pub fn Detail(properties: &DetailProperties) -> Html {
             </button>
             <h3>{ title.in_language(*language) }{ " · " }{ failure_mode.title().in_language(*language) }</h3>
             <p class="cell-result"><strong>{ entry.result.summary().in_language(*language) }</strong></p>
-            if !tried.is_empty() {
-                <p class="muted small">{ messages.tried }{ " " }{ tried }</p>
+            if !coverage.is_empty() {
+                <p class="muted small">{ messages.coverage }{ " " }{ coverage }</p>
             }
             if let Some(threshold) = entry.result.threshold {
-                <p class="bound">{ threshold.describe(*failure_mode).in_language(*language) }</p>
+                <p class="cell-threshold">{ threshold.describe(*failure_mode).in_language(*language) }</p>
             }
             if let Some(code) = &entry.replay_code {
-                <p><a class="open-witness" href={format!("#{code}")}>{ messages.open_witness }</a></p>
+                <p><a class="open-run" href={format!("#{code}")}>{ messages.open_run }</a></p>
             }
             if !entry.explanation.is_empty() {
                 <ol class="cause">

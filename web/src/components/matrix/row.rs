@@ -65,17 +65,17 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
     let RowProperties { language, mechanism, index, open, dispatch, .. } = properties;
     let result = &entry.result;
     let name = mechanism.name();
-    let sentence = match result.threshold {
+    let summary = match result.threshold {
         Some(threshold) => tr!(
-            "{sentence}; {bound}",
-            "{sentence}；{bound}",
-            sentence = result.summary(),
-            bound = threshold.describe(failure_mode)
+            "{summary}; {threshold}",
+            "{summary}；{threshold}",
+            summary = result.summary(),
+            threshold = threshold.describe(failure_mode)
         ),
         None => result.summary(),
     };
     let (title, column_title) = (mechanism.title(), failure_mode.title());
-    let labels = [&title, &column_title, &sentence].map(|text| text.in_language(*language));
+    let labels = [&title, &column_title, &summary].map(|text| text.in_language(*language));
     let key = (name.clone(), failure_mode);
     html! {
         <td class={format!("cell-{}", result.verdict.name())}>
@@ -91,7 +91,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                         <small>{ run_counts(result) }</small>
                     }
                     if let Some(threshold) = result.threshold {
-                        <small class="bound">{ format!("≤ {}", threshold.held.localize(*language)) }</small>
+                        <small class="cell-threshold">{ format!("≤ {}", threshold.held.localize(*language)) }</small>
                     }
                 </span>
                 <span class="visually-hidden">{ format!("{}, {}: {}", labels[0], labels[1], labels[2]) }</span>

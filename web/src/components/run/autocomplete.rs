@@ -61,7 +61,7 @@ pub struct SuggestionListProperties {
 }
 
 /// The DOM id of the list.
-pub const LIST_ID: &str = "offer";
+pub const LIST_ID: &str = "suggestions";
 
 /// Returns the DOM id of a suggestion.
 pub fn option_id(index: usize) -> String {
@@ -110,3 +110,4 @@ mod tests {
         assert_eq!(Suggestions::at(TEXT, 3), None, "no other key has this prefix");
     }
 }
+//@ at.line line_start

@@ -161,3 +161,4 @@ fn diagnostic_line(line: &str) -> Html {
 fn has_error(error: Option<&Error>, line: usize) -> bool {
     matches!(error, Some(Error::File(errors)) if errors.diagnostics.iter().any(|problem| problem.line == line))
 }
+//@ problem diagnostic

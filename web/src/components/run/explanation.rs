@@ -23,9 +23,9 @@ pub fn Explanation(properties: &ExplanationProperties) -> Html {
     let ExplanationProperties { language, loaded, show_key_point } = properties;
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
-    let lesson =
-        Some(loaded.scenario.lesson.in_language(*language)).filter(|lesson| *show_key_point && !lesson.is_empty());
-    if run.explanation.is_empty() && lesson.is_none() {
+    let key_point =
+        Some(loaded.scenario.lesson.in_language(*language)).filter(|text| *show_key_point && !text.is_empty());
+    if run.explanation.is_empty() && key_point.is_none() {
         return Html::default();
     }
     html! {
@@ -38,9 +38,9 @@ pub fn Explanation(properties: &ExplanationProperties) -> Html {
                     }) }
                 </ol>
             }
-            if let Some(lesson) = lesson {
+            if let Some(key_point) = key_point {
                 <h3>{ messages.key_point }</h3>
-                <p class="lesson">{ typeset(lesson) }</p>
+                <p class="key-point">{ typeset(key_point) }</p>
             }
         </section>
     }

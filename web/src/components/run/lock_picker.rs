@@ -25,10 +25,10 @@ pub fn LockPicker(properties: &LockPickerProperties) -> Html {
     let messages = messages(*language);
     let selected = &loaded.lock;
     let featured = loaded.featured_locks();
-    let others = locks::all_specs().iter().filter(|kind| !featured.contains(&&*kind.name));
+    let others = locks::all_specs().iter().filter(|spec| !featured.contains(&&*spec.name));
     let is_featured = featured.contains(&selected.as_str());
     let is_compared = |lock: &str| compared.iter().any(|other| *other.lock == *lock);
-    let comparable = locks::all_specs().iter().filter(|kind| *kind.name != **selected && !is_compared(&kind.name));
+    let comparable = locks::all_specs().iter().filter(|spec| *spec.name != **selected && !is_compared(&spec.name));
     html! {
         <div class="lock">
             <div class="locks" role="group" aria-label={messages.lock}>
@@ -56,17 +56,17 @@ pub fn LockPicker(properties: &LockPickerProperties) -> Html {
 }
 
 /// Renders lock options in two groups, mechanisms and library presets, with summaries as tooltips.
-pub fn lock_options<'k>(kinds: impl Iterator<Item = &'k LockSpec>, selected: &str, language: Language) -> Html {
+pub fn lock_options<'a>(specs: impl Iterator<Item = &'a LockSpec>, selected: &str, language: Language) -> Html {
     let messages = messages(language);
     let (mechanisms, presets): (Vec<&LockSpec>, Vec<&LockSpec>) =
-        kinds.partition(|kind| kind.category == LockCategory::Algorithm);
-    let group = |label: &'static str, kinds: Vec<&LockSpec>| {
+        specs.partition(|spec| spec.category == LockCategory::Algorithm);
+    let group = |label: &'static str, specs: Vec<&LockSpec>| {
         html! {
             <optgroup {label}>
-                { for kinds.into_iter().map(|kind| html! {
-                    <option value={kind.name.to_string()} title={kind.summary.in_language(language).to_owned()}
-                        selected={*kind.name == *selected}>
-                        { &*kind.name }
+                { for specs.into_iter().map(|spec| html! {
+                    <option value={spec.name.to_string()} title={spec.summary.in_language(language).to_owned()}
+                        selected={*spec.name == *selected}>
+                        { &*spec.name }
                     </option>
                 }) }
             </optgroup>

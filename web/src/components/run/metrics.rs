@@ -23,7 +23,7 @@ pub fn Metrics(properties: &MetricsProperties) -> Html {
             <h3>{ messages(*language).metrics }</h3>
             <dl>
                 { for run.report.totals.notable_metrics().into_iter().map(|(info, value)| html! {
-                    <div data-total={info.name}>
+                    <div data-metric={info.name}>
                         <dt><span class="mono">{ info.name }</span></dt>
                         <dd class="amount">{ value.localize(*language) }</dd>
                         <dd class="muted small">{ info.description().in_language(*language) }</dd>

@@ -8,7 +8,7 @@ use crate::components::effects::import_file;
 use crate::messages::messages;
 use crate::state::Action;
 
-/// Renders the "Open file" button. `import` is the name of the file being validated, if any.
+/// Renders the "Open a file" button. `import` is the name of the file being validated, if any.
 pub fn open_file(language: Language, import: Option<&str>, dispatch: &Callback<Action>) -> Html {
     let messages = messages(language);
     let onchange = {

@@ -129,5 +129,5 @@ fn download_button(format: ExportFormat, loaded: &Rc<LoadedRun>, language: Langu
         let file = format!("{stem}-{}.{extension}", loaded.lock);
         browser::files::download(&file, mime, &format.export(&loaded, run, language));
     });
-    html! { <button type="button" class="save" data-form={extension} onclick={on_click}>{ name }</button> }
+    html! { <button type="button" class="save" data-format={extension} onclick={on_click}>{ name }</button> }
 }

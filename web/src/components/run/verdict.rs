@@ -44,8 +44,8 @@ pub fn VerdictCard(properties: &VerdictCardProperties) -> Html {
                     <details>
                         <summary>{ messages.property_details }</summary>
                         <dl>
-                            { for run.report.verdicts.iter().map(|(property,
-                                verdict)| property_details(*property, verdict, *language)) }
+                            { for run.report.verdicts.iter()
+                                .map(|(property, verdict)| property_details(*property, verdict, *language)) }
                         </dl>
                     </details>
                 </div>

@@ -117,7 +117,7 @@ fn risk_form(properties: &AnalysisProperties) -> Html {
             <p class="form-row">
                 <label>
                     <span class="muted label">{ messages.model }</span>
-                    <select key={preset.map_or("own", |preset| MODELS[preset].0)} class="model" onchange={on_select}>
+                    <select key={preset.map_or("custom", |preset| MODELS[preset].0)} class="model" onchange={on_select}>
                         if preset.is_none() {
                             <option value="" selected=true>{ messages.custom_model }</option>
                         }
@@ -153,7 +153,7 @@ fn start_or_cancel_button(properties: &AnalysisProperties, kind: AnalysisKind, l
 }
 
 /// Renders a progress bar or an error.
-fn progress<A>(status: &JobStatus<A>, language: Language) -> Html {
+fn progress<R>(status: &JobStatus<R>, language: Language) -> Html {
     let messages = messages(language);
     match status {
         JobStatus::Running(progress) => html! {

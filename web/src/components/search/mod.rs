@@ -43,10 +43,10 @@ pub fn SearchView(properties: &SearchViewProperties) -> Html {
                 { scenario_and_lock(properties) }
             </section>
             { match &*bounds {
-                Err(why) => html! {
+                Err(error) => html! {
                     <section class="card empty">
                         <p><strong>{ messages.not_applicable }</strong></p>
-                        { error_message(why, language) }
+                        { error_message(error, language) }
                     </section>
                 },
                 Ok(bounds) => html! {
@@ -56,10 +56,10 @@ pub fn SearchView(properties: &SearchViewProperties) -> Html {
                             JobStatus::Idle => Html::default(),
                             JobStatus::Running(progress) => progress::card(language, progress),
                             JobStatus::Done(report) => html! { <SearchResults {language} report={report.clone()} /> },
-                            JobStatus::Failed(why) => html! {
+                            JobStatus::Failed(error) => html! {
                                 <section class="card" role="alert">
                                     <p><strong>{ messages.search_failed }</strong></p>
-                                    { error_message(why, language) }
+                                    { error_message(error, language) }
                                 </section>
                             },
                         } }
@@ -86,7 +86,7 @@ fn scenario_and_lock(properties: &SearchViewProperties) -> Html {
     let messages = messages(state.language);
     let selected = &state.loaded.lock;
     // A user-defined lock is not in the registry.
-    let is_built_in = locks::all_specs().iter().any(|kind| *kind.name == **selected);
+    let is_built_in = locks::all_specs().iter().any(|spec| *spec.name == **selected);
     let on_change = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
