@@ -82,7 +82,7 @@ pub struct Delivery {
     pub client: ClientId,
     /// The message.
     pub message: Reply,
-    /// Whether this is the reply to a blocked command, rather than a channel or watch notification.
+    /// Whether this is the reply to a blocked command, such as a watch, rather than a pub/sub message.
     pub is_reply: bool,
 }
 

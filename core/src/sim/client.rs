@@ -16,14 +16,14 @@ use crate::time::{Span, Time};
 use crate::wire::{ClientId, Command, NodeId, Reply, RequestId};
 use crate::worker::{Input, Output};
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Delivers an item to a client. Buffers it during a pause, and drops it if that incarnation has crashed.
     pub(super) fn deliver_to_client(
         &mut self,
         client: ClientId,
         incarnation: u32,
         item: ClientItem,
-    ) -> Result<(), P::Error> {
+    ) -> Result<(), B::Error> {
         let state = self.client(client);
         if !state.up || state.incarnation != incarnation {
             return Ok(());
@@ -35,7 +35,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         self.handle_client_item(client, item)
     }
 
-    fn handle_client_item(&mut self, client: ClientId, item: ClientItem) -> Result<(), P::Error> {
+    fn handle_client_item(&mut self, client: ClientId, item: ClientItem) -> Result<(), B::Error> {
         let state = self.client(client);
         let input = match item {
             ClientItem::Timer { generation } if generation == state.timer_generation => {
@@ -77,12 +77,12 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Passes an input to a running client and processes all of its outputs.
-    pub(super) fn feed_input(&mut self, client: ClientId, input: Input) -> Result<(), P::Error> {
+    pub(super) fn feed_input(&mut self, client: ClientId, input: Input) -> Result<(), B::Error> {
         debug_assert!(self.is_running(client), "only a running client receives input");
         self.drain(client, Some(input))
     }
 
-    fn drain(&mut self, client: ClientId, mut input: Option<Input>) -> Result<(), P::Error> {
+    fn drain(&mut self, client: ClientId, mut input: Option<Input>) -> Result<(), B::Error> {
         loop {
             if !self.is_running(client) {
                 self.client(client).interrupted = true;
@@ -128,7 +128,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         self.emit(|| EventKind::Client { client, event: ClientEvent::ResourceRequest { request, operation, cell } });
     }
 
-    fn cancel(&mut self, client: ClientId, request: RequestId) -> Result<(), P::Error> {
+    fn cancel(&mut self, client: ClientId, request: RequestId) -> Result<(), B::Error> {
         let outstanding = self.client(client).outstanding.iter().find(|(id, _)| *id == request);
         let Some((_, node)) = outstanding.copied() else { return Ok(()) };
         self.client(client).complete_request(request);
@@ -193,7 +193,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Starts or restarts a client process.
-    pub(super) fn start_client(&mut self, client: ClientId) -> Result<(), P::Error> {
+    pub(super) fn start_client(&mut self, client: ClientId) -> Result<(), B::Error> {
         let state = self.client(client);
         if state.up {
             return Ok(());
@@ -212,7 +212,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Crashes a client. Returns `false` if it was not up.
-    pub(super) fn crash(&mut self, client: ClientId, restart: Option<Span>) -> Result<bool, P::Error> {
+    pub(super) fn crash(&mut self, client: ClientId, restart: Option<Span>) -> Result<bool, B::Error> {
         if !self.client(client).up {
             return Ok(false);
         }
@@ -241,7 +241,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Pauses a client's process, or only its work `task`. Returns `false` if it is down or already paused.
-    pub(super) fn pause(&mut self, client: ClientId, task: bool, duration: Option<Span>) -> Result<bool, P::Error> {
+    pub(super) fn pause(&mut self, client: ClientId, task: bool, duration: Option<Span>) -> Result<bool, B::Error> {
         let state = self.client(client);
         if !state.up || state.paused != Paused::No {
             return Ok(false);
@@ -260,7 +260,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Resumes a client, which finishes its interrupted step before it handles the buffered inputs.
-    pub(super) fn resume(&mut self, client: ClientId) -> Result<(), P::Error> {
+    pub(super) fn resume(&mut self, client: ClientId) -> Result<(), B::Error> {
         let state = self.client(client);
         let paused = std::mem::replace(&mut state.paused, Paused::No);
         if !state.up || paused == Paused::No {
@@ -283,7 +283,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Breaks the connection between a client and `peer`. Drops in-flight messages and fails outstanding requests.
-    pub(super) fn break_connection(&mut self, client: ClientId, peer: Machine) -> Result<(), P::Error> {
+    pub(super) fn break_connection(&mut self, client: ClientId, peer: Machine) -> Result<(), B::Error> {
         let target = match peer {
             Machine::Node(node) => Some(node),
             Machine::Resource | Machine::Client(_) => None,
@@ -342,7 +342,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         incarnation: u32,
         request: RequestId,
         resource_request: Arc<ResourceRequest>,
-    ) -> Result<(), P::Error> {
+    ) -> Result<(), B::Error> {
         let outcome = self.backend.execute_on_resource(client, request, &resource_request)?;
         let effect = resource_request.effect(client, request, outcome.clone());
         self.emit(|| EventKind::Effect(Arc::new(effect)));

@@ -10,12 +10,12 @@ use super::world::World;
 use crate::history::{EventKind, FaultEvent, Machine};
 use crate::locks::ChangeCause;
 use crate::scenario::{FaultKind, MessageDirection};
-use crate::time::Span;
+use crate::time::{LocalClock, Span, Time};
 use crate::wire::NodeId;
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Injects the fault with this index: the adversary's if there is one, otherwise the scenario's.
-    pub(super) fn inject(&mut self, fault: usize) -> Result<(), P::Error> {
+    pub(super) fn inject(&mut self, fault: usize) -> Result<(), B::Error> {
         if let Some(kind) = self.injected_kind(fault) {
             return self.apply_fault(&kind).map(drop);
         }
@@ -38,7 +38,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Applies a fault. Returns `false` if it had no effect, for example because its target was already down.
-    pub(super) fn apply_fault(&mut self, kind: &FaultKind) -> Result<bool, P::Error> {
+    pub(super) fn apply_fault(&mut self, kind: &FaultKind) -> Result<bool, B::Error> {
         match kind {
             FaultKind::Pause { client, task, duration } => return self.pause(*client, *task, *duration),
             FaultKind::Crash { client, restart } => return self.crash(*client, *restart),
@@ -56,11 +56,11 @@ impl<P: Backend, S: Sink> World<P, S> {
                 self.schedule_recovery(*duration, Recovery::Heal(*from, *to));
                 return self.partition(*from, *to);
             }
-            FaultKind::Message { client, direction, fault: message_fault } => {
+            FaultKind::Message { client, direction, fault } => {
                 let state = self.client(*client);
                 match direction {
-                    MessageDirection::Request => state.request_fault = Some(*message_fault),
-                    MessageDirection::Reply => state.reply_fault = Some(*message_fault),
+                    MessageDirection::Request => state.request_fault = Some(*fault),
+                    MessageDirection::Reply => state.reply_fault = Some(*fault),
                 }
             }
             FaultKind::ClockJump { machine, by } => {
@@ -95,7 +95,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Ends a fault.
-    pub(super) fn recover(&mut self, recovery: Recovery) -> Result<(), P::Error> {
+    pub(super) fn recover(&mut self, recovery: Recovery) -> Result<(), B::Error> {
         match recovery {
             Recovery::Resume(client) => self.resume(client),
             Recovery::Restart(client) => self.start_client(client),
@@ -136,7 +136,7 @@ impl<P: Backend, S: Sink> World<P, S> {
 
     /// Kills the master and schedules the promotion of a replica, unless the adversary chooses that time. Unreplicated
     /// writes are lost immediately: the replica's records now determine the lock holder.
-    fn fail_over(&mut self, to: NodeId, after: Span) -> Result<(), P::Error> {
+    fn fail_over(&mut self, to: NodeId, after: Span) -> Result<(), B::Error> {
         let old_master = self.master;
         if self.node(old_master).up {
             self.stop_server(old_master, true)?;
@@ -149,7 +149,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         Ok(())
     }
 
-    fn drift(&mut self, machine: Machine, ppm: i64) -> Result<(), P::Error> {
+    fn drift(&mut self, machine: Machine, ppm: i64) -> Result<(), B::Error> {
         self.emit(|| EventKind::Fault(FaultEvent::ClockDrifted { machine, ppm }));
         self.set_clock(machine, |clock, now| clock.set_drift(now, ppm))
     }
@@ -160,11 +160,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Changes a machine's clock and updates the timers or expiries that depend on it.
-    fn set_clock(
-        &mut self,
-        machine: Machine,
-        change: impl FnOnce(&mut crate::time::LocalClock, crate::time::Time),
-    ) -> Result<(), P::Error> {
+    fn set_clock(&mut self, machine: Machine, change: impl FnOnce(&mut LocalClock, Time)) -> Result<(), B::Error> {
         let now = self.now;
         let clock = match machine {
             Machine::Client(client) => &mut self.client(client).clock,

@@ -7,7 +7,7 @@ use super::world::World;
 use crate::history::EventKind;
 use crate::scenario::{FaultKind, MessageDirection, format_fault_time};
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Reports an ineffective fault. `triggered` is set if its trigger fired but there was no target to affect.
     pub(super) fn report_ineffective(&mut self, fault: usize, triggered: bool) {
         let plan = self.plan.clone();

@@ -146,3 +146,4 @@ happens = ["A.acquired"]
         assert!(custom_lock("error('no')").is_ok());
     }
 }
+//@ setting settings, code location, by sender, line_of_code source_line

@@ -313,3 +313,4 @@ fn changes(redis: &Redis, at: NodeContext<'_>, execution: &redis::Execution) -> 
     }
     changes
 }
+//@ hash_server.pending first_pending

@@ -13,7 +13,7 @@ use crate::scenario::{LinkSettings, Topology};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId, RequestId};
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Resolves the destination of a request. With replication, node 0 means the current master, unless the client is
     /// partitioned from it and can still reach the old master.
     pub(super) fn route(&self, client: ClientId, to: NodeId) -> NodeId {
@@ -80,7 +80,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Closes a client's connection. A database processes the in-flight statements before it ends the session.
-    pub(super) fn close_connection(&mut self, client: ClientId, node: NodeId) -> Result<(), P::Error> {
+    pub(super) fn close_connection(&mut self, client: ClientId, node: NodeId) -> Result<(), B::Error> {
         if self.schedule_close(client, node) {
             Ok(())
         } else {
@@ -124,20 +124,20 @@ impl<P: Backend, S: Sink> World<P, S> {
     ) -> Option<Arrivals> {
         let link = self.plan.link(Machine::Client(client), peer);
         let mut at = self.now + self.choose_latency(link);
-        if let Some(message_fault) = message_fault {
+        if let Some(fault) = message_fault {
             self.emit(|| {
                 EventKind::Fault(if is_request {
-                    FaultEvent::Request { client, to: peer, request, fault: message_fault }
+                    FaultEvent::Request { client, to: peer, request, fault }
                 } else {
-                    FaultEvent::Reply { client, to: peer, request, fault: message_fault }
+                    FaultEvent::Reply { client, to: peer, request, fault }
                 })
             });
         }
         let by_chance = |world: &mut Self, ppm: u32, label| ppm > 0 && world.chance(ppm, label);
         match message_fault {
             Some(MessageFault::Lost) => return self.drop_message(client, peer, request, is_request),
-            Some(MessageFault::Delayed(sender)) => {
-                at = self.delay_message(DelayedMessage { client, request }, is_request, at, sender)
+            Some(MessageFault::Delayed(delay)) => {
+                at = self.delay_message(DelayedMessage { client, request }, is_request, at, delay)
             }
             Some(MessageFault::Duplicated) => {
                 return Some(Arrivals { at, duplicate_at: Some(at + self.choose_latency(link)) });
@@ -199,7 +199,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Partitions two machines. Returns `false` if they were already partitioned.
-    pub(super) fn partition(&mut self, from: Machine, to: Machine) -> Result<bool, P::Error> {
+    pub(super) fn partition(&mut self, from: Machine, to: Machine) -> Result<bool, B::Error> {
         if self.is_partitioned(from, to) {
             return Ok(false);
         }
@@ -231,3 +231,4 @@ pub(super) struct Arrivals {
     at: Time,
     duplicate_at: Option<Time>,
 }
+//@ label kind, lost other

@@ -70,7 +70,8 @@ pub struct Plan {
     pub faults: Vec<Fault>,
     /// The time limit of the run.
     pub until: Option<Time>,
-    /// Whether the order of simultaneous events is a choice point. Otherwise it follows the scenario file.
+    /// Whether the order of simultaneous events is a choice point. Otherwise faults come first, then servers, then
+    /// clients in scenario order.
     pub order_is_chosen: bool,
 }
 
@@ -136,9 +137,7 @@ impl Plan {
         let resource_observer = resource_observer(scenario, spec, &topology)?;
         let tables =
             if spec.requires == ServerRequirement::Database { locks::tables(&scenario.lock.keys) } else { Vec::new() };
-        let cells = resource_observer
-            .iter()
-            .flat_map(|resource_observer| resource_observer.setup_commands(&scenario.resource.cells));
+        let cells = resource_observer.iter().flat_map(|observer| observer.setup_commands(&scenario.resource.cells));
         let setup_commands = tables.into_iter().chain(cells).map(Arc::new).collect();
         let memory = match scenario.servers.memory {
             Memory::Enough => redis::Memory::Enough,
@@ -254,10 +253,7 @@ fn topology(scenario: &Scenario, spec: &LockSpec) -> Result<Topology, NotApplica
         return Ok(given.clone());
     }
     let can_host = match spec.requires {
-        ServerRequirement::Redis => {
-            matches!(given, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
-        }
-        ServerRequirement::IndependentRedis { .. } => {
+        ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => {
             matches!(given, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
         }
         _ => std::mem::discriminant(given) == std::mem::discriminant(&default),
@@ -508,3 +504,4 @@ fn worker(spec: &LockSpec, params: &[Params], plan: Arc<worker::Plan>, incarnati
     let locks = locks.collect();
     Worker::new(plan, locks, holds)
 }
+//@ check_budget.faults budget, setting settings, given configured, client_plan.first first_lock_params

@@ -61,12 +61,12 @@ pub fn simulate(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<Run
 /// # Errors
 ///
 /// Propagates backend errors.
-pub fn run_with<P: Backend>(plan: Arc<Plan>, backend: P, choices: Choices) -> Result<Run, P::Error> {
+pub fn run_with<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices) -> Result<Run, B::Error> {
     Ok(execute(plan, backend, choices, MAX_STEPS)?.0)
 }
 
 /// Returns the run and whether any client was still working at its end.
-fn execute<P: Backend>(plan: Arc<Plan>, backend: P, choices: Choices, max_steps: u64) -> Result<(Run, bool), P::Error> {
+fn execute<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices, max_steps: u64) -> Result<(Run, bool), B::Error> {
     let header = plan.header.clone();
     let mut world = World::new(plan, backend, Recorder::default(), choices)?;
     let end = world.run_to_end(max_steps)?;
@@ -178,3 +178,4 @@ happens = ["C.acquired"]
         assert!(run.history.events.len() < 2_000, "{} events", run.history.events.len());
     }
 }
+//@ taken recorded

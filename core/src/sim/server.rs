@@ -24,7 +24,7 @@ pub(super) enum DisconnectKind {
     Partitioned,
 }
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Handles a command that arrives at a server.
     pub(super) fn handle_request(
         &mut self,
@@ -34,7 +34,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         boot: u32,
         message: Message,
         delay_elapsed: bool,
-    ) -> Result<(), P::Error> {
+    ) -> Result<(), B::Error> {
         let state = self.node(node);
         if !state.is_available() || state.boot != boot {
             return Ok(());
@@ -86,7 +86,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         node: NodeId,
         command: &Arc<Command>,
         reported: bool,
-    ) -> Result<(), P::Error> {
+    ) -> Result<(), B::Error> {
         let executed = self.with_backend(node, |backend, at| backend.execute(Call { at, client: None, command }))?;
         if reported && let Response::Reply(reply) = executed.response {
             let reply = Some(Arc::new(reply));
@@ -193,7 +193,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Reloads all records of a server after a restart, promotion or clock change. Removals are attributed to `cause`.
-    pub(super) fn reload_records(&mut self, node: NodeId, cause: ChangeCause) -> Result<(), P::Error> {
+    pub(super) fn reload_records(&mut self, node: NodeId, cause: ChangeCause) -> Result<(), B::Error> {
         let removal = match cause {
             ChangeCause::Command(_) => KeyChange::Deleted,
             ChangeCause::Expired => KeyChange::Expired,
@@ -256,7 +256,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Advances time to `to`, processing expiries in order. Stops early if an expiry schedules an earlier event.
-    pub(super) fn advance_to(&mut self, mut to: Time) -> Result<(), P::Error> {
+    pub(super) fn advance_to(&mut self, mut to: Time) -> Result<(), B::Error> {
         loop {
             let next = self.next_expiry;
             if next > to {
@@ -284,7 +284,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         }
     }
 
-    pub(super) fn expire(&mut self, node: NodeId) -> Result<(), P::Error> {
+    pub(super) fn expire(&mut self, node: NodeId) -> Result<(), B::Error> {
         // A server that is down cannot delete anything. Its expired records are dropped below.
         if self.node(node).up {
             let executed = self.with_backend(node, |backend, at| backend.expire(at))?;
@@ -318,7 +318,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Schedules the server's [next deadline](Backend::next_deadline), replacing the previous one.
-    pub(super) fn schedule_deadline(&mut self, node: NodeId) -> Result<(), P::Error> {
+    pub(super) fn schedule_deadline(&mut self, node: NodeId) -> Result<(), B::Error> {
         let deadline = self
             .with_backend(node, |backend, at| backend.next_deadline(at))?
             .filter(|_| self.nodes[usize::from(node.0)].up);
@@ -363,7 +363,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Applies the stream on a replica and completes the WAIT commands that this satisfies.
-    pub(super) fn replicate(&mut self, replica: NodeId, boot: u32, up_to: u64) -> Result<(), P::Error> {
+    pub(super) fn replicate(&mut self, replica: NodeId, boot: u32, up_to: u64) -> Result<(), B::Error> {
         let master = self.master;
         let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(replica));
         let master_up = self.nodes[usize::from(master.0)].up;
@@ -396,7 +396,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Completes the WAIT commands that have enough acknowledgements.
-    fn complete_waits(&mut self, node: NodeId) -> Result<(), P::Error> {
+    fn complete_waits(&mut self, node: NodeId) -> Result<(), B::Error> {
         let mut position = 0;
         while position < self.node(node).blocked.len() {
             let enough = match self.node(node).blocked[position].replicas {
@@ -422,7 +422,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         (0..self.nodes.len()).filter(|index| reached(*index)).count() as u64
     }
 
-    fn unblock(&mut self, node: NodeId, blocked: Blocked) -> Result<(), P::Error> {
+    fn unblock(&mut self, node: NodeId, blocked: Blocked) -> Result<(), B::Error> {
         let Blocked { client, incarnation, request, phase, replicas, .. } = blocked;
         let acknowledged = replicas.map(|(_, offset)| self.count_acks(node, offset));
         let reply = self.with_backend(node, |backend, at| backend.unblock(at, client, acknowledged))?;
@@ -435,7 +435,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         node: NodeId,
         client: ClientId,
         request: RequestId,
-    ) -> Result<(), P::Error> {
+    ) -> Result<(), B::Error> {
         let blocked = &mut self.node(node).blocked;
         let Some(position) = blocked.iter().position(|blocked| blocked.client == client && blocked.request == request)
         else {
@@ -452,7 +452,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         client: ClientId,
         node: NodeId,
         kind: DisconnectKind,
-    ) -> Result<(), P::Error> {
+    ) -> Result<(), B::Error> {
         self.node(node).blocked.retain(|blocked| blocked.client != client);
         if let Some(observer) = &mut self.observer {
             observer.on_disconnect(client);
@@ -471,7 +471,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Kills a server and resets its connections. Unless its data is kept, its records vanish immediately.
-    pub(super) fn stop_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), P::Error> {
+    pub(super) fn stop_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), B::Error> {
         self.emit(|| EventKind::Fault(FaultEvent::Down { node }));
         self.node(node).up = false;
         self.node(node).blocked.clear();
@@ -493,7 +493,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Restarts a server that is down.
-    pub(super) fn start_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), P::Error> {
+    pub(super) fn start_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), B::Error> {
         if self.node(node).up {
             return Ok(());
         }
@@ -509,7 +509,7 @@ impl<P: Backend, S: Sink> World<P, S> {
 
     /// Performs a full synchronization of `node`, or of all replicas if it is the master. Replicas lose any data that
     /// the master lacks.
-    fn full_sync(&mut self, node: NodeId) -> Result<(), P::Error> {
+    fn full_sync(&mut self, node: NodeId) -> Result<(), B::Error> {
         let master = self.master;
         if !self.plan.is_replicated || !self.nodes[usize::from(master.0)].up {
             return Ok(());
@@ -531,7 +531,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Promotes a replica and routes clients to it. Returns `false` if the node is down or not a replica.
-    pub(super) fn promote(&mut self, node: NodeId) -> Result<bool, P::Error> {
+    pub(super) fn promote(&mut self, node: NodeId) -> Result<bool, B::Error> {
         if !self.node(node).up || !self.node(node).is_replica {
             return Ok(false);
         }
@@ -577,3 +577,4 @@ mod tests {
         assert_eq!(ended, [(GrantEnd::Expired, None)]);
     }
 }
+//@ holdings owners, apply_changes.ended expired, sooner queued

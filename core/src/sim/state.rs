@@ -131,8 +131,9 @@ pub(super) struct ClientState {
     pub critical_sections: SmallVec<[(LockId, u32); 2]>,
     /// The number of critical sections entered by all incarnations.
     pub holds: u32,
-    /// The faults to apply to the client's next request and next reply.
+    /// The fault to apply to the client's next request.
     pub request_fault: Option<MessageFault>,
+    /// The fault to apply to the client's next reply.
     pub reply_fault: Option<MessageFault>,
 }
 
@@ -197,9 +198,11 @@ pub(super) struct NodeState {
     pub quarantined: bool,
     /// The number of restarts.
     pub boot: u32,
+    /// The extra delay before each command is executed.
     pub slow: Span,
-    /// For a replica, the replication offsets that it has applied and that it has been sent.
+    /// The replication offset that a replica has applied.
     pub applied_offset: u64,
+    /// The replication offset up to which the stream has been sent to a replica.
     pub sent_offset: u64,
     pub lag: Span,
     /// A master's replication offset.
@@ -250,3 +253,4 @@ impl NodeState {
         self.up && !self.quarantined
     }
 }
+//@ NodeState.slow slowdown

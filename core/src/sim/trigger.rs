@@ -263,3 +263,4 @@ fn matches_lock_event(milestone: Milestone, event: &LockEvent) -> bool {
 fn has_name(command: &Command, name: &str) -> bool {
     command.arg(0).is_some_and(|word| word.eq_ignore_ascii_case(name))
 }
+//@ what kind

@@ -20,16 +20,16 @@ pub(crate) fn check_supported(events: &[Event]) -> Result<(), NotApplicable> {
         if let Reply::Error(error) = &**reply
             && servers::is_unsupported_error(error)
         {
-            let verb = command.args().first().map(|verb| String::from_utf8_lossy(verb)).unwrap_or_default();
+            let name = command.args().first().map(|name| String::from_utf8_lossy(name)).unwrap_or_default();
             // Strip the source location from script errors.
-            let reason = error.split(" script: ").next().unwrap_or_default();
-            let why = tr!(
-                "the simulator cannot execute {verb}: {reason}. Use --live to run on real servers",
-                "模拟器无法执行 {verb}：{reason}。请使用 --live 在真实服务器上运行",
-                verb = &*verb,
-                reason
+            let error = error.split(" script: ").next().unwrap_or_default();
+            let reason = tr!(
+                "the simulator cannot execute {command}: {error}. Use --live to run on real servers",
+                "模拟器无法执行 {command}：{error}。请使用 --live 在真实服务器上运行",
+                command = &*name,
+                error
             );
-            return Err(NotApplicable { reason: why });
+            return Err(NotApplicable { reason });
         }
     }
     Ok(())

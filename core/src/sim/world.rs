@@ -21,12 +21,12 @@ use crate::scenario::Trigger;
 use crate::time::{LocalTime, Time};
 use crate::wire::{ClientId, NodeId};
 
-/// A run in progress, with backend `P` and event sink `S`.
+/// A run in progress, with backend `B` and event sink `S`.
 #[derive(Educe, Debug)]
 #[educe(Clone)]
-pub struct World<P, S> {
+pub struct World<B, S> {
     pub(super) plan: Arc<Plan>,
-    pub(super) backend: P,
+    pub(super) backend: B,
     pub(super) sink: S,
     pub(super) choices: Choices,
     pub(super) now: Time,
@@ -62,19 +62,19 @@ pub enum Progress {
     Finished(EndReason),
 }
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Creates a world at time zero and executes the plan's setup commands.
     ///
     /// # Errors
     ///
     /// Propagates backend errors.
-    pub fn new(plan: Arc<Plan>, backend: P, sink: S, choices: Choices) -> Result<World<P, S>, P::Error> {
+    pub fn new(plan: Arc<Plan>, backend: B, sink: S, choices: Choices) -> Result<World<B, S>, B::Error> {
         let clients = plan.clients.iter().map(|client| ClientState::new(client.clock)).collect();
         let nodes = plan.nodes.iter().map(|node| NodeState::new(node.clock, node.is_replica, node.lag)).collect();
         let grants = plan.holder_rules.iter().map(|_| GrantTracker::default()).collect();
         let armed = plan.faults.iter().enumerate();
         let armed = armed.filter(|(_, fault)| fault.at.trigger != Trigger::Start);
-        let armed = armed.map(|(fault, at)| ArmedFault { fault, remaining: at.at.occurrence }).collect();
+        let armed = armed.map(|(index, fault)| ArmedFault { fault: index, remaining: fault.at.occurrence }).collect();
         let mut world = World {
             backend,
             sink,
@@ -102,7 +102,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Executes the setup commands and schedules the timed faults and client starts.
-    fn set_up(&mut self) -> Result<(), P::Error> {
+    fn set_up(&mut self) -> Result<(), B::Error> {
         let plan = self.plan.clone();
         for (machine, error) in plan.initial_clock_offsets() {
             self.emit(|| EventKind::Clock { machine, error });
@@ -127,7 +127,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     /// # Errors
     ///
     /// Propagates backend errors.
-    pub fn step(&mut self) -> Result<Progress, P::Error> {
+    pub fn step(&mut self) -> Result<Progress, B::Error> {
         let Some(next) = self.queue.next_time().or_else(|| self.next_expiry_if_active()) else {
             return Ok(Progress::Finished(EndReason::Idle));
         };
@@ -161,7 +161,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     /// # Errors
     ///
     /// Propagates backend errors.
-    pub fn run_to_end(&mut self, max_steps: u64) -> Result<EndReason, P::Error> {
+    pub fn run_to_end(&mut self, max_steps: u64) -> Result<EndReason, B::Error> {
         for _ in 0..max_steps {
             if let Progress::Finished(reason) = self.step()? {
                 self.report_unfired_faults();
@@ -224,7 +224,7 @@ impl<P: Backend, S: Sink> World<P, S> {
         popped.expect("the queue is not empty")
     }
 
-    pub(super) fn dispatch(&mut self, item: Pending) -> Result<(), P::Error> {
+    pub(super) fn dispatch(&mut self, item: Pending) -> Result<(), B::Error> {
         match item {
             Pending::Client { client, incarnation, item } => self.deliver_to_client(client, incarnation, item),
             Pending::Request { client, incarnation, node, boot, message, delay_elapsed } => {
@@ -281,14 +281,14 @@ impl<P: Backend, S: Sink> World<P, S> {
         self.matcher.record(event);
     }
 
-    /// Injects the triggered faults, or schedules those whose trigger has an offset.
+    /// Injects the triggered faults, or schedules those whose trigger has a delay.
     #[inline]
-    pub(super) fn inject_triggered(&mut self) -> Result<(), P::Error> {
+    pub(super) fn inject_triggered(&mut self) -> Result<(), B::Error> {
         if self.triggered.is_empty() { Ok(()) } else { self.drain_triggered() }
     }
 
     #[cold]
-    fn drain_triggered(&mut self) -> Result<(), P::Error> {
+    fn drain_triggered(&mut self) -> Result<(), B::Error> {
         while !self.triggered.is_empty() {
             let fault = self.triggered.remove(0);
             let offset = self.plan.faults[fault].at.delay;
@@ -321,7 +321,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Calls the backend with the context for `node`.
-    pub(super) fn with_backend<T>(&mut self, node: NodeId, call: impl FnOnce(&mut P, NodeContext<'_>) -> T) -> T {
+    pub(super) fn with_backend<T>(&mut self, node: NodeId, call: impl FnOnce(&mut B, NodeContext<'_>) -> T) -> T {
         let clock = self.nodes[usize::from(node.0)].clock;
         call(&mut self.backend, NodeContext { node, now: self.now, clock: &clock })
     }
@@ -331,3 +331,4 @@ impl<P: Backend, S: Sink> World<P, S> {
         self.queue.push(at, Rank::client(client), Pending::Client { client, incarnation, item });
     }
 }
+//@ drain_triggered.offset delay

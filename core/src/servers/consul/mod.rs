@@ -213,7 +213,7 @@ impl Service for Consul {
         let args = command.str_args().unwrap_or_default();
         let outcome = self
             .run(now, client, &args)
-            .unwrap_or_else(|| Outcome::Reply(Reply::Error(format!("400 not a command of this model: {command}"))));
+            .unwrap_or_else(|| Outcome::Reply(Reply::Error(format!("400 invalid or unsupported command: {command}"))));
         Execution { outcome, deliveries: self.complete_queries() }
     }
 
@@ -290,3 +290,4 @@ impl Service for Consul {
         }
     }
 }
+//@ ends expiry, Entry.created create_index

@@ -105,7 +105,7 @@ impl Type {
                 .parse()
                 .map(Datum::Integer)
                 .map_err(|_| SqlError::new("22P02", format!("invalid input syntax for type bigint: \"{text}\""))),
-            Type::Timestamp => Err(SqlError::unsupported("an instant written as text")),
+            Type::Timestamp => Err(SqlError::unsupported("parsing a timestamp literal")),
         }
     }
 

@@ -144,7 +144,7 @@ impl<'a> Executor<'a> {
             // A nested `BEGIN` is only a warning in PostgreSQL.
             (Statement::Begin, Some(_)) => done("BEGIN"),
             (Statement::Set(..) | Statement::Create { .. }, Some(_)) => {
-                Err(SqlError::unsupported("SET and CREATE TABLE inside a transaction"))
+                Err(SqlError::unsupported("SET or CREATE TABLE inside a transaction"))
             }
             (Statement::Set(setting, span), None) => {
                 state.set(*setting, *span);
@@ -297,3 +297,4 @@ impl<'a> Executor<'a> {
         self.woken.extend(woken);
     }
 }
+//@ word arg

@@ -101,7 +101,7 @@ impl LockTable {
     pub fn unlock(&mut self, target: &LockTarget, session: SessionId) -> Option<Vec<SessionId>> {
         let hold = self.held.get_mut(target).filter(|hold| hold.holder == session && hold.depth > 0)?;
         hold.depth -= 1;
-        Some(self.grant_to_waiters(|lock, _| lock == target))
+        Some(self.grant_to_waiters(|other, _| other == target))
     }
 
     /// Releases all transaction-level locks of a session. Returns the sessions to wake.
@@ -125,7 +125,7 @@ impl LockTable {
         if let Some(hold) = self.held.get_mut(target).filter(|hold| hold.holder == session) {
             hold.transaction = false;
         }
-        self.grant_to_waiters(|lock, _| lock == target)
+        self.grant_to_waiters(|other, _| other == target)
     }
 
     /// Grants each fully released lock that matches `filter` to its first waiter.
@@ -202,3 +202,4 @@ impl HeldLock {
         }
     }
 }
+//@ hold lock, advisory_count.is_holder is_own_advisory_lock

@@ -24,8 +24,8 @@ impl Database {
                 if until.is_some_and(|until| until <= wall) {
                     continue;
                 }
-                let gone_at = until.map(|until| clock.time_at_wall(now, until));
-                records.insert(format!("{}/{key}", table.name), row_record(table, row, values, gone_at));
+                let expires_at = until.map(|until| clock.time_at_wall(now, until));
+                records.insert(format!("{}/{key}", table.name), row_record(table, row, values, expires_at));
             }
         }
         for (target, hold) in self.locks.iter() {
@@ -50,3 +50,4 @@ fn row_record(table: &Table, row: &Row, values: &Values, expires_at: Option<Time
         non_null.map(|(column, value)| (column.name.to_string(), value.to_string())).collect();
     Record { value: RecordValue::Fields(fields), expires_at, created_by: row.created_by, generation: row.created }
 }
+//@ hold lock

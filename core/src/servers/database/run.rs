@@ -57,7 +57,7 @@ impl Executor<'_> {
                 let relation = self.table(table)?;
                 for (column, expression) in assignments {
                     if relation.column(column)? == relation.primary {
-                        return Err(SqlError::unsupported("a change of a primary key"));
+                        return Err(SqlError::unsupported("updating a primary key"));
                     }
                     check_names(relation, expression)?;
                 }
@@ -83,7 +83,7 @@ impl Executor<'_> {
         let mut found = Vec::new();
         for key in relation.rows.keys() {
             let Some(values) = relation.visible_row(key, session) else { continue };
-            if self.scope(session, relation, Some(values)).matches(filter)? {
+            if self.eval_context(session, relation, Some(values)).matches(filter)? {
                 found.push(SnapshotRow { key: key.clone(), values: values.clone(), row_id: relation.row_id(key) });
             }
         }
@@ -178,7 +178,7 @@ impl Executor<'_> {
             return Ok(RowLock::Skipped);
         };
         // As in PostgreSQL, a row that no longer matches stays locked until the transaction ends.
-        let matches = self.scope(session, relation, Some(&values)).matches(scan.filter)?;
+        let matches = self.eval_context(session, relation, Some(&values)).matches(scan.filter)?;
         Ok(if matches { RowLock::Locked(values) } else { RowLock::Skipped })
     }
 
@@ -227,7 +227,7 @@ impl Executor<'_> {
         values: &[Expression],
     ) -> Result<SnapshotRow, SqlError> {
         let relation = self.table(table)?;
-        let scope = self.scope(session, relation, None);
+        let context = self.eval_context(session, relation, None);
         for column in columns {
             relation.column(column)?;
         }
@@ -235,7 +235,7 @@ impl Executor<'_> {
         for column in &relation.columns {
             let given = columns.iter().position(|name| *name == column.name);
             let expression = given.map_or(&column.default, |index| &values[index]);
-            let value = scope.eval(expression, Some(column.kind))?;
+            let value = context.eval(expression, Some(column.kind))?;
             row.push(column.kind.cast(value, &column.name)?);
         }
         relation.check_constraints(&row)?;
@@ -250,12 +250,12 @@ impl Executor<'_> {
         values: &Values,
     ) -> Result<Values, SqlError> {
         let relation = self.table(table)?;
-        let scope = self.scope(session, relation, Some(values));
+        let context = self.eval_context(session, relation, Some(values));
         let mut row = values.to_vec();
         for (name, expression) in assignments {
             let index = relation.column(name)?;
             let kind = relation.columns[index].kind;
-            row[index] = kind.cast(scope.eval(expression, Some(kind))?, name)?;
+            row[index] = kind.cast(context.eval(expression, Some(kind))?, name)?;
         }
         relation.check_constraints(&row)?;
         Ok(row.into())
@@ -326,7 +326,7 @@ impl Executor<'_> {
         self.database.tables.get(name).ok_or_else(|| SqlError::undefined_table(name))
     }
 
-    fn scope<'a>(&'a self, session: SessionId, table: &'a Table, row: Option<&'a Values>) -> EvalContext<'a> {
+    fn eval_context<'a>(&'a self, session: SessionId, table: &'a Table, row: Option<&'a Values>) -> EvalContext<'a> {
         let transaction = self.database.sessions.get(&session).and_then(|state| state.transaction.as_ref());
         let began = transaction.map_or(self.now.wall, |transaction| transaction.began);
         EvalContext { table, row: row.map(|values| &**values), began, clock: self.now.wall }
@@ -381,3 +381,4 @@ impl std::fmt::Display for AdvisoryKey {
         }
     }
 }
+//@ snapshot.found rows, found row, given position

@@ -99,3 +99,4 @@ fn hash_values(values: Option<&Values>, now: LocalTime, hasher: &mut impl Hasher
         }
     }
 }
+//@ access mode

@@ -86,9 +86,9 @@ impl Table {
                 return Err(SqlError::new("23502", message));
             }
             let Some(check) = &column.check else { continue };
-            let scope = EvalContext { table: self, row: Some(values), began: 0, clock: 0 };
+            let context = EvalContext { table: self, row: Some(values), began: 0, clock: 0 };
             // A `CHECK` that evaluates to `NULL` passes.
-            if scope.eval_condition(check)? == Some(false) {
+            if context.eval_condition(check)? == Some(false) {
                 let (column, table) = (&column.name, &self.name);
                 let message =
                     format!("new row for relation \"{table}\" violates check constraint \"{table}_{column}_check\"");
@@ -140,7 +140,7 @@ impl EvalContext<'_> {
             Expression::Trim(inner) => match self.eval(inner, Some(Type::Text))? {
                 Datum::Text(text) => Ok(Datum::text(text.trim_matches(' '))),
                 Datum::Null => Ok(Datum::Null),
-                right => Err(SqlError::new("42883", format!("function btrim({}) does not exist", right.type_name()))),
+                other => Err(SqlError::new("42883", format!("function btrim({}) does not exist", other.type_name()))),
             },
             Expression::Binary(left, operator, right) => {
                 eval_binary(&self.eval(left, None)?, *operator, &self.eval(right, None)?)

@@ -31,7 +31,7 @@ fn run_script(settings: Settings, text: &str) -> String {
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
         let client = ClientId(u16::from(line.as_bytes()[0].saturating_sub(b'A')));
         if let Some(span) = line.strip_prefix('+') {
-            let end = now + span.parse::<Span>().expect("a span").micros() as i64;
+            let end = now + span.parse::<Span>().expect("valid duration").micros() as i64;
             let clock = LocalClock::default();
             while let Some(due) = database.next_deadline(&clock, Time(now as u64)).filter(|due| due.0 as i64 <= end) {
                 now = now.max(due.0 as i64);
@@ -464,7 +464,7 @@ fn invalid_statements_return_postgresql_error_codes() {
         A: SELECT price FROM stock WHERE id = 'a' -> (error) 42703 column "price" does not exist
         A: UPDATE stock SET qty = 'many' WHERE id = 'a' -> (error) 22P02 invalid input syntax for type bigint: "many"
         A: UPDATE stock SET qty = NULL WHERE id = 'a' -> (error) 23502 null value in column "qty" of relation "stock" violates not-null constraint
-        A: UPDATE stock SET id = 'z' WHERE id = 'a' -> (error) 0A000 a change of a primary key is not modelled
+        A: UPDATE stock SET id = 'z' WHERE id = 'a' -> (error) 0A000 updating a primary key is not modelled
         A: UPDATE stock SET qty = qty || 1 WHERE id = 'a' -> (error) 42883 operator does not exist: bigint || bigint
         A: UPDATE stock SET qty = 9223372036854775807 + qty WHERE id = 'a' -> (error) 22003 bigint out of range
         A: UPDATE stock SET qty = 'a WHERE id = 'a' -> (error) 42601 unterminated quoted string at or near "'"

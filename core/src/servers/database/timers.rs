@@ -101,3 +101,4 @@ impl Executor<'_> {
         }
     }
 }
+//@ unused is_in_pool, retirement pool_lifetime

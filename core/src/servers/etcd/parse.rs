@@ -133,3 +133,4 @@ fn operations<'a>(mut args: &[&'a str]) -> Option<Vec<Operation<'a>>> {
 fn parse_flag(arg: &str, name: &str) -> Option<u64> {
     arg.strip_prefix(name)?.parse().ok()
 }
+//@ created create_revision

@@ -42,8 +42,8 @@ fn lease_expiry_deletes_keys_exactly_on_time() {
     run(&mut etcd, 0, "put k A --lease=1");
     assert!(etcd.expire(LocalTime { wall: 0, monotonic: 9_999_999 }).is_empty());
     assert!(run(&mut etcd, 9, "get k").starts_with(r#"["k""#));
-    let gone_at = etcd.records(&LocalClock::default(), Time(0))["k"].expires_at;
-    assert_eq!(gone_at, Some(Time(10_000_000)));
+    let expires_at = etcd.records(&LocalClock::default(), Time(0))["k"].expires_at;
+    assert_eq!(expires_at, Some(Time(10_000_000)));
     assert_eq!(run(&mut etcd, 10, "get k"), "(nil)");
     assert!(run(&mut etcd, 10, "lease keep-alive 1").starts_with("(error) NotFound "));
     assert!(run(&mut etcd, 10, "put k A --lease=1").starts_with("(error) NotFound "));

@@ -37,6 +37,7 @@ struct Lease {
     fields: BTreeMap<String, String>,
     /// The resource version of the last write.
     version: u64,
+    /// The resource version at which the Lease was created.
     created: u64,
     created_by: Option<ClientId>,
     /// The time of the last write, in microseconds on the server's monotonic clock.
@@ -52,7 +53,7 @@ impl Kubernetes {
     fn run(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Reply {
         let args = command.str_args().unwrap_or_default();
         let [verb, "lease" | "leases", name, ref fields @ ..] = args[..] else {
-            return Reply::Error(format!("BadRequest the server does not know this request: {command}"));
+            return Reply::Error(format!("BadRequest invalid or unsupported request: {command}"));
         };
         match (verb, fields) {
             ("get", []) => self.leases.get(name).map_or(Reply::Nil, Lease::to_reply),
@@ -62,7 +63,7 @@ impl Kubernetes {
                 Some(_) => Reply::ok(),
                 None => not_found(name),
             },
-            _ => Reply::Error(format!("BadRequest the server does not know this request: {command}")),
+            _ => Reply::Error(format!("BadRequest invalid or unsupported request: {command}")),
         }
     }
 
@@ -122,7 +123,7 @@ fn not_found(name: &str) -> Reply {
 
 fn bad_fields() -> Reply {
     Reply::Error(
-        "BadRequest fields are written NAME=VALUE, and a resourceVersion is a number that only a replace names".into(),
+        "BadRequest expected NAME=VALUE fields; resourceVersion must be a number and is only valid with replace".into(),
     )
 }
 

@@ -262,6 +262,12 @@ pub(super) fn check_subcommand(spec: &Spec, args: Args<'_>) -> Result<(), Subcom
     if fits { Ok(()) } else { Err(SubcommandError::WrongArity(name.to_ascii_lowercase())) }
 }
 
+/// Returns whether the command exists, along with its subcommand if one is given. The arity is not checked.
+pub(super) fn is_known_command(args: Args<'_>) -> bool {
+    let Some(spec) = args.first().and_then(|name| Spec::find(name)) else { return false };
+    args.len() == 1 || !matches!(check_subcommand(spec, args), Err(SubcommandError::Unknown))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

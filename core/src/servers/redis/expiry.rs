@@ -100,3 +100,4 @@ impl Call<'_> {
         }
     }
 }
+//@ if_none nx, if_some xx, if_later gt, if_earlier lt

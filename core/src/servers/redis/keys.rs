@@ -213,3 +213,4 @@ mod tests {
         }
     }
 }
+//@ only_if_free only_if_absent, class match_class

@@ -303,8 +303,8 @@ fn pop_reply(key: &[u8], item: &[u8]) -> Reply {
 }
 
 fn absolute_index(index: i64, length: usize) -> Option<usize> {
-    let absolute_index = if index < 0 { index.checked_add(length as i64)? } else { index };
-    usize::try_from(absolute_index).ok().filter(|absolute_index| *absolute_index < length)
+    let index = if index < 0 { index.checked_add(length as i64)? } else { index };
+    usize::try_from(index).ok().filter(|index| *index < length)
 }
 
 /// Parses a timeout in fractional seconds, where 0 means no timeout.
@@ -319,3 +319,4 @@ fn blocking_timeout(arg: &[u8]) -> Result<Option<Span>, CommandError> {
     }
     Ok((millis > 0.0).then(|| Span(millis as u64 * 1_000)))
 }
+//@ taken popped, others target_items

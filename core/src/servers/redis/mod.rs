@@ -30,7 +30,7 @@
 //! assert_eq!(redis.execute(at(101), Some(ClientId(1)), &lock).reply(), Some(&Reply::ok()));
 //! ```
 //!
-//! # Limits
+//! # Limitations
 //!
 //! The model has one database and speaks RESP2. It does not support cluster mode, modules, streams or geo commands.
 //! Where Redis is random or unordered (RANDOMKEY, SPOP, KEYS, SMEMBERS), it uses byte order. Memory usage is not
@@ -219,3 +219,4 @@ impl Hash for Redis {
         settings.hash(state);
     }
 }
+//@ Redis.created keys_created

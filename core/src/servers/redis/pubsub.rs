@@ -71,9 +71,9 @@ impl Call<'_> {
             named => named.to_vec(),
         };
         let mut confirmations = Vec::with_capacity(to_remove.len().max(1));
-        for to_remove in &to_remove {
-            names(session, is_pattern).retain(|name| name != to_remove);
-            confirmations.push(confirmation(kind, Some(to_remove), session));
+        for removed in &to_remove {
+            names(session, is_pattern).retain(|name| name != removed);
+            confirmations.push(confirmation(kind, Some(removed), session));
         }
         if confirmations.is_empty() {
             confirmations.push(confirmation(kind, None, session));

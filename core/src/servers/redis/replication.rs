@@ -227,7 +227,9 @@ impl Call<'_> {
         let port = number::parse_integer(&args[2]).and_then(|port| u16::try_from(port).ok());
         let port = port.ok_or("ERR Invalid master port")?;
         let host = args[1].clone();
-        if matches!(&self.redis.role, Role::Replica { host: old_host, port: old_port, .. } if *old_host == host && *old_port == port)
+        if let Role::Replica { host: old_host, port: old_port, .. } = &self.redis.role
+            && *old_host == host
+            && *old_port == port
         {
             return Ok(Reply::Status("OK Already connected to specified master".into()));
         }
@@ -260,3 +262,4 @@ impl Call<'_> {
         }))
     }
 }
+//@ written write_offsets

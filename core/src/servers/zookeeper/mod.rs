@@ -174,7 +174,7 @@ fn number_reply(number: u64) -> Reply {
 }
 
 fn bad_arguments(command: &Command) -> Reply {
-    Reply::Error(format!("BADARGUMENTS not a command of this model: {command}"))
+    Reply::Error(format!("BADARGUMENTS invalid or unsupported command: {command}"))
 }
 
 impl Service for ZooKeeper {

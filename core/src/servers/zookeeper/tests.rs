@@ -24,8 +24,8 @@ fn session_timeout_deletes_ephemeral_znodes() {
     let mut zookeeper = ensemble_with_sessions();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
     assert_eq!(run(&mut zookeeper, 4, "ping @1"), "PONG");
-    let gone_at = zookeeper.records(&LocalClock::default(), Time(4_000_000))["lock/n-0000000000"].expires_at;
-    assert_eq!(gone_at, Some(Time(14_000_000)));
+    let expires_at = zookeeper.records(&LocalClock::default(), Time(4_000_000))["lock/n-0000000000"].expires_at;
+    assert_eq!(expires_at, Some(Time(14_000_000)));
     run(&mut zookeeper, 4, "ping @2");
     assert_eq!(run(&mut zookeeper, 13, "ls lock @2"), r#"["n-0000000000"]"#);
     assert_eq!(run(&mut zookeeper, 14, "ls lock @2"), "[]");
@@ -82,8 +82,8 @@ fn new_leader_resets_session_timeouts() {
     zookeeper.stop(at(6));
     zookeeper.expire(at(11));
     zookeeper.restart(at(12), true);
-    let gone_at = zookeeper.records(&LocalClock::default(), Time(12_000_000))["lock/n-0000000000"].expires_at;
-    assert_eq!(gone_at, Some(Time(22_000_000)));
+    let expires_at = zookeeper.records(&LocalClock::default(), Time(12_000_000))["lock/n-0000000000"].expires_at;
+    assert_eq!(expires_at, Some(Time(22_000_000)));
 }
 
 #[test]

@@ -13,7 +13,7 @@ use crate::sim::world::World;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Offers the timed faults that could affect the next event. `expiry_first` is set if that event is an expiry.
     pub(in crate::sim) fn offer_timed_faults(&self, expiry_first: bool, offer: &mut Offer<'_>) {
         // Fast path: there is rarely a scheduled fault to conflict with.
@@ -145,9 +145,9 @@ impl<P: Backend, S: Sink> World<P, S> {
         if !self.is_running(client) {
             return;
         }
-        let mut message = |class, direction, message_fault| {
+        let mut message = |class, direction, fault| {
             if self.allows(class) {
-                offer(class, FaultKind::Message { client, direction, fault: message_fault });
+                offer(class, FaultKind::Message { client, direction, fault });
             }
         };
         message(FaultClass::LostRequest, MessageDirection::Request, MessageFault::Lost);
@@ -161,7 +161,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Returns all servers, or none if the budget has no server faults left.
-    fn faultable_nodes(&self) -> impl Iterator<Item = NodeId> + use<P, S> {
+    fn faultable_nodes(&self) -> impl Iterator<Item = NodeId> + use<B, S> {
         let classes = [FaultClass::ClockStep, FaultClass::Failover, FaultClass::Restart, FaultClass::RestartEmpty];
         let count = if classes.into_iter().any(|class| self.allows(class)) { self.nodes.len() } else { 0 };
         (0..count).map(|node| NodeId(node as u8))
@@ -189,8 +189,8 @@ impl<P: Backend, S: Sink> World<P, S> {
         }
     }
 
-    /// Offers clock steps for `machine`: the maximum step in both directions and, unless the size is fixed, steps to 1
-    /// ms before, exactly at and 1 ms after each pending lease expiry.
+    /// Offers clock steps for `machine`: the maximum step in both directions and, unless the size is fixed, steps that
+    /// land 1 ms before, exactly at and 1 ms after each pending lease expiry.
     fn offer_clock_steps(&self, machine: Machine, offer: &mut Offer<'_>) {
         if !self.allows(FaultClass::ClockStep) {
             return;
@@ -234,3 +234,4 @@ impl<P: Backend, S: Sink> World<P, S> {
         leases.filter(|expiry| *expiry > self.now)
     }
 }
+//@ holding ownership, offer_clock_steps.last last_expiry

@@ -23,7 +23,7 @@ pub(in crate::sim) struct DelayedMessage {
     pub request: RequestId,
 }
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Returns the arrival time of a message that is delayed `by` a span.
     ///
     /// If the adversary injected the delay and its size is not fixed, `by` is only an upper bound. The fault then
@@ -58,10 +58,10 @@ impl<P: Backend, S: Sink> World<P, S> {
     /// Database connections are FIFO, so this also releases the messages queued after it, up to the next delayed one.
     pub(in crate::sim) fn deliver_delayed(&mut self, fault_index: u8, delayed: DelayedMessage, at: Time, by: Span) {
         let Some(adversary) = &mut self.adversary else { return };
-        if let FaultKind::Message { fault: message_fault, .. } =
+        if let FaultKind::Message { fault, .. } =
             &mut Arc::make_mut(&mut adversary.injected)[usize::from(fault_index)].kind
         {
-            *message_fault = MessageFault::Delayed(by);
+            *fault = MessageFault::Delayed(by);
         }
         let next = adversary.active.iter().filter_map(|active| match active.end {
             FaultEnd::Arrival(other) if other.client == delayed.client => Some(other.request),

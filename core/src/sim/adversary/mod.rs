@@ -71,7 +71,7 @@ use crate::wire::{ClientId, NodeId};
 /// A fault injected by the adversary.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct InjectedFault {
-    /// The fault. Its duration is not filled in; see `ends`.
+    /// The fault. Its duration is not filled in (see `ends`), except for a message delay.
     pub kind: FaultKind,
     /// The start time.
     pub at: Time,
@@ -79,7 +79,8 @@ pub struct InjectedFault {
     pub is_timed: bool,
     /// The number of events emitted before the fault was chosen.
     pub event_count: u32,
-    /// The end time, or `None` if the fault is instantaneous or has not been ended.
+    /// The end time. Until it is chosen, this is the latest allowed time, or `None` if the duration is unbounded.
+    /// Always `None` for instantaneous faults and message faults.
     pub ends: Option<Time>,
 }
 
@@ -168,11 +169,11 @@ pub(super) type EndTimes = SmallVec<[Time; 4]>;
 /// The offset of the final candidate end time from the last event of a run.
 const AFTER_LAST_EVENT: Span = Span::from_millis(1);
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Attaches an adversary that injects faults from now on. Advance the world with [`World::search_step`].
     pub fn set_adversary(&mut self, budget: FaultBudget, durations: FaultDurations, profile: TimingProfile) {
         self.adversary = Some(Adversary {
-            budget: budget,
+            budget,
             durations,
             profile,
             affects_delivery: DELIVERY_FAULTS.iter().any(|class| budget.count(*class) > 0),
@@ -249,7 +250,7 @@ impl<P: Backend, S: Sink> World<P, S> {
     /// # Errors
     ///
     /// Propagates backend errors.
-    pub fn search_step(&mut self) -> Result<Progress, P::Error> {
+    pub fn search_step(&mut self) -> Result<Progress, B::Error> {
         let expiry = self.next_expiry;
         let queued = self.queue.next_time();
         let expiry_first = queued.is_none_or(|queued| expiry <= queued);
@@ -290,11 +291,11 @@ impl<P: Backend, S: Sink> World<P, S> {
     }
 
     /// Lets the adversary inject faults at `point`. Without an adversary, injects the triggered scenario faults.
-    pub(super) fn inject_at(&mut self, point: InjectionPoint) -> Result<(), P::Error> {
+    pub(super) fn inject_at(&mut self, point: InjectionPoint) -> Result<(), B::Error> {
         if self.adversary.is_some() { self.choose_faults_at(point) } else { self.inject_triggered() }
     }
 
-    fn choose_faults_at(&mut self, point: InjectionPoint) -> Result<(), P::Error> {
+    fn choose_faults_at(&mut self, point: InjectionPoint) -> Result<(), B::Error> {
         while let Some((class, kind)) = self.choose_fault(|world, offer| world.offer_faults_at(point, offer)) {
             let (at, event_count) = (self.now, self.event_count);
             self.record_fault(

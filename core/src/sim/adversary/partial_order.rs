@@ -35,7 +35,7 @@ pub(in crate::sim) struct LocalCandidate {
 pub(in crate::sim) const DELIVERY_FAULTS: [FaultClass; 5] =
     [FaultClass::Restart, FaultClass::RestartEmpty, FaultClass::Failover, FaultClass::Partition, FaultClass::Delay];
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Returns whether the last search step was local, so that it commutes with the steps of other machines.
     pub fn last_step_was_local(&self) -> bool {
         self.local_client().is_some()
@@ -87,8 +87,8 @@ impl<P: Backend, S: Sink> World<P, S> {
     pub(in crate::sim) fn classify_step(&mut self, candidate: Option<LocalCandidate>) {
         let Some(adversary) = &mut self.adversary else { return };
         let is_local = |candidate: &LocalCandidate| {
-            let mut choice = self.choices.choice_points().iter().skip(candidate.choice_count);
-            !adversary.step_is_visible && choice.all(|choice| choice.kind == ChoiceKind::Fault)
+            let mut choices = self.choices.choice_points().iter().skip(candidate.choice_count);
+            !adversary.step_is_visible && choices.all(|choice| choice.kind == ChoiceKind::Fault)
         };
         adversary.local_client = candidate.filter(is_local).map(|candidate| candidate.client);
     }

@@ -42,7 +42,7 @@ impl PollCounts {
     }
 }
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     /// Updates the counts before `item` is dispatched. An event for a paused or crashed client resets them.
     ///
     /// The reduction is off if the sink is disabled, since significant events cannot be detected then.

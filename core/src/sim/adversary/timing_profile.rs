@@ -134,7 +134,7 @@ fn margins(events: &[Event]) -> impl Iterator<Item = Span> + '_ {
     })
 }
 
-impl<P: Backend, S: Sink> World<P, S> {
+impl<B: Backend, S: Sink> World<B, S> {
     fn timers(&self) -> impl Iterator<Item = (ClientId, Time)> + '_ {
         self.queue.iter().filter_map(|(at, _, item)| match item {
             Pending::Client { client, item: ClientItem::Timer { .. }, .. } => Some((*client, at)),
@@ -155,10 +155,8 @@ impl<P: Backend, S: Sink> World<P, S> {
 
     /// Returns whether an active fault may be delaying `client`. Only a pause of another client is ruled out.
     fn may_be_delayed(&self, client: ClientId) -> bool {
-        let active = self.adversary.iter().flat_map(|adversary| &adversary.active);
-        active
-            .into_iter()
-            .any(|active| !matches!(active.end, FaultEnd::Recovery(Recovery::Resume(paused)) if paused != client))
+        let mut faults = self.adversary.iter().flat_map(|adversary| &adversary.active);
+        faults.any(|fault| !matches!(fault.end, FaultEnd::Recovery(Recovery::Resume(paused)) if paused != client))
     }
 
     /// Adds the profile-derived candidate end times between now and `until`.

@@ -16,6 +16,7 @@ impl Statement {
     /// Parses one statement.
     ///
     /// # Errors
+    ///
     /// Returns 42601 at the first unexpected token, or 0A000 for a PostgreSQL feature that the model lacks.
     pub fn parse(text: &str) -> Result<Statement, SqlError> {
         let tokens = tokenize(text)?;
@@ -28,7 +29,8 @@ impl Statement {
     }
 }
 
-/// Limits expression nesting, so that recursion cannot overflow the stack.
+/// The maximum number of binary operators and `trim` calls in one statement. This bounds the depth of expressions, so
+/// that recursion cannot overflow the stack.
 const MAX_DEPTH: usize = 20;
 
 struct Parser<'a> {
@@ -64,7 +66,7 @@ impl<'a> Parser<'a> {
         }
         let millis = self.integer()?;
         let millis = u64::try_from(millis).ok().filter(|millis| *millis <= i32::MAX as u64);
-        let millis = millis.ok_or_else(|| SqlError::new("22023", "a time-out is 0 to 2147483647 ms"))?;
+        let millis = millis.ok_or_else(|| SqlError::new("22023", "timeout must be between 0 and 2147483647 ms"))?;
         Ok(Statement::Set(setting, Span::from_millis(millis)))
     }
 
@@ -252,7 +254,7 @@ impl<'a> Parser<'a> {
         self.expect_punct("(")?;
         self.expect_punct(")")?;
         if !advisory || *output != Output::CountRow {
-            return Err(SqlError::unsupported("this question to pg_locks"));
+            return Err(SqlError::unsupported("this pg_locks query"));
         }
         Ok(Statement::Advisory(Advisory::Count))
     }
@@ -324,7 +326,7 @@ impl<'a> Parser<'a> {
             ("interval", false) => {
                 let text = self.string_literal()?;
                 interval(&text).map(|micros| Expression::Literal(Datum::Interval(micros))).ok_or_else(|| {
-                    SqlError::unsupported(&format!("the interval '{text}' (but '250 ms' and '5 seconds' are)"))
+                    SqlError::unsupported(&format!("the interval format '{text}' (use '250 ms' or '5 seconds')"))
                 })
             }
             (_, false) if !is_reserved(word) => Ok(Expression::Column(Arc::from(word))),
@@ -480,7 +482,7 @@ fn is_reserved(word: &str) -> bool {
 
 fn parse_integer(digits: &str, negative: bool) -> Result<i64, SqlError> {
     if digits.contains('.') {
-        return Err(SqlError::unsupported("numbers with a fraction"));
+        return Err(SqlError::unsupported("a fractional number"));
     }
     let signed = if negative { format!("-{digits}") } else { digits.to_owned() };
     signed.parse().map_err(|_| SqlError::new("22003", "bigint out of range"))
@@ -495,3 +497,4 @@ fn micros(digits: &str) -> Result<i64, SqlError> {
     let total = seconds.zip(fraction).and_then(|(seconds, fraction)| seconds.checked_add(fraction));
     total.filter(|total| *total < i64::MAX / 4).ok_or_else(|| SqlError::new("22008", "timestamp out of range"))
 }
+//@ sum left

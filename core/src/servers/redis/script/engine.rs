@@ -211,3 +211,4 @@ fn error_message(error: &str, trip_reason: Option<TripReason>) -> String {
         None => format!("ERR {error}"),
     }
 }
+//@ functions prelude_args

@@ -14,7 +14,7 @@ const TRANSCENDENTAL: &[&str] =
 /// Libraries that no built-in lock needs. Accessing one raises a "not modelled" error.
 const NOT_MODELLED: &[&str] = &["bit", "cjson", "cmsgpack", "coroutine", "struct"];
 
-/// Builds the prelude's argument, with the `libraries` to add and the `mathematics` overrides.
+/// Builds the prelude's argument, with the `libraries` to add and the `math` overrides.
 pub(super) fn functions(lua: &Lua) -> omnilua::Result<Table> {
     let libraries = lua.create_table()?;
     for name in NOT_MODELLED {
@@ -36,11 +36,11 @@ pub(super) fn functions(lua: &Lua) -> omnilua::Result<Table> {
         math.set(*name, unsupported)?;
     }
     add_random(lua, &math)?;
-    let functions = lua.create_table()?;
-    functions.set("libraries", libraries)?;
-    functions.set("mathematics", math)?;
-    functions.set("nan", f64::NAN)?;
-    Ok(functions)
+    let args = lua.create_table()?;
+    args.set("libraries", libraries)?;
+    args.set("math", math)?;
+    args.set("nan", f64::NAN)?;
+    Ok(args)
 }
 
 /// Builds the `redis` table, except for `call` and `pcall`.
@@ -130,3 +130,4 @@ fn add_random(lua: &Lua, math: &Table) -> omnilua::Result<()> {
     };
     math.set("randomseed", lua.create_function(seed)?)
 }
+//@ functions prelude_args

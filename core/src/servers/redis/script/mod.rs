@@ -220,3 +220,4 @@ impl Call<'_> {
 fn compile_error(message: &str) -> CommandError {
     format!("ERR Error compiling script (new function): {message}").into()
 }
+//@ eval.keys key_count

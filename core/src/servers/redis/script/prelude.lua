@@ -6,26 +6,26 @@ local error, type, tostring, setmetatable, rawget = error, type, tostring, setme
 local pcall, xpcall, select, loadstring, load, setfenv = pcall, xpcall, select, loadstring, load, setfenv
 local tonumber, lower, match = tonumber, string.lower, string.match
 
-local function refuse_write()
+local function reject_write()
   error("Attempt to modify a readonly table", 2)
 end
 
-local function frozen(content)
-  return setmetatable({}, { __index = content, __newindex = refuse_write, __metatable = false })
+local function read_only(library)
+  return setmetatable({}, { __index = library, __newindex = reject_write, __metatable = false })
 end
 
 local environment
-local content = {
+local globals = {
   _VERSION = _VERSION, KEYS = host.keys, ARGV = host.arguments,
-  assert = assert, collectgarbage = collectgarbage, error = error, gcinfo = gcinfo, getmetatable = getmetatable, ipairs = ipairs,
-  next = next, pairs = pairs, rawequal = rawequal, rawget = rawget, rawset = rawset, select = select, setmetatable = setmetatable,
-  type = type, unpack = unpack, xpcall = xpcall,
-  math = frozen(math), string = frozen(string), table = frozen(table),
+  assert = assert, collectgarbage = collectgarbage, error = error, gcinfo = gcinfo, getmetatable = getmetatable,
+  ipairs = ipairs, next = next, pairs = pairs, rawequal = rawequal, rawget = rawget, rawset = rawset, select = select,
+  setmetatable = setmetatable, type = type, unpack = unpack, xpcall = xpcall,
+  math = read_only(math), string = read_only(string), table = read_only(table),
 }
 for name, library in pairs(host.libraries) do
-  content[name] = frozen(library)
+  globals[name] = read_only(library)
 end
-for name, value in pairs(host.mathematics) do
+for name, value in pairs(host.math) do
   math[name] = value
 end
 
@@ -33,45 +33,45 @@ end
 local MAX_DEPTH = 16
 
 -- A failed redis.call raises a table, but the script's pcall must return only its message.
-local function caught(succeeded, ...)
+local function unwrap_error(succeeded, ...)
   local failure = ...
   if not succeeded and type(failure) == "table" and type(rawget(failure, "err")) == "string" then
     return false, failure.err
   end
   return succeeded, ...
 end
-content.pcall = function(...)
-  return caught(pcall(...))
+globals.pcall = function(...)
+  return unwrap_error(pcall(...))
 end
 
-local function enclosed(chunk, ...)
+local function sandboxed(chunk, ...)
   if chunk then
     setfenv(chunk, environment)
   end
   return chunk, ...
 end
-content.loadstring = function(...)
-  return enclosed(loadstring(...))
+globals.loadstring = function(...)
+  return sandboxed(loadstring(...))
 end
-content.load = function(...)
-  return enclosed(load(...))
+globals.load = function(...)
+  return sandboxed(load(...))
 end
 
 environment = setmetatable({}, {
   __index = function(_, name)
-    local value = content[name]
+    local value = globals[name]
     if value == nil then
       error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
     end
     return value
   end,
-  __newindex = refuse_write,
+  __newindex = reject_write,
   __metatable = false,
 })
-content._G = environment
+globals._G = environment
 
 -- Tables and functions format as their address, which is not deterministic.
-content.tostring = function(...)
+globals.tostring = function(...)
   local text, kind = tostring(...), type((...))
   if (kind == "table" or kind == "function" or kind == "thread") and match(text, "^" .. kind .. ": ") then
     error("tostring of a " .. kind .. " is not modelled: its address differs from run to run", 2)
@@ -81,7 +81,7 @@ end
 
 -- C's strtod also accepts these.
 local special = { inf = math.huge, infinity = math.huge, nan = host.nan }
-content.tonumber = function(...)
+globals.tonumber = function(...)
   local number = tonumber(...)
   local text = ...
   if number or type(text) ~= "string" or select("#", ...) > 1 then
@@ -94,8 +94,8 @@ end
 
 -- Returns the current line at a stack level, if it is in the script. Parses the position prefix that `error` adds.
 local function line_at(level)
-  local _, place = pcall(error, "", level + 2)
-  return tonumber(match(place, "^user_script:(%d+):"))
+  local _, position = pcall(error, "", level + 2)
+  return tonumber(match(position, "^user_script:(%d+):"))
 end
 
 -- Attaches the line of the innermost script frame to an error.
@@ -111,9 +111,9 @@ local function with_line(failure)
   return { err = type(text) == "string" and text or "ERR unknown error", line = line }
 end
 
-local chunk, problem = loadstring(host.source, "@user_script")
+local chunk, message = loadstring(host.source, "@user_script")
 if not chunk then
-  return "malformed", problem
+  return "malformed", message
 end
 setfenv(chunk, environment)
 local succeeded, result = xpcall(chunk, with_line)

@@ -5,7 +5,7 @@ use super::memo::Trace;
 use super::pattern::{self, Symbols, Term};
 use super::{Cache, MAX_CACHED_SCRIPTS, Scripting, Shebang};
 use crate::servers::redis::call::{Args, Call, Context};
-use crate::servers::redis::command_table::Spec;
+use crate::servers::redis::command_table::{Spec, is_known_command};
 use crate::servers::redis::data::Bytes;
 use crate::servers::redis::dispatch::look_up;
 use crate::servers::redis::error::CommandError;
@@ -128,8 +128,8 @@ impl Call<'_> {
         if state.commands > MAX_COMMANDS {
             return Err(KILLED.into());
         }
-        let spec = look_up(args).map_err(|error| {
-            CommandError::from(match error.0.starts_with("ERR wrong number") {
+        let spec = look_up(args).map_err(|_| {
+            CommandError::from(match is_known_command(args) {
                 true => "ERR Wrong number of args calling Redis command from script",
                 false => "ERR Unknown Redis command called from script",
             })
@@ -176,3 +176,4 @@ impl Host for Recorder<'_, '_> {
         reply
     }
 }
+//@ Command ConcreteStep, Run.keys key_count, run_memoized.keys key_count
