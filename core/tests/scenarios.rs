@@ -81,3 +81,4 @@ fn render(lock: &str, run: &Run, report: &Report) -> String {
     writeln!(output, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("writing to a String cannot fail");
     output
 }
+//@ run_and_check.reason error

@@ -111,3 +111,4 @@ fn processes_in(dir: &Path) -> usize {
     let all = glob::glob("/proc/[0-9]*/cwd").unwrap().flatten();
     all.filter(|cwd| fs::read_link(cwd).is_ok_and(|cwd| cwd.starts_with(dir))).count()
 }
+//@ waits add_waiter, expect time_limit

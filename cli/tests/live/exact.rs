@@ -94,3 +94,4 @@ fn failure_to_load_the_clock_shim_is_reported() {
         output.stderr
     );
 }
+//@ kind spec

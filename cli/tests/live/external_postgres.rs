@@ -124,7 +124,7 @@ fn unusable_server_exits_with_3_and_a_hint() {
         assert_eq!(output.code, Some(3), "{url}: {}{}", output.stdout, output.stderr);
         assert!(output.stderr.contains(expected) && output.stderr.contains(hint), "{url}: {}", output.stderr);
         assert!(
-            !output.stderr.contains("wrong@") && !output.stderr.contains("guest@:"),
+            !output.stderr.contains("wrong@") && !output.stderr.contains(":guest@"),
             "a password is never shown: {}",
             output.stderr
         );
@@ -177,7 +177,7 @@ fn expensive_scram_server() -> String {
     format!("postgres://me:secret@127.0.0.1:{port}")
 }
 
-/// Returns the URL of a fake server that reports pid 7 at login, then `version` and `process` to the preflight query.
+/// Returns the URL of a fake server that reports pid 7 at login, then `version` and `pid` to the preflight query.
 fn fake_postgres(version: &'static str, process: i64) -> String {
     let port = fake_server(move |stream, bytes| {
         let mut send = |kind: u8, body: &[u8]| {
@@ -204,3 +204,4 @@ fn fake_postgres(version: &'static str, process: i64) -> String {
     });
     format!("postgres://me@127.0.0.1:{port}")
 }
+//@ process pid, Fixture.app app_url, Fixture.open start, clean_up cleanup_command

@@ -150,3 +150,4 @@ fn multi_server_runs_are_skipped_in_a_batch() {
     assert!(output.stdout.contains("this run needs 2 Redis servers, but --redis provides one"), "{}", output.stdout);
     assert!(output.stdout.contains("basics/uncontended"), "{}", output.stdout);
 }
+//@ flush foreign_key, locked no_password, wrong wrong_password

@@ -91,3 +91,4 @@ fn unsupported_live_run_fails_with_a_reason() {
         assert!(text.contains(reason), "{text}");
     }
 }
+//@ times scale

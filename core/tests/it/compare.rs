@@ -178,3 +178,4 @@ fn serialized_names_match_command_line_names() {
         assert_eq!(serde_json::json!(mode), mode.name());
     }
 }
+//@ kind spec, near suggestion, one single, many redlock, overhead_is_measured_without_faults.checked optimistic, cost overhead

@@ -77,3 +77,4 @@ fn level_names_are_unique() {
     assert_eq!(names.len(), LEVELS.len());
     assert!(library::all().iter().all(|scenario| !names.contains(scenario.name)));
 }
+//@ attack counterexample, with with_faults

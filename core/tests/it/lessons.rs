@@ -104,7 +104,7 @@ fn a_lesson_is_the_same_in_both_languages() {
 #[test]
 fn lesson_errors_include_the_line_number() {
     let valid = read(&folder(Language::English).join("01-setnx.md"));
-    let error = |text: &str| Lesson::parse(text, Language::English).expect_err("something is wrong").to_string();
+    let error = |text: &str| Lesson::parse(text, Language::English).expect_err("invalid lesson").to_string();
     let errors = [
         error(""),
         error(&valid.replace("## Predict", "## Guess")),
@@ -122,3 +122,4 @@ fn lesson_errors_include_the_line_number() {
         line 25: a console block with `locklab run SCENARIO --lock LOCK` is expected here"###]]
     .assert_eq(&errors.join("\n"));
 }
+//@ folder lessons_dir

@@ -239,3 +239,4 @@ fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     assert!(eval("local s = 'x' while true do s = s..s end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s..s..s..s..s..s..s end").contains("not enough memory"));
 }
+//@ stream replication_stream

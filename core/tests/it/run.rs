@@ -260,3 +260,4 @@ pub fn gc_pause() -> HistoryBuilder {
     run.at(17_000).resumes(A).writes(A).fails_to_release(A);
     run
 }
+//@ expiry expires_at, write_rejected.reason conflict, write_rejected_with_token.reason conflict

@@ -200,7 +200,7 @@ fn diagnostics_are_bounded_for_maximum_size_input() {
             }
             text.push_str(&next);
         }
-        let errors = Scenario::parse("invalid scenario", &text).expect_err("this is no scenario");
+        let errors = Scenario::parse("invalid scenario", &text).expect_err("the input is invalid");
         assert!(errors.diagnostics.len() <= 50);
         assert!(errors.to_string().len() < 100_000);
     }

@@ -116,7 +116,7 @@ fn overrides_edit_the_source() {
         ("A.runs=3", "runs = 3"),
     ] {
         let text = set(GC_PAUSE, setting).unwrap_or_else(|error| panic!("{setting}: {error}"));
-        assert!(text.contains(expected), "{setting} shows as\n{text}");
+        assert!(text.contains(expected), "{setting} produced\n{text}");
     }
 }
 
@@ -135,7 +135,7 @@ fn invalid_overrides_have_hints() {
         "tll=3s",
     ] {
         let message = match set(GC_PAUSE, setting) {
-            Err(error) => format!("{error}; {}", error.hint.as_ref().map_or("", |hint| &hint.english())),
+            Err(error) => format!("{error}; {}", error.hint.as_ref().map_or("", |hint| hint.english())),
             // `set` does not validate lock parameters; the parser does.
             Ok(text) => Scenario::parse("x", &text)
                 .map_or_else(|errors| errors.diagnostics[0].message.english().to_owned(), |_| "fine".into()),

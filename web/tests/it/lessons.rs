@@ -22,9 +22,7 @@ fn first_lesson(language: Language) -> State {
 fn the_answer_is_hidden_before_the_reveal() {
     for language in Language::ALL {
         let html = render(first_lesson(language));
-        assert!(
-            html.contains("type=\"radio\"") && !html.contains("is-correct") && !html.contains("<svg class=\"timeline")
-        );
+        assert!(html.contains("type=\"radio\"") && !html.contains("is-correct") && !html.contains("class=\"timeline"));
     }
 }
 

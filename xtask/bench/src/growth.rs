@@ -122,3 +122,4 @@ mod tests {
         Ok(())
     }
 }
+//@ budget time_limit

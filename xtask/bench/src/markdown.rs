@@ -93,10 +93,10 @@ fn searches(results: &SearchResults, localize: &impl Fn(Text) -> String) -> Stri
         localize(tr!("ratio", "倍数")),
     ];
     let memory = tr!(
-        "Memory use of Locklab's search: {each} bytes per state at the end; {most} at the peak, including the frontier.",
-        "Locklab 搜索所用内存：结束时状态表平均每个状态 {each} 字节；最多时（含待查的状态）{most}。",
-        each = format!("{:.0}", search.bytes_per_state),
-        most = format_size(search.peak_bytes)
+        "Memory use of Locklab's search: {per_state} bytes per state at the end; {peak} at the peak, including the frontier.",
+        "Locklab 搜索的内存占用：结束时每个状态 {per_state} 字节；峰值 {peak}（含待搜索队列）。",
+        per_state = format!("{:.0}", search.bytes_per_state),
+        peak = format_size(search.peak_bytes)
     );
     format!("{}\n{}\n", table(&headings, rows), localize(memory))
 }
@@ -115,10 +115,10 @@ fn counterexamples(results: &SearchResults, localize: &impl Fn(Text) -> String) 
     let headings = [
         localize(tr!("counterexample", "反例")),
         localize(tr!("retry interval", "客户端重试间隔")),
-        localize(tr!("found in", "找到用时")),
-        localize(tr!("states explored", "已探索状态数")),
+        localize(tr!("found in", "耗时")),
+        localize(tr!("states explored", "已搜索状态数")),
         localize(tr!("faults", "故障数")),
-        localize(tr!("scheduling choices", "顺序选择数")),
+        localize(tr!("scheduling choices", "调度选择数")),
     ];
     table(&headings, rows)
 }
@@ -174,7 +174,7 @@ fn cell(cell: &Cell) -> Text {
         ),
         false => tr!(
             "incomplete after {seconds} s: {states} states, {bytes}; reached {faults} faults and {choices} choices",
-            "{seconds} 秒内未完：{states} 个状态，{bytes}；到达 {faults} 次故障、{choices} 次选择",
+            "{seconds} 秒内未完成：{states} 个状态，{bytes}；到达 {faults} 次故障、{choices} 次选择",
             seconds,
             states,
             bytes,
@@ -233,3 +233,4 @@ mod tests {
         assert_eq!(format_size(2_500_000_000), "2,500 MB");
     }
 }
+//@ searches search_table, inside body

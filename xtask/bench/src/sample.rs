@@ -12,7 +12,7 @@ use crate::stopwatch::Stopwatch;
 
 const RUNS: u64 = 1_000_000;
 
-/// The example fault model from docs/risk.md.
+/// The example risk model from docs/risk.md.
 const MODEL: &str = include_str!("../../../docs/models/java-service.toml");
 
 /// The result of the sampling benchmark.
@@ -46,3 +46,4 @@ pub fn measure(cores: usize) -> anyhow::Result<Sample> {
     ensure!(completed == RUNS, "only {completed} of {RUNS} runs completed");
     Ok(Sample { runs: RUNS, cores, seconds: stopwatch.wall_seconds() })
 }
+//@ risk sampler, found built_in

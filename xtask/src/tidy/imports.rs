@@ -235,9 +235,9 @@ mod tests {
 
     #[test]
     fn a_macro_belongs_to_its_defining_module() {
-        let user = ("core/src/history/mod.rs", "use crate::say;\n");
-        assert!(messages([user, ("core/src/i18n/say.rs", "macro_rules! say {\n}\n")]).is_empty());
-        assert_eq!(messages([user, ("core/src/view/say.rs", "macro_rules! say {\n}\n")]).len(), 1);
+        let user = ("core/src/history/mod.rs", "use crate::tr;\n");
+        assert!(messages([user, ("core/src/i18n/tr.rs", "macro_rules! tr {\n}\n")]).is_empty());
+        assert_eq!(messages([user, ("core/src/view/tr.rs", "macro_rules! tr {\n}\n")]).len(), 1);
     }
 
     #[test]

@@ -31,10 +31,10 @@ mod tests {
         let found = check(&Tree::from_files([
             ("scenarios/a/pair.toml", ""),
             ("scenarios/a/pair.timeline", ""),
-            ("scenarios/a/undrawn.toml", ""),
+            ("scenarios/a/missing.toml", ""),
             ("scenarios/b/orphan.timeline", ""),
         ]));
         let files: Vec<&str> = found.iter().map(|violation| violation.file.as_str()).collect();
-        assert_eq!(files, ["scenarios/a/undrawn.toml", "scenarios/b/orphan.timeline"]);
+        assert_eq!(files, ["scenarios/a/missing.toml", "scenarios/b/orphan.timeline"]);
     }
 }

@@ -119,11 +119,8 @@ mod tests {
     #[test]
     fn user_documentation_needs_a_translation() {
         assert_eq!(check(&Tree::from_files([("README.md", ""), ("ARCHITECTURE.md", "")])).len(), 1);
-        assert_eq!(check(&Tree::from_files([("docs/zh/listing.md", "")])).len(), 1);
-        assert_eq!(
-            check(&Tree::from_files([("docs/zh/listing.md", "# 一\n"), ("docs/listing.md", "# One\n")])).len(),
-            0
-        );
-        assert_eq!(check(&Tree::from_files([("docs/zh/listing.md", ""), ("docs/listing.md", "# One\n")])).len(), 2);
+        assert_eq!(check(&Tree::from_files([("docs/zh/guide.md", "")])).len(), 1);
+        assert_eq!(check(&Tree::from_files([("docs/zh/guide.md", "# 一\n"), ("docs/guide.md", "# One\n")])).len(), 0);
+        assert_eq!(check(&Tree::from_files([("docs/zh/guide.md", ""), ("docs/guide.md", "# One\n")])).len(), 2);
     }
 }

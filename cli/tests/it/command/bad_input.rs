@@ -268,6 +268,7 @@ fn output_never_overwrites_an_input_file() {
     assert!(locklab(&["run", scenario, "-o", "-"]).stdout.contains("locklab replay"));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn full_disk_is_reported() {
     assert_rejected(
@@ -464,3 +465,4 @@ fn usage_errors_are_translated() {
         "#]],
     );
 }
+//@ unwritable_stdout_is_reported.result stderr, number duration, known supported

@@ -153,3 +153,4 @@ fn overrides_apply_to_a_scenario_comparison() {
     let matrix = locklab(&["compare", "--set", "ttl=30s", "--lang", "en"]);
     assert_eq!(matrix.code, Some(2));
 }
+//@ all_formats_agree.answers verdicts, all_formats_agree.answer verdict, end error_start

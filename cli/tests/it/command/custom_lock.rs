@@ -30,7 +30,7 @@ fn replay_does_not_need_the_lock_file() {
 
 #[test]
 fn compare_mixes_custom_and_built_in_locks() {
-    let result = locklab(&["compare", GC_PAUSE, "--locks", &format!("{OURS},fenced")]);
+    let result = locklab(&["compare", GC_PAUSE, "--locks", &format!("{CUSTOM_LOCK},fenced")]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
     let columns: Vec<&str> = result.stdout.lines().nth(2).unwrap_or_default().split_whitespace().collect();
     assert_eq!(columns, ["our-lock", "fenced"]);
@@ -93,7 +93,7 @@ fn only_run_and_compare_accept_multiple_lock_files() {
     let path = dir.path().join("theirs.lock");
     fs::copy(workspace().join(CUSTOM_LOCK), &path).unwrap();
     let path = path.to_str().unwrap();
-    let result = locklab(&["compare", GC_PAUSE, "--locks", &format!("{OURS},fenced,{path}")]);
+    let result = locklab(&["compare", GC_PAUSE, "--locks", &format!("{CUSTOM_LOCK},fenced,{path}")]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
     let columns: Vec<&str> = result.stdout.lines().nth(2).unwrap_or_default().split_whitespace().collect();
     assert_eq!(columns, ["our-lock", "fenced", "theirs"]);

@@ -53,7 +53,7 @@ fn second_parameter_gives_one_row_per_value() {
 #[test]
 fn svg_extension_selects_the_chart() {
     let folder = tempfile::tempdir().expect("temporary directory");
-    let file = folder.path().join("edge.svg");
+    let file = folder.path().join("envelope.svg");
     let output = envelope(&["-o", &file.display().to_string()]);
     assert_eq!((output.code, output.stdout.as_str()), (Some(0), ""), "{}", output.stderr);
     let svg = std::fs::read_to_string(file).expect("readable file");
@@ -88,3 +88,4 @@ fn time_limit_gives_unknown_intervals() {
     assert!(output.stdout.contains("no-overrun: unknown from 7.9s to 8.1s"), "{}", output.stdout);
     assert!(output.stdout.contains("\nChecked 0 points"), "{}", output.stdout);
 }
+//@ second_parameter_gives_one_row_per_value.line row, folder dir

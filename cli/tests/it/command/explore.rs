@@ -180,3 +180,4 @@ fn searches_a_custom_lock_definition() {
     assert_eq!(fixed.code, Some(0), "{}{}", fixed.stdout, fixed.stderr);
     assert!(fixed.stdout.starts_with("No violations"), "{}", fixed.stdout);
 }
+//@ end comparison, again rerun, out stdout

@@ -11,14 +11,14 @@ use super::{GC_PAUSE, locklab, locklab_with, workspace};
 fn english_report_matches_the_snapshot() {
     let result = locklab(&["run", GC_PAUSE]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
-    expect_file!["gc-pause.english().txt"].assert_eq(&result.stdout);
+    expect_file!["gc-pause.en.txt"].assert_eq(&result.stdout);
 }
 
 #[test]
 fn chinese_report_matches_the_snapshot() {
     let result = locklab_with(&["run", GC_PAUSE], &[("LOCKLAB_LANG", "zh")], b"");
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
-    expect_file!["gc-pause.chinese().txt"].assert_eq(&result.stdout);
+    expect_file!["gc-pause.zh.txt"].assert_eq(&result.stdout);
 }
 
 /// Returns the (property, verdict) pairs of the first run in a JSON report.

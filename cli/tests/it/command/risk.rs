@@ -78,3 +78,4 @@ fn rejects_invalid_models() {
     assert_eq!(output.code, Some(2));
     assert!(output.stderr.contains("文件或目录不存在"), "{}", output.stderr);
 }
+//@ folder dir

@@ -22,7 +22,7 @@ impl TestJob {
         TestJob { arguments: arguments.iter().map(ToString::to_string).collect(), code, folder }
     }
 
-    /// A small search that is split early enough to have parts.
+    /// A small search that is split early enough to be sharded.
     fn explore() -> TestJob {
         let lease = ["--set", "ttl=1s", "--set", "A.work=300ms", "--set", "B.work=200ms"];
         TestJob::new(&[&["explore", GC_PAUSE, "--lock", "token-lua", "--split-after", "300"][..], &lease].concat(), 1)
@@ -194,9 +194,9 @@ fn rejects_mismatched_or_corrupt_files() {
     let version = concat!("\"locklab\": \"", env!("CARGO_PKG_VERSION"), "\"");
     let newer = modified_copy("newer.json", version, "\"locklab\": \"99.0.0\"");
     assert_rejected(&[two[0].clone(), newer], "the locklab versions differ: 99.0.0");
-    let corrupt = modified_copy("wrong.json", "\"runs\": ", "\"runs\": 9");
+    let corrupt = modified_copy("corrupt.json", "\"runs\": ", "\"runs\": 9");
     assert_rejected(&[two[0].clone(), two[1].clone(), corrupt], "is corrupt");
-    let malformed = modified_copy("elsewhere.json", "\"cells\": [", "\"cells\": [null,");
+    let malformed = modified_copy("malformed.json", "\"cells\": [", "\"cells\": [null,");
     assert_rejected(&[two[0].clone(), malformed], "is not a valid shard file: missing or invalid field (line");
     let old = modified_copy("old.json", "\"format\": 3", "\"format\": 1");
     assert_rejected(&[old], "format version 1");
@@ -255,3 +255,4 @@ fn interrupted_commands_report_partial_results() {
         assert!(out.contains(message), "{out}");
     }
 }
+//@ folder dir, program bin_dir, all children, many shrink_job, sample risk_args, long cases, out stdout, lease short_lease

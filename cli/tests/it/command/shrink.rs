@@ -104,3 +104,4 @@ fn swarm_is_deterministic_and_shrinks_its_counterexamples() {
         inconclusive.stdout
     );
 }
+//@ folder dir

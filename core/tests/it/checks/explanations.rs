@@ -15,8 +15,8 @@ fn assert_explanation(history: &History, english: Expect, chinese: Expect) {
     let lines = |select: fn(&locklab_core::i18n::Text) -> &str| {
         sentences.iter().map(|text| format!("{}\n", select(text))).collect::<String>()
     };
-    english.assert_eq(&lines(|text| &text.english()));
-    chinese.assert_eq(&lines(|text| &text.chinese()));
+    english.assert_eq(&lines(|text| text.english()));
+    chinese.assert_eq(&lines(|text| text.chinese()));
 }
 
 #[test]
@@ -351,10 +351,8 @@ fn releases_are_attributed_per_lock() {
         "#,
     );
     let sentences = explanation(&support::run(&scenario, "token-lua").history);
-    let handovers = sentences
-        .iter()
-        .filter(|sentence| sentence.english().starts_with("After "))
-        .map(|sentence| &*sentence.english());
+    let handovers =
+        sentences.iter().filter(|sentence| sentence.english().starts_with("After ")).map(|sentence| sentence.english());
     let handovers: Vec<&str> = handovers.collect();
     assert_eq!(
         handovers,

@@ -443,3 +443,4 @@ fn checker_ignores_absolute_time_and_keeps_violations() {
     assert_eq!(violated_at(8), []);
     assert!(violated_at(paused.events.len()).contains(&Property::MutualExclusion));
 }
+//@ effected result, quiet unserved

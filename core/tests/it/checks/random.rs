@@ -137,9 +137,11 @@ proptest! {
         let lines = crate::run::gc_pause().finish().to_jsonl();
         let mut corrupted: Vec<String> = lines.lines().map(str::to_owned).collect();
         let line_index = line % corrupted.len();
-        corrupted[line_index] = corrupted[line_index].chars().enumerate().filter(|(index, _)| *index != at).map(|(_, char)| char).collect();
+        let chars = corrupted[line_index].chars().enumerate();
+        corrupted[line_index] = chars.filter(|(index, _)| *index != at).map(|(_, char)| char).collect();
         if let Ok(history) = History::from_jsonl(&corrupted.join("\n")) {
             check(&history);
         }
     }
 }
+//@ ends expiry

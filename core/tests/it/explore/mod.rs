@@ -383,3 +383,4 @@ fn unfinished_search_answers_unknown() {
     assert_eq!(search.advance(10), Progress::Running);
     assert_eq!(search.answers().map(|(_, answer)| answer).collect::<Vec<_>>(), [Answer::Unknown]);
 }
+//@ change setting

@@ -197,3 +197,4 @@ fn brute_force_agrees_on_fixed_duration_pauses() {
     }
     assert!(violated > 20, "{violated}");
 }
+//@ legs targets, steps jumps, each cases

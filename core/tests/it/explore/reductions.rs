@@ -177,3 +177,4 @@ fn reductions_change_no_answer_on_three_nodes() {
         "{reduced_states} of {full_states} states, {violated} violations"
     );
 }
+//@ run_search.verdict verdicts, SINGLE SINGLE_NODE, THREE THREE_NODES

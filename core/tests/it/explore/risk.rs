@@ -37,8 +37,8 @@ fn assert_near(estimate: Estimate, exact: f64) {
 
 #[test]
 fn estimates_an_extremely_rare_overrun() {
-    // Very rare pauses, uniform from 5 s to 9 s. A pause starts in the first 3 s and overruns if it ends after 10.001
-    // s.
+    // Very rare pauses, uniform from 5 s to 9 s. A pause that starts during the 3 s of work causes an overrun if it
+    // ends after 10.001 s.
     let rate = 6e-9;
     let sampler = sampler(&format!("[pause]\nper_minute = {rate}\npercentiles = {{ min = \"5s\", max = \"9s\" }}"), 1);
     let tally = sampler.sample(0..6_000);
@@ -91,3 +91,4 @@ fn sample_depends_on_the_seed_but_not_on_the_split() {
     assert!(whole.first_violation[0].is_some() && whole.unfinished == 0);
     assert_ne!(whole, self::sampler(model, 8).sample(0..600));
 }
+//@ ALONE SINGLE_CLIENT, excluded pauses_only

@@ -52,7 +52,7 @@ fn brute_force_violations(scenario: &Scenario, lock: &locks::LockSpec) -> BTreeS
         let run = sim::run(&scenario, lock, Choices::scripted()).expect("compatible lock");
         let verdicts = check::check(&run.history).verdicts.into_iter();
         found.extend(
-            verdicts.filter(|(_, verdict)| matches!(verdict, Verdict::Violated { .. })).map(|(violated, _)| violated),
+            verdicts.filter(|(_, verdict)| matches!(verdict, Verdict::Violated { .. })).map(|(property, _)| property),
         );
     }
     found

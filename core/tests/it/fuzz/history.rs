@@ -30,3 +30,4 @@ fn run(input: &[u8]) {
         check(&history);
     }
 }
+//@ kind lock

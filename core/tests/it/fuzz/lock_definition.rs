@@ -53,3 +53,4 @@ fn run(input: &[u8]) {
         error.hint().inspect(|hint| assert!(!hint.in_language(language).is_empty(), "empty hint"));
     }
 }
+//@ kind lock

@@ -69,7 +69,7 @@ impl Model for Adapter {
         world.set_adversary(
             self.case.fault_budget,
             sim::FaultDurations::default(),
-            sim::TimingProfile::measure(&self.plan).expect("it is modelled").without_polling_reduction(),
+            sim::TimingProfile::measure(&self.plan).expect("supported commands").without_polling_reduction(),
         );
         vec![State { world, is_terminal: false }.sync_checker()]
     }

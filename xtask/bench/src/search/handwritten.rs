@@ -202,3 +202,4 @@ mod tests {
         }
     }
 }
+//@ two_clients_can_work_at_once_only_where_one_is_paused critical_sections_overlap_only_after_a_pause, open frontier, reached explore, left remaining

@@ -143,3 +143,4 @@ mod tests {
         Ok(())
     }
 }
+//@ found built_in
