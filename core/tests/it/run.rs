@@ -98,13 +98,13 @@ impl HistoryBuilder {
     }
 
     /// The service grants a lease with an optional expiry time.
-    pub fn granted(&mut self, client: ClientId, expiry: Option<u64>) -> &mut HistoryBuilder {
+    pub fn granted(&mut self, client: ClientId, expires_at: Option<u64>) -> &mut HistoryBuilder {
         self.grants += 1;
-        let expiry = expiry.map(|millis| Time::START + Span::from_millis(millis));
+        let expires_at = expires_at.map(|millis| Time::START + Span::from_millis(millis));
         let grant = GrantId(self.grants);
         self.event(EventKind::Grant {
             lock: LOCK,
-            event: GrantEvent::Granted { grant, holder: client, mode: Mode::Exclusive, expires_at: expiry },
+            event: GrantEvent::Granted { grant, holder: client, mode: Mode::Exclusive, expires_at },
         })
     }
 
@@ -121,8 +121,8 @@ impl HistoryBuilder {
     }
 
     /// The client requests the lock, is granted it and enters the critical section.
-    pub fn acquires(&mut self, client: ClientId, expiry: Option<u64>) -> &mut HistoryBuilder {
-        self.waits(client).granted(client, expiry).enters(client)
+    pub fn acquires(&mut self, client: ClientId, expires_at: Option<u64>) -> &mut HistoryBuilder {
+        self.waits(client).granted(client, expires_at).enters(client)
     }
 
     pub fn grant_ends(&mut self, grant: u32, reason: GrantEnd, by: Option<ClientId>) -> &mut HistoryBuilder {
@@ -133,11 +133,11 @@ impl HistoryBuilder {
         self.grant_ends(grant, GrantEnd::Expired, None)
     }
 
-    pub fn changes_expiry(&mut self, grant: u32, expiry: Option<u64>, by: ClientId) -> &mut HistoryBuilder {
-        let expiry = expiry.map(|millis| Time::START + Span::from_millis(millis));
+    pub fn changes_expiry(&mut self, grant: u32, expires_at: Option<u64>, by: ClientId) -> &mut HistoryBuilder {
+        let expires_at = expires_at.map(|millis| Time::START + Span::from_millis(millis));
         self.event(EventKind::Grant {
             lock: LOCK,
-            event: GrantEvent::ExpiryChanged { grant: GrantId(grant), expires_at: expiry, by: Some(by) },
+            event: GrantEvent::ExpiryChanged { grant: GrantId(grant), expires_at, by: Some(by) },
         })
     }
 
@@ -190,12 +190,12 @@ impl HistoryBuilder {
         self.effect(client, Operation::Write, Outcome::Accepted(result))
     }
 
-    pub fn write_rejected(&mut self, client: ClientId, reason: &str) -> &mut HistoryBuilder {
-        self.effect(client, Operation::Write, Outcome::Rejected { conflict: Arc::from(reason) })
+    pub fn write_rejected(&mut self, client: ClientId, conflict: &str) -> &mut HistoryBuilder {
+        self.effect(client, Operation::Write, Outcome::Rejected { conflict: Arc::from(conflict) })
     }
 
-    pub fn write_rejected_with_token(&mut self, client: ClientId, token: Token, reason: &str) -> &mut HistoryBuilder {
-        self.write_rejected(client, reason);
+    pub fn write_rejected_with_token(&mut self, client: ClientId, token: Token, conflict: &str) -> &mut HistoryBuilder {
+        self.write_rejected(client, conflict);
         if let Some(Event { kind: EventKind::Effect(effect), .. }) = self.events.last_mut() {
             Arc::make_mut(effect).token = Some(token);
         }
@@ -260,4 +260,3 @@ pub fn gc_pause() -> HistoryBuilder {
     run.at(17_000).resumes(A).writes(A).fails_to_release(A);
     run
 }
-//@ expiry expires_at, write_rejected.reason conflict, write_rejected_with_token.reason conflict
