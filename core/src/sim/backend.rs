@@ -29,7 +29,7 @@ pub trait Backend {
     /// Kills a client process.
     fn kill(&mut self, client: ClientId) -> Result<(), Self::Error>;
     /// Pauses or resumes a client process. The world buffers its inputs while it is paused.
-    fn freeze(&mut self, client: ClientId, frozen: bool) -> Result<(), Self::Error>;
+    fn set_paused(&mut self, client: ClientId, paused: bool) -> Result<(), Self::Error>;
     /// Passes an optional input to a client and returns its next output.
     fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, Self::Error>;
 

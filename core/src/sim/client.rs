@@ -254,7 +254,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if task {
             self.feed_input(client, Input::Suspend(true))?
         } else {
-            self.backend.freeze(client, true)?
+            self.backend.set_paused(client, true)?
         }
         Ok(true)
     }
@@ -270,7 +270,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if paused == Paused::Task {
             return self.feed_input(client, Input::Suspend(false));
         }
-        self.backend.freeze(client, false)?;
+        self.backend.set_paused(client, false)?;
         if std::mem::take(&mut self.client(client).interrupted) {
             self.drain(client, None)?;
         }

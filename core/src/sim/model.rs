@@ -121,7 +121,7 @@ impl Backend for Model {
         Ok(())
     }
 
-    fn freeze(&mut self, _client: ClientId, _frozen: bool) -> Result<(), Infallible> {
+    fn set_paused(&mut self, _client: ClientId, _paused: bool) -> Result<(), Infallible> {
         Ok(())
     }
 

@@ -139,8 +139,8 @@ macro_rules! delegate_to_context {
             Ok(())
         }
 
-        fn freeze(&mut self, client: ClientId, frozen: bool) -> Result<(), LiveError> {
-            self.context.set_paused(client, frozen)
+        fn set_paused(&mut self, client: ClientId, paused: bool) -> Result<(), LiveError> {
+            self.context.set_paused(client, paused)
         }
 
         fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
