@@ -334,7 +334,7 @@ pub fn topic(name: &str, language: Language) -> &str {
     let (english, chinese) = match name {
         "basics" => ("The basics", "基础"),
         "crash" => ("Holder crashes", "持有者崩溃"),
-        "release" => ("Releasing another client's lock", "误删锁"),
+        "release" => ("Releasing another client's lock", "误删他人的锁"),
         "expiry" => ("Lease expiry", "租约提前到期"),
         "renewal" => ("Renewal and watchdogs", "续期与看门狗"),
         "failover" => ("Failover and replicas", "故障转移与副本"),

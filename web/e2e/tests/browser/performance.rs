@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use locklab_core::i18n::Text;
+use locklab_core::scenario::Scenario;
 use locklab_core::tr;
 use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, visit};
 use serde_json::json;
@@ -196,7 +197,8 @@ async fn cold_loads(page: &Page<'_>) -> anyhow::Result<Timings> {
 /// Measures the search for a Redlock counterexample with one clock jump.
 async fn searches(page: &Page<'_>) -> anyhow::Result<Timings> {
     page.execute(PASTE, vec![REDLOCK.into()]).await?;
-    page.query(By::Css(".intro h2")).with_text("Redlock and one clock that jumps").first().await?;
+    let title = Scenario::parse("redlock", REDLOCK).expect("valid scenario").title;
+    page.query(By::Css(".intro h2")).with_text(title.english().to_owned()).first().await?;
     page.click(".views a[href='#search']").await?;
     page.click("select[data-fault=pause] option[value='0']").await?;
     page.click("select[data-fault=clock-step] option[value='1']").await?;

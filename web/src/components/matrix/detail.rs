@@ -1,4 +1,4 @@
-//! Details of a matrix cell: the faults coverage, the result, its explanation and a link to an example run.
+//! Details of a matrix cell: the faults tested, the result, its explanation and a link to an example run.
 
 use std::rc::Rc;
 
