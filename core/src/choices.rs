@@ -250,3 +250,4 @@ mod tests {
         assert_eq!(sample, [811, 747, 100, 746, 184, 590, 986, 523]);
     }
 }
+//@ sample_cdf.part offset, delays_follow_their_distribution.part probability, replay_reproduces_seeded_choices.sample original

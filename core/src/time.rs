@@ -38,7 +38,7 @@ impl Span {
     }
 }
 
-/// Formats in the shortest exact form: `10s`, `1.5s`, `250ms`, `12us`, `2h`.
+/// Formats exactly, in the largest suitable unit: `10s`, `1.5s`, `250ms`, `12us`, `2h`.
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let micros = self.0;
@@ -55,12 +55,12 @@ impl fmt::Display for Span {
             1_000.. => ("ms", 1_000),
             _ => ("us", 1),
         };
-        let (whole, part) = (micros / unit_micros, micros % unit_micros);
-        if part == 0 {
+        let (whole, remainder) = (micros / unit_micros, micros % unit_micros);
+        if remainder == 0 {
             return write!(f, "{whole}{unit}");
         }
         let digits = unit_micros.ilog10() as usize;
-        let fraction = format!("{part:0digits$}");
+        let fraction = format!("{remainder:0digits$}");
         write!(f, "{whole}.{}{unit}", fraction.trim_end_matches('0'))
     }
 }
@@ -178,11 +178,11 @@ impl Sub for Span {
 /// Formats as seconds with at most six decimals: `12.5s`.
 impl fmt::Display for Time {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, part) = (self.0 / 1_000_000, self.0 % 1_000_000);
-        if part == 0 {
+        let (whole, remainder) = (self.0 / 1_000_000, self.0 % 1_000_000);
+        if remainder == 0 {
             return write!(f, "{whole}s");
         }
-        let fraction = format!("{part:06}");
+        let fraction = format!("{remainder:06}");
         write!(f, "{whole}.{}s", fraction.trim_end_matches('0'))
     }
 }
@@ -355,3 +355,4 @@ mod tests {
         assert_eq!(clock.read(Time(1)), LocalTime { wall: 60_000_001, monotonic: 1 });
     }
 }
+//@ part fraction, add_span.by span, spans_print_in_their_shortest_exact_form spans_are_formatted_exactly

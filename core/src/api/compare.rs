@@ -289,3 +289,4 @@ impl Job for CompareJob {
         Some(self.cell_indexes().count() as u64)
     }
 }
+//@ CompareJob.against failure_modes, new.against failure_modes

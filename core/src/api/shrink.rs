@@ -90,3 +90,4 @@ pub fn first_violation(result: &RunResult) -> Result<Property, Error> {
         .and_then(|run| run.report.violated().next())
         .ok_or_else(|| messages::nothing_to_shrink(&result.lock))
 }
+//@ run_text run_scenario

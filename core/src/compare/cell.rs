@@ -46,7 +46,7 @@ impl Cell {
         result
     }
 
-    /// Like [`Cell::play`], but skips the threshold search.
+    /// Like [`Cell::evaluate`], but skips the threshold search.
     pub(super) fn run_injections(&self) -> CellResult {
         let (workload, variants) = workload::variants(&self.mechanism, self.failure_mode);
         let mut tally = Tally::default();
@@ -171,7 +171,7 @@ impl Tally {
         let rank = (run.severity, run.overlapped);
         let worst = self.worst.as_ref().map_or((Severity::Safe, false), |(worst, _)| *worst);
         // Keep the first run that corrupts data, with or without overlap.
-        let is_worse = if worst.0 == Severity::Corrupted { false } else { rank > worst };
+        let is_worse = worst.0 != Severity::Corrupted && rank > worst;
         if is_worse {
             self.worst = Some((rank, Witness { violated: run.violated, ..witness() }));
         }
@@ -197,3 +197,4 @@ impl Tally {
         }
     }
 }
+//@ placements injections, Tally.broken corrupted, Baseline.acquired has_acquisition, all runs

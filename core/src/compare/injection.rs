@@ -58,7 +58,7 @@ fn expand(
     };
     let everywhere = at(|_| true);
     let jumps = [signed(clock_jump), -signed(clock_jump)];
-    let (points, kinds): (Vec<InjectionPoint>, FaultSets) = match failure_mode {
+    let (points, fault_sets): (Vec<InjectionPoint>, FaultSets) = match failure_mode {
         FailureMode::LongWork | FailureMode::ReEntry => {
             return Ok(Injections { all: vec![Vec::new()], coverage: messages::coverage(failure_mode, 0, baseline) });
         }
@@ -120,7 +120,7 @@ fn expand(
             (everywhere, keys(baseline).iter().map(delete_on_all_nodes).collect())
         }
     };
-    if points.is_empty() || kinds.is_empty() {
+    if points.is_empty() || fault_sets.is_empty() {
         return Err(match failure_mode {
             FailureMode::PauseAfterCheck => Inapplicable::NoOwnershipCheck,
             FailureMode::Eviction | FailureMode::ForeignDelete => Inapplicable::NoRedisKeys,
@@ -130,7 +130,7 @@ fn expand(
     let run = |point: &InjectionPoint, kinds: &Vec<FaultKind>| -> Vec<Fault> {
         kinds.iter().map(|kind| Fault { kind: kind.clone(), at: point.at.clone() }).collect()
     };
-    let all = points.iter().flat_map(|point| kinds.iter().map(|kinds| run(point, kinds))).collect();
+    let all = points.iter().flat_map(|point| fault_sets.iter().map(|kinds| run(point, kinds))).collect();
     Ok(Injections { all, coverage: messages::coverage(failure_mode, points.len() as u64, baseline) })
 }
 
@@ -241,3 +241,4 @@ fn keys(baseline: &Baseline) -> BTreeSet<Arc<str>> {
 fn signed(span: Span) -> i64 {
     span.0 as i64
 }
+//@ Injections.all runs, expand.all runs, expand.at points_where, expand.each fault_sets, restarts.each separately, restarts.all together

@@ -129,7 +129,7 @@ pub fn find_mechanisms(name: &str) -> Result<Vec<Mechanism>, UnknownMechanism> {
 
 /// Returns the lock by itself and with each protection that it is designed for.
 pub fn lock_variants(lock: &'static LockSpec) -> impl Iterator<Item = Mechanism> {
-    let protection: &[Protection] = match (lock.guarantees.exclusion, lock.guarantees.fencing) {
+    let protections: &[Protection] = match (lock.guarantees.exclusion, lock.guarantees.fencing) {
         (false, _) => {
             &[Protection::Nothing, Protection::Version, Protection::UniqueKey, Protection::Atomic, Protection::Script]
         }
@@ -137,7 +137,7 @@ pub fn lock_variants(lock: &'static LockSpec) -> impl Iterator<Item = Mechanism>
         (true, false) if lock.is_transaction_scoped() => &[Protection::Nothing, Protection::Transaction],
         (true, false) => &[Protection::Nothing],
     };
-    protection.iter().map(move |protection| Mechanism { lock, protection: *protection })
+    protections.iter().map(move |protection| Mechanism { lock, protection: *protection })
 }
 
 impl fmt::Display for Mechanism {
@@ -145,3 +145,4 @@ impl fmt::Display for Mechanism {
         f.write_str(&self.name())
     }
 }
+//@ kind lock

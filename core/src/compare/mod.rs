@@ -1,8 +1,8 @@
 //! Compares locking mechanisms under a fixed set of failure modes.
 //!
-//! A [`Cell`] pairs one mechanism with one failure mode. [`Cell::play`] runs a small workload without faults, then
-//! reruns it with the fault injected at each event of client A. The [`CellVerdict`] says whether any run corrupted data or
-//! blocked the other client, and a [`Witness`] reproduces the worst run.
+//! A [`Cell`] pairs one mechanism with one failure mode. [`Cell::evaluate`] runs a small workload without faults, then
+//! reruns it with the fault injected at each event of client A. The [`CellVerdict`] says whether any run corrupted data
+//! or blocked the other client, and a [`Witness`] reproduces the worst run.
 //!
 //! ```text
 //! workload -> fault-free baseline -> injection points -> one run per point and duration -> verdict
@@ -13,7 +13,7 @@
 //! # Limits
 //!
 //! A verdict covers one workload with fixed timing and one fault per run (which may affect several servers). A cell
-//! that holds here can fail with longer work or simultaneous acquisitions. `locklab explore` searches further.
+//! that is safe here can fail with longer work or simultaneous acquisitions. `locklab explore` searches further.
 
 pub mod advice;
 mod cell;

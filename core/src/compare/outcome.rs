@@ -93,7 +93,7 @@ impl Classifier {
             overlapped: violated.contains(&Property::MutualExclusion),
             completed,
             longest_wait: self.longest_wait,
-            violated: violated,
+            violated,
             ineffective_faults: self.ineffective_faults,
         }
     }
@@ -153,3 +153,4 @@ fn safety_properties(workload: Workload, guard: Guard) -> &'static [Property] {
         (Workload::Stock, _) => &[Property::NoOversell],
     }
 }
+//@ changed updated, safety_properties data_properties, finish.any violates_any

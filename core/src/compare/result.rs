@@ -12,8 +12,10 @@ use crate::time::Span;
 #[serde(tag = "answer", rename_all = "kebab-case")]
 pub enum CellVerdict {
     /// In every run, the data was safe and the healthy client made progress.
+    #[serde(rename = "held")]
     Held,
     /// A run corrupted the data: a stale write, a lost update, overselling or a duplicate effect.
+    #[serde(rename = "broken")]
     Broken,
     /// The data was always safe, but in some run the healthy client could not finish its work in time.
     Unavailable,
@@ -75,6 +77,7 @@ pub struct CellResult {
     /// The total number of runs.
     pub runs: u32,
     /// The number of runs that corrupted data.
+    #[serde(rename = "broken")]
     pub broken: u32,
     /// The number of runs in which the data was safe but the healthy client was blocked.
     pub unavailable: u32,
@@ -111,3 +114,4 @@ impl CellResult {
         CellResult { verdict: CellVerdict::NotApplicable { reason }, ..CellResult::default() }
     }
 }
+//@ CellVerdict.Held Safe, CellVerdict.Broken Corrupted, CellResult.broken corrupted

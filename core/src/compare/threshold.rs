@@ -66,9 +66,9 @@ impl Cell {
         if runs.get(*last_hit).is_some_and(|faults| is_corrupted(baseline, faults)) {
             return true;
         }
-        let broken = runs.iter().position(|faults| is_corrupted(baseline, faults));
-        *last_hit = broken.unwrap_or(*last_hit);
-        broken.is_some()
+        let hit = runs.iter().position(|faults| is_corrupted(baseline, faults));
+        *last_hit = hit.unwrap_or(*last_hit);
+        hit.is_some()
     }
 }
 
@@ -114,7 +114,7 @@ mod tests {
 
     #[test]
     fn work_threshold_is_near_the_ttl() {
-        let threshold = threshold("token-lua+nothing", FailureMode::LongWork).expect("short work holds");
+        let threshold = threshold("token-lua+nothing", FailureMode::LongWork).expect("short work is safe");
         assert!(
             threshold.held < Span::from_millis(3_200) && threshold.broken <= Span::from_millis(3_200),
             "{threshold:?}"
@@ -124,7 +124,7 @@ mod tests {
 
     #[test]
     fn a_pause_is_harmless_while_work_and_pause_fit_into_the_lease() {
-        let threshold = threshold("token-lua+nothing", FailureMode::Pause).expect("a short pause holds");
+        let threshold = threshold("token-lua+nothing", FailureMode::Pause).expect("a short pause is safe");
         assert!(Span::from_millis(1_000) < threshold.held && threshold.broken < Span::from_secs(2), "{threshold:?}");
     }
 
@@ -133,3 +133,4 @@ mod tests {
         assert_eq!(threshold("token-lua+nothing", FailureMode::Failover), None);
     }
 }
+//@ held safe, broken corrupting

@@ -164,3 +164,4 @@ fn resource(protection: Protection) -> Overrides {
         Protection::Script => vec![setting("resource.home", "redis")],
     }
 }
+//@ starting with_start, starts start, resource protection_overrides

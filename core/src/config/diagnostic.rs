@@ -249,3 +249,4 @@ fn floor_boundary(text: &str, mut at: usize) -> usize {
     }
     at
 }
+//@ like similar, names.all count

@@ -113,7 +113,7 @@ pub fn fault_class(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
             false => FaultClass::RestartEmpty,
         },
         FaultKind::Partition { .. } => FaultClass::Partition,
-        FaultKind::Message { direction, fault: trouble, .. } => match (direction, trouble) {
+        FaultKind::Message { direction, fault, .. } => match (direction, fault) {
             (MessageDirection::Request, MessageFault::Lost) => FaultClass::LostRequest,
             (MessageDirection::Reply, MessageFault::Lost) => FaultClass::LostReply,
             (_, MessageFault::Delayed(_)) => FaultClass::Delay,

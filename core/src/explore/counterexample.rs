@@ -106,6 +106,7 @@ impl AsRef<Cost> for Counterexample {
         &self.cost
     }
 }
+
 fn replay(plan: &Plan, faults: &[Fault], choices: &[Choice], until: Option<Time>) -> History {
     let (Recorder { events }, _) = replay_into(Recorder::default(), plan, faults, choices, until);
     History { header: plan.header.clone(), events }
@@ -151,8 +152,8 @@ fn violation_start(
 fn with_duration(injected: &InjectedFault) -> FaultKind {
     let duration = injected.ends.map(|ends| ends.since(injected.at));
     match injected.kind.clone() {
-        FaultKind::Pause { client, task, .. } => FaultKind::Pause { client, task, duration: duration },
-        FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration: duration },
+        FaultKind::Pause { client, task, .. } => FaultKind::Pause { client, task, duration },
+        FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration },
         FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: duration.unwrap_or(FOREVER) },
         // `data_kept` has no meaning without a restart.
         FaultKind::Down { node, data_kept, .. } => {

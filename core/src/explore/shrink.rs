@@ -314,7 +314,7 @@ fn simpler_choices(choices: &CaseChoices) -> Vec<CaseChoices> {
     while size > 0 {
         for from in (0..recorded.len()).step_by(size) {
             let remaining = recorded.iter().enumerate().filter(|(index, _)| !(from..from + size).contains(index));
-            fewer.push(CaseChoices::Recorded(remaining.map(|(_, recorded)| *recorded).collect()));
+            fewer.push(CaseChoices::Recorded(remaining.map(|(_, choice)| *choice).collect()));
         }
         size /= 2;
     }
@@ -381,3 +381,4 @@ mod tests {
         );
     }
 }
+//@ setting lock_table, expected expect_table, happens event

@@ -163,7 +163,7 @@ mod tests {
 
     #[test]
     fn units_are_localized() {
-        let text = tr!("{who} waited for {span}", "{who} 等了 {span}", who = "A", span = Span::from_millis(1_500));
+        let text = tr!("{client} waited for {span}", "{client} 等了 {span}", client = "A", span = Span(1_500_000));
         assert_eq!(text, Text::new("A waited for 1.5 s", "A 等了 1.5 秒"));
         assert_eq!(Span::from_secs(120).localize(Language::English), "2 min");
         assert_eq!(Time(10_001_000).localize(Language::Chinese), "10.001 秒");
@@ -184,3 +184,4 @@ mod tests {
         assert_eq!(12_u32.localize(Language::Chinese), "12");
     }
 }
+//@ first leading, latin is_latin

@@ -27,7 +27,7 @@ const CHECKSUM_BYTES: usize = 4;
 
 impl fmt::Display for ReplayCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let body = body(self);
+        let body = encode_body(self);
         let compressed = compress(&body);
         let (compression, body) = if compressed.len() < body.len() { (DEFLATED, compressed) } else { (STORED, body) };
         let mut bytes = vec![compression];
@@ -93,7 +93,7 @@ fn trailer(bytes: &[u8]) -> [u8; CHECKSUM_BYTES] {
     *digest.first_chunk().expect("a SHA-256 has 32 bytes")
 }
 
-fn body(code: &ReplayCode) -> Vec<u8> {
+fn encode_body(code: &ReplayCode) -> Vec<u8> {
     let mut writer = Writer::default();
     match &code.scenario {
         ScenarioRef::BuiltIn { name, checksum } => {
@@ -189,3 +189,4 @@ fn read_choices(reader: &mut Reader<'_>) -> Result<Vec<Choice>, ReplayCodeError>
     }
     Ok(recorded)
 }
+//@ change setting, given stored

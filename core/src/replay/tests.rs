@@ -143,3 +143,4 @@ proptest! {
         }
     }
 }
+//@ change any_override

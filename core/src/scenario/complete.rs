@@ -110,7 +110,7 @@ mod tests {
 
     /// Completes at the position marked with `|`.
     fn at(text: &str) -> Completion {
-        complete(&text.replace('|', "the cursor is marked"), text.find('|').expect("the place is marked"))
+        complete(&text.replace('|', ""), text.find('|').expect("the cursor is marked"))
     }
 
     #[test]
@@ -153,3 +153,4 @@ mod tests {
         }
     }
 }
+//@ moment milestones, offered completion, is_part is_word_char

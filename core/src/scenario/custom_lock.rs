@@ -69,7 +69,7 @@ mod tests {
 
     #[test]
     fn most_built_in_scenarios_accept_a_custom_lock() {
-        let lock = parse_custom_lock("valid definition", "mine", DEFINITION).expect("it is a listing");
+        let lock = parse_custom_lock("mine.lock", "mine", DEFINITION).expect("valid definition");
         let mut accepted = 0;
         for built_in in library::all() {
             let text = with_custom_lock(built_in.text, &lock).expect("valid TOML");
@@ -85,8 +85,9 @@ mod tests {
     #[test]
     fn definition_errors_have_source_locations() {
         let errors =
-            parse_custom_lock("unknown command", "mine", &DEFINITION.replace("SET", "STE")).expect_err("it has a slip");
+            parse_custom_lock("mine.lock", "mine", &DEFINITION.replace("SET", "STE")).expect_err("unknown command");
         assert_eq!((errors.diagnostics[0].line, errors.diagnostics[0].column, errors.diagnostics[0].length), (2, 5, 3));
         assert!(errors.to_string().contains("--> mine.lock:2:5"), "{errors}");
     }
 }
+//@ is_free is_usable

@@ -45,13 +45,13 @@ impl Formatter<'_> {
                 let (from, to) = (self.machine(*from), self.machine(*to));
                 format!("partition = \"{from}\", from = \"{to}\"{}", span("for", *duration))
             }
-            FaultKind::Message { client, direction, fault: message_fault } => {
+            FaultKind::Message { client, direction, fault } => {
                 let direction = match direction {
                     MessageDirection::Request => "request",
                     MessageDirection::Reply => "reply",
                 };
                 let client_name = self.client(*client);
-                match message_fault {
+                match fault {
                     MessageFault::Lost => format!("lose = \"{direction}\", of = \"{client_name}\""),
                     MessageFault::Delayed(by) => {
                         format!("delay = \"{direction}\", of = \"{client_name}\", by = \"{by}\"")
@@ -91,9 +91,9 @@ impl Formatter<'_> {
                 format!("{}.executed {command}{by}", self.node(*node))
             }
         };
-        let times = if *occurrence > 1 { format!(" #{occurrence}") } else { String::new() };
+        let occurrence = if *occurrence > 1 { format!(" #{occurrence}") } else { String::new() };
         let delay = if *delay > Span::ZERO { format!(" + {delay}") } else { String::new() };
-        format!("{head}{times}{delay}")
+        format!("{head}{occurrence}{delay}")
     }
 
     fn machine(&self, machine: Machine) -> &str {

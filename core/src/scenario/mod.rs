@@ -51,7 +51,8 @@ pub struct Scenario {
     pub seed: Option<u64>,
     /// The time limit. Without one, the run ends when no events are pending.
     pub until: Option<Time>,
-    /// The time after the last fault within which a client must acquire the lock. Defaults to three times the TTL.
+    /// The time limit of the progress property: how long a lock with waiters may stay unused once faults have ended.
+    /// Defaults to three times the TTL.
     pub within: Option<Span>,
     /// The reason that the scenario cannot run against real servers, if any.
     pub not_live: Option<Text>,

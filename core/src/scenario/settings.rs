@@ -223,3 +223,4 @@ pub struct LinkSettings {
     /// The probability that a message is duplicated, in parts per million.
     pub duplicate_ppm: u32,
 }
+//@ servers topology

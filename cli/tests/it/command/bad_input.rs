@@ -204,7 +204,7 @@ fn invalid_override_is_rejected() {
     assert_rejected(
         &locklab(&["run", GC_PAUSE, "--set", "tll"]),
         expect![[r#"
-        error: "tll" is not KEY=VALUE
+        error: expected KEY=VALUE, found "tll"
         hint: for example --set ttl=5s
     "#]],
     );

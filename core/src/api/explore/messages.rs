@@ -94,3 +94,4 @@ pub(super) fn ignored_override(key: &str) -> Error {
         "要查找最长的安全暂停时长，请使用 locklab envelope --vary pause"
     ))
 }
+//@ example counterexample

@@ -133,3 +133,4 @@ fn effect_on_data(results: &[PropertyResult], guard: Guard) -> RunVerdict {
     let is_safe = Property::DATA.into_iter().map(data_verdict).max() == Some(SearchVerdict::Holds);
     if is_safe { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
 }
+//@ example counterexample

@@ -66,3 +66,4 @@ impl ExploreRequest {
         Ok((budget, properties::select(&self.properties, &Property::ALL)))
     }
 }
+//@ change setting

@@ -191,3 +191,4 @@ impl Job for RiskJob {
         Some((0..self.stage_count()).map(|stage| self.stage_runs(stage)).map(|runs| runs.end - runs.start).sum())
     }
 }
+//@ change ttl_override

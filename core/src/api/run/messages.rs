@@ -31,6 +31,6 @@ pub fn version_hint() -> Text {
 }
 
 pub fn malformed_override(setting: &str) -> Error {
-    Error::new(tr!("\"{setting}\" is not KEY=VALUE", "\"{setting}\" 不符合 KEY=VALUE 格式", setting))
+    Error::new(tr!("expected KEY=VALUE, found \"{setting}\"", "应为 KEY=VALUE，实际为 \"{setting}\"", setting))
         .hint(tr!("for example --set ttl=5s", "例如 --set ttl=5s"))
 }

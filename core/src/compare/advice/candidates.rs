@@ -66,10 +66,10 @@ pub(super) fn candidates(situation: &Situation) -> Vec<Mechanism> {
 fn lock_free(situation: &Situation) -> Vec<Mechanism> {
     let supports_conditions = situation.check >= Check::Condition;
     let has = |server| situation.servers.contains(&server);
-    let script = (has(Server::Redis)).then_some(Protection::Script);
+    let script = has(Server::Redis).then_some(Protection::Script);
     let condition = supports_conditions.then_some(Protection::Atomic);
     let version = supports_conditions.then_some(Protection::Version);
-    let protection: Vec<Protection> = match situation.task {
+    let protections: Vec<Protection> = match situation.task {
         // Prefer updating the counter in place: a copy in Redis can be rolled back by a failover.
         Task::Counter => condition.into_iter().chain(version).chain(script).collect(),
         Task::Once => supports_conditions.then_some(Protection::UniqueKey).into_iter().collect(),
@@ -77,7 +77,7 @@ fn lock_free(situation: &Situation) -> Vec<Mechanism> {
         Task::Update if situation.stakes > Stakes::Waste => version.into_iter().collect(),
         Task::Update | Task::Several | Task::Job => Vec::new(),
     };
-    protection.into_iter().filter_map(|protection| mechanism("none", protection)).collect()
+    protections.into_iter().filter_map(|protection| mechanism("none", protection)).collect()
 }
 
 /// Returns the locks that run on the available servers, in order of preference.
@@ -115,3 +115,4 @@ fn with_guard(lock: &'static LockSpec, check: Check) -> Option<Mechanism> {
 fn mechanism(lock: &str, protection: Protection) -> Option<Mechanism> {
     locks::find(lock).ok().map(|lock| Mechanism { lock, protection })
 }
+//@ kind lock, on_redis redis_locks

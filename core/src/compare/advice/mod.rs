@@ -118,14 +118,14 @@ fn evaluate(mechanism: Mechanism, requirements: &[Requirement]) -> Result<Vec<Ev
 
 /// Evaluates every requirement for each rejected mechanism.
 fn evaluate_all(rejected: &[Evidence], requirements: &[Requirement]) -> Vec<(Mechanism, Vec<Evidence>)> {
-    let evaluate_all = |reason: &Evidence| {
+    let evaluate_one = |reason: &Evidence| {
         let mechanism = reason.cell.mechanism;
         let reasons = requirements
             .iter()
             .map(|requirement| Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict));
         (mechanism, reasons.collect())
     };
-    rejected.iter().map(evaluate_all).collect()
+    rejected.iter().map(evaluate_one).collect()
 }
 
 /// Ranks a mechanism by its number of failed requirements, then by its share of corrupted runs. Lower is better.
@@ -161,3 +161,4 @@ fn remaining_risks(
         others.map(|failure_mode| Evidence::new(choice, failure_mode, false)).filter(|reason| !reason.passes());
     required.chain(others).collect()
 }
+//@ reason evidence, least best_score, bad failures, decisive_failure.others rejected, decisive_failure.choice recommended

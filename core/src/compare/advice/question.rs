@@ -23,8 +23,12 @@ pub struct Situation {
     pub servers: Vec<Server>,
 }
 
+/// Defines the enum of a question's options. `$noun` names the question in the error for an unknown option.
 macro_rules! question {
-    ($(#[$doc:meta])* $name:ident, $what:literal, $prompt:expr; $($(#[$option:meta])* $variant:ident = $word:literal, $title:expr;)+) => {
+    (
+        $(#[$doc:meta])* $name:ident, $noun:literal, $prompt:expr;
+        $($(#[$option:meta])* $variant:ident = $keyword:literal, $title:expr;)+
+    ) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum $name {
@@ -43,7 +47,7 @@ macro_rules! question {
             /// Returns the name used on the command line.
             pub const fn name(self) -> &'static str {
                 match self {
-                    $($name::$variant => $word,)+
+                    $($name::$variant => $keyword,)+
                 }
             }
 
@@ -60,7 +64,7 @@ macro_rules! question {
 
             fn from_str(name: &str) -> Result<$name, UnknownName> {
                 let found = $name::ALL.iter().copied().find(|answer| answer.name() == name);
-                found.ok_or_else(|| UnknownName::new($what, name, $name::ALL.iter().map(|answer| answer.name())))
+                found.ok_or_else(|| UnknownName::new($noun, name, $name::ALL.iter().map(|answer| answer.name())))
             }
         }
     };
@@ -123,7 +127,7 @@ question! {
 }
 
 impl Server {
-    /// Returns whether this server meets a lock's needs.
+    /// Returns whether this server meets a lock's requirement.
     pub(super) fn hosts(self, needs: ServerRequirement) -> bool {
         let host = match needs {
             ServerRequirement::Redis => Server::Redis,
@@ -137,3 +141,4 @@ impl Server {
         self == host
     }
 }
+//@ hosts satisfies, needs requirement, host required

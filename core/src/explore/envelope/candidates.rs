@@ -46,9 +46,9 @@ fn key_times(plan: &Plan) -> BTreeSet<Time> {
     let mut key_times: BTreeSet<Time> = plan.clients.iter().map(|client| client.starts).collect();
     for Event { at, kind } in world.into_sink().events {
         match kind {
-            EventKind::Grant { event: GrantEvent::Granted { expires_at: expiry, .. }, .. } => {
+            EventKind::Grant { event: GrantEvent::Granted { expires_at, .. }, .. } => {
                 key_times.insert(at);
-                key_times.extend(expiry);
+                key_times.extend(expires_at);
             }
             EventKind::Grant { .. } | EventKind::Effect(_) => {
                 key_times.insert(at);
@@ -74,3 +74,4 @@ fn subsample(values: BTreeSet<u64>) -> Vec<u64> {
     let stride = values.len().div_ceil(MAX_GAPS).max(1);
     values.into_iter().step_by(stride).collect()
 }
+//@ valid validity

@@ -20,8 +20,9 @@ pub use point::configure_point;
 
 use std::collections::BTreeMap;
 
-use super::{Answer, Search};
 use serde::{Deserialize, Serialize};
+
+use super::{Answer, Search};
 
 /// The verdict for one property at one point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -149,8 +150,8 @@ impl Envelope {
     fn midpoints(&self) -> Vec<u64> {
         let pairs = self.points.iter().zip(self.points.iter().skip(1));
         let differ = |left: &Option<Vec<Outcome>>, right: &Option<Vec<Outcome>>| {
-            let known = left.iter().flatten().zip(right.iter().flatten());
-            known.into_iter().any(|(left, right)| left != right && *left.max(right) != Outcome::Unknown)
+            let mut outcomes = left.iter().flatten().zip(right.iter().flatten());
+            outcomes.any(|(left, right)| left != right && *left.max(right) != Outcome::Unknown)
         };
         pairs
             .filter(|((low, left), (high, right))| *high - *low > self.resolution && differ(left, right))
@@ -218,3 +219,4 @@ mod tests {
         assert_eq!(envelope.completed_points(), 1);
     }
 }
+//@ known outcomes

@@ -85,6 +85,7 @@ pub(super) fn too_many_faults(max: u64, window: Span) -> RiskError {
         ),
     }
 }
+
 /// Formats a number with about three significant digits.
 pub fn format_number(value: f64) -> String {
     match value {

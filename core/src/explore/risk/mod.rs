@@ -258,10 +258,7 @@ impl Sampler {
     /// Returns the stratum that could hide the most unobserved risk, if any could.
     pub fn most_uncertain_stratum(&self, tally: &Tally, property_index: usize) -> Option<usize> {
         let unobserved = self.counts(tally, property_index).into_iter().map(StratumCount::unobserved).enumerate();
-        unobserved
-            .filter(|(_, bound)| *bound > 0.0)
-            .max_by(|(_, a), (_, other)| a.total_cmp(other))
-            .map(|(index, _)| index)
+        unobserved.filter(|(_, bound)| *bound > 0.0).max_by(|(_, a), (_, b)| a.total_cmp(b)).map(|(index, _)| index)
     }
 
     fn counts(&self, tally: &Tally, property_index: usize) -> Vec<StratumCount> {
@@ -383,3 +380,4 @@ fn measure_fault_free_run(plan: &Plan) -> (u64, Span) {
     let grants = events.iter().filter(is_grant).count();
     (grants as u64, events.last().map_or(Span::ZERO, |event| event.at.since(Time::START)))
 }
+//@ GOLDEN GOLDEN_RATIO_STEP

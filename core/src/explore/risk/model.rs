@@ -460,3 +460,4 @@ contended_percent = 50
         .assert_eq(&rendered);
     }
 }
+//@ word string, before previous_errors

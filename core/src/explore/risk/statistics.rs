@@ -1,6 +1,7 @@
 //! Estimates and confidence intervals. Uses only `+ - * /` and `sqrt`, which give the same result on every platform.
 
 use serde::{Deserialize, Serialize};
+
 /// An estimate with its 95% confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Estimate {
@@ -58,7 +59,7 @@ impl StratumCount {
     }
 }
 
-/// The two-sided 95 % quantile of the normal distribution.
+/// The two-sided 95% quantile of the normal distribution.
 const Z: f64 = 1.959_963_985;
 
 /// -ln 0.05. After n runs without a violation, the probability is below about 3/n with 95% confidence.
@@ -216,3 +217,4 @@ mod tests {
         }
     }
 }
+//@ half half_width, small reduced

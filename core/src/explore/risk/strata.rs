@@ -124,14 +124,14 @@ impl FaultRates {
 
 /// Samples a fault with a uniform start time and a uniformly chosen target.
 fn fault(source: FaultSource, model: &RiskModel, plan: &Plan, window: Span, rng: &mut Xoshiro256PlusPlus) -> Fault {
-    let offset = Span(rng.random_range(0..window.0));
+    let delay = Span(rng.random_range(0..window.0));
     // Sampling `u64` instead of `usize` keeps the result independent of the pointer width.
     let mut random_index = |count: usize| rng.random_range(0..count.max(1) as u64);
     let kind = match source {
         FaultSource::Pause(band) => {
             let client = ClientId(random_index(plan.clients.len()) as u16);
-            let length = model.pauses.as_ref().map(|(_, quantiles)| quantiles.sample(band, rng));
-            FaultKind::Pause { client, task: false, duration: length }
+            let duration = model.pauses.as_ref().map(|(_, quantiles)| quantiles.sample(band, rng));
+            FaultKind::Pause { client, task: false, duration }
         }
         FaultSource::Failover(after) => {
             let replicas: Vec<usize> = (0..plan.nodes.len()).filter(|node| plan.nodes[*node].is_replica).collect();
@@ -143,5 +143,5 @@ fn fault(source: FaultSource, model: &RiskModel, plan: &Plan, window: Span, rng:
             FaultKind::Down { node, restart: Some(duration), data_kept: Some(data_kept) }
         }
     };
-    Fault { kind, at: FaultTime { trigger: Trigger::Start, occurrence: 1, delay: offset } }
+    Fault { kind, at: FaultTime { trigger: Trigger::Start, occurrence: 1, delay } }
 }

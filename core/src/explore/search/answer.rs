@@ -1,11 +1,12 @@
 //! Tracks the result for each property during a search.
 
+use serde::{Deserialize, Serialize};
+
 use super::replayer::CheckedWorld;
 use crate::check::Property;
 use crate::explore::counterexample::Unconfirmed;
 use crate::explore::{Cost, Counterexample};
 use crate::history::EndReason;
-use serde::{Deserialize, Serialize};
 
 /// The search's knowledge about one property.
 #[derive(Clone, Debug)]

@@ -111,8 +111,8 @@ impl PathSuffix {
 
     /// Appends a step with its choice points. Returns whether it has a branch in this layer or the next.
     pub fn push<'a>(&mut self, points: impl Iterator<Item = &'a ChoicePoint>) -> bool {
-        for points in points {
-            match BranchKind::for_choice(points) {
+        for point in points {
+            match BranchKind::for_choice(point) {
                 BranchKind::Continue | BranchKind::SameClient => {}
                 BranchKind::Free => self.free |= 1 << self.steps,
                 BranchKind::Choice => self.choices |= 1 << self.steps,

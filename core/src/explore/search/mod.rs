@@ -567,7 +567,7 @@ impl Search {
         }
     }
 
-    /// Returns the choice points of the last step that need exploring, skipping the first `given`.
+    /// Returns the choice points of the last step that need exploring, skipping the first `explicit`.
     fn open_choice_points<'a>(
         &self,
         world: &'a CheckedWorld,
@@ -575,7 +575,7 @@ impl Search {
     ) -> impl Iterator<Item = &'a ChoicePoint> + use<'a> {
         let any_order = self.reductions == Reductions::On && world.last_step_was_local();
         let points = world.choices().choice_points().iter().skip(given);
-        points.filter(move |points| !(any_order && points.kind == ChoiceKind::Order))
+        points.filter(move |point| !(any_order && point.kind == ChoiceKind::Order))
     }
 
     fn is_dominated(&self, state: StateHash, world: &CheckedWorld) -> bool {
@@ -598,3 +598,4 @@ fn alternatives(point: ChoicePoint) -> std::ops::Range<u32> {
         }
     }
 }
+//@ by_default last_step_was_default, given explicit, any_order is_order_irrelevant, answers.is_finished is_complete

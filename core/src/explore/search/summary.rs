@@ -1,8 +1,9 @@
 //! Search results, and merging the results of a split search.
 
+use serde::{Deserialize, Serialize};
+
 use crate::check::Property;
 use crate::explore::{Answer, Cost, Counterexample};
-use serde::{Deserialize, Serialize};
 
 /// The number of parts of a split search. It is fixed so that results do not depend on the number of threads or
 /// machines.

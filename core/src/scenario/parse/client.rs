@@ -128,7 +128,7 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         context.lock.and_then(|lock| lock.wait)
     };
     let Steps { steps, slots } = steps?;
-    let default_lock = match context.lock.map(|lock| lock.keys) {
+    let default_lock = match context.lock.map(|lock| lock.key_scheme) {
         Some(KeyScheme::PerCell) => LockId(cell),
         Some(KeyScheme::Named | KeyScheme::One) | None => LockId(0),
     };

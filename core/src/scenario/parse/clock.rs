@@ -55,3 +55,4 @@ pub(super) fn drift(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option
     }
     ppm
 }
+//@ MAX_DRIFT MAX_DRIFT_PPM, by offset

@@ -52,7 +52,7 @@ pub(super) fn expectations(
         }
         let input = SpannedStr { text: key.get_ref(), at: key.span() };
         let scenario_lock = lock.filter(|lock| *lock.setting.kind == *input.text);
-        let Some(kind) = scenario_lock.map(|lock| lock.kind.clone()).or_else(|| built_in(&input, diagnostics)) else {
+        let Some(kind) = scenario_lock.map(|lock| lock.spec.clone()).or_else(|| built_in(&input, diagnostics)) else {
             continue;
         };
         let Some(inner) = table(inner, diagnostics) else { continue };
@@ -210,6 +210,7 @@ fn totals(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<(&'static str, 
     totals
 }
 
+/// Parses an amount of the same type as `default`.
 fn amount(value: &Value, kind: &Amount, diagnostics: &mut Diagnostics) -> Option<Amount> {
     match kind {
         Amount::Span(_) => Some(Amount::Span(span_value(value, Span::ZERO..=YEAR, diagnostics)?)),
@@ -265,3 +266,4 @@ fn interval(value: &Value, diagnostics: &mut Diagnostics) -> Option<Interval> {
     };
     Some((Time::START + from, until))
 }
+//@ expectations.kind spec, totals.kind default, amount.kind default, event.known is_known_client

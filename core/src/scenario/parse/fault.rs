@@ -15,7 +15,7 @@ use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId};
 
-/// The syntax of one fault type: its identifying key, its optional keys and its parser.
+/// The syntax of one fault type: its identifying key, its other keys and its parser.
 struct FaultSyntax {
     key: &'static str,
     options: &'static [&'static str],
@@ -59,14 +59,14 @@ pub(super) fn fault(
     topology: Option<&Topology>,
     diagnostics: &mut Diagnostics,
 ) -> Vec<Fault> {
-    let kinds: Vec<&FaultSyntax> =
-        KINDS.iter().filter(|kind| table.keys().any(|key| key.get_ref() == kind.key)).collect();
-    let [kind] = kinds[..] else {
-        report_invalid_type(table, at, &kinds, diagnostics);
+    let matching: Vec<&FaultSyntax> =
+        KINDS.iter().filter(|syntax| table.keys().any(|key| key.get_ref() == syntax.key)).collect();
+    let [syntax] = matching[..] else {
+        report_invalid_type(table, at, &matching, diagnostics);
         return Vec::new();
     };
-    let keys: Vec<&str> = [kind.key, "at"].iter().chain(kind.options).copied().collect();
-    let fields = Fields::new(table, at, &format!("[[fault]] {}", kind.key), &keys, diagnostics);
+    let keys: Vec<&str> = [syntax.key, "at"].iter().chain(syntax.options).copied().collect();
+    let fields = Fields::new(table, at, &format!("[[fault]] {}", syntax.key), &keys, diagnostics);
     let time = match fields.value("at") {
         Some(_) => fields.string("at", diagnostics).and_then(|input| trigger::fault_time(&input, names, diagnostics)),
         None => {
@@ -74,12 +74,12 @@ pub(super) fn fault(
             None
         }
     };
-    let Some(input) = fields.string(kind.key, diagnostics) else { return Vec::new() };
+    let Some(input) = fields.string(syntax.key, diagnostics) else { return Vec::new() };
     // Continue with a placeholder if `at` is invalid, to report the table's other errors too.
     let valid_time = time.clone();
     let at = time.unwrap_or(FaultTime { trigger: Trigger::Start, occurrence: 1, delay: Span::ZERO });
     let parser = Parser { fields, names, topology, at };
-    let parsed = (kind.parse)(&parser, &input, diagnostics);
+    let parsed = (syntax.parse)(&parser, &input, diagnostics);
     let (Some(at), Some(kinds)) = (valid_time, parsed) else { return Vec::new() };
     kinds.into_iter().map(|kind| Fault { kind, at: at.clone() }).collect()
 }
@@ -308,3 +308,4 @@ fn operator(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) 
     let node = parser.target_node(diagnostics)?;
     Some(vec![FaultKind::Operator { node, command: Arc::new(command) }])
 }
+//@ KINDS SYNTAXES, fault_keys.kind syntax, report_invalid_type.kind syntax, clock_error clock_fault

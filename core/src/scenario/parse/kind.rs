@@ -27,7 +27,7 @@ pub(super) fn resolve(
             .allowed(Text::new(super::NAME_RULE.0, super::NAME_RULE.1));
     }
     match LockSpec::from_definition(kind.text, definition.text) {
-        Ok(kind) => Some(kind),
+        Ok(spec) => Some(spec),
         Err(errors) => {
             for error in errors {
                 let at = token_range(definition.text, error.line, error.column);
@@ -62,8 +62,8 @@ pub(super) fn validate_parameters(
     selected: &[&str],
     diagnostics: &mut Diagnostics,
 ) {
-    let named = || [&lock.kind].into_iter().chain(others.iter().filter(|kind| kind.name != lock.kind.name));
-    let lookup = |name: &&str| if **name == *lock.kind.name { Some(&lock.kind) } else { locks::find(name).ok() };
+    let named = || [&lock.spec].into_iter().chain(others.iter().filter(|kind| kind.name != lock.spec.name));
+    let lookup = |name: &&str| if **name == *lock.spec.name { Some(&lock.spec) } else { locks::find(name).ok() };
     let mut kinds: Vec<&LockSpec> = selected.iter().filter_map(lookup).collect();
     if selected.is_empty() {
         kinds.extend(named());
@@ -85,7 +85,7 @@ pub(super) fn validate_parameters(
     // A parameter is unknown only if none of the named or selected locks accepts it.
     for name in lock.setting.extra.keys() {
         if named().chain(kinds.iter().copied()).all(|kind| kind.parameter(name).is_err()) {
-            let kind = kinds.first().copied().unwrap_or(&lock.kind);
+            let kind = kinds.first().copied().unwrap_or(&lock.spec);
             unknown_parameter(lock.ranges.get(name).cloned().unwrap_or(0..0), name, kind, diagnostics);
         }
     }
@@ -115,9 +115,9 @@ fn report_param_error(at: Range<usize>, kind: &LockSpec, error: &ParamError, dia
 fn unknown_parameter(at: Range<usize>, name: &str, kind: &LockSpec, diagnostics: &mut Diagnostics) {
     let lock_specific = kind.parameters.iter().map(|parameter| parameter.name.as_str());
     let given = excerpt(name);
-    let kind = &kind.name;
+    let lock = &kind.name;
     let diagnostic = diagnostics
-        .add(at, tr!("the lock `{kind}` has no parameter `{given}`", "锁 `{kind}` 没有参数 `{given}`", kind, given));
+        .add(at, tr!("the lock `{lock}` has no parameter `{given}`", "锁 `{lock}` 没有参数 `{given}`", lock, given));
     diagnostic.names(&given, super::lock::KEYS.into_iter().chain(lock_specific));
     if let Some(other) = locks::all_specs().iter().find(|kind| kind.parameter(name).is_ok()) {
         diagnostic.hint(tr!(
@@ -138,3 +138,4 @@ pub(in crate::scenario) fn token_range(definition: &str, line: u32, column: u32)
         rest[before..].find(|letter: char| letter.is_whitespace() || letter == ',').unwrap_or(rest.len() - before);
     at..at + length
 }
+//@ built_in.kind spec, validate_parameters.kind spec, report_param_error.kind spec, unknown_parameter.kind spec, kinds specs, setting settings

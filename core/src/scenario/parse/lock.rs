@@ -36,8 +36,8 @@ const MAX_KEYS: usize = 15;
 /// The parsed `[lock]` table, with the context needed to parse the rest of the file.
 pub(super) struct ParsedLock {
     pub(super) setting: LockSettings,
-    pub(super) kind: LockSpec,
-    pub(super) keys: KeyScheme,
+    pub(super) spec: LockSpec,
+    pub(super) key_scheme: KeyScheme,
     /// The default for a client's `wait`.
     pub(super) wait: Option<Span>,
     /// The byte range of each key in the table.
@@ -70,9 +70,9 @@ pub(super) fn lock(
         }
     };
     let definition = fields.string("listing", diagnostics);
-    let kind = kind.and_then(|kind| kind::resolve(&kind, definition.as_ref(), diagnostics));
-    let (keys, scheme) = keys(fields, cells, diagnostics);
-    let defaults = kind.as_ref().map(|kind| kind.defaults).unwrap_or_default();
+    let spec = kind.and_then(|kind| kind::resolve(&kind, definition.as_ref(), diagnostics));
+    let (keys, key_scheme) = keys(fields, cells, diagnostics);
+    let defaults = spec.as_ref().map(|spec| spec.defaults).unwrap_or_default();
     let ttl = fields.span("ttl", MIN_DURATION..=MAX_TTL, diagnostics).unwrap_or(defaults.ttl);
     let retry = fields.span("retry", MIN_DURATION..=MAX_DELAY, diagnostics).unwrap_or(defaults.retry);
     let backoff = fields.span("backoff", retry..=MAX_DELAY, diagnostics).unwrap_or(Span::ZERO);
@@ -84,9 +84,9 @@ pub(super) fn lock(
     for (key, value) in table.iter().filter(|(key, _)| !KEYS.contains(&key.get_ref().as_ref())) {
         extra.extend(extra_value(value, diagnostics).map(|value| (key.get_ref().to_string(), value)));
     }
-    let kind = kind?;
+    let spec = spec?;
     let setting = LockSettings {
-        kind: kind.name.clone(),
+        kind: spec.name.clone(),
         definition: definition.map(|definition| Arc::from(definition.text)),
         keys,
         ttl,
@@ -98,7 +98,7 @@ pub(super) fn lock(
         extra,
     };
     let ranges = table.keys().map(|key| (key.get_ref().to_string(), key.span())).collect();
-    Some(ParsedLock { setting, kind, keys: scheme, wait, ranges })
+    Some(ParsedLock { setting, spec, key_scheme, wait, ranges })
 }
 
 /// Parses `wait`, the acquisition timeout. `"for-ever"` yields `None`.
@@ -171,3 +171,4 @@ fn extra_value(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<Value
         }
     }
 }
+//@ setting settings, TOKENS TOKEN_FORMATS

@@ -316,3 +316,4 @@ fn faults(
     }
     faults.into_iter().map(|(fault, _)| fault).collect()
 }
+//@ parts table_keys

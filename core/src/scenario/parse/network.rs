@@ -112,3 +112,4 @@ pub(super) fn validate_link(from: Machine, to: Machine, input: &SpannedStr, diag
     ));
     false
 }
+//@ setting settings

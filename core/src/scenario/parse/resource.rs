@@ -158,3 +158,4 @@ fn cells(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
     }
     cells
 }
+//@ setting settings

@@ -164,3 +164,4 @@ fn reject_keys(fields: &Fields, keys: &[&str], required: &str, diagnostics: &mut
             .hint(tr!("it requires `{required}`", "需要设置 `{required}`", required = excerpt(required)));
     }
 }
+//@ setting settings, way name, topology.is redis_is

@@ -55,7 +55,7 @@ pub(super) fn steps(
 
 fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics: &mut Diagnostics) -> Option<Steps> {
     let span = fields.span("work", Span::ZERO..=YEAR, diagnostics)?;
-    if lock.is_some_and(|lock| lock.keys == KeyScheme::Named) {
+    if lock.is_some_and(|lock| lock.key_scheme == KeyScheme::Named) {
         diagnostics
             .add(
                 fields.key_range("work"),
@@ -94,7 +94,7 @@ fn explicit_steps(
             parser.steps.push(step);
         }
     }
-    if parser.slots.is_empty() && lock.is_none_or(|lock| lock.keys != KeyScheme::Named) {
+    if parser.slots.is_empty() && lock.is_none_or(|lock| lock.key_scheme != KeyScheme::Named) {
         // A client needs a slot even if it never acquires the lock.
         parser.slots.push((None, mode));
     }
@@ -151,7 +151,7 @@ impl Parser<'_> {
     fn slot(&mut self, input: &SpannedStr, argument: Option<&str>, diagnostics: &mut Diagnostics) -> Option<u8> {
         let (argument, mode) = argument.map_or((None, None), split_mode);
         let mode = mode.unwrap_or(self.mode);
-        let keys = self.lock.filter(|lock| lock.keys == KeyScheme::Named).map(|lock| &lock.setting.keys);
+        let keys = self.lock.filter(|lock| lock.key_scheme == KeyScheme::Named).map(|lock| &lock.setting.keys);
         match (keys, argument) {
             (None, None) => Some(self.intern_slot(None, mode)),
             // `[lock]` is invalid, which has already been reported.
