@@ -12,7 +12,7 @@ use locklab_core::history::{
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Record, RecordValue, Reply, RequestId};
 
-use crate::run::{A, B, HistoryBuilder, LOCK, REDIS, gc_pause};
+use crate::history_builder::{A, B, HistoryBuilder, LOCK, REDIS, gc_pause};
 
 /// Builds a history that contains every kind of event and value. It is not a plausible run.
 fn all_events() -> History {

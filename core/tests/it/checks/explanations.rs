@@ -7,7 +7,7 @@ use locklab_core::history::{
 };
 use locklab_core::wire::NodeId;
 
-use crate::run::{A, B, C, HistoryBuilder, REDIS, gc_pause};
+use crate::history_builder::{A, B, C, HistoryBuilder, REDIS, gc_pause};
 use crate::support;
 
 fn assert_explanation(history: &History, english: Expect, chinese: Expect) {

@@ -5,7 +5,7 @@ use locklab_core::history::{EndReason, GrantEnd, Guard};
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::time::{Span, Time};
 
-use crate::run::{A, B, HistoryBuilder, gc_pause};
+use crate::history_builder::{A, B, HistoryBuilder, gc_pause};
 
 fn seconds(from: u64, until: u64) -> (Time, Time) {
     (Time(from * 1_000_000), Time(until * 1_000_000))

@@ -7,7 +7,7 @@ use locklab_core::history::{
 };
 use locklab_core::time::Time;
 
-use crate::run::{A, B, C, HistoryBuilder, REDIS, gc_pause};
+use crate::history_builder::{A, B, C, HistoryBuilder, REDIS, gc_pause};
 
 #[track_caller]
 fn assert_violated(history: &History, property: Property, times: usize) {

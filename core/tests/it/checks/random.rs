@@ -8,7 +8,7 @@ use locklab_core::time::{Span, Time};
 use locklab_core::wire::ClientId;
 use proptest::prelude::*;
 
-use crate::run::HistoryBuilder;
+use crate::history_builder::HistoryBuilder;
 
 /// A random client action, `after` milliseconds after the previous one.
 #[derive(Clone, Copy, Debug)]
@@ -134,7 +134,7 @@ proptest! {
     #[test]
     fn history_parser_never_panics(text in ".*", line in 0_usize..20, at in 0_usize..200) {
         let _ = History::from_jsonl(&text);
-        let lines = crate::run::gc_pause().finish().to_jsonl();
+        let lines = crate::history_builder::gc_pause().finish().to_jsonl();
         let mut corrupted: Vec<String> = lines.lines().map(str::to_owned).collect();
         let line_index = line % corrupted.len();
         let chars = corrupted[line_index].chars().enumerate();

@@ -4,7 +4,7 @@ use locklab_core::check::{Property, Report, RunVerdict, check};
 use locklab_core::history::{EndReason, Guard, History};
 use locklab_core::i18n::Language;
 
-use crate::run::{A, B, HistoryBuilder, gc_pause};
+use crate::history_builder::{A, B, HistoryBuilder, gc_pause};
 
 fn summary(history: &History) -> String {
     let report = check(history);
