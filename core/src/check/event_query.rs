@@ -49,7 +49,7 @@ pub fn happened(history: &History, name: &str) -> Result<bool, UnknownName> {
 
 macro_rules! on {
     ($($pattern:pat_param)|+ $(if $guard:expr)? => $client:expr) => {
-        |what: &EventKind| match what {
+        |kind: &EventKind| match kind {
             $($pattern)|+ $(if $guard)? => Some($client),
             _ => None,
         }
@@ -107,8 +107,8 @@ const NAMED_EVENTS: &[NamedEvent] = &[
     },
     NamedEvent {
         name: "stopped",
-        en: "The client stopped working after learning that it had lost the lock.",
-        zh: "得知丢锁后停止了工作。",
+        en: "The client left the critical section without releasing, for example after losing the lock.",
+        zh: "未释放锁就离开了临界区，例如得知锁已丢失之后。",
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Left { reason: LeaveReason::Aborted, .. } } => *client),
     },
     NamedEvent {

@@ -24,7 +24,7 @@ impl IneffectiveFault {
             _ => None,
         });
         let mut found: Vec<IneffectiveFault> = faults.collect();
-        found.sort_by_key(|unstruck| unstruck.fault);
+        found.sort_by_key(|ineffective| ineffective.fault);
         found
     }
 }

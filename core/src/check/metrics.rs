@@ -22,12 +22,15 @@ pub struct MetricsCollector {
     names: Vec<String>,
     /// Lock keys, indexed by id.
     keys: Vec<String>,
+    /// The number of lock requests and replies.
     messages: u64,
     /// The version of each cell of the resource.
     versions: BTreeMap<CellId, u32>,
     /// Whether the resource's guard detects concurrent modification.
     detects_conflicts: bool,
+    /// Whether each client completed its last run, or `None` if it has not finished.
     done: Vec<Option<bool>>,
+    /// The reentrancy count stored under each lock's key.
     hold_counts: Vec<u64>,
 }
 
@@ -282,9 +285,9 @@ impl MetricsCollector {
 
 /// Returns whether a lease is valid although its holder is neither in the critical section nor acquiring.
 fn is_orphaned(state: &RunState, lock: LockId, lease: &Lease) -> bool {
-    let expired = lease.expires_at.is_some_and(|ends| ends <= state.now);
+    let expired = lease.expires_at.is_some_and(|expiry| expiry <= state.now);
     let acquiring =
-        state.client(lease.holder).and_then(|client| client.waiting).is_some_and(|waits| waits.lock == lock);
+        state.client(lease.holder).and_then(|client| client.waiting).is_some_and(|waiting| waiting.lock == lock);
     !expired && (lease.holder_crashed_at.is_some() || (state.section(lease.holder, lock).is_none() && !acquiring))
 }
 
@@ -315,3 +318,4 @@ fn extend(intervals: &mut Vec<Interval>, from: Time, until: Time) {
         _ => intervals.push((from, until)),
     }
 }
+//@ MetricsCollector.done completed

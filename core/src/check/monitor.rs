@@ -110,3 +110,4 @@ monitors! {
     ExactlyOnce => exactly_once,
     Fairness => fairness,
 }
+//@ Untested NotExercised, tested exercised

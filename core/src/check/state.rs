@@ -149,7 +149,8 @@ impl RunState {
     /// Returns the client's valid lease on `lock`. If there are several, returns the last to expire.
     pub fn valid_lease(&self, client: ClientId, lock: LockId) -> Option<&Lease> {
         let leases = &self.lock(lock)?.leases;
-        let is_valid = |lease: &&Lease| lease.holder == client && lease.expires_at.is_none_or(|ends| ends > self.now);
+        let is_valid =
+            |lease: &&Lease| lease.holder == client && lease.expires_at.is_none_or(|expiry| expiry > self.now);
         leases.iter().filter(is_valid).max_by_key(|lease| lease.expires_at.unwrap_or(Time::NEVER))
     }
 
@@ -214,7 +215,7 @@ impl RunState {
             latest.for_each(|grant| grant.map(|grant| lock.newest.0 - grant.0).hash(hasher));
             lock.leases.len().hash(hasher);
             for lease in &lock.leases {
-                let remaining = lease.expires_at.map(|ends| ends.since(now));
+                let remaining = lease.expires_at.map(|expiry| expiry.since(now));
                 (lock.newest.0 - lease.grant.0, lease.holder, lease.mode, remaining, lease.holder_crashed_at.is_some())
                     .hash(hasher);
                 // The deadlock monitor reads this when a lease without a TTL is lost.
@@ -335,3 +336,4 @@ impl ClientState {
         self.past_holds.drain(..surplus);
     }
 }
+//@ LockState.latest latest_by_client

@@ -1,9 +1,10 @@
 //! The named metrics of a run (`totals` in TOML and JSON).
 
+use serde::{Deserialize, Serialize};
+
 use super::UnknownName;
 use crate::i18n::{Language, Localize, Text};
 use crate::time::{Span, Time};
-use serde::{Deserialize, Serialize};
 
 /// The value of a metric.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -112,7 +113,7 @@ impl TotalInfo {
     /// Looks up a metric by name or alias.
     pub fn find(name: &str) -> Option<&'static TotalInfo> {
         let name = canonical(name);
-        TOTALS.iter().find(|total| total.name == name)
+        TOTALS.iter().find(|metric| metric.name == name)
     }
 
     /// Returns the definition.
@@ -123,8 +124,7 @@ impl TotalInfo {
 
 macro_rules! totals {
     ($($name:ident: $type:ty, $en:literal, $zh:literal;)*) => {
-        /// The metrics of a run. If a property applies and has a metric, it is violated exactly when that metric is
-        /// nonzero.
+        /// The metrics of a run. Field names are the keys of `totals` in TOML and JSON.
         #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
         pub struct Totals {
             $(#[doc = $en] pub $name: $type,)*
@@ -138,7 +138,7 @@ macro_rules! totals {
             pub fn by_name(&self, name: &str) -> Result<Amount, UnknownName> {
                 match canonical(name) {
                     $(stringify!($name) => Ok(self.$name.clone().into()),)*
-                    _ => Err(UnknownName::new("total", name, TOTALS.iter().map(|total| total.name))),
+                    _ => Err(UnknownName::new("metric", name, TOTALS.iter().map(|metric| metric.name))),
                 }
             }
         }

@@ -7,7 +7,7 @@ use crate::tr;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("unknown {kind} \"{name}\"{}", self.nearest.as_ref().map(|nearest| format!("; did you mean \"{nearest}\"?")).unwrap_or_default())]
 pub struct UnknownName {
-    /// The kind of name: `property`, `total`, `event` or `client`.
+    /// The kind of name: `property`, `metric`, `event` or `client`.
     pub kind: &'static str,
     /// The name that the user gave.
     pub name: String,

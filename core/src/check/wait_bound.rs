@@ -113,3 +113,4 @@ impl WaitBound {
         }
     }
 }
+//@ tested exercised, mark_tested mark_exercised

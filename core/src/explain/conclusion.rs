@@ -323,3 +323,4 @@ fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], totals: &Tot
         ),
     }
 }
+//@ evidence violations_of, reports lock_events

@@ -17,8 +17,8 @@ pub fn describe(explainer: &mut Explainer, position: usize, at: Time, effect: &E
     let opening = opening(explainer, at, effect, resumed_at);
     Some(match &effect.outcome {
         Outcome::Accepted(_) => describe_accepted(explainer, position, effect, opening),
-        Outcome::Rejected { conflict: detail } => {
-            let reason = rejection_reason(explainer, effect, detail);
+        Outcome::Rejected { conflict } => {
+            let reason = rejection_reason(explainer, effect, conflict);
             tr!(
                 "{opening}. The resource rejected the request: {reason}.",
                 "{opening}，但被资源拒绝：{reason}。",
@@ -162,39 +162,39 @@ fn lost_text(explainer: &Explainer, effect: &Effect, violation: &Violation) -> T
     )
 }
 
-fn rejection_reason(explainer: &Explainer, effect: &Effect, detail: &str) -> Text {
-    let detail = &*names::shorten(detail);
+fn rejection_reason(explainer: &Explainer, effect: &Effect, conflict: &str) -> Text {
+    let conflict = &*names::shorten(conflict);
     let resource = &explainer.header.resource;
     match (resource.guard, &effect.token) {
         (Guard::Fencing, Some(Token::Fencing(token))) => tr!(
-            "fencing token {token} is older than {detail}, the highest it had seen",
-            "防护令牌 {token} 比已见过的最大令牌 {detail} 旧",
+            "fencing token {token} is older than {conflict}, the highest it had seen",
+            "防护令牌 {token} 比已见过的最大令牌 {conflict} 旧",
             token,
-            detail
+            conflict
         ),
         (Guard::Fencing, Some(Token::Opaque(token))) => tr!(
-            "the non-numeric token \"{token}\" failed the comparison with {detail}",
-            "令牌“{token}”不是数字，与已见过的 {detail} 比较后被拒",
+            "the non-numeric token \"{token}\" failed the comparison with {conflict}",
+            "令牌“{token}”不是数字，与已见过的 {conflict} 比较后被拒",
             token = &**token,
-            detail
+            conflict
         ),
         (Guard::Fencing, None) => tr!("it carried no fencing token", "请求未携带防护令牌"),
         (Guard::Version, _) => tr!(
-            "the value had changed since the read and is now at version {detail}",
-            "读取之后值已被修改，现在的版本是 {detail}",
-            detail
+            "the value had changed since the read and is now at version {conflict}",
+            "读取之后值已被修改，现在的版本是 {conflict}",
+            conflict
         ),
         (Guard::Timestamp, _) => tr!(
-            "the last-modified time, {detail}, is later than the write's timestamp",
-            "最后修改时间 {detail} 晚于写入携带的时间戳",
-            detail
+            "the last-modified time, {conflict}, is later than the write's timestamp",
+            "最后修改时间 {conflict} 晚于写入携带的时间戳",
+            conflict
         ),
         (Guard::UniqueKey, _) => {
-            tr!("the unique key {detail} already exists", "唯一键 {detail} 已存在", detail)
+            tr!("the unique key {conflict} already exists", "唯一键 {conflict} 已存在", conflict)
         }
         (Guard::StateMachine, _) if resource.kind == ResourceKind::Job => {
-            tr!("the job was already complete ({detail})", "任务已经完成（{detail}）", detail)
+            tr!("the job was already complete ({conflict})", "任务已经完成（{conflict}）", conflict)
         }
-        (Guard::StateMachine | Guard::None, _) => Text::same(detail),
+        (Guard::StateMachine | Guard::None, _) => Text::same(conflict),
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::scope::Scope;
-use super::{effect, fault, lock};
+use super::{effect, fault, lease, lock};
 use crate::check::state::RunState;
 use crate::history::{
     ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, History, LockEvent,
@@ -219,7 +219,7 @@ impl<'a> Explainer<'a> {
         })
     }
 
-    /// Returns the next failover or restart without data, starting at `position`.
+    /// Returns the next failover, or the next restart that loses data, starting at `position`.
     pub fn next_recovery(&self, position: usize) -> Option<&'a FaultEvent> {
         self.history.events[position..].iter().find_map(|event| match &event.kind {
             EventKind::Fault(fault @ (FaultEvent::Promoted { .. } | FaultEvent::Up { data_kept: false, .. })) => {
@@ -242,10 +242,10 @@ impl<'a> Explainer<'a> {
                 Some(lock::describe_paused_grant(self, event.at, *holder))
             }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
-                lock::describe_lease_end(self, position, event.at, *lock, *grant, *reason, *by)
+                lease::describe_lease_end(self, position, event.at, *lock, *grant, *reason, *by)
             }
             EventKind::Grant { lock, event: GrantEvent::ExpiryChanged { grant, by, .. } } => {
-                lock::describe_expiry_change(self, position, event.at, *lock, *grant, *by)
+                lease::describe_expiry_change(self, position, event.at, *lock, *grant, *by)
             }
             EventKind::Client { client, event: action } if self.is_in_scope(*client) => {
                 lock::describe(self, position, event.at, *client, action)
@@ -357,3 +357,4 @@ impl<'a> Explainer<'a> {
         }
     }
 }
+//@ take_freed take_free_reason, Explainer.freed free_reasons

@@ -291,3 +291,4 @@ fn describe_crash(explainer: &Explainer, at: Time, client: ClientId) -> Text {
         None => tr!("At {at}, {name} crashed.", "{at}时，{name} 崩溃。", at, name),
     }
 }
+//@ task worker_only

@@ -8,6 +8,7 @@ mod conclusion;
 mod effect;
 mod explainer;
 mod fault;
+mod lease;
 mod lock;
 mod names;
 mod scope;

@@ -177,7 +177,7 @@ pub enum LeaveReason {
     Releasing,
     /// The client crashed.
     Crashed,
-    /// The client learned that it had lost the lock and aborted its work.
+    /// The client left without releasing: it learned that it had lost the lock, or its run ended without an unlock.
     Aborted,
 }
 

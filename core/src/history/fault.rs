@@ -45,7 +45,7 @@ pub enum FaultEvent {
     Healed { from: Machine, to: Machine },
     /// A fault affected a request to a server or to the resource.
     Request { client: ClientId, to: Machine, request: RequestId, fault: MessageFault },
-    /// A fault affected a reply.
+    /// A fault affected the reply to a request that `client` sent to `to`.
     Reply { client: ClientId, to: Machine, request: RequestId, fault: MessageFault },
     /// A wall clock jumped by `by` microseconds.
     ClockJumped { machine: Machine, by: i64 },

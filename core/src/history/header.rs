@@ -19,13 +19,13 @@ pub struct Header {
     pub question: Text,
     /// The lock's canonical name.
     pub lock: String,
-    /// The lock definition that [`super::Code::line`] refers to.
+    /// The lock definition that [`super::CodeLocation::line`] refers to.
     pub definition: String,
     /// The requested lease duration, or `None` if the lock never expires.
     pub ttl: Option<Span>,
     /// The guarantees that the lock claims.
     pub guarantees: Guarantees,
-    /// The time after the last fault within which a client must acquire the lock (`progress`, `available`).
+    /// The wait time limit for the `progress` and `available` properties.
     pub within: Span,
     /// The clients, by id.
     pub clients: Vec<ClientInfo>,

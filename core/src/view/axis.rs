@@ -291,3 +291,4 @@ mod tests {
         }
     }
 }
+//@ raw unscaled_x, time_at.part offset, interpolate.part offset

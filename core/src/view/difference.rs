@@ -108,8 +108,8 @@ fn occurrences(scene: &Scene) -> BTreeMap<Key, Vec<Occurrence>> {
     for (key, occurrence) in bars.chain(exchanges).chain(marks) {
         occurrences.entry(key).or_default().push(occurrence);
     }
-    for occurrence in occurrences.values_mut() {
-        occurrence.sort_by_key(|occurrence| (occurrence.from, occurrence.until, occurrence.element));
+    for group in occurrences.values_mut() {
+        group.sort_by_key(|occurrence| (occurrence.from, occurrence.until, occurrence.element));
     }
     occurrences
 }
@@ -212,3 +212,4 @@ mod tests {
         assert_eq!(differences(&original, &modified), []);
     }
 }
+//@ ends candidates, change write

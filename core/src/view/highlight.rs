@@ -108,3 +108,4 @@ fn describe(violation: &Violation, clients: &[String]) -> Text {
         Property::Fairness => tr!("{first} overtakes {second}", "{first} 插队到 {second} 之前", first, second),
     }
 }
+//@ changed write_exchanges, changes writes

@@ -337,3 +337,4 @@ mod tests {
         }
     }
 }
+//@ ClientSnapshot.code location, clock_error clock_offset

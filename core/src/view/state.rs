@@ -76,9 +76,9 @@ impl Snapshot {
             parts.push(match until > self.at {
                 true => {
                     tr!(
-                        "expects its lease to last another {left}",
-                        "预计租约还剩 {left}",
-                        left = Short(until.since(self.at))
+                        "expects its lease to last another {remaining}",
+                        "预计租约还剩 {remaining}",
+                        remaining = Short(until.since(self.at))
                     )
                 }
                 false => tr!("its lease was valid until {until}", "租约有效期截至 {until}", until),
@@ -119,8 +119,14 @@ impl Snapshot {
             RecordValue::List(items) => items.join(" "),
         };
         match self.remaining(record) {
-            Some(left) => {
-                tr!("{key} = {value}, TTL {left}", "{key} = {value}，还剩 {left}", key, value, left = Short(left))
+            Some(remaining) => {
+                tr!(
+                    "{key} = {value}, TTL {remaining}",
+                    "{key} = {value}，还剩 {remaining}",
+                    key,
+                    value,
+                    remaining = Short(remaining)
+                )
             }
             None => tr!("{key} = {value}, no TTL", "{key} = {value}，永不到期", key, value),
         }
@@ -134,6 +140,6 @@ fn code(client: &ClientSnapshot, header: &Header) -> Option<Text> {
     Some(tr!("line {number}: {line}", "代码第 {number} 行：{line}", number, line = line.trim()))
 }
 
-fn clock(error: i64) -> Option<Text> {
-    (error != 0).then(|| tr!("clock {error}", "时钟 {error}", error = clock_offset(error)))
+fn clock(offset: i64) -> Option<Text> {
+    (offset != 0).then(|| tr!("clock {offset}", "时钟 {offset}", offset = clock_offset(offset)))
 }

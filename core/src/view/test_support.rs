@@ -64,8 +64,8 @@ impl HistoryBuilder {
         self.at(millis, EventKind::Fault(fault));
     }
 
-    #[expect(clippy::too_many_arguments, reason = "keeps test histories compact")]
     /// Adds a command, its `effects` and its reply.
+    #[expect(clippy::too_many_arguments, reason = "keeps test histories compact")]
     pub fn command(
         &mut self,
         millis: u64,

@@ -34,7 +34,7 @@ pub fn show_cursor(container: &Element, x: i64, id: Option<&str>) {
 /// Returns the cursor. After each render it is transferred to an overlay, where it can move without repainting the SVG.
 fn overlay_cursor(container: &Element) -> Option<Element> {
     let overlay = container.query_selector("svg.cursor-overlay").ok()??;
-    if let Some(group) = container.query_selector("svg[role=img] > .pointing").ok()? {
+    if let Some(group) = container.query_selector("svg[role=img] > .cursor-group").ok()? {
         let svg = group.parent_element()?;
         for name in ["class", "viewBox", "width", "height"] {
             overlay.set_attribute(name, &svg.get_attribute(name)?).ok()?;

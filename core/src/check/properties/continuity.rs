@@ -109,3 +109,4 @@ impl PropertyMonitor for Monitor {
         }
     }
 }
+//@ tested exercised

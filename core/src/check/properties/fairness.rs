@@ -86,3 +86,4 @@ impl PropertyMonitor for Monitor {
         (self.max_overtaken, self.tested).hash(hasher);
     }
 }
+//@ tested exercised

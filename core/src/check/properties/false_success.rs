@@ -62,3 +62,4 @@ impl PropertyMonitor for Monitor {
         (self.count > 0, self.tested).hash(hasher);
     }
 }
+//@ tested exercised

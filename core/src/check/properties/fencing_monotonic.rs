@@ -86,3 +86,4 @@ fn increases(earlier: &Token, later: &Token) -> bool {
         (Token::Opaque(_), _) | (_, Token::Opaque(_)) => false,
     }
 }
+//@ tested exercised

@@ -106,3 +106,4 @@ fn is_unauthorized(state: &RunState, lock: LockId, lease: &Lease, by: ClientId, 
         && state.valid_lease(by, lock).is_some_and(|own| own.mode == Mode::Shared);
     removed || !both_readers
 }
+//@ tested exercised

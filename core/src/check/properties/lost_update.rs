@@ -129,3 +129,4 @@ impl PropertyMonitor for Monitor {
         }
     }
 }
+//@ written write_id

@@ -105,3 +105,4 @@ fn conflicts(section: &CriticalSection, others: &[CriticalSection]) -> bool {
     let shared = |other: &CriticalSection| section.mode == Mode::Shared && other.mode == Mode::Shared;
     others.iter().any(|other| other.lock == section.lock && !shared(other))
 }
+//@ tested exercised

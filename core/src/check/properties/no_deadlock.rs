@@ -170,3 +170,4 @@ fn find_cycle(state: &RunState, client: ClientId) -> Option<Vec<ClientId>> {
     }
     None
 }
+//@ tested exercised

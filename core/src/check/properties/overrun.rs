@@ -42,7 +42,7 @@ impl Monitor {
 impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
         for (client, section) in
-            state.iter_clients().flat_map(|(id, client)| client.sections.iter().map(move |i| (id, i)))
+            state.iter_clients().flat_map(|(id, client)| client.sections.iter().map(move |section| (id, section)))
         {
             let from = match state.valid_lease(client, section.lock) {
                 Some(lease) => lease.expires_at.unwrap_or(Time::NEVER),

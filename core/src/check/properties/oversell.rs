@@ -74,3 +74,4 @@ impl PropertyMonitor for Monitor {
         self.sold.hash(hasher);
     }
 }
+//@ Monitor.written accepted_writes, step.written write_id

@@ -153,3 +153,4 @@ mod tests {
         assert!(svg.contains("class=\"bound\"") && svg.contains("1s: 1e-2"), "{svg}");
     }
 }
+//@ CurvePoint.height estimate, centre center, curve.height estimate

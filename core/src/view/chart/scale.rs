@@ -50,12 +50,12 @@ impl Scale {
     pub fn ticks(self, max_ticks: u64) -> Vec<u64> {
         let range = self.to.saturating_sub(self.from).max(1);
         let mut step = 1_u64;
-        for factor in [2, 5, 10].into_iter().cycle().zip(0..60) {
+        for (factor, index) in [2, 5, 10].into_iter().cycle().zip(0..60) {
             if range / step <= max_ticks {
                 break;
             }
-            let decade = 10_u64.saturating_pow(factor.1 / 3);
-            step = decade.saturating_mul(factor.0);
+            let decade = 10_u64.saturating_pow(index / 3);
+            step = decade.saturating_mul(factor);
         }
         let first = self.from.div_ceil(step) * step;
         (0..).map_while(|index: u64| Some(first + index * step).filter(|tick| *tick <= self.to)).collect()

@@ -188,7 +188,7 @@ impl StripChart {
         let mut out = begin_chart(&self.title, (width, height), style);
         for (index, (strip, top)) in self.strips.iter().zip(tops).enumerate() {
             if let Some(heading) = self.heading(index) {
-                out.text("text", &[("class", &"map"), ("x", &left), ("y", &(top - 8))], heading);
+                out.text("text", &[("class", &"group-heading"), ("x", &left), ("y", &(top - 8))], heading);
             }
             self.strip(&mut out, strip, scale, (left, top));
         }
@@ -238,9 +238,9 @@ impl StripChart {
             if index > 0 && x >= last_label_x + 60 {
                 let text = self.unit.format(segment.from);
                 match (is_grouped, segment.tone) {
-                    (false, _) => out.text("text", &[("class", &"edge"), ("x", &x), ("y", &(top + 5))], &text),
+                    (false, _) => out.text("text", &[("class", &"threshold"), ("x", &x), ("y", &(top + 5))], &text),
                     (true, Tone::Violated) => {
-                        out.text("text", &[("class", &"border"), ("x", &(x - 5)), ("y", &middle)], &text);
+                        out.text("text", &[("class", &"row-threshold"), ("x", &(x - 5)), ("y", &middle)], &text);
                     }
                     (true, _) => {}
                 }
@@ -302,3 +302,4 @@ mod tests {
         assert!(svg.contains("暂停") && svg.ends_with("</svg>\n"));
     }
 }
+//@ Tone SegmentVerdict, tone verdict, tones verdicts, text.label label_width, group_heading_appears_once_above_its_rows.group chart

@@ -215,3 +215,4 @@ mod tests {
         assert_eq!(page.matches("</script>").count(), 2);
     }
 }
+//@ controls.count last_step

@@ -47,11 +47,15 @@ pub(super) struct Builder<'h> {
     pub(super) history: &'h History,
     pub(super) names: Names<'h>,
     pub(super) scene: Scene,
+    /// The index of each bar that has not ended yet.
     pub(super) open: BTreeMap<BarKey, u32>,
     pub(super) holders: BTreeMap<(LockId, GrantId), ClientId>,
+    /// The index of the mark for each successful acquire, until the client enters the critical section.
     pub(super) acquired: BTreeMap<(ClientId, LockId), u32>,
+    /// The lock shown on each row of a client's lane.
     pub(super) rows: BTreeMap<ClientId, Vec<LockId>>,
     pub(super) master: NodeId,
+    /// A failover whose surviving leases have not yet moved to the new master's lane.
     pub(super) promoted: Option<Point>,
     pub(super) exchanges: Exchanges,
 }
@@ -122,9 +126,9 @@ impl<'h> Builder<'h> {
             }
             EventKind::Grant { lock, event } => self.on_grant_event(point, *lock, event),
             EventKind::Fault(fault) => self.on_fault(point, fault),
-            EventKind::IneffectiveFault { fault, at, triggered: was_triggered } => {
+            EventKind::IneffectiveFault { fault, at, triggered } => {
                 let label = tr!("fault {fault}: no effect", "故障 {fault} 未生效", fault = *fault);
-                let description = IneffectiveFault::describe(*fault, at, *was_triggered);
+                let description = IneffectiveFault::describe(*fault, at, *triggered);
                 self.add_mark(
                     LaneOwner::Faults,
                     point,

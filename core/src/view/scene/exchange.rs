@@ -249,8 +249,8 @@ impl Builder<'_> {
             );
         };
         // A lost message is followed by a timeout. Keep the first reason and the last time.
-        let missed = &mut self.scene.exchanges[index as usize].failure;
-        *missed = Some((point, missed.map_or(reason, |(_, first)| first)));
+        let failure = &mut self.scene.exchanges[index as usize].failure;
+        *failure = Some((point, failure.map_or(reason, |(_, first)| first)));
         self.describe(index);
         Element::Exchange(index)
     }
@@ -261,11 +261,11 @@ impl Builder<'_> {
         client: ClientId,
         node: NodeId,
         phase: Phase,
-        code: Option<CodeLocation>,
+        location: Option<CodeLocation>,
         command: &Command,
     ) -> u32 {
-        let request_text = Text::same(self.names.command(command, code));
-        let label = Text::same(self.names.command_label(command, code));
+        let request_text = Text::same(self.names.command(command, location));
+        let label = Text::same(self.names.command_label(command, location));
         self.begin(sent, client, LaneOwner::Node(node), ExchangeTarget::Service(phase), label, request_text)
     }
 
@@ -332,17 +332,17 @@ impl Builder<'_> {
             .reply
             .as_ref()
             .map_or_else(Text::default, |reply_text| tr!(" → {reply_text}", " → {reply_text}", reply_text));
-        let missed = exchange.failure.map_or_else(Text::default, |(_, reason)| {
+        let failure = exchange.failure.map_or_else(Text::default, |(_, reason)| {
             let reason = messages::loss(reason);
             tr!("; {reason}", "；{reason}", reason)
         });
         let description = tr!(
-            "{route}: {request_text}{reply_text}{missed}",
-            "{route}：{request_text}{reply_text}{missed}",
+            "{route}: {request_text}{reply_text}{failure}",
+            "{route}：{request_text}{reply_text}{failure}",
             route,
             request_text = exchange.request,
             reply_text,
-            missed
+            failure
         );
         self.scene.exchanges[index as usize].description = description;
     }
@@ -354,3 +354,4 @@ fn target(operation: Operation) -> ExchangeTarget {
         Operation::Write | Operation::Atomic | Operation::Call => ExchangeTarget::Write(None),
     }
 }
+//@ last_on last_by_node, last_by last_by_client, Exchanges.index by_request

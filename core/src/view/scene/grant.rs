@@ -225,3 +225,4 @@ impl Builder<'_> {
         token.filter(|token| guarded || matches!(token, Token::Fencing(_))).map(messages::token)
     }
 }
+//@ drawn bar_lane, caused causing_exchange

@@ -176,27 +176,27 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
                 ),
             }
         }
-        Outcome::Rejected { conflict: detail } => {
-            let detail = shorten(detail);
+        Outcome::Rejected { conflict } => {
+            let conflict = shorten(conflict);
             match guard {
                 Guard::Fencing if effect.token.is_none() => {
                     Text::new("rejected: no fencing token", "拒绝：未携带防护令牌")
                 }
                 Guard::Fencing => {
-                    tr!("rejected: already saw token {detail}", "拒绝：已经见过令牌 {detail}", detail)
+                    tr!("rejected: already saw token {conflict}", "拒绝：已经见过令牌 {conflict}", conflict)
                 }
                 Guard::Version => {
-                    tr!("rejected: current version is {detail}", "拒绝：版本已经是 {detail}", detail)
+                    tr!("rejected: current version is {conflict}", "拒绝：版本已经是 {conflict}", conflict)
                 }
                 Guard::Timestamp => tr!(
-                    "rejected: last modified at {detail} (writer's clock)",
-                    "拒绝：按写入者的时钟，修改于 {detail}",
-                    detail
+                    "rejected: last modified at {conflict} (writer's clock)",
+                    "拒绝：按写入者的时钟，修改于 {conflict}",
+                    conflict
                 ),
                 Guard::UniqueKey => {
-                    tr!("rejected: {detail} already exists", "拒绝：{detail} 已经存在", detail)
+                    tr!("rejected: {conflict} already exists", "拒绝：{conflict} 已经存在", conflict)
                 }
-                Guard::StateMachine | Guard::None => tr!("rejected: {detail}", "拒绝：{detail}", detail),
+                Guard::StateMachine | Guard::None => tr!("rejected: {conflict}", "拒绝：{conflict}", conflict),
             }
         }
         Outcome::SoldOut => Text::new("sold out", "已售罄"),
@@ -309,9 +309,9 @@ pub(super) fn lease_ended(holder: &str, key_suffix: &Text, reason: GrantEnd, by:
     }
 }
 
-pub(super) fn lease_expiry(ends: Option<Time>) -> Text {
-    match ends {
-        Some(ends) => tr!("expires at {ends}", "持续到 {ends}", ends),
+pub(super) fn lease_expiry(expires_at: Option<Time>) -> Text {
+    match expires_at {
+        Some(expires_at) => tr!("expires at {expires_at}", "持续到 {expires_at}", expires_at),
         None => Text::new("has no TTL", "永不到期"),
     }
 }
@@ -352,10 +352,10 @@ fn message_fault(message_fault: MessageFault) -> Text {
 /// Describes a fault or recovery.
 pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
     match fault {
-        FaultEvent::Paused { client, task, duration: length } => {
+        FaultEvent::Paused { client, task, duration } => {
             let client = names.client(*client);
             let duration =
-                length.map_or(Text::default(), |span| tr!(" for {span}", "，持续 {span}", span = Short(span)));
+                duration.map_or(Text::default(), |span| tr!(" for {span}", "，持续 {span}", span = Short(span)));
             match task {
                 false => tr!("{client} is paused{duration}", "{client} 整个进程暂停{duration}", client, duration),
                 true => tr!(
@@ -448,3 +448,4 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
         }
     }
 }
+//@ refusal lock_failure, command.code location, command_label.code location, script.code location

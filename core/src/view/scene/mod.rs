@@ -277,7 +277,7 @@ pub enum MarkKind {
     Fault,
     /// A fault ends.
     Recovery,
-    /// A clock jumps.
+    /// A clock jumps or changes its drift rate.
     ClockStep,
     /// A server becomes the master.
     Promoted,
@@ -409,3 +409,4 @@ pub struct Highlight {
     /// A one-sentence description.
     pub description: Text,
 }
+//@ Vanished Lost, ClockStep ClockFault

@@ -130,3 +130,4 @@ fn reply_pattern(reply: &str) -> String {
 fn without_digits(value: &str) -> String {
     value.chars().filter(|char| !char.is_ascii_digit()).collect()
 }
+//@ refusal failure, code location

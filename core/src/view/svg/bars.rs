@@ -181,12 +181,12 @@ pub(super) fn class(kind: BarKind) -> &'static str {
         BarKind::Section => "section",
         BarKind::Work => "work",
         BarKind::Paused => "paused",
-        BarKind::Crashed => "dead",
+        BarKind::Crashed => "crashed",
         BarKind::Lease => "lease",
         BarKind::Record => "record",
         BarKind::Down => "down",
         BarKind::Slow => "slow",
-        BarKind::Partition => "cut",
-        BarKind::ClockOffset => "clock-off",
+        BarKind::Partition => "partition",
+        BarKind::ClockOffset => "clock-offset",
     }
 }

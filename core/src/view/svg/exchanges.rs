@@ -38,9 +38,9 @@ impl Renderer<'_> {
         // Draw a request without latency as a vertical line.
         let sent = if exchange.anchor().at == exchange.sent.at { executed } else { sent };
         let kind = match exchange.target {
-            ExchangeTarget::Write(Some(false)) => "refusal",
-            ExchangeTarget::Write(_) => "effect",
-            ExchangeTarget::Read => "look",
+            ExchangeTarget::Write(Some(false)) => "rejection",
+            ExchangeTarget::Write(_) => "write",
+            ExchangeTarget::Read => "read",
             ExchangeTarget::Service(_) => "request",
         };
         if !self.is_visible(sent, last) || self.is_merged(kind, (exchange.client, exchange.server), executed, 4) {

@@ -52,7 +52,7 @@ impl Renderer<'_> {
             ("patternUnits", &"userSpaceOnUse"),
         ];
         self.out.open("pattern", &pattern);
-        self.out.leaf("rect", &[("class", &"hatch-ground"), ("width", &7), ("height", &7)]);
+        self.out.leaf("rect", &[("class", &"hatch-background"), ("width", &7), ("height", &7)]);
         self.out.leaf("path", &[("class", &"hatch"), ("d", &"M-1,8 L8,-1 M-1,1 L1,-1 M6,8 L8,6")]);
         self.out.close();
         self.clip_path(height);
@@ -185,7 +185,7 @@ impl Renderer<'_> {
     pub(super) fn cursor(&mut self) {
         let top = self.layout.lanes.first().map_or(0, |bounds| bounds.top);
         let x = self.layout.left;
-        self.out.open("g", &[("class", &"pointing")]);
+        self.out.open("g", &[("class", &"cursor-group")]);
         self.open_plot();
         self.out.leaf(
             "line",
@@ -200,3 +200,4 @@ impl Renderer<'_> {
         self.layout.bounds(lane).map(|bounds| bounds.bars + BAR_HEIGHT)
     }
 }
+//@ lanes.edge lane_width, begin.title title_id

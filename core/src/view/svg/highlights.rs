@@ -57,7 +57,7 @@ impl Renderer<'_> {
             let height = bounds.bottom - bounds.top;
             self.out.leaf(
                 "rect",
-                &[("class", &"wash"), ("x", &from), ("y", &bounds.top), ("width", &width), ("height", &height)],
+                &[("class", &"shade"), ("x", &from), ("y", &bounds.top), ("width", &width), ("height", &height)],
             );
         }
         self.caption(index, from, until);
@@ -79,7 +79,7 @@ impl Renderer<'_> {
         let candidates =
             candidates.map(|top| Rect { left, top, right: (left + width).max(until), bottom: top + height - 1 });
         let Some(Rect { top, .. }) = self.labels.reserve_first(candidates.collect::<Vec<_>>()) else { return };
-        self.out.leaf("path", &[("class", &"sign"), ("d", &format!("M{},{} l6,10 h-12 Z", left + 7, top + 2))]);
+        self.out.leaf("path", &[("class", &"warning-icon"), ("d", &format!("M{},{} l6,10 h-12 Z", left + 7, top + 2))]);
         for (row, line) in (0..).zip(lines) {
             self.out.text("text", &[("x", &(left + ICON_WIDTH)), ("y", &(top + row * ROW_HEIGHT + 11))], line);
         }

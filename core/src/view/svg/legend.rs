@@ -168,7 +168,7 @@ impl Renderer<'_> {
             Symbol::Write | Symbol::Read | Symbol::Rejection => self.effect_marker(symbol, x + 11, middle),
             Symbol::Lost => self.lost_marker(x + 11, middle),
             Symbol::Violation => {
-                self.out.leaf("rect", &[("class", &"wash"), ("x", &x), ("y", &y), ("width", &22), ("height", &14)]);
+                self.out.leaf("rect", &[("class", &"shade"), ("x", &x), ("y", &y), ("width", &22), ("height", &14)]);
                 self.out.leaf("path", &[("d", &format!("M{x},{} v-3 h22 v3", y + 3))]);
             }
             Symbol::Difference => self.difference_marker(x + 11, middle),
@@ -184,9 +184,9 @@ impl Renderer<'_> {
     /// Draws the result of a resource request centered on `(x, y)`.
     pub(super) fn effect_marker(&mut self, symbol: Symbol, x: i64, y: i64) {
         match symbol {
-            Symbol::Read => self.out.leaf("circle", &[("class", &"look"), ("cx", &x), ("cy", &y), ("r", &5)]),
-            Symbol::Rejection => self.out.leaf("path", &[("class", &"refusal"), ("d", &cross(x, y, 10))]),
-            _ => self.out.leaf("circle", &[("class", &"effect"), ("cx", &x), ("cy", &y), ("r", &6)]),
+            Symbol::Read => self.out.leaf("circle", &[("class", &"read"), ("cx", &x), ("cy", &y), ("r", &5)]),
+            Symbol::Rejection => self.out.leaf("path", &[("class", &"rejection"), ("d", &cross(x, y, 10))]),
+            _ => self.out.leaf("circle", &[("class", &"write"), ("cx", &x), ("cy", &y), ("r", &6)]),
         }
     }
 }

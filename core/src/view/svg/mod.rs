@@ -15,7 +15,7 @@
 //! - Each [`Element`] has an `id` such as `bar-3`, the class `element`, and `data-at` in microseconds.
 //! - With [`Hover::Title`], it also has `data-x` (pixels from the plot's left edge) and the event indices `data-first`
 //!   and `data-last`.
-//! - The last group, of class `pointing`, contains a hidden `cursor` line at the plot's left edge.
+//! - The last group, of class `cursor-group`, contains a hidden `cursor` line at the plot's left edge.
 //! - With a [`Zoom`], content that scrolls is in groups of class `moving`, clipped to the plot.
 
 mod bars;
@@ -250,8 +250,9 @@ impl Renderer<'_> {
     /// Returns whether the viewport has more than one exchange per 10 pixels.
     fn is_dense(&self) -> bool {
         let visible = self.layout.left..=self.layout.left + self.layout.width;
-        let anchor = self.scene.exchanges.iter().map(Exchange::anchor);
-        let shown = anchor.filter(|anchor| self.may_be_visible(*anchor, *anchor) && visible.contains(&self.x(*anchor)));
+        let anchors = self.scene.exchanges.iter().map(Exchange::anchor);
+        let shown =
+            anchors.filter(|anchor| self.may_be_visible(*anchor, *anchor) && visible.contains(&self.x(*anchor)));
         shown.count() as i64 * 10 > self.layout.width
     }
 
@@ -312,7 +313,7 @@ impl Renderer<'_> {
 
     /// Draws the placed labels on top of all lines.
     fn placed_labels(&mut self) {
-        self.out.open("g", &[("class", &"words")]);
+        self.out.open("g", &[("class", &"labels")]);
         for (class, x, y, label) in std::mem::take(&mut self.placed_labels) {
             self.out.text("text", &[("class", &class), ("x", &x), ("y", &y)], &label);
         }
@@ -326,7 +327,7 @@ fn tone_class(tone: Tone) -> String {
         Tone::Client(client) => format!("client-{}", client.0 % 6),
         Tone::Fault => "fault".into(),
         Tone::Violation => "broken".into(),
-        Tone::Rejected => "refused".into(),
+        Tone::Rejected => "rejected".into(),
     }
 }
 

@@ -35,7 +35,7 @@ fn numeric_attribute(line: &str, key: &str) -> i64 {
 /// Returns `(x, y, width)` for each arrow and mark label.
 fn labels(markup: &str) -> Vec<(i64, i64, i64)> {
     let content =
-        markup.split("<g class=\"words\">").nth(1).expect("a label group").split("</g>").next().expect("a group ends");
+        markup.split("<g class=\"labels\">").nth(1).expect("a label group").split("</g>").next().expect("a group ends");
     let text =
         |line: &str| line.split('>').nth(1).expect("a text").trim_end_matches("</text").replace("&gt;", ">").to_owned();
     let lines = content.lines().filter(|line| line.starts_with("<text"));
@@ -182,3 +182,4 @@ proptest! {
         }
     }
 }
+//@ part zoomed

@@ -98,3 +98,4 @@ impl Renderer<'_> {
         }
     }
 }
+//@ Zoom.axis axis_width, Zoom.from offset

@@ -1,9 +1,9 @@
 //! Renders a scene as text, with one row per event and one column per lane.
 //!
 //! ```text
-//!        time    A     B   redis  register
-//!          0s    ├───────────▶█ A   │      A: SET lock A-1 NX PX 10000 → OK; A's lease expires at 10.001s
-//!                █     │      █ A   │      A enters the critical section (lease valid for 10s)
+//! time      A     B     redis   register
+//!   0s      ├─────┼──────▶█A       │      A: SET lock A-1 NX PX 10000 → OK; A's lease expires at 10.001s
+//!           █     │       █A       │      A enters the critical section (lease valid for 10s)
 //! ```
 //!
 //! The output is complete without color, so it works in diffs and golden files. Callers can map each [`Style`] to an
@@ -12,6 +12,8 @@
 mod columns;
 mod paint;
 pub(super) mod rows;
+#[cfg(test)]
+mod tests;
 
 use std::fmt;
 
@@ -80,5 +82,3 @@ impl fmt::Display for Line {
         self.fragments.iter().try_for_each(|fragment| f.write_str(&fragment.text))
     }
 }
-#[cfg(test)]
-mod tests;

@@ -102,8 +102,8 @@ impl Painter<'_> {
         let indent = if self.columns.description < 20 { 0 } else { 2 };
         let prefix = if row.style == Style::Violation { "!! " } else { "" };
         let text = format!("{prefix}{}", row.description.in_language(self.language));
-        let description = wrap(&text, self.columns.description, self.columns.description - indent);
-        for (index, description) in description.iter().enumerate() {
+        let wrapped = wrap(&text, self.columns.description, self.columns.description - indent);
+        for (index, description) in wrapped.iter().enumerate() {
             let mut canvas = Canvas::default();
             let first = index == 0;
             if first && !same_time {
@@ -278,10 +278,10 @@ impl Painter<'_> {
             (used.fault, Text::new("* fault", "* 故障")),
             (used.violation, Text::new("! violation", "! 违例")),
         ];
-        let description =
+        let descriptions =
             symbols.iter().filter(|(used, _)| *used).map(|(_, description)| description.in_language(self.language));
         let mut lines: Vec<String> = Vec::new();
-        for description in description {
+        for description in descriptions {
             match lines.last_mut() {
                 Some(line) if line.width() + 3 + description.width() <= width => {
                     *line = format!("{line}   {description}")
@@ -340,8 +340,7 @@ impl Canvas {
 
     /// Draws the start of an arrow on a lifeline.
     fn join(&mut self, at: usize, style: Style) {
-        if let Some((Some(char @ ('│' | '┊')), _)) = self.cells.get(at) {
-            debug_assert!(matches!(char, '│' | '┊'));
+        if let Some((Some('│' | '┊'), _)) = self.cells.get(at) {
             self.put(at, "├", style);
         }
     }

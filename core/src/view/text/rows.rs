@@ -185,3 +185,4 @@ fn arrival(exchange: &Exchange) -> ArrowKind {
         ExchangeTarget::Write(_) => ArrowKind::Resource('●'),
     }
 }
+//@ Row.state last_event, mark_style tone_style

@@ -67,7 +67,7 @@ fn every_metric_has_description_and_value() {
     }
     assert_eq!(totals.by_name("overlap_conflicting"), totals.by_name("overlap"));
     let error = totals.by_name("overlapp").expect_err("a typo");
-    assert_eq!(error.to_string(), "unknown total \"overlapp\"; did you mean \"overlap\"?");
+    assert_eq!(error.to_string(), "unknown metric \"overlapp\"; did you mean \"overlap\"?");
     assert_eq!(error.hint().chinese(), "是不是想写 \"overlap\"？");
 }
 

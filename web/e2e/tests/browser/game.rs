@@ -26,7 +26,7 @@ fn a_well_timed_fault_solves_a_level() -> anyhow::Result<()> {
         page.click(".fault-panel .inject").await?;
         page.query(By::Css(".verdict.is-solved")).first().await?;
         assert!(page.text_of(".outcome").await?.contains("You broke it"));
-        page.query(By::Css(".timeline .bars .dead")).first().await?;
+        page.query(By::Css(".timeline .bars .crashed")).first().await?;
 
         page.click(".fault-panel .fault-list button").await?;
         assert!(page.text_of(".outcome").await?.contains("still holds"));

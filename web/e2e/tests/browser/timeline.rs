@@ -175,7 +175,7 @@ fn faults_can_be_added_moved_resized_and_deleted_by_mouse() -> anyhow::Result<()
         // Add, drag and delete a crash and a clock jump.
         page.click(".browse-button").await?;
         page.click("button[data-name='basics/contended']").await?;
-        for (kind, selector) in [("crash", ".timeline .bars .dead"), ("jump", ".timeline .mark.fault")] {
+        for (kind, selector) in [("crash", ".timeline .bars .crashed"), ("jump", ".timeline .mark.fault")] {
             let lane = page.query(By::Css(".timeline .lane.client-0 > rect")).first().await?;
             let above = 4 - (lane.rect().await?.height / 2.0) as i64;
             page.action_chain().move_to_element_with_offset(&lane, 0, above).click().perform().await?;
@@ -232,10 +232,10 @@ fn steps_and_faults_are_keyboard_accessible() -> anyhow::Result<()> {
         assert!(page.find_all(By::Css(".tooltip.pinned")).await?.is_empty());
         page.element(".faults summary").await?.send_keys(ENTER).await?;
         page.element("[data-inject='B crash']").await?.send_keys(ENTER).await?;
-        page.query(By::Css(".timeline .bars .dead")).first().await?;
+        page.query(By::Css(".timeline .bars .crashed")).first().await?;
         page.element("[data-fault='2'] button").await?.send_keys(ENTER).await?;
         page.element("[data-fault='2'] .delete-fault").await?.send_keys(ENTER).await?;
-        assert!(page.find_all(By::Css(".timeline .bars .dead")).await?.is_empty());
+        assert!(page.find_all(By::Css(".timeline .bars .crashed")).await?.is_empty());
         page.ensure_clean_console().await
     })
 }
@@ -250,9 +250,9 @@ fn clicking_a_lane_offers_faults() -> anyhow::Result<()> {
         let above = 4 - (lane.rect().await?.height / 2.0) as i64;
         page.action_chain().move_to_element_with_offset(&lane, 0, above).click().perform().await?;
         page.click("[data-add-fault=crash]").await?;
-        page.query(By::Css(".timeline .bars .dead")).first().await?;
+        page.query(By::Css(".timeline .bars .crashed")).first().await?;
         page.click("button.undo").await?;
-        assert!(page.find_all(By::Css(".timeline .bars .dead")).await?.is_empty());
+        assert!(page.find_all(By::Css(".timeline .bars .crashed")).await?.is_empty());
         page.ensure_clean_console().await
     })
 }
