@@ -132,3 +132,4 @@ mod tests {
         }
     }
 }
+//@ FaultInfo.en english, FaultInfo.zh chinese

@@ -18,12 +18,12 @@ pub struct GuardInfo {
 impl GuardInfo {
     /// Returns a one-sentence description.
     pub fn summary(&self) -> Text {
-        Text::new(self.summary[0], self.summary[1])
+        self.summary.into()
     }
 
     /// Returns the steps and limitations as Markdown.
     pub fn explanation(&self) -> Text {
-        Text::new(self.explanation[0], self.explanation[1])
+        self.explanation.into()
     }
 }
 

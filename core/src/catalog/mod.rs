@@ -153,3 +153,4 @@ fn scenario_entry(built_in: &library::BuiltIn) -> Entry {
     let scenario = Scenario::parse(built_in.name, built_in.text).expect("built-in scenarios are valid");
     Entry::new(built_in.name, scenario.title)
 }
+//@ property_entry.definition description

@@ -97,8 +97,8 @@ pub enum Output {
 ///    is `Chosen`, which must immediately follow [`Output::Choose`].
 /// 2. `Acquire` and `Check` require that no other operation is in progress. `Check` and `Release` require an earlier
 ///    successful acquire, although the lock may have been lost since. `Release` may overlap a renewal.
-/// 3. Each acquire ends with exactly one event: acquired, reentered or refused. So does each release: released, hold
-///    count decremented, or failed.
+/// 3. Each acquire ends with exactly one [`LockEvent`]: `Acquired`, `Reentered` or `AcquireFailed`. So does each
+///    release: `Released`, `ReleasedNested` or `ReleaseFailed`.
 /// 4. Each request receives at most one `Reply` or `Disconnected`, and neither after its `Cancel`.
 /// 5. A fault triggered by an event is injected before the next `poll`, and polling continues when the client resumes.
 ///    Any amount of time may therefore pass between two outputs.

@@ -24,13 +24,13 @@ fn actions() -> impl Strategy<Value = Vec<Action>> {
         Just(Reply::bulk("A-1")),
         Just(Reply::Error("READONLY no".into())),
     ];
-    let step = prop_oneof![
+    let action = prop_oneof![
         3 => (0_u8..4).prop_map(Action::Application),
         6 => (0_usize..3, reply).prop_map(|(slot, reply)| Action::Reply { slot, reply }),
         1 => (0_usize..3).prop_map(|slot| Action::Disconnect { slot }),
         4 => (1_i64..5_000_000).prop_map(Action::Advance),
     ];
-    prop::collection::vec(step, 1..80)
+    prop::collection::vec(action, 1..80)
 }
 
 /// Tracks the operations in progress, to check that each completes exactly once.
@@ -55,7 +55,7 @@ impl ContractChecker {
                 self.holds += 1;
             }
             Output::Event(LockEvent::AcquireFailed { .. }) => {
-                assert!(std::mem::take(&mut self.acquiring), "refused without an acquire");
+                assert!(std::mem::take(&mut self.acquiring), "acquire failure without an acquire");
             }
             Output::Event(LockEvent::Released | LockEvent::ReleasedNested { .. } | LockEvent::ReleaseFailed { .. }) => {
                 assert!(std::mem::take(&mut self.releasing), "released without a release");
@@ -75,9 +75,12 @@ impl ContractChecker {
 proptest! {
     #[test]
     fn every_operation_completes_exactly_once(
-        spec in 0..crate::locks::all_specs().len(), timeout in prop::option::of(1_u64..2_000), jitter in 0_u64..50, actions in actions()
+        spec_index in 0..crate::locks::all_specs().len(),
+        timeout in prop::option::of(1_u64..2_000),
+        jitter in 0_u64..50,
+        actions in actions()
     ) {
-        let spec = &crate::locks::all_specs()[spec];
+        let spec = &crate::locks::all_specs()[spec_index];
         let nodes = if let ServerRequirement::IndependentRedis { nodes } = spec.requires { nodes } else { 1 };
         let mut params = spec.default_params("lock".into(), (0..nodes).map(NodeId).collect());
         params.timeout = timeout.map(Span::from_millis);
@@ -87,14 +90,15 @@ proptest! {
         let mut pending: Vec<LockRequest> = Vec::new();
         let mut now = 0_i64;
         let mut until = None;
+        // After the random actions, keep replying and advancing the clock so that any operation can complete.
         let tail = (0..400).map(|step| match step % 2 {
             0 => Action::Reply { slot: 0, reply: Reply::Integer(1) },
             _ => Action::Advance(100_000),
         });
         let actions: Vec<Action> = actions.into_iter().chain(tail).collect();
         let random_count = actions.len() - 400;
-        for (index, step) in actions.into_iter().enumerate() {
-            let input = match step {
+        for (index, action) in actions.into_iter().enumerate() {
+            let input = match action {
                 Action::Application(_) if index >= random_count => continue,
                 Action::Application(0) if !checker.busy() => {
                     checker.acquiring = true;
@@ -110,8 +114,12 @@ proptest! {
                     Input::Release
                 }
                 Action::Application(_) => continue,
-                Action::Reply { slot, reply } if slot < pending.len() => Input::Reply { request: pending.remove(slot), reply },
-                Action::Disconnect { slot } if slot < pending.len() => Input::Disconnected { request: pending.remove(slot) },
+                Action::Reply { slot, reply } if slot < pending.len() => {
+                    Input::Reply { request: pending.remove(slot), reply }
+                }
+                Action::Disconnect { slot } if slot < pending.len() => {
+                    Input::Disconnected { request: pending.remove(slot) }
+                }
                 Action::Reply { .. } | Action::Disconnect { .. } => continue,
                 Action::Advance(by) => {
                     now += by;
@@ -138,7 +146,7 @@ proptest! {
                     Output::Choose { count, .. } => client.handle(at, Input::Chosen(count - 1)),
                     Output::Event(_) => {}
                     Output::Wait { until: next } => {
-                        prop_assert!(!fired || next.is_none_or(|next| next >= now), "a timer left an expired deadline unhandled");
+                        prop_assert!(!fired || next.is_none_or(|next| next >= now), "a past deadline was not handled");
                         until = next;
                         break;
                     }

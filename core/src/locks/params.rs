@@ -17,9 +17,10 @@ pub struct Params {
     /// The initial delay between acquire attempts, from 1 µs to 1 hour.
     pub retry: Span,
     /// The cap for exponential backoff, at most 1 hour. The delay starts at `retry` and doubles after each failed
-    /// attempt. Zero disables backoff.
+    /// attempt. Zero disables backoff. Only lock definitions and Redlock use it.
     pub backoff: Span,
-    /// The maximum random delay added to each retry, at most 1 hour.
+    /// The maximum random delay added to each retry, at most 1 hour. Only lock definitions, Redlock and the Kubernetes
+    /// lock use it.
     pub jitter: Span,
     /// How long to wait for a reply before dropping the connection. `None` waits until the connection closes.
     pub timeout: Option<Span>,
@@ -32,7 +33,7 @@ pub struct Params {
 }
 
 impl Params {
-    /// Returns the local time at which a request sent at `sent` times out, if a timeout is set.
+    /// Returns the local time at which a request sent at `sent_at` times out, if a timeout is set.
     pub(super) fn timeout_at(&self, sent: i64) -> Option<i64> {
         self.timeout.map(|timeout| add_span(sent, timeout))
     }
@@ -81,7 +82,7 @@ impl Params {
 pub struct Identity {
     /// The prefix of the client's owner tokens: its name in the scenario, preceded by the run ID in a live run.
     pub name: Arc<str>,
-    /// The number of acquisitions started before the last restart, which keeps tokens unique across restarts.
+    /// The initial value of the acquisition counter. It increases with each restart, so that tokens stay unique.
     pub acquisitions: u32,
     /// The mode in which the client acquires a read/write lock. All other locks are exclusive.
     pub mode: Mode,
@@ -127,3 +128,4 @@ pub enum TokenFormat {
     /// `locked`: the same for all clients.
     Fixed,
 }
+//@ sent sent_at

@@ -390,3 +390,4 @@ pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
     });
     declared.chain(renew_every).chain(max_renewals).collect()
 }
+//@ ParamProblem ParamErrorKind, problem kind

@@ -13,12 +13,14 @@ use crate::wire::{NodeId, Reply};
 /// Drives a lock client and logs its outputs.
 pub(super) struct Harness {
     pub client: Client,
+    /// The monotonic clock, in microseconds.
     pub now: i64,
     /// The wall clock's offset from the monotonic clock, in microseconds.
     pub wall_offset: i64,
     pub log: String,
     /// Pending requests, oldest first.
     pub in_flight: Vec<PendingRequest>,
+    /// The deadline of the client's last [`Output::Wait`].
     pub until: Option<i64>,
     /// Selects an index, given the number of options.
     pub choose: fn(u32) -> u32,
@@ -210,7 +212,7 @@ pub(super) fn client(lock: &str, nodes: u8, configure: impl FnOnce(&mut Params))
     spec.build(&params, Identity::new("A"))
 }
 
-/// Builds an array reply. Numeric parts become integers, and the rest bulk strings.
+/// Builds an array reply. Numeric items become integers, and the rest bulk strings.
 pub(super) fn array(parts: &[&str]) -> Reply {
     let part = |part: &&str| part.parse().map_or_else(|_| Reply::bulk(part), Reply::Integer);
     Reply::Array(parts.iter().map(part).collect())
@@ -226,3 +228,4 @@ pub(super) fn assert_source_line(source: &str, operation: impl ServiceOperation,
     let line = source.lines().nth(usize::from(operation.source_line().line) - 1).expect("the line exists");
     assert!(line.trim_start().starts_with(prefix), "{operation:?}: {line}");
 }
+//@ parts items, part item

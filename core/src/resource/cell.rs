@@ -39,8 +39,8 @@ impl Resource {
             // External calls bypass the guard.
             return cell.accept(cell.version, next_value(kind, &cell.value, name, request.amount));
         }
-        if let Some(reason) = cell.check_guard(guard, request) {
-            return Outcome::Rejected { conflict: reason };
+        if let Some(conflict) = cell.check_guard(guard, request) {
+            return Outcome::Rejected { conflict };
         }
         cell.update_guard(guard, request);
         match (request.operation, &request.write) {
@@ -57,7 +57,7 @@ impl Resource {
 }
 
 impl Cell {
-    /// Returns the reason if the guard rejects the request.
+    /// Returns the conflicting value if the guard rejects the request.
     fn check_guard(&self, guard: Guard, request: &ResourceRequest) -> Option<Arc<str>> {
         let is_read = request.operation == Operation::Read;
         match guard {
@@ -162,3 +162,4 @@ mod tests {
         assert!(is_rejected(&resource.execute("B", &request(Operation::Atomic, None, None))));
     }
 }
+//@ Cell.keys idempotency_keys, Cell.result versioned_value

@@ -13,7 +13,7 @@ mod value;
 
 pub use cell::Resource;
 pub use colocated::{ObservedCommand, Observer};
-pub use database::{DatabaseObserver, operation as operation_of_statement};
+pub use database::{DatabaseObserver, operation_of_statement};
 pub use redis::{ATOMIC_SCRIPT, RedisObserver};
 pub use request::ResourceRequest;
 pub use statements::{StatementParams, Statements};

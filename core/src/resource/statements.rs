@@ -163,3 +163,4 @@ impl Statements {
         if self.kind == ResourceKind::Register { format!("'{value}'") } else { value.to_owned() }
     }
 }
+//@ setup_commands.value value_type, setup_commands.guard guard_column, StatementParams.now now_ms

@@ -48,9 +48,13 @@ pub struct Worker<L> {
     pub(super) aborting: bool,
     /// See [`Input::Suspend`].
     pub(super) suspended: bool,
+    /// The index of the current step.
     pub(super) position: usize,
+    /// The number of the current run, starting at 1.
     pub(super) run: u32,
+    /// When the current run started or, if periodic, was due, in microseconds on the client's monotonic clock.
     pub(super) run_started: i64,
+    /// The number of critical sections entered so far, across restarts.
     pub(super) holds: u32,
     /// The number of rejected writes in this run.
     pub(super) rejected: u32,
@@ -424,3 +428,4 @@ impl<L: LockClient> Worker<L> {
         self.on_resource_reply(request, outcome);
     }
 }
+//@ Worker.position step_index

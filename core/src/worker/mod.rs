@@ -1,6 +1,6 @@
 //! The application side of a client: executes the scenario's steps using one or more lock clients.
 //!
-//! [`Worker`] is a sans-IO state machine, so simulated and live runs use the same code.
+//! [`Worker`] is a sans-I/O state machine, so simulated and live runs use the same code.
 
 mod io;
 mod machine;

@@ -198,3 +198,4 @@ fn redis_outcome(step: Step, reply: &Reply) -> Outcome {
         }
     }
 }
+//@ statement.request params

@@ -14,7 +14,7 @@ impl Worker<Client> {
     pub fn request_age(&self, request: RequestId) -> u32 {
         match split_request(request) {
             (RESOURCE_SLOT, id) => self.next_request.wrapping_sub(id.0),
-            (slot, asked) => self.slots.get(slot).map_or(0, |slot| slot.client.requests().wrapping_sub(asked.0)),
+            (slot, id) => self.slots.get(slot).map_or(0, |slot| slot.client.requests().wrapping_sub(id.0)),
         }
     }
 
@@ -61,3 +61,4 @@ impl Worker<Client> {
         (last_read, outputs).hash(hasher);
     }
 }
+//@ position step_index

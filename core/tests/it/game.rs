@@ -61,7 +61,7 @@ fn an_attempt_over_the_budget_is_rejected() {
     let with = |faults: &str| Scenario::parse("attempt", &(level.text() + faults)).expect("a scenario");
     let pause = "\n[[fault]]\npause = \"A\"\nat = \"A.acquired\"\nfor = \"15s\"\n";
     assert!(level.attempt(&with(pause)).expect("within the budget").violates_goal);
-    let twice = AttemptError::TooMany { class: FaultClass::Pause, placed: 2, allowed: 1 };
+    let twice = AttemptError::TooMany { class: FaultClass::Pause, used: 2, allowed: 1 };
     assert_eq!(level.attempt(&with(&pause.repeat(2))), Err(twice));
     let crash = level.attempt(&with("\n[[fault]]\ncrash = \"A\"\nat = \"A.acquired\"\n"));
     assert!(matches!(crash, Err(AttemptError::TooMany { class: FaultClass::Crash, .. })));

@@ -114,12 +114,12 @@ fn lesson_errors_include_the_line_number() {
         error(&valid.replacen("locklab run", "run", 1)),
     ];
     expect_test::expect![[r###"
-        line 1: a lesson begins with its title, `# ...`
+        line 1: expected a title: `# ...`
         line 10: expected the heading "## Predict"
-        line 12: an answer ends in its claim, in a comment: `<!-- broken no-stale-write -->`
-        line 12: a claim begins with broken, holds, happens or never, not with "perhaps"
+        line 12: expected a claim after the answer, such as `<!-- broken no-stale-write -->`
+        line 12: expected broken, holds, happens or never, found "perhaps"
         line 14: unknown property "no-deadlok"; did you mean "no-deadlock"?
-        line 25: a console block with `locklab run SCENARIO --lock LOCK` is expected here"###]]
+        line 25: expected a console block with `locklab run SCENARIO --lock LOCK`"###]]
     .assert_eq(&errors.join("\n"));
 }
 //@ folder lessons_dir

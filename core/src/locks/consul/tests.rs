@@ -33,7 +33,7 @@ fn a_session_acquires_the_key_and_the_lock_index_is_the_token() {
         0s session create -ttl=15s -lock-delay=15s
         0s kv put -acquire=7 lock A-1
         0s kv get lock
-        0s Acquired { token: Some(Number(3)), valid_for: Some(Span(15000000)) }
+        0s Acquired { token: Some(Fencing(3)), valid_for: Some(Span(15000000)) }
         0s Releasing
         0s kv put -release=7 lock
         0s session destroy 7
@@ -76,9 +76,9 @@ fn session_is_renewed_at_half_ttl_and_expires_if_renewals_fail() {
         .advance_to(60_000);
     harness.assert_log(expect![[r#"
         7.5s session renew 7
-        8s Extended { valid_for: Some(Span(15000000)) }
+        8s Renewed { valid_for: Some(Span(15000000)) }
         15s session renew 7
-        16s ExtendFailed { why: Disconnected }
+        16s RenewFailed { reason: Disconnected }
         22.5s session renew 7
         23s Lost
     "#]]);
@@ -95,7 +95,7 @@ fn session_expiry_loses_the_lock_and_fails_the_release() {
         8s Releasing
         8s kv put -release=7 lock
         8s session destroy 7
-        8s ReleaseFailed { why: NotHolder }
+        8s ReleaseFailed { reason: NotHolder }
     "#]]);
 }
 
@@ -116,14 +116,14 @@ fn waiter_replaces_an_expired_session() {
 fn nested_acquire_fails_locally() {
     let mut harness = holding();
     harness.acquire(None);
-    assert_eq!(harness.log, "0s Acquiring\n0s Refused { why: Held }\n");
+    assert_eq!(harness.log, "0s Acquiring\n0s AcquireFailed { reason: Held }\n");
 }
 
 #[test]
 fn rejected_ttl_fails_without_retrying() {
     let mut harness = Harness::new("consul", |params| params.ttl = Span::from_secs(5));
     harness.acquire(None).reply_to("session create", error("500"));
-    assert!(harness.log.ends_with("Refused { why: Error(\"500\") }\n"), "{}", harness.log);
+    assert!(harness.log.ends_with("AcquireFailed { reason: Error(\"500\") }\n"), "{}", harness.log);
 }
 
 #[test]
@@ -143,3 +143,4 @@ fn operations_match_their_pseudocode_lines() {
         assert_source_line(PSEUDOCODE, operation, prefix);
     }
 }
+//@ key entry_reply

@@ -172,10 +172,10 @@ impl ErrorKind {
             ),
             ErrorKind::MissingCommand => Text::new("expected a command", "这一行缺少命令"),
             ErrorKind::UnknownPlaceholder { found, allowed, .. } => tr!(
-                "unknown placeholder {{{found}}}; expected one of {placeholder_list}",
-                "未知的占位符 {{{found}}}；可用的有 {placeholder_list}",
+                "unknown placeholder {{{found}}}; expected one of {allowed}",
+                "未知的占位符 {{{found}}}；可用的有 {allowed}",
                 found,
-                placeholder_list = placeholder_list(allowed)
+                allowed = placeholder_list(allowed)
             ),
             ErrorKind::UnmatchedBrace => Text::new("unmatched `{` or `}`", "`{` 与 `}` 必须成对"),
             ErrorKind::UnterminatedString => Text::new("unterminated string", "引号没有闭合"),
@@ -243,7 +243,7 @@ impl ErrorKind {
             ),
             ErrorKind::UnitMismatch { name, is_duration: false } => tr!(
                 "{{{name}}} is an integer and takes no unit; use {{{name}}}",
-                "{{{name}}} 是数字，没有单位；请写 {{{name}}}",
+                "{{{name}}} 是整数，没有单位；请写 {{{name}}}",
                 name
             ),
             ErrorKind::TooLong { max } => {

@@ -85,7 +85,7 @@ impl LineParser {
 
     fn declare_variable(&mut self, raw: SourceLine, name: &str) -> Result<u8, DefinitionError> {
         let bad = || raw.error(name, ErrorKind::InvalidName { found: name.to_owned() });
-        let taken = self.scope.variables.iter().any(|variables| variables == name);
+        let taken = self.scope.variables.iter().any(|variable| variable == name);
         if taken || !is_name(name) || is_reserved(name) || self.parameter(name).is_some() {
             return Err(bad());
         }
@@ -532,3 +532,4 @@ const UNSUPPORTED_COMMANDS: [&str; 21] = [
     "SUBSCRIBE",
     "XREAD",
 ];
+//@ bad invalid_name, placeholders.fixed built_in, pattern.argument operand

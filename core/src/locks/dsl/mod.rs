@@ -13,8 +13,8 @@
 //!     return 0
 //! ```
 //!
-//! See `docs/lock-definitions.md` for the full grammar. A definition talks to one server and has no arithmetic or subscriptions.
-//! Locks that need more implement [`LockClient`](super::LockClient) in Rust.
+//! See `docs/lock-definitions.md` for the full grammar. A definition talks to one server and has no arithmetic or
+//! subscriptions. Locks that need more implement [`LockClient`](super::LockClient) in Rust.
 
 mod error;
 pub(super) mod interpreter;
@@ -224,13 +224,11 @@ impl Definition {
 
     /// Returns whether any command or pattern uses the client's wall clock.
     pub fn reads_clock(&self) -> bool {
-        let in_pattern = |case: &Case| {
-            case.patterns.iter().any(|pattern| {
-                matches!(pattern, Pattern::AtLeast(argument) | Pattern::Text(argument) if argument.parts().iter().any(Part::is_clock))
-            })
-        };
-        let in_command = |line: &Line| line.args.iter().any(|argument| argument.parts().iter().any(Part::is_clock));
-        self.lines.iter().any(|line| in_command(line) || line.cases.iter().any(in_pattern))
+        let uses_clock = |template: &Template| template.parts().iter().any(Part::is_clock);
+        let in_pattern = |pattern: &Pattern| matches!(pattern, Pattern::AtLeast(operand) | Pattern::Text(operand) if uses_clock(operand));
+        self.lines.iter().any(|line| {
+            line.args.iter().any(uses_clock) || line.cases.iter().flat_map(|case| &case.patterns).any(in_pattern)
+        })
     }
 
     /// Returns whether `release`, `renew` or `check` uses `{token}` or `{client}`.
@@ -282,3 +280,4 @@ fn section_index(section: Section) -> usize {
 
 #[cfg(test)]
 mod tests;
+//@ has_lease.lease uses_ttl, is_transaction_scoped.argument text

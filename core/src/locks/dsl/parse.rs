@@ -348,3 +348,4 @@ pub(super) fn is_name(text: &str) -> bool {
 pub(super) fn is_reserved(name: &str) -> bool {
     ["key", "token", "client", "ttl", "ttl_ms", "ttl_s", "now", "now_ms", "until", "until_ms"].contains(&name)
 }
+//@ wrong section_error, needed required, known script_sources, repeated duplicate, timing interval, every interval, bad_value invalid_value

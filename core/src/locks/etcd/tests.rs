@@ -36,7 +36,7 @@ fn oldest_key_holds_the_lock_and_its_revision_is_the_token() {
         0s Acquiring
         0s lease grant 10
         0s txn if create(lock/7)=0 then put lock/7 A-1 --lease=7 get lock/ --first else get lock/7 get lock/ --first
-        0s Acquired { token: Some(Number(5)), valid_for: Some(Span(10000000)) }
+        0s Acquired { token: Some(Fencing(5)), valid_for: Some(Span(10000000)) }
         0s Releasing
         0s del lock/7
         0s lease revoke 7
@@ -62,7 +62,7 @@ fn waiter_watches_each_predecessor_then_rereads_its_key() {
         0s watch lock/2 --rev=3
         0s get lock/ --last-before=5
         0s get lock/7
-        0s Acquired { token: Some(Number(5)), valid_for: Some(Span(10000000)) }
+        0s Acquired { token: Some(Fencing(5)), valid_for: Some(Span(10000000)) }
     "#]]);
 }
 
@@ -78,7 +78,7 @@ fn waiter_detects_its_expired_key_only_with_reread() {
         }
         harness.log.lines().last().expect("the line exists").to_owned()
     };
-    assert_eq!(result_after_wait(true), "0s Refused { why: Expired }");
+    assert_eq!(result_after_wait(true), "0s AcquireFailed { reason: Expired }");
     assert!(result_after_wait(false).starts_with("0s Acquired "), "{}", result_after_wait(false));
 }
 
@@ -100,7 +100,7 @@ fn lock_is_lost_after_one_ttl_without_replies() {
     harness.advance_to(4_000).disconnect_request("lease keep-alive").advance_to(20_000);
     harness.assert_log(expect![[r#"
         3.333333s lease keep-alive 1
-        4s ExtendFailed { why: Disconnected }
+        4s RenewFailed { reason: Disconnected }
         6.666666s lease keep-alive 1
         9.999999s lease keep-alive 1
         10s Lost
@@ -134,7 +134,7 @@ fn retake_succeeds_only_if_the_lock_is_free() {
         66s lease keep-alive 1
         66s lease grant 10
         66s txn if create(lock/2)=0 then put lock/2 A-1 --lease=2 get lock/ --first else get lock/2 get lock/ --first
-        66s Extended { valid_for: Some(Span(10000000)) }
+        66s Renewed { valid_for: Some(Span(10000000)) }
     "#]]
     .assert_eq(&retake("9"));
     assert!(retake("8").ends_with("66s Lost\n66s lease revoke 2\n"), "{}", retake("8"));
@@ -152,7 +152,7 @@ fn nested_acquire_reuses_the_key_and_nested_release_deletes_it() {
         0s Reentered { count: 2 }
         0s Releasing
         0s del lock/1
-        0s Descended { count: 1 }
+        0s ReleasedNested { count: 1 }
         0s Releasing
         0s del lock/1
         0s lease revoke 1
@@ -173,8 +173,8 @@ fn waiter_leaves_the_queue_at_its_deadline() {
         }
         harness.log.lines().rev().take(2).map(|line| format!("{line}\n")).collect::<String>()
     };
-    assert_eq!(refused(0), "0s Refused { why: Held }\n0s lease revoke 7\n");
-    assert_eq!(refused(500), "500ms Refused { why: Held }\n500ms lease revoke 7\n");
+    assert_eq!(refused(0), "0s AcquireFailed { reason: Held }\n0s lease revoke 7\n");
+    assert_eq!(refused(500), "500ms AcquireFailed { reason: Held }\n500ms lease revoke 7\n");
 }
 
 #[test]
@@ -196,7 +196,10 @@ fn check_reads_the_client_key() {
     let mut harness = holding(&[]);
     harness.handle(Input::Check).reply_to("get lock/1", array(&["lock/1", "A-1", "5", "5"]));
     harness.handle(Input::Check).reply_to("get lock/1", Reply::Nil);
-    assert_eq!(harness.log, "0s get lock/1\n0s Looked { mine: true }\n0s get lock/1\n0s Looked { mine: false }\n");
+    assert_eq!(
+        harness.log,
+        "0s get lock/1\n0s OwnershipChecked { is_owner: true }\n0s get lock/1\n0s OwnershipChecked { is_owner: false }\n"
+    );
 }
 
 #[test]
@@ -216,3 +219,4 @@ fn operations_match_their_pseudocode_lines() {
         assert_source_line(PSEUDOCODE, operation, prefix);
     }
 }
+//@ put enqueue_reply, refused last_log_lines

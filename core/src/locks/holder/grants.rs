@@ -153,9 +153,9 @@ mod tests {
             (7, &[], by(B)),
         ]);
         expect![[r#"
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, ends: Some(Time(10000000)) }
-            5s Moved { grant: GrantId(1), ends: Some(Time(15000000)), by: Some(ClientId(0)) }
-            7s Ended { grant: GrantId(1), why: Removed, by: Some(ClientId(1)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
+            5s ExpiryChanged { grant: GrantId(1), expires_at: Some(Time(15000000)), by: Some(ClientId(0)) }
+            7s Ended { grant: GrantId(1), reason: Removed, by: Some(ClientId(1)) }
         "#]]
         .assert_eq(&log);
     }
@@ -165,29 +165,29 @@ mod tests {
         let by = |client| ChangeCause::Command(Some(client));
         let log = event_log(&[(0, &[held(A, 10, 0, 1)], by(A)), (10, &[held(B, 20, 0, 2)], by(B))]);
         expect![[r#"
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, ends: Some(Time(10000000)) }
-            10s Ended { grant: GrantId(1), why: Expired, by: None }
-            10s Granted { grant: GrantId(2), holder: ClientId(1), mode: Exclusive, ends: Some(Time(20000000)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
+            10s Ended { grant: GrantId(1), reason: Expired, by: None }
+            10s Granted { grant: GrantId(2), holder: ClientId(1), mode: Exclusive, expires_at: Some(Time(20000000)) }
         "#]]
         .assert_eq(&log);
     }
 
     #[test]
     fn grant_survives_a_failover_only_if_replicated() {
-        let grant_count: (u64, &[Ownership], ChangeCause) = (0, &[held(A, 10, 0, 1)], ChangeCause::Command(Some(A)));
-        let carried = event_log(&[grant_count, (3, &[held(A, 10, 1, 1)], ChangeCause::DataLoss)]);
+        let granted: (u64, &[Ownership], ChangeCause) = (0, &[held(A, 10, 0, 1)], ChangeCause::Command(Some(A)));
+        let carried = event_log(&[granted, (3, &[held(A, 10, 1, 1)], ChangeCause::DataLoss)]);
         let lost = event_log(&[
-            grant_count,
+            granted,
             (3, &[], ChangeCause::DataLoss),
             (4, &[held(B, 14, 1, 1)], ChangeCause::Command(Some(B))),
         ]);
         expect![[r#"
             carried:
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, ends: Some(Time(10000000)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
             lost:
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, ends: Some(Time(10000000)) }
-            3s Ended { grant: GrantId(1), why: Vanished, by: None }
-            4s Granted { grant: GrantId(2), holder: ClientId(1), mode: Exclusive, ends: Some(Time(14000000)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
+            3s Ended { grant: GrantId(1), reason: Lost, by: None }
+            4s Granted { grant: GrantId(2), holder: ClientId(1), mode: Exclusive, expires_at: Some(Time(14000000)) }
         "#]]
         .assert_eq(&format!("carried:\n{carried}lost:\n{lost}"));
     }
@@ -197,9 +197,9 @@ mod tests {
         let by = ChangeCause::Command(Some(A));
         let log = event_log(&[(0, &[held(A, 10, 0, 1)], by), (3, &[held(A, 13, 0, 2)], by)]);
         expect![[r#"
-            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, ends: Some(Time(10000000)) }
-            3s Ended { grant: GrantId(1), why: Removed, by: Some(ClientId(0)) }
-            3s Granted { grant: GrantId(2), holder: ClientId(0), mode: Exclusive, ends: Some(Time(13000000)) }
+            0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
+            3s Ended { grant: GrantId(1), reason: Removed, by: Some(ClientId(0)) }
+            3s Granted { grant: GrantId(2), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(13000000)) }
         "#]]
         .assert_eq(&log);
     }
@@ -218,3 +218,4 @@ mod tests {
         assert_eq!(tracker.next_expiry(), None);
     }
 }
+//@ same unchanged, out events, held ownership, created generation

@@ -34,7 +34,7 @@ pub enum HashLayout {
 /// An owner's lease on a single hash.
 struct HashLease {
     expires_at: Option<Time>,
-    /// The hash's node and creation sequence number.
+    /// The hash's node and generation.
     identity: (NodeId, u64),
 }
 
@@ -72,6 +72,7 @@ pub(super) fn find_holders(
     holdings.collect()
 }
 
+/// Returns the client that `field` names, with its lock mode and expiry, or `None` if the field is not a holder.
 fn owner(
     now: Time,
     key: &str,
@@ -195,3 +196,4 @@ mod tests {
         assert_eq!(find_holders(3), []);
     }
 }
+//@ HashLease.identity lease_id, find_holders.fields layout, owner.fields layout, holders.fields layout, holdings ownerships, share lease, find_holders.held leases_by_owner, both layout, mine timeout_a, theirs timeout_b

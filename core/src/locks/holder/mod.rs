@@ -27,7 +27,7 @@ pub struct Ownership {
     pub mode: Mode,
     /// The first instant, in global time, at which the lease has expired. `None` if it never expires.
     pub expires_at: Option<Time>,
-    /// Distinguishes leases of the same holder. Usually the record's node and creation sequence number.
+    /// Distinguishes leases of the same holder. Usually the record's node and generation.
     pub lease_id: (NodeId, u64),
 }
 
@@ -268,3 +268,4 @@ mod tests {
         assert_eq!(observe(200, "not a timestamp", by(0)), None);
     }
 }
+//@ created record

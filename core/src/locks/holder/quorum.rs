@@ -68,10 +68,9 @@ mod tests {
             .iter()
             .map(|board| {
                 board
-                    .map(|(token, expires_at)| {
-                        let (value, gone_at) = (RecordValue::Text(token.to_owned()), Some(second(expires_at)));
-                        let record =
-                            Record { value, expires_at: gone_at, created_by: Some(ClientId(1)), generation: 1 };
+                    .map(|(token, expiry_secs)| {
+                        let (value, expires_at) = (RecordValue::Text(token.to_owned()), Some(second(expiry_secs)));
+                        let record = Record { value, expires_at, created_by: Some(ClientId(1)), generation: 1 };
                         ("lock".into(), record.into())
                     })
                     .into_iter()
@@ -120,3 +119,4 @@ mod tests {
         assert_eq!(holder(TokenFormat::Fixed, &all("locked")), Some((1, 0, Some(9))), "falls back to the creator");
     }
 }
+//@ board stored

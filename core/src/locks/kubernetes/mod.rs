@@ -223,3 +223,4 @@ fn step_down(client: &mut Kubernetes) {
     client.pending.cancel_where(|operation| operation.phase() == Phase::Renew);
     client.mark_lost();
 }
+//@ name identity

@@ -112,12 +112,12 @@ fn leader_steps_down_at_the_renew_deadline() {
     harness.assert_log(expect![[r#"
         2s get lease lock
         2s replace lease lock resourceVersion=1 holderIdentity=A-1 leaseDurationSeconds=15 leaseTransitions=0 renewTime=2s
-        2s Extended { valid_for: Some(Span(12000000)) }
+        2s Renewed { valid_for: Some(Span(12000000)) }
         4s get lease lock
-        4s ExtendFailed { why: Disconnected }
+        4s RenewFailed { reason: Disconnected }
         6s get lease lock
         6s replace lease lock resourceVersion=2 holderIdentity=A-1 leaseDurationSeconds=15 leaseTransitions=0 renewTime=6s
-        6s ExtendFailed { why: Disconnected }
+        6s RenewFailed { reason: Disconnected }
         8s get lease lock
         14s cancels get lease lock
         14s Lost
@@ -132,7 +132,7 @@ fn leader_steps_down_if_the_lease_has_another_holder() {
         2s get lease lock
         2s Lost
         2s Releasing
-        2s ReleaseFailed { why: NotHolder }
+        2s ReleaseFailed { reason: NotHolder }
     "#]]);
 }
 
@@ -166,3 +166,4 @@ fn operations_match_their_pseudocode_lines() {
         assert_source_line(PSEUDOCODE, operation, prefix);
     }
 }
+//@ record lease_reply, renewed renew_time

@@ -296,3 +296,4 @@ pub(super) const WAITER_TIMEOUT: Span = Span::from_secs(300);
 pub(super) fn millis(span: Span) -> i64 {
     i64::try_from(span.as_millis()).unwrap_or(i64::MAX)
 }
+//@ Config.plain uses_plain_lock, Config.replicas wait_replicas, Config.other_thread unlocks_from_other_thread, filled rendered

@@ -416,7 +416,7 @@ impl Redisson {
         let context = RequestContext { now, lease_ms: self.lease_ms, other_thread, release_number: self.releases };
         let (code, command) = self.config.command(operation, &context).expect("the pseudocode defines this operation");
         let request = self.outbox.send(self.config.node(), operation.phase(), code, command);
-        PendingRequest { request, at: now.monotonic }
+        PendingRequest { request, sent_at: now.monotonic }
     }
 
     fn emit(&mut self, event: LockEvent) {
@@ -436,7 +436,7 @@ impl Redisson {
     }
 
     fn timeout_at(&self, sent: &PendingRequest) -> Option<i64> {
-        self.config.params.timeout_at(sent.at)
+        self.config.params.timeout_at(sent.sent_at)
     }
 
     fn next_deadline(&self) -> Option<i64> {
@@ -491,3 +491,4 @@ fn failure_reason(response: Response) -> LockFailure {
 
 #[cfg(test)]
 mod tests;
+//@ Redisson.remaining valid_for, next_deadline.state foreground, Response.TimedOut Timeout

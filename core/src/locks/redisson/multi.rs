@@ -53,6 +53,7 @@ struct Policy {
 struct Child {
     client: Redisson,
     config: Arc<Config>,
+    /// The deadline of the child's last [`Output::Wait`].
     until: Option<i64>,
     /// Whether the child was acquired in the current round.
     acquired: bool,
@@ -68,13 +69,13 @@ enum State {
     /// Applying the requested lease time to the children. The requests time out at `at`.
     SettingLease { round: Round, at: Option<i64> },
     /// Releasing the children acquired in a failed round.
-    RollingBack { round: Round, reason: AfterRollback, outstanding: usize },
+    RollingBack { round: Round, after: AfterRollback, outstanding: usize },
     /// Waiting to start the next round at `at`.
     BackingOff { round: Round, at: i64 },
     /// Releasing the children, and counting the releases that fail.
     Releasing { outstanding: usize, failures: usize },
     /// Checking the children, and counting those that are still held.
-    Checking { outstanding: usize, mine: usize },
+    Checking { outstanding: usize, owned: usize },
 }
 
 /// One pass over the children.
@@ -276,16 +277,16 @@ impl MultiLock {
         self.roll_back(now, round, if deadline_passed { AfterRollback::Held } else { AfterRollback::Retry });
     }
 
-    fn roll_back(&mut self, now: LocalTime, round: Round, reason: AfterRollback) {
+    fn roll_back(&mut self, now: LocalTime, round: Round, after: AfterRollback) {
         let acquired = |child: &Child| child.acquired;
-        if self.release_children(now, acquired, |outstanding| State::RollingBack { round, reason, outstanding }) == 0 {
-            self.finish_rollback(now, round, reason);
+        if self.release_children(now, acquired, |outstanding| State::RollingBack { round, after, outstanding }) == 0 {
+            self.finish_rollback(now, round, after);
         }
     }
 
-    fn finish_rollback(&mut self, now: LocalTime, round: Round, reason: AfterRollback) {
+    fn finish_rollback(&mut self, now: LocalTime, round: Round, after: AfterRollback) {
         let at = add_span(now.monotonic, self.policy.retry);
-        let reason = match reason {
+        let reason = match after {
             AfterRollback::Retry if round.deadline.is_none_or(|deadline| at <= deadline) => {
                 self.state = State::BackingOff { round, at };
                 return;
@@ -321,7 +322,7 @@ impl MultiLock {
     }
 
     fn check(&mut self, now: LocalTime) {
-        self.state = State::Checking { outstanding: self.children.len(), mine: 0 };
+        self.state = State::Checking { outstanding: self.children.len(), owned: 0 };
         for child in 0..self.children.len() {
             self.drive_child(now, child, Input::Check);
         }
@@ -349,8 +350,8 @@ impl MultiLock {
                 }
             }
         }
-        for report in events {
-            self.on_child_event(now, child, report);
+        for event in events {
+            self.on_child_event(now, child, event);
         }
     }
 
@@ -369,19 +370,19 @@ impl MultiLock {
             }
             LockEvent::Released | LockEvent::ReleasedNested { .. } => self.on_child_released(now, false),
             LockEvent::ReleaseFailed { .. } => self.on_child_released(now, true),
-            LockEvent::OwnershipChecked { is_owner: held } => self.on_child_checked(held),
-            report @ (LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. }) => self.emit(report),
+            LockEvent::OwnershipChecked { is_owner } => self.on_child_checked(is_owner),
+            event @ (LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. }) => self.emit(event),
             LockEvent::Acquiring | LockEvent::Releasing | LockEvent::ValidityChecked | LockEvent::Lost => {}
         }
     }
 
     fn on_child_released(&mut self, now: LocalTime, failed: bool) {
         match &mut self.state {
-            State::RollingBack { round, reason, outstanding } => {
+            State::RollingBack { round, after, outstanding } => {
                 *outstanding -= 1;
                 if *outstanding == 0 {
-                    let (round, reason) = (*round, *reason);
-                    self.finish_rollback(now, round, reason);
+                    let (round, after) = (*round, *after);
+                    self.finish_rollback(now, round, after);
                 }
             }
             State::Releasing { outstanding, failures } => {
@@ -403,12 +404,12 @@ impl MultiLock {
         }
     }
 
-    fn on_child_checked(&mut self, held: bool) {
-        let State::Checking { outstanding, mine: is_owner } = &mut self.state else { return };
+    fn on_child_checked(&mut self, owns_child: bool) {
+        let State::Checking { outstanding, owned } = &mut self.state else { return };
         *outstanding -= 1;
-        *is_owner += usize::from(held);
+        *owned += usize::from(owns_child);
         if *outstanding == 0 {
-            let is_owner = *is_owner >= self.policy.needed;
+            let is_owner = *owned >= self.policy.needed;
             self.state = State::Idle;
             self.emit(LockEvent::OwnershipChecked { is_owner });
         }
@@ -509,12 +510,10 @@ impl State {
             State::Idle => {}
             State::Acquiring { round, child } => (round.relative(now), child).hash(hasher),
             State::SettingLease { round, at } => (round.relative(now), at.map(|at| at - now)).hash(hasher),
-            State::RollingBack { round, reason, outstanding } => {
-                (round.relative(now), reason, outstanding).hash(hasher)
-            }
+            State::RollingBack { round, after, outstanding } => (round.relative(now), after, outstanding).hash(hasher),
             State::BackingOff { round, at } => (round.relative(now), at - now).hash(hasher),
             State::Releasing { outstanding, failures } => (outstanding, failures).hash(hasher),
-            State::Checking { outstanding, mine } => (outstanding, mine).hash(hasher),
+            State::Checking { outstanding, owned } => (outstanding, owned).hash(hasher),
         }
     }
 }
@@ -526,3 +525,4 @@ impl Round {
         Round { deadline, until: until.saturating_sub(now), started_at: started_at.saturating_sub(now), lease_ms }
     }
 }
+//@ taken acquired, AfterRollback.Held DeadlinePassed

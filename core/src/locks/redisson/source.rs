@@ -112,3 +112,4 @@ mod tests {
         assert_eq!(source.script("@c"), None);
     }
 }
+//@ is_script script_matches, all candidates

@@ -336,3 +336,4 @@ fn span(name: &str, default: Option<Span>, [en, zh]: [&str; 2]) -> Parameter {
     let range = Range::Span { min: Span::from_millis(1), max: MAX_TTL };
     Parameter { name: name.into(), range, default: default.map(Value::Span), summary: Text::new(en, zh) }
 }
+//@ plain allow_plain

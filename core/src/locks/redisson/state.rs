@@ -43,7 +43,7 @@ pub(super) struct Attempt {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PendingRequest {
     pub request: LockRequest,
-    pub at: i64,
+    pub sent_at: i64,
 }
 
 /// The timer that renews a lock without an explicit lease time.
@@ -114,8 +114,8 @@ impl Attempt {
 
 impl PendingRequest {
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
-        let PendingRequest { request, at } = self;
-        (requests - request.0, at - now).hash(hasher);
+        let PendingRequest { request, sent_at } = self;
+        (requests - request.0, sent_at - now).hash(hasher);
     }
 }
 
@@ -132,3 +132,4 @@ impl Watchdog {
         }
     }
 }
+//@ State.sent pending_request

@@ -85,10 +85,10 @@ fn pseudocode_defines_every_operation() {
 
 #[test]
 fn read_write_lock_selects_commands_by_mode() {
-    let line = |mode, plain: &str| {
+    let line = |mode, exclusive_as: &str| {
         let spec = find("redisson-read-write").expect("the lock is built in");
         let mut params = spec.default_params("lock".into(), vec![NodeId(0)]);
-        params.extra.insert("exclusive_as".into(), Value::Keyword(plain.into()));
+        params.extra.insert("exclusive_as".into(), Value::Keyword(exclusive_as.into()));
         let config = Config::new(Flavor::ReadWrite, &params, Identity { mode, ..Identity::new("A") });
         let line = |operation| {
             config.command(operation, &RequestContext::default()).expect("the pseudocode defines this operation").0.line
@@ -152,13 +152,13 @@ fn waiter_leaves_the_queue_at_its_deadline() {
         0s to 0: EVAL 3 lock redisson_lock_queue:{lock} redisson_lock_timeout:{lock} 30000 A:1 300000 0
         2s to 0: UNSUBSCRIBE redisson_lock__channel:{lock}:A:1
         2s to 0: EVAL 2 redisson_lock_queue:{lock} redisson_lock_timeout:{lock} A:1 300000
-        2s Refused { why: Held }
+        2s AcquireFailed { reason: Held }
     "#]]);
     assert_eq!(harness.until, None);
     let mut no_wait = new_harness("redisson", &[]);
     no_wait.handle(Input::Acquire { wait: Some(Span::ZERO) }).reply(HELD);
     assert!(
-        no_wait.log.ends_with("Refused { why: Held }\n"),
+        no_wait.log.ends_with("AcquireFailed { reason: Held }\n"),
         "expected one attempt and no subscription: {}",
         no_wait.log
     );
@@ -181,10 +181,10 @@ fn watchdog_stops_after_the_outermost_release() {
         0s to 0: EVAL 1 lock 30000 A:1
         0s Reentered { count: 2 }
         10s to 0: EVAL 1 lock A:1 30000
-        10s Extended { valid_for: Some(Span(30000000)) }
+        10s Renewed { valid_for: Some(Span(30000000)) }
         10s Releasing
         10s to 0: EVAL 3 lock redisson_lock__channel:{lock} redisson_unlock_latch:{lock}:A-1 A:1 30000 0
-        10s Descended { count: 1 }
+        10s ReleasedNested { count: 1 }
         10s Releasing
         10s to 0: EVAL 3 lock redisson_lock__channel:{lock} redisson_unlock_latch:{lock}:A-2 A:1 30000 0
         10s Released
@@ -196,12 +196,12 @@ fn watchdog_stops_on_a_lost_lock_but_retries_after_a_timeout() {
     let mut lost = new_harness("redisson", &[]);
     lost.acquire(None).reply(Reply::Nil).fire_next_timer().reply(Reply::Integer(0));
     assert_eq!(lost.until, None);
-    assert!(lost.log.ends_with("ExtendFailed { why: NotHolder }\n"), "{}", lost.log);
+    assert!(lost.log.ends_with("RenewFailed { reason: NotHolder }\n"), "{}", lost.log);
     let mut late = new_harness("redisson", &[]);
     late.acquire(None).reply(Reply::Nil).fire_next_timer().fire_next_timer();
     assert_eq!((late.now, late.until), (13_000_000, Some(20_000_000)), "times out after 3 s, retries at 20 s");
     assert!(
-        late.log.contains("13s cancels ") && late.log.ends_with("13s ExtendFailed { why: TimedOut }\n"),
+        late.log.contains("13s cancels ") && late.log.ends_with("13s RenewFailed { reason: TimedOut }\n"),
         "{}",
         late.log
     );
@@ -245,7 +245,7 @@ fn unacknowledged_acquire_fails_after_four_attempts() {
         harness.replies(&[Reply::Nil, Reply::Integer(0), Reply::Integer(1)]).fire_next_timer();
     }
     harness.replies(&[Reply::Nil, Reply::Integer(0), Reply::Integer(1)]);
-    assert!(harness.log.ends_with("3s Refused { why: TimedOut }\n"), "{}", harness.log);
+    assert!(harness.log.ends_with("3s AcquireFailed { reason: TimedOut }\n"), "{}", harness.log);
     let mut confirmed = new_harness("redisson", &[("wait_replicas", Value::Integer(2))]);
     confirmed.acquire(None).replies(&[Reply::Nil, Reply::Integer(1)]);
     assert!(confirmed.log.contains("WAIT 2 1000\n0s Acquired"), "one of two is enough: {}", confirmed.log);
@@ -259,7 +259,7 @@ fn timed_out_acquire_is_resent_only_if_configured() {
     let mut refused = new_harness("redisson", &[]);
     refused.acquire(None).fire_next_timer();
     assert!(
-        refused.log.contains("3s cancels ") && refused.log.ends_with("3s Refused { why: TimedOut }\n"),
+        refused.log.contains("3s cancels ") && refused.log.ends_with("3s AcquireFailed { reason: TimedOut }\n"),
         "{}",
         refused.log
     );
@@ -269,7 +269,7 @@ fn timed_out_acquire_is_resent_only_if_configured() {
 fn script_result_becomes_the_fencing_token() {
     let mut harness = new_harness("redisson-fenced", &[]);
     harness.acquire(None).reply(Reply::Array(vec![Reply::Integer(34)]));
-    assert!(harness.log.contains("Acquired { token: Some(Number(34))"), "{}", harness.log);
+    assert!(harness.log.contains("Acquired { token: Some(Fencing(34))"), "{}", harness.log);
 }
 
 #[test]
@@ -289,7 +289,7 @@ fn multi_lock_acquires_in_order_and_rolls_back_on_failure() {
         0s to 0: EVAL 1 lock:2 30000 A:1
         1s to 0: UNSUBSCRIBE redisson_lock__channel:{lock:2}
         1s to 0: EVAL 2 lock:1 redisson_lock__channel:{lock:1} A:1 30000
-        1s Refused { why: Held }
+        1s AcquireFailed { reason: Held }
     "#]]);
     assert_eq!(harness.until, None);
 }
@@ -318,7 +318,7 @@ fn failed_reentry_preserves_the_outer_hold() {
     let mut harness = new_harness("redisson-multi", &[("children", Value::Integer(2))]);
     harness.acquire(None).replies(&[Reply::Nil, Reply::Nil]);
     harness.handle(Input::Acquire { wait: Some(Span::ZERO) }).replies(&[Reply::Nil, HELD, Reply::Integer(0)]);
-    assert!(harness.log.ends_with("Refused { why: Held }\n"), "{}", harness.log);
+    assert!(harness.log.ends_with("AcquireFailed { reason: Held }\n"), "{}", harness.log);
     harness.log.clear();
     harness.release().replies(&[Reply::Integer(1), Reply::Integer(1)]);
     assert!(harness.log.ends_with("Released\n"), "the outer hold must survive: {}", harness.log);
@@ -378,3 +378,4 @@ fn restarted_client_has_a_new_owner_id() {
         0s to 0: EVAL 1 lock 30000 A-1:1
     "#]]);
 }
+//@ Harness.message publish, messages pub_sub, short minority, late timed_out

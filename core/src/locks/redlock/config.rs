@@ -244,3 +244,4 @@ impl Config {
 fn percent_of(ttl: Span, percent: i64) -> Span {
     Span(ttl.micros() / 100 * u64::try_from(percent).unwrap_or(0))
 }
+//@ vote.source_line code, Config.nodes node_count, RELEASE RELEASE_SCRIPT, EXTEND EXTEND_SCRIPT, RECREATE RECREATE_SCRIPT

@@ -231,7 +231,7 @@ impl Redlock {
             let (phase, code, command) =
                 (round.operation.phase(), round.operation.source_line(), round.command.clone());
             let request = self.outbox.send(node, phase, code, command);
-            round.pending.push(PendingRequest { request, node, at: now.monotonic });
+            round.pending.push(PendingRequest { request, node, sent_at: now.monotonic });
         }
     }
 

@@ -34,7 +34,7 @@ pub(super) struct PendingRequest {
     pub request: LockRequest,
     pub node: NodeId,
     /// When the request was sent, on the client's monotonic clock.
-    pub at: i64,
+    pub sent_at: i64,
 }
 
 impl QuorumRound {
@@ -67,7 +67,7 @@ impl QuorumRound {
 
     /// Counts timed-out requests as unknown votes and returns their IDs.
     pub fn expire_requests(&mut self, now: i64, timeout: Span) -> Vec<LockRequest> {
-        let has_timed_out = |pending: &PendingRequest| add_span(pending.at, timeout) <= now;
+        let has_timed_out = |pending: &PendingRequest| add_span(pending.sent_at, timeout) <= now;
         let requests: Vec<LockRequest> =
             self.pending.iter().filter(|pending| has_timed_out(pending)).map(|pending| pending.request).collect();
         for request in &requests {
@@ -116,7 +116,7 @@ impl QuorumRound {
 
     /// Returns the earliest deadline of any pending request.
     pub fn timeout_at(&self, timeout: Option<Span>) -> Option<i64> {
-        let sent = self.pending.iter().map(|pending| pending.at).min()?;
+        let sent = self.pending.iter().map(|pending| pending.sent_at).min()?;
         timeout.map(|timeout| add_span(sent, timeout))
     }
 
@@ -136,8 +136,9 @@ impl QuorumRound {
         (operation, number, nodes, sent_count).hash(hasher);
         (granted, against, unknown, first_error).hash(hasher);
         pending.len().hash(hasher);
-        for PendingRequest { request, node, at } in pending {
-            (requests - request.0, node, at - now).hash(hasher);
+        for PendingRequest { request, node, sent_at } in pending {
+            (requests - request.0, node, sent_at - now).hash(hasher);
         }
     }
 }
+//@ QuorumRound.count add_vote, sent earliest

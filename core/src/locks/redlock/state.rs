@@ -33,8 +33,8 @@ pub(super) struct Attempt {
     pub number: u32,
     /// The latest time at which a retry may start.
     pub deadline: Option<i64>,
-    /// The start of the validity period, on the configured clock. Cleared between attempts, unless `counted_from =
-    /// first-try`.
+    /// The start of the validity period, on the configured clock. Cleared between attempts, unless
+    /// `counted_from = first-try`.
     pub started_at: Option<i64>,
     /// The retry delay if this attempt fails.
     pub delay: Span,

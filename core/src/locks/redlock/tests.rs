@@ -32,7 +32,7 @@ fn acquires_with_a_quorum_and_remaining_validity() {
         0s #2 to 2: SET
         0s #3 to 3: SET
         0s #4 to 4: SET
-        3ms Checked
+        3ms ValidityChecked
         3ms Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(9895000)) }
         3ms Releasing
         3ms #5 to 0: EVAL
@@ -75,7 +75,7 @@ fn failed_attempt_is_released_on_all_nodes_before_retrying() {
         101ms #18 to 3: EVAL
         101ms #19 to 4: EVAL
         101ms chooses Jitter of 8
-        101ms Refused { why: Held }
+        101ms AcquireFailed { reason: Held }
     "#]]);
 }
 
@@ -84,7 +84,7 @@ fn unreachable_majority_is_reported_as_no_quorum() {
     let mut harness = new_harness(|_| {});
     harness.acquire(Some(Span::ZERO)).disconnect_from([0, 1, 2]).reply_from([3, 4], &Reply::ok());
     harness.disconnect_from([0, 1, 2]).reply_from([3, 4], &Reply::Integer(1));
-    assert!(harness.log.ends_with("Refused { why: NoQuorum }\n"), "{}", harness.log);
+    assert!(harness.log.ends_with("AcquireFailed { reason: NoQuorum }\n"), "{}", harness.log);
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn parallel_requests_time_out_together() {
     harness.assert_log(expect![[r#"
         50ms cancels #3 to 3: SET
         50ms cancels #4 to 4: SET
-        50ms Checked
+        50ms ValidityChecked
         50ms Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(9848000)) }
     "#]]);
 }
@@ -111,7 +111,7 @@ fn unresponsive_node_delays_sequential_requests() {
         50ms #2 to 2: SET
         50ms #3 to 3: SET
         50ms #4 to 4: SET
-        50ms Checked
+        50ms ValidityChecked
         50ms Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(9848000)) }
     "#]]);
 }
@@ -131,7 +131,10 @@ fn validity_check_detects_an_earlier_pause() {
     // Simulate a pause: the replies arrived in time but are processed late, before any timer fires.
     harness.now = 15_000_000;
     harness.reply_from([0, 1, 2, 3, 4], &Reply::ok()).reply_from([0, 1, 2, 3, 4], &Reply::Integer(0));
-    assert!(harness.log.contains("15s Checked\n") && harness.log.ends_with("15s Refused { why: Expired }\n"));
+    assert!(
+        harness.log.contains("15s ValidityChecked\n")
+            && harness.log.ends_with("15s AcquireFailed { reason: Expired }\n")
+    );
     assert!(!harness.log.contains("Acquired"));
 }
 
@@ -151,7 +154,7 @@ fn skipping_the_validity_check_returns_an_expired_lock() {
     harness.now = 15_000_000;
     harness.reply_from([0, 1, 2, 3, 4], &Reply::ok());
     assert!(harness.log.ends_with("Acquired { token: Some(Opaque(\"A-1\")), valid_for: Some(Span(0)) }\n"));
-    assert!(!harness.log.contains("Checked"));
+    assert!(!harness.log.contains("ValidityChecked"));
 }
 
 #[test]
@@ -177,8 +180,8 @@ fn release_without_a_quorum_reports_the_reason() {
         harness.log.lines().last().expect("the line exists").to_owned()
     };
     assert_eq!(release(3, 0), "0s Released");
-    assert_eq!(release(2, 3), "0s ReleaseFailed { why: NotHolder }");
-    assert_eq!(release(2, 0), "0s ReleaseFailed { why: NoQuorum }");
+    assert_eq!(release(2, 3), "0s ReleaseFailed { reason: NotHolder }");
+    assert_eq!(release(2, 0), "0s ReleaseFailed { reason: NoQuorum }");
 }
 
 #[test]
@@ -194,13 +197,13 @@ fn check_queries_all_nodes_and_needs_a_quorum() {
         0s #7 to 2: GET
         0s #8 to 3: GET
         0s #9 to 4: GET
-        0s Looked { mine: true }
+        0s OwnershipChecked { is_owner: true }
         0s #10 to 0: GET
         0s #11 to 1: GET
         0s #12 to 2: GET
         0s #13 to 3: GET
         0s #14 to 4: GET
-        0s Looked { mine: false }
+        0s OwnershipChecked { is_owner: false }
         0s #15 to 0: GET
         0s #16 to 1: GET
         0s #17 to 2: GET
@@ -278,7 +281,7 @@ fn config_fallbacks_match_the_declared_defaults() {
 
 #[test]
 fn round_can_complete_before_all_nodes_reply() {
-    for (replies, expected) in [(Reply::ok(), "Acquired"), (Reply::Nil, "Refused { why: Held }")] {
+    for (replies, expected) in [(Reply::ok(), "Acquired"), (Reply::Nil, "AcquireFailed { reason: Held }")] {
         let mut harness = new_harness(set("decided_by", Value::Keyword("quorum".into())));
         harness.acquire(Some(Span::ZERO)).reply_from([0, 1], &replies);
         assert!(!harness.log.contains(expected));
@@ -294,7 +297,7 @@ fn round_can_complete_before_all_nodes_reply() {
 
 #[test]
 fn quorum_of_responding_nodes_accepts_a_minority() {
-    for (keyword, expected) in [("configured", "Refused { why: NoQuorum }"), ("answering", "Acquired")] {
+    for (keyword, expected) in [("configured", "AcquireFailed { reason: NoQuorum }"), ("answering", "Acquired")] {
         let mut harness = new_harness(set("quorum", Value::Keyword(keyword.into())));
         harness.acquire(Some(Span::ZERO)).reply_from([0, 1], &Reply::ok()).disconnect_from([2, 3, 4]);
         harness.advance_to(60);
@@ -306,7 +309,11 @@ fn quorum_of_responding_nodes_accepts_a_minority() {
 fn fatal_node_error_fails_the_attempt_without_cleanup() {
     let mut harness = new_harness(set("errors", Value::Keyword("fatal".into())));
     harness.acquire(None).reply_from([0, 1, 2, 3], &Reply::ok()).disconnect_from([4]);
-    assert!(harness.log.ends_with("0s Checked\n0s Refused { why: Disconnected }\n"), "{}", harness.log);
+    assert!(
+        harness.log.ends_with("0s ValidityChecked\n0s AcquireFailed { reason: Disconnected }\n"),
+        "{}",
+        harness.log
+    );
     assert!(harness.in_flight.is_empty(), "{:?}", harness.in_flight);
 }
 
@@ -322,7 +329,7 @@ fn clean_up_policy_selects_the_nodes_to_release() {
         harness.reply_from(between.clone(), &Reply::Integer(1)).advance_to(100).reply_from(0..5, &Reply::Nil);
         let at_the_end: Vec<u8> = harness.in_flight.iter().map(|sent| sent.to.0).collect();
         harness.reply_from(at_the_end.clone(), &Reply::Integer(1));
-        assert!(harness.log.ends_with("Refused { why: Held }\n"), "{keyword}: {}", harness.log);
+        assert!(harness.log.ends_with("AcquireFailed { reason: Held }\n"), "{keyword}: {}", harness.log);
         (between, at_the_end)
     };
     let all = || vec![0, 1, 2, 3, 4];
@@ -364,14 +371,14 @@ fn renewing(not_renewed: &'static str) -> Harness {
 fn renewal_needs_a_quorum_and_remaining_validity() {
     let mut harness = renewing("retry");
     harness.advance_to(5_000).reply_from(0..3, &Reply::Integer(1)).reply_from(3..5, &Reply::Integer(0));
-    assert!(harness.log.ends_with("5s Extended { valid_for: Some(Span(9898000)) }\n"), "{}", harness.log);
+    assert!(harness.log.ends_with("5s Renewed { valid_for: Some(Span(9898000)) }\n"), "{}", harness.log);
     harness.advance_to(10_000).reply_from(0..2, &Reply::Integer(1)).disconnect_from(2..5);
-    assert!(harness.log.ends_with("10s ExtendFailed { why: NoQuorum }\n"), "{}", harness.log);
+    assert!(harness.log.ends_with("10s RenewFailed { reason: NoQuorum }\n"), "{}", harness.log);
     harness.advance_to(15_000);
     // Simulate a pause: the replies arrived in time but are processed late, before any timer fires.
     harness.now = 25_000_000;
     harness.reply_from(0..5, &Reply::Integer(1));
-    assert!(harness.log.ends_with("25s ExtendFailed { why: Expired }\n"), "{}", harness.log);
+    assert!(harness.log.ends_with("25s RenewFailed { reason: Expired }\n"), "{}", harness.log);
 }
 
 #[test]
@@ -390,10 +397,10 @@ fn failed_renewal_follows_the_configured_policy() {
         harness.log.lines().filter(|line| !line.contains('#')).collect::<Vec<_>>().join("; ")
     };
     expect![[r#"
-        5s ExtendFailed { why: NotHolder }; 10s ExtendFailed { why: NotHolder }; 15s ExtendFailed { why: NotHolder }
+        5s RenewFailed { reason: NotHolder }; 10s RenewFailed { reason: NotHolder }; 15s RenewFailed { reason: NotHolder }
         5s Lost
         5s Lost
-        5s ExtendFailed { why: NoQuorum }; 9.898s Lost"#]]
+        5s RenewFailed { reason: NoQuorum }; 9.898s Lost"#]]
     .assert_eq(
         &[fails("retry", true), fails("lost", false), fails("lost-at-the-end", true), fails("lost-at-the-end", false)]
             .join("\n"),
@@ -417,3 +424,4 @@ fn release_never_fails_if_replies_are_ignored() {
     harness.acquire(None).reply_from(0..5, &Reply::ok()).release().reply_from(0..5, &Reply::Integer(0));
     assert!(harness.log.ends_with("0s Released\n"), "{}", harness.log);
 }
+//@ replies reply, freed released, bare implicit, full explicit

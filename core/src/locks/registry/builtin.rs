@@ -2,7 +2,6 @@
 
 use super::libraries::LIBRARIES;
 use crate::history::Guarantees;
-use crate::i18n::Text;
 use crate::locks::explanation::explanation;
 use crate::locks::{LockSpec, consul, etcd, kubernetes, redisson, redlock, zookeeper};
 
@@ -36,8 +35,7 @@ struct BuiltInLock {
 impl BuiltInLock {
     fn spec(&self) -> LockSpec {
         let spec = LockSpec::from_definition(self.name, self.source).expect("built-in definitions are valid");
-        let text = |[en, zh]: [&str; 2]| Text::new(en, zh);
-        LockSpec { aliases: self.aliases, summary: text(self.summary), explanation: text(self.explanation), ..spec }
+        LockSpec { aliases: self.aliases, summary: self.summary.into(), explanation: self.explanation.into(), ..spec }
     }
 }
 
@@ -229,8 +227,9 @@ const DATABASE_LOCKS: &[BuiltInLock] = &[
         source: include_str!("definitions/lease-row.lock"),
         summary: [
             "A conditional UPDATE of a row's lock_until column, using the database clock (ShedLock with usingDbTime).",
-            "带 lock_until 的一行，用条件 UPDATE 抢占，按数据库的时钟判断，即 ShedLock 的 usingDbTime 用法。",
+            "用条件 UPDATE 更新行的 lock_until 列，以数据库时钟为准（即 ShedLock 的 usingDbTime）。",
         ],
         explanation: explanation!("lease-row"),
     },
 ];
+//@ library preset

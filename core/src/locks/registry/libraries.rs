@@ -79,7 +79,7 @@ pub(super) const LIBRARIES: &[Preset] = &[
         settings: &[],
         summary: [
             "bsm/redislock: the caller owns the lock if the stored value starts with its token.",
-            "bsm/redislock：只要键里的值以调用者的令牌开头，就当作是自己的锁。",
+            "bsm/redislock：只要存储的值以调用者的令牌开头，即视为调用者持有锁。",
         ],
         explanation: explanation!("bsm-redislock"),
     },
@@ -177,7 +177,7 @@ pub(super) const LIBRARIES: &[Preset] = &[
         settings: &[("ttl", "8s"), ("retry", "50ms"), ("jitter", "200ms"), ("timeout", "400ms"), ("drift_base", "0ms")],
         summary: [
             "redsync: waits for all nodes, allows 1% for clock drift and never retries nodes missing from its quorum.",
-            "redsync：等所有节点的回复，漂移只扣 1%；刚好过半之后不会再补齐其余节点。",
+            "redsync：等待所有节点回复，时钟漂移余量为 1%，达到多数派后不再重试其余节点。",
         ],
         explanation: explanation!("redsync"),
     },
@@ -223,3 +223,4 @@ pub(super) const LIBRARIES: &[Preset] = &[
         explanation: explanation!("medallion"),
     },
 ];
+//@ LIBRARIES PRESETS

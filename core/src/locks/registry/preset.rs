@@ -47,8 +47,7 @@ impl Preset {
             self.source.map_or_else(|| base.clone(), |source| LockSpec { defaults: base.defaults, ..parse(source) });
         spec.name = self.name.into();
         (spec.aliases, spec.category) = (self.aliases, LockCategory::Preset);
-        let text = |[en, zh]: [&str; 2]| Text::new(en, zh);
-        (spec.summary, spec.explanation) = (text(self.summary), text(self.explanation));
+        (spec.summary, spec.explanation) = (self.summary.into(), self.explanation.into());
         for (name, value) in self.settings {
             override_default(&mut spec, name, value);
         }

@@ -127,3 +127,4 @@ fn presets_only_override_the_token_format_with_per_client() {
             .all(|(name, value)| { *name != "token" || *value == "per-client" })
     );
 }
+//@ difference setting

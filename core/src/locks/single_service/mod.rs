@@ -263,3 +263,4 @@ impl<P: Protocol> Hash for ServiceClient<P> {
         self.hash_state(LocalTime::default(), hasher);
     }
 }
+//@ next_deadline.state foreground

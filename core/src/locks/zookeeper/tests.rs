@@ -38,7 +38,7 @@ fn the_lowest_number_holds_the_lock_and_its_czxid_is_the_token() {
         0s connect 10000
         0s create -s -e lock/A-1- A @1
         0s ls lock @1
-        0s Acquired { token: Some(Number(9)), valid_for: Some(Span(10000000)) }
+        0s Acquired { token: Some(Fencing(9)), valid_for: Some(Span(10000000)) }
         0s Releasing
         0s delete lock/A-1-0000000003 @1
         0s close @1
@@ -61,7 +61,7 @@ fn waiter_watches_its_predecessor_and_relists_after_deletion() {
         0s ls lock @1
         0s exists -w lock/C-1-0000000001 @1
         0s ls lock @1
-        0s Acquired { token: Some(Number(9)), valid_for: Some(Span(10000000)) }
+        0s Acquired { token: Some(Fencing(9)), valid_for: Some(Span(10000000)) }
     "#]]);
 }
 
@@ -76,7 +76,7 @@ fn znode_is_found_by_prefix_after_a_lost_reply() {
         0s create -s -e lock/A-1- A @1
         100ms ls lock @1
         200ms exists lock/A-1-0000000003 @1
-        200ms Acquired { token: Some(Number(9)), valid_for: Some(Span(10000000)) }
+        200ms Acquired { token: Some(Fencing(9)), valid_for: Some(Span(10000000)) }
     "#]]);
 }
 
@@ -110,7 +110,7 @@ fn lost_state_is_reported_long_after_session_expiry() {
     harness.advance_to(3_500).reply_to("ping", Reply::Status("PONG".into())).advance_to(30_000);
     harness.assert_log(expect![[r#"
         3.333333s ping @1
-        3.5s Extended { valid_for: Some(Span(10000000)) }
+        3.5s Renewed { valid_for: Some(Span(10000000)) }
         6.666666s ping @1
         9.999999s ping @1
         13.333332s ping @1
@@ -138,7 +138,7 @@ fn session_expiry_loses_the_lock() {
         13s Releasing
         13s delete lock/A-1-0000000003 @1
         13s close @1
-        13s ReleaseFailed { why: Expired }
+        13s ReleaseFailed { reason: Expired }
     "#]]);
 }
 
@@ -157,7 +157,7 @@ fn nested_acquire_sends_no_requests() {
         0s Acquiring
         0s Reentered { count: 2 }
         0s Releasing
-        0s Descended { count: 1 }
+        0s ReleasedNested { count: 1 }
         0s Releasing
         0s delete lock/A-1-0000000003 @1
     "#]]);
@@ -175,7 +175,7 @@ fn waiter_leaves_the_queue_at_its_deadline() {
     harness.assert_log(expect![[r#"
         500ms cancels exists -w lock/B-1-0000000002 @1
         500ms close @1
-        500ms Refused { why: Held }
+        500ms AcquireFailed { reason: Held }
     "#]]);
 }
 

@@ -23,12 +23,12 @@ pub struct Attempt {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AttemptError {
     /// More faults of a class than the level allows.
-    #[error("{placed} {} faults used, but only {allowed} allowed", class.name())]
+    #[error("{used} {} faults used, but only {allowed} allowed", class.name())]
     TooMany {
         /// The fault class.
         class: FaultClass,
         /// The number of faults in the attempt.
-        placed: u8,
+        used: u8,
         /// The level's limit.
         allowed: u8,
     },
@@ -46,11 +46,11 @@ impl Level {
     /// # Errors
     /// Fails if the faults exceed the level's budget or do not apply to its lock.
     pub fn attempt(&self, attempt: &Scenario) -> Result<Attempt, AttemptError> {
-        let (budget, spent) = (self.budget(), scenario_budget(attempt)?);
-        for (class, placed) in spent.iter() {
+        let (budget, usage) = (self.budget(), scenario_budget(attempt)?);
+        for (class, used) in usage.iter() {
             let allowed = budget.count(class);
-            if placed > allowed {
-                return Err(AttemptError::TooMany { class, placed, allowed });
+            if used > allowed {
+                return Err(AttemptError::TooMany { class, used, allowed });
             }
         }
         let scenario = Scenario { faults: attempt.faults.clone(), ..self.scenario() };
@@ -59,3 +59,4 @@ impl Level {
         Ok(Attempt { faults: scenario.faults.len(), violates_goal, history: run.history })
     }
 }
+//@ TooMany OverBudget

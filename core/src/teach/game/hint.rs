@@ -15,17 +15,17 @@ impl Level {
     /// Returns hints in increasing detail, ending with the solution. `plan` must be the plan that was searched.
     pub fn hints(&self, attack: &Counterexample, plan: &Plan) -> Vec<Hint> {
         let mut hints = Vec::new();
-        let kinds: Vec<&str> =
+        let classes: Vec<&str> =
             attack.faults.iter().filter_map(|fault| fault_class(fault, false)).map(|class| class.name()).collect();
-        if kinds.is_empty() {
-            hints.push(tr!("No fault is needed.", "什么故障都不需要。"));
+        if classes.is_empty() {
+            hints.push(tr!("No fault is needed.", "不需要注入故障。"));
         } else {
-            let count = kinds.len() as u64;
+            let count = classes.len() as u64;
             hints.push(tr!(
-                "The simplest attack takes {count} fault(s): {kinds}.",
-                "最简单的攻击需要 {count} 个故障：{kinds}。",
+                "The minimal counterexample needs {count} fault(s): {classes}.",
+                "最小反例需要 {count} 个故障：{classes}。",
                 count,
-                kinds = Text::list(&kinds)
+                classes = Text::list(&classes)
             ));
         }
         let targets: Vec<&str> = attack.faults.iter().filter_map(|fault| target(fault, plan)).collect();
@@ -56,3 +56,4 @@ fn target<'p>(fault: &Fault, plan: &'p Plan) -> Option<&'p str> {
         Machine::Resource => Some("resource"),
     }
 }
+//@ attack counterexample

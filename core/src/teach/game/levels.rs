@@ -98,10 +98,10 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         name: "wait",
-        title: ["A replica has confirmed", "有副本确认了"],
+        title: ["Waiting for a replica", "等待副本确认"],
         description: [
             "A waits until one of two replicas has the key. One of them is slow.",
-            "A 会等到两个副本之一拿到键。其中一个很慢。",
+            "A 等待两个副本之一确认写入，其中一个副本延迟很高。",
         ],
         lock: "wait",
         servers: "redis    = \"replicated\"\nreplicas = 2\nlag      = [\"50ms\", \"5s\"]",
@@ -126,8 +126,8 @@ pub const LEVELS: &[Level] = &[
         name: "redlock-servers",
         title: ["Server faults only", "只允许服务器故障"],
         description: [
-            "The same three nodes. You may restart one without its data and move one clock.",
-            "还是那三个节点。你可以让一个节点丢数据重启，再拨动一个时钟。",
+            "The same three nodes. You may restart one without its data and make one clock jump.",
+            "同样的三个节点。你可以让一个节点重启并丢失数据，再制造一次时钟跳变。",
         ],
         lock: "redlock",
         servers: THREE_NODES,

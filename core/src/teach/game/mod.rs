@@ -43,12 +43,12 @@ impl Level {
 
     /// Returns the display title.
     pub fn title(&self) -> Text {
-        Text::new(self.title[0], self.title[1])
+        self.title.into()
     }
 
     /// Returns the instructions for the player.
     pub fn description(&self) -> Text {
-        Text::new(self.description[0], self.description[1])
+        self.description.into()
     }
 
     /// Returns the property that the player must violate.
@@ -56,7 +56,7 @@ impl Level {
         self.goal
     }
 
-    /// Returns the lock under attack.
+    /// Returns the lock that the player must break.
     pub fn lock(&self) -> &'static LockSpec {
         locks::find(self.lock).expect("every level uses a built-in lock")
     }

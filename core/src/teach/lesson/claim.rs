@@ -25,7 +25,7 @@ enum Statement {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClaimError {
     /// A statement starts with an unknown keyword.
-    #[error("a claim begins with broken, holds, happens or never, not with \"{0}\"")]
+    #[error("expected broken, holds, happens or never, found \"{0}\"")]
     UnknownKeyword(String),
     /// The property, client or event name is unknown.
     #[error(transparent)]

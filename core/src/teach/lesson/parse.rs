@@ -7,25 +7,25 @@ use crate::i18n::Language;
 
 /// An error in a lesson file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("line {line}: {problem}")]
+#[error("line {line}: {kind}")]
 pub struct LessonError {
     /// The 1-based line number.
     pub line: usize,
     /// The kind of error.
-    pub problem: Problem,
+    pub kind: Problem,
 }
 
 /// The kinds of [`LessonError`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
     /// The title is missing.
-    #[error("a lesson begins with its title, `# ...`")]
+    #[error("expected a title: `# ...`")]
     NoTitle,
     /// A heading is missing or in the wrong place.
     #[error("expected the heading \"## {0}\"")]
     Heading(&'static str),
     /// An answer has no claim.
-    #[error("an answer ends in its claim, in a comment: `<!-- broken no-stale-write -->`")]
+    #[error("expected a claim after the answer, such as `<!-- broken no-stale-write -->`")]
     NoClaim,
     /// A claim is invalid.
     #[error(transparent)]
@@ -34,7 +34,7 @@ pub enum Problem {
     #[error("expected at least two answers")]
     TooFewAnswers,
     /// A run is missing.
-    #[error("a console block with `locklab run SCENARIO --lock LOCK` is expected here")]
+    #[error("expected a console block with `locklab run SCENARIO --lock LOCK`")]
     NoRun,
 }
 
@@ -54,14 +54,14 @@ impl Lesson {
     pub fn parse(text: &str, language: Language) -> Result<Lesson, LessonError> {
         let blocks = blocks(text);
         let [title @ Block { tag: Tag::Heading { level: HeadingLevel::H1, .. }, .. }, body @ ..] = &blocks[..] else {
-            return Err(LessonError { line: 1, problem: Problem::NoTitle });
+            return Err(LessonError { line: 1, kind: Problem::NoTitle });
         };
         let mut rest = body;
         let [introduction, question, answers, reveal, variation, key_points] = headings(language).map(|heading| {
             let end = rest.iter().position(|block| matches!(block.tag, Tag::Heading { level: HeadingLevel::H2, .. }));
             let end_line = end.map_or(text.lines().count() + 1, |end| rest[end].line);
             let end = end.filter(|end| rest[*end].content() == heading);
-            let end = end.ok_or(LessonError { line: end_line, problem: Problem::Heading(heading) })?;
+            let end = end.ok_or(LessonError { line: end_line, kind: Problem::Heading(heading) })?;
             let section = Section { blocks: &rest[..end], end_line };
             rest = &rest[end + 1..];
             Ok(section)
@@ -128,7 +128,7 @@ impl Section<'_> {
 
     fn answers(&self) -> Result<Vec<Answer>, LessonError> {
         let answers = self.items().map(|item| {
-            let error = |problem| LessonError { line: item.line, problem };
+            let error = |kind| LessonError { line: item.line, kind };
             let parts = item.content().strip_suffix("-->").and_then(|content| content.split_once("<!--"));
             let (text, claim) = parts.ok_or_else(|| error(Problem::NoClaim))?;
             let claim = Claim::parse(claim).map_err(|cause| error(cause.into()))?;
@@ -136,7 +136,7 @@ impl Section<'_> {
         });
         let answers: Vec<Answer> = answers.collect::<Result<_, _>>()?;
         if answers.len() < 2 {
-            return Err(LessonError { line: self.end_line, problem: Problem::TooFewAnswers });
+            return Err(LessonError { line: self.end_line, kind: Problem::TooFewAnswers });
         }
         Ok(answers)
     }
@@ -144,7 +144,8 @@ impl Section<'_> {
     fn demo(&self) -> Result<Demo, LessonError> {
         let mut lines = self.blocks.iter().flat_map(|block| block.source.lines());
         let run = lines.find_map(|line| line.strip_prefix("locklab run ")?.split_once(" --lock "));
-        let (scenario, lock) = run.ok_or(LessonError { line: self.end_line, problem: Problem::NoRun })?;
+        let (scenario, lock) = run.ok_or(LessonError { line: self.end_line, kind: Problem::NoRun })?;
         Ok(Demo { scenario: scenario.trim().to_owned(), lock: lock.trim().to_owned(), text: prose(self.blocks) })
     }
 }
+//@ Problem LessonErrorKind, NoTitle MissingTitle, Problem.Heading MissingHeading, NoClaim MissingClaim, NoRun MissingRun

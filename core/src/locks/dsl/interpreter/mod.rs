@@ -446,7 +446,7 @@ impl Interpreter {
         let text = &self.program.definition.lines[usize::from(line)];
         let code = CodeLocation { section: text.section, line: text.number };
         let request = self.outbox.send(self.program.node(), phase, code, command);
-        PendingRequest { line, request, at: now }
+        PendingRequest { line, request, sent_at: now }
     }
 
     fn emit(&mut self, event: LockEvent) {
@@ -472,7 +472,7 @@ impl Interpreter {
     }
 
     fn timeout_at(&self, sent: &PendingRequest) -> Option<i64> {
-        self.program.params.timeout_at(sent.at)
+        self.program.params.timeout_at(sent.sent_at)
     }
 
     fn next_deadline(&self) -> Option<i64> {
@@ -525,3 +525,4 @@ impl Hash for Interpreter {
 mod option_tests;
 #[cfg(test)]
 mod tests;
+//@ send.text source_line, next_deadline.state foreground, valid_for.sent sent_at, on_acquire_response.fence is_fence, Interpreter.acquire_line run_acquire_line, Interpreter.rollback_line run_rollback_line, Interpreter.release_line run_release_line, Interpreter.check_line run_check_line, Interpreter.renew_line run_renew_line

@@ -24,7 +24,7 @@ fn reentrant_lock_is_freed_by_the_outermost_release() {
             0s #1 Acquire line 3: EVAL <script> 1 lock A 60000
             0s Reentered { count: 2 }
             0s Releasing
-            0s Descended { count: 1 }
+            0s ReleasedNested { count: 1 }
             0s Releasing
             0s #2 Release line 5: EVAL <script> 1 lock A
             0s Released
@@ -47,7 +47,7 @@ fn keep_alive_stops_renewing_an_expired_lease() {
             0s #0 Acquire line 3: SET lock A-1 NX PX 30000
             0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(30000000)) }
             15s #1 Renew line 7: SET lock A-1 XX PX 30000
-            15s Extended { valid_for: Some(Span(30000000)) }
-            1m ExtendFailed { why: Expired }
+            15s Renewed { valid_for: Some(Span(30000000)) }
+            1m RenewFailed { reason: Expired }
         "#]]);
 }

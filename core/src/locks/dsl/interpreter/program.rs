@@ -40,6 +40,7 @@ pub(super) enum Response<'a> {
 /// The values of the placeholders that vary between acquisitions.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Bindings<'a> {
+    /// The acquisition's sequence number, which determines its owner token.
     pub number: u32,
     pub variables: Option<&'a [Reply]>,
     /// The client's wall clock in milliseconds.
@@ -218,7 +219,7 @@ fn format_value(value: &Value, unit: Unit) -> String {
         (Value::Span(span), Unit::Seconds) => whole_seconds(*span).to_string(),
         (Value::Span(span), _) => span.as_millis().to_string(),
         (Value::Integer(number), _) => number.to_string(),
-        (Value::Keyword(argument), _) => argument.clone(),
+        (Value::Keyword(keyword), _) => keyword.clone(),
         (Value::Bool(on), _) => u8::from(*on).to_string(),
     }
 }
@@ -235,3 +236,4 @@ fn whole_millis(span: Span) -> Span {
         millis => Span::from_millis(millis),
     }
 }
+//@ new.timing declared, new.part divisor, matches.argument operand, render.argument template, render.plain literal, Bindings.now now_ms, Program.constant constant_args, new.constant constant_args

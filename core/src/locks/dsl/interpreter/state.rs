@@ -50,9 +50,10 @@ pub(super) enum AfterRollback {
 /// A request in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PendingRequest {
+    /// An index into the definition's lines.
     pub line: u16,
     pub request: LockRequest,
-    pub at: i64,
+    pub sent_at: i64,
 }
 
 /// The client's local record of a lock that it acquired.
@@ -214,10 +215,10 @@ impl Attempt {
 
 impl PendingRequest {
     fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
-        let PendingRequest { line, request, at } = self;
+        let PendingRequest { line, request, sent_at } = self;
         line.hash(hasher);
         (requests - request.0).hash(hasher);
-        (at - now).hash(hasher);
+        (sent_at - now).hash(hasher);
     }
 }
 
@@ -248,3 +249,4 @@ impl Renewal {
         }
     }
 }
+//@ AfterRollback.Refuse Fail, State.sent pending_request, Renewal.sent pending_request, bindings.now now_ms, command.wall now_ms

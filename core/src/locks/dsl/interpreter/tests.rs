@@ -102,7 +102,7 @@ fn v4_detects_a_lost_lock_on_release() {
         0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(10000000)) }
         11s Releasing
         11s #1 Release line 4: EVAL <script> 1 lock A-1
-        11s ReleaseFailed { why: NotHolder }
+        11s ReleaseFailed { reason: NotHolder }
     "#]]);
 }
 
@@ -116,7 +116,7 @@ fn get_then_del_skips_del_if_the_token_differs() {
         0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(10000000)) }
         0s Releasing
         0s #1 Release line 4: GET lock
-        0s ReleaseFailed { why: NotHolder }
+        0s ReleaseFailed { reason: NotHolder }
         0s Acquiring
         0s #2 Acquire line 2: SET lock A-2 NX PX 10000
         0s Acquired { token: Some(Opaque("A-2")), valid_for: Some(Span(10000000)) }
@@ -135,7 +135,7 @@ fn script_result_becomes_the_fencing_token() {
         0s Acquiring
         0s #0 Acquire line 2: EVAL <script> 2 lock lock:fence A-1 10000
         100ms #1 Acquire line 2: EVAL <script> 2 lock lock:fence A-1 10000
-        100ms Acquired { token: Some(Number(34)), valid_for: Some(Span(10000000)) }
+        100ms Acquired { token: Some(Fencing(34)), valid_for: Some(Span(10000000)) }
         100ms Releasing
         100ms #2 Release line 4: EVAL <script> 1 lock A-1
         100ms Released
@@ -146,7 +146,7 @@ fn script_result_becomes_the_fencing_token() {
 #[test]
 fn non_integer_fencing_token_fails_the_acquire() {
     let mut harness = harness_for_client(
-        LockSpec::from_definition("mine", "acquire:\n  fence = GET {key}\nrelease:\n  DEL {key}\n")
+        LockSpec::from_definition("custom", "acquire:\n  fence = GET {key}\nrelease:\n  DEL {key}\n")
             .expect("the definition is valid")
             .build(&params(find("fenced").expect("the lock is built in")), Identity::new("A")),
     );
@@ -154,7 +154,7 @@ fn non_integer_fencing_token_fails_the_acquire() {
         0s Acquiring
         0s #0 Acquire line 2: GET lock
         0s #1 Release line 4: DEL lock
-        0s Refused { why: Error("UNEXPECTED") }
+        0s AcquireFailed { reason: Error("UNEXPECTED") }
     "#]]);
 }
 
@@ -167,9 +167,9 @@ fn watchdog_renews_every_third_of_the_ttl_until_release() {
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
         0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(10000000)) }
         3.333s #1 Renew line 6: EVAL <script> 1 lock A-1 10000
-        3.333s Extended { valid_for: Some(Span(10000000)) }
+        3.333s Renewed { valid_for: Some(Span(10000000)) }
         6.666s #2 Renew line 6: EVAL <script> 1 lock A-1 10000
-        6.666s Extended { valid_for: Some(Span(10000000)) }
+        6.666s Renewed { valid_for: Some(Span(10000000)) }
         8s Releasing
         8s #3 Release line 4: EVAL <script> 1 lock A-1
         8s Released
@@ -188,7 +188,7 @@ fn watchdog_reports_a_lost_lock_once() {
         15s Lost
         1m Releasing
         1m #2 Release line 4: EVAL <script> 1 lock A-1
-        1m ReleaseFailed { why: NotHolder }
+        1m ReleaseFailed { reason: NotHolder }
     "#]]);
 }
 
@@ -202,7 +202,7 @@ fn only_the_corrected_watchdog_retries_after_an_error() {
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
         0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(10000000)) }
         3.333s #1 Renew line 6: EVAL <script> 1 lock A-1 10000
-        3.333s ExtendFailed { why: Error("LOADING") }
+        3.333s RenewFailed { reason: Error("LOADING") }
         6.666s #2 Renew line 6: EVAL <script> 1 lock A-1 10000
     "#]],
         ),
@@ -213,7 +213,7 @@ fn only_the_corrected_watchdog_retries_after_an_error() {
         0s #0 Acquire line 3: SET lock A-1 NX PX 10000
         0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(10000000)) }
         3.333s #1 Renew line 7: EVAL <script> 1 lock A-1 10000
-        3.333s ExtendFailed { why: Error("LOADING") }
+        3.333s RenewFailed { reason: Error("LOADING") }
     "#]],
         ),
     ] {
@@ -251,7 +251,7 @@ fn timed_out_acquire_is_rolled_back() {
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
         50ms cancels #0 Acquire line 2: SET lock A-1 NX PX 10000
         50ms #1 Release line 4: EVAL <script> 1 lock A-1
-        60ms Refused { why: TimedOut }
+        60ms AcquireFailed { reason: TimedOut }
     "#]]);
 }
 
@@ -262,7 +262,7 @@ fn disconnected_acquire_is_rolled_back() {
         0s Acquiring
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
         0s #1 Release line 4: EVAL <script> 1 lock A-1
-        0s Refused { why: Disconnected }
+        0s AcquireFailed { reason: Disconnected }
     "#]]);
 }
 
@@ -290,7 +290,7 @@ fn acquire_fails_if_the_next_retry_would_miss_the_deadline() {
         0s Acquiring
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
         100ms #1 Acquire line 2: SET lock A-1 NX PX 10000
-        100ms Refused { why: Held }
+        100ms AcquireFailed { reason: Held }
     "#]]);
 }
 
@@ -340,10 +340,10 @@ fn watchdog_stops_silently_after_max_renewals() {
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
         0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(10000000)) }
         3.333s #1 Renew line 6: EVAL <script> 1 lock A-1 10000
-        3.333s Extended { valid_for: Some(Span(10000000)) }
+        3.333s Renewed { valid_for: Some(Span(10000000)) }
         20s Releasing
         20s #2 Release line 4: EVAL <script> 1 lock A-1
-        20s ReleaseFailed { why: NotHolder }
+        20s ReleaseFailed { reason: NotHolder }
     "#]]);
 }
 
@@ -357,9 +357,9 @@ fn nested_acquire_competes_with_the_outer_hold() {
         0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(10000000)) }
         0s Acquiring
         0s #1 Acquire line 2: SET lock A-2 NX PX 10000
-        0s Refused { why: Held }
+        0s AcquireFailed { reason: Held }
         3.333s #2 Renew line 6: EVAL <script> 1 lock A-1 10000
-        3.333s Extended { valid_for: Some(Span(10000000)) }
+        3.333s Renewed { valid_for: Some(Span(10000000)) }
         3.333s Releasing
         3.333s #3 Release line 4: EVAL <script> 1 lock A-1
         3.333s Released
@@ -381,9 +381,9 @@ fn check_queries_the_server() {
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
         0s Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(10000000)) }
         0s #1 Check line 6: GET lock
-        0s Looked { mine: true }
+        0s OwnershipChecked { is_owner: true }
         0s #2 Check line 6: GET lock
-        0s Looked { mine: false }
+        0s OwnershipChecked { is_owner: false }
         0s #3 Check line 6: GET lock
         0s cancels #3 Check line 6: GET lock
         0s Releasing
@@ -403,7 +403,7 @@ release:
 check:
     GET {key}                        -> {token}: next, *: lost
 ";
-    let spec = LockSpec::from_definition("mine", text).expect("the definition is valid");
+    let spec = LockSpec::from_definition("custom", text).expect("the definition is valid");
     let mut harness = harness_for_client(spec.build(&params(&spec), Identity::new("A")));
     harness.acquire(None).reply(ok()).handle(Input::Check).reply(Reply::Nil);
     assert_eq!(harness.until, None);
@@ -420,7 +420,7 @@ release:
 script ping:
     return 1
 ";
-    let spec = LockSpec::from_definition("mine", text).expect("the definition is valid");
+    let spec = LockSpec::from_definition("custom", text).expect("the definition is valid");
     let mut harness = harness_for_client(spec.build(&params(&spec), Identity::new("A")));
     harness.acquire(None).reply(ok()).release().reply(int(1));
     harness.acquire(None).reply(ok()).release().reply(Reply::Error("NOSCRIPT gone".into())).reply(int(1));
@@ -542,3 +542,4 @@ fn re_arming_timer_stops_on_a_release_between_renewals() {
     assert_eq!(harness.until, None);
     assert!(!harness.log.contains("Lost"), "{}", harness.log);
 }
+//@ words args, word arg, short abbreviated, v1_retries_until_setnx_succeeds setnx_del_retries_until_setnx_succeeds, v2_sends_setnx_then_expire_in_seconds setnx_expire_sets_the_ttl_in_seconds, v4_detects_a_lost_lock_on_release token_lua_detects_a_lost_lock_on_release
