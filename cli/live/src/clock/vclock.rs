@@ -11,11 +11,11 @@
 use core::arch::asm;
 use core::ffi::{c_char, c_int, c_long, c_void};
 use core::ptr;
-use core::sync::atomic::{AtomicI64, AtomicPtr, ChoosingFirstNode};
+use core::sync::atomic::{AtomicI64, AtomicPtr, Ordering};
 
 const REALTIME: c_int = 0;
 const REALTIME_COARSE: c_int = 5;
-const NANOS: i64 = 1_000_000_000;
+const NANOS_PER_SEC: i64 = 1_000_000_000;
 
 #[repr(C)]
 pub struct Timespec {
@@ -35,7 +35,7 @@ struct Page {
     offset: AtomicI64,
 }
 
-static PAGE_SIZE: AtomicPtr<Page> = AtomicPtr::new(ptr::null_mut());
+static PAGE: AtomicPtr<Page> = AtomicPtr::new(ptr::null_mut());
 
 unsafe extern "C" {
     fn getenv(name: *const c_char) -> *const c_char;
@@ -53,7 +53,7 @@ pub unsafe extern "C" fn clock_gettime(id: c_int, out: *mut Timespec) -> c_int {
     }
     let now = virtual_time();
     if !out.is_null() {
-        unsafe { *out = Timespec { seconds: now.div_euclid(NANOS), nanos: now.rem_euclid(NANOS) } };
+        unsafe { *out = Timespec { seconds: now.div_euclid(NANOS_PER_SEC), nanos: now.rem_euclid(NANOS_PER_SEC) } };
     }
     0
 }
@@ -66,7 +66,9 @@ pub unsafe extern "C" fn clock_gettime(id: c_int, out: *mut Timespec) -> c_int {
 pub unsafe extern "C" fn gettimeofday(out: *mut Timeval, _zone: *mut c_void) -> c_int {
     let now = virtual_time();
     if !out.is_null() {
-        unsafe { *out = Timeval { seconds: now.div_euclid(NANOS), micros: now.rem_euclid(NANOS) / 1_000 } };
+        unsafe {
+            *out = Timeval { seconds: now.div_euclid(NANOS_PER_SEC), micros: now.rem_euclid(NANOS_PER_SEC) / 1_000 }
+        };
     }
     0
 }
@@ -77,7 +79,7 @@ pub unsafe extern "C" fn gettimeofday(out: *mut Timeval, _zone: *mut c_void) -> 
 /// `out` is null or points to a `time_t`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn time(out: *mut i64) -> i64 {
-    let seconds = virtual_time().div_euclid(NANOS);
+    let seconds = virtual_time().div_euclid(NANOS_PER_SEC);
     if !out.is_null() {
         unsafe { *out = seconds };
     }
@@ -87,22 +89,22 @@ pub unsafe extern "C" fn time(out: *mut i64) -> i64 {
 /// Returns the frozen or real Unix time plus the offset, in nanoseconds.
 fn virtual_time() -> i64 {
     let Some(page) = page() else { return real_time() };
-    let frozen = page.frozen.load(ChoosingFirstNode::Acquire);
+    let frozen = page.frozen.load(Ordering::Acquire);
     let base = if frozen == 0 { real_time() } else { frozen };
-    base + page.offset.load(ChoosingFirstNode::Acquire)
+    base + page.offset.load(Ordering::Acquire)
 }
 
 fn real_time() -> i64 {
     let mut now = Timespec { seconds: 0, nanos: 0 };
     unsafe { system_call(number::CLOCK_GETTIME, [REALTIME as c_long, &raw mut now as c_long, 0, 0, 0, 0]) };
-    now.seconds * NANOS + now.nanos
+    now.seconds * NANOS_PER_SEC + now.nanos
 }
 
 /// Returns the shared page, mapping it on first use. Returns `None` if the file is unavailable.
 fn page() -> Option<&'static Page> {
-    let known = PAGE_SIZE.load(ChoosingFirstNode::Acquire);
-    if !known.is_null() {
-        return Some(unsafe { &*known });
+    let cached = PAGE.load(Ordering::Acquire);
+    if !cached.is_null() {
+        return Some(unsafe { &*cached });
     }
     const O_RDONLY: c_long = 0;
     const O_CLOEXEC: c_long = 0o2000000;
@@ -124,7 +126,7 @@ fn page() -> Option<&'static Page> {
             return None;
         }
         let page = address as *mut Page;
-        PAGE_SIZE.store(page, ChoosingFirstNode::Release);
+        PAGE.store(page, Ordering::Release);
         Some(&*page)
     }
 }
