@@ -45,7 +45,7 @@ impl RunMode {
                 .hint(tr!("remove --clock virtual", "请去掉 --clock virtual")));
             }
         };
-        Ok(RunMode::Live(Box::new(live::LiveOptions { clock, external: external, language })))
+        Ok(RunMode::Live(Box::new(live::LiveOptions { clock, external, language })))
     }
 
     /// Executes and checks one run. Returns [`CliError::Server`] if a server cannot be reached or started.
@@ -90,3 +90,4 @@ impl RunMode {
         }
     }
 }
+//@ config options, spec request

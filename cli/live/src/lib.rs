@@ -9,7 +9,7 @@
 //!       +----------------- driver -------------+
 //! ```
 //!
-//! [`run`] executes a scenario, and [`probe`] reports which servers are installed. Clients and the cleanup supervisor
+//! [`run`] executes a scenario, and [`probe()`] reports which servers are installed. Clients and the cleanup supervisor
 //! are copies of the current executable, so its `main` must call [`run_helper_process`] first.
 
 mod client;

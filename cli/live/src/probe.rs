@@ -82,8 +82,8 @@ mod tests {
     #[test]
     #[ignore = "needs Redis; run by cargo xtask test --all"]
     fn redis_follows_the_virtual_clock_to_the_millisecond() {
-        let probe = probe();
-        probe.redis.expect("redis-server is installed: apt-get install redis-server");
-        probe.virtual_clock.unwrap();
+        let capabilities = probe();
+        capabilities.redis.expect("redis-server is installed: apt-get install redis-server");
+        capabilities.virtual_clock.unwrap();
     }
 }

@@ -101,3 +101,4 @@ mod tests {
         assert_eq!(scenario_name(Path::new("/mine.toml")), "mine");
     }
 }
+//@ topic directory

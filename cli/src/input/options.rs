@@ -120,6 +120,7 @@ where
         })
     }
 }
+
 /// Parses a search shard such as `3/8`. There can be at most [`PARTS`] shards.
 pub fn parse_search_shard(text: &str) -> Result<Shard, InvalidValue> {
     parse_shard_up_to(text, PARTS)

@@ -46,7 +46,7 @@ impl Executor {
         Executor { time_limit: Duration::from_micros(time.micros()), memory_limit, ..self }
     }
 
-    /// Returns whether the user has cancelled the command.
+    /// Returns whether the user has canceled the command.
     pub fn is_interrupted(&self) -> bool {
         self.interrupt.is_requested()
     }

@@ -24,3 +24,4 @@ pub fn fault_budget(text: Option<&str>) -> Result<Option<FaultBudget>, api::Erro
 pub fn strip_path(spec: &mut RunSpec) {
     spec.scenario.label.clone_from(&spec.scenario.name);
 }
+//@ settings overrides

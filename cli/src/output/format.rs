@@ -60,13 +60,13 @@ pub fn resolve_sharded<F: ValueEnum + Default>(
 /// Parses a format name. Fails if the command does not support the format.
 pub fn parse<F: ValueEnum>(name: &str) -> Result<F, CliError> {
     F::from_str(name, false).map_err(|_| {
-        let known = F::value_variants().iter().filter_map(F::to_possible_value);
-        let known = Text::list(known.map(|value| value_name(&value)));
+        let supported = F::value_variants().iter().filter_map(F::to_possible_value);
+        let supported = Text::list(supported.map(|value| value_name(&value)));
         CliError::input(tr!("this report does not support the {name} format", "此报告不支持 {name} 格式", name)).hint(
             tr!(
-                "supported formats: {known}; use --format or change the file extension",
-                "支持的格式：{known}；请使用 --format 或更改文件扩展名",
-                known
+                "supported formats: {supported}; use --format or change the file extension",
+                "支持的格式：{supported}；请使用 --format 或更改文件扩展名",
+                supported
             ),
         )
     })
@@ -100,3 +100,4 @@ mod tests {
         assert_eq!(resolve::<PlainFormat>(None, Some(Path::new("a.svg"))).unwrap_err().exit_code(), 2);
     }
 }
+//@ resolve.known candidate

@@ -151,8 +151,8 @@ fn temp_file(directory: &Path) -> io::Result<NamedTempFile> {
 }
 
 #[cfg(not(unix))]
-fn draft(folder: &Path) -> io::Result<NamedTempFile> {
-    tempfile::Builder::new().prefix(".locklab-").tempfile_in(folder)
+fn temp_file(directory: &Path) -> io::Result<NamedTempFile> {
+    tempfile::Builder::new().prefix(".locklab-").tempfile_in(directory)
 }
 
 fn write_plain(mut writer: impl Write, text: &str) -> io::Result<()> {

@@ -18,9 +18,9 @@ pub fn run(messages: impl BufRead, mut writer: impl Write) {
     let mut client = None;
     for message in messages.lines() {
         let Ok(message) = message else { return };
-        if let Err(reason) = dispatch(&mut client, &message, &mut writer) {
+        if let Err(error) = dispatch(&mut client, &message, &mut writer) {
             // This fails only if the driver is gone.
-            let _ = write_output(&mut writer, &ClientOutput::Failed(reason.to_string()));
+            let _ = write_output(&mut writer, &ClientOutput::Failed(error.to_string()));
             return;
         }
     }
@@ -68,8 +68,8 @@ impl Client {
         Ok(Client { id, worker, nodes: setup.nodes, resource: setup.resource, pool: ConnectionPool::default() })
     }
 
-    fn handle(&mut self, now: LocalTime, event: ClientInput) -> io::Result<()> {
-        let input = match event {
+    fn handle(&mut self, now: LocalTime, input: ClientInput) -> io::Result<()> {
+        let input = match input {
             ClientInput::Start => Input::Start,
             ClientInput::Timer => Input::Timer,
             ClientInput::Suspend(suspended) => Input::Suspend(suspended),
@@ -105,9 +105,9 @@ impl Client {
                 let sent = EventKind::Sent { client: self.id, node: to, request, phase, location, command };
                 ClientOutput::Send { sent: encode_event(now, sent), port }
             }
-            Output::ResourceRequest { request, resource_request: operation } => ClientOutput::ResourceRequest {
+            Output::ResourceRequest { request, resource_request } => ClientOutput::ResourceRequest {
                 request: request.0,
-                port: self.pool.send(self.resource, request, &encode_request(&operation))?,
+                port: self.pool.send(self.resource, request, &encode_request(&resource_request))?,
             },
             Output::Cancel { request } => {
                 self.pool.close(request);

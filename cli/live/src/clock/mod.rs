@@ -63,3 +63,4 @@ fn may_go_back(plan: &Plan) -> bool {
     plan.faults.iter().any(|fault| steps_back(&fault.kind))
         || plan.initial_clock_offsets().iter().any(|(_, error)| *error < 0)
 }
+//@ install install_shim, may_go_back.error offset

@@ -116,3 +116,4 @@ impl ClockSource {
         }
     }
 }
+//@ since since_epoch

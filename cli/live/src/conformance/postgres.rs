@@ -162,15 +162,15 @@ impl<'a> Harness<'a> {
         Ok(())
     }
 
-    fn expect_reply(&mut self, client: ClientId, modelled: &Reply) -> Result<(), String> {
+    fn expect_reply(&mut self, client: ClientId, modeled: &Reply) -> Result<(), String> {
         let connection = self.connections.get_mut(&client).expect("the client is connected");
         let real = connection.receive(REPLY_TIMEOUT).map_err(|error| error.to_string())?;
         match real {
             // Compare only error codes, because messages can contain pids.
-            Some(real) if real.error_code() == modelled.error_code() && real.error_code().is_some() => Ok(()),
-            Some(real) if sorted(&real) == sorted(modelled) => Ok(()),
-            Some(real) => Err(self.mismatch(&format!("PostgreSQL {real}\n  model      {modelled}"))),
-            None => Err(self.mismatch(&format!("PostgreSQL blocks, but the model replies {modelled}"))),
+            Some(real) if real.error_code() == modeled.error_code() && real.error_code().is_some() => Ok(()),
+            Some(real) if sorted(&real) == sorted(modeled) => Ok(()),
+            Some(real) => Err(self.mismatch(&format!("PostgreSQL {real}\n  model      {modeled}"))),
+            None => Err(self.mismatch(&format!("PostgreSQL blocks, but the model replies {modeled}"))),
         }
     }
 
@@ -184,3 +184,4 @@ impl<'a> Harness<'a> {
 fn can_race(statement: &str) -> bool {
     statement.starts_with("INSERT") || !statement.contains("WHERE id = ")
 }
+//@ clean drop_tables, Harness.waiting blocked

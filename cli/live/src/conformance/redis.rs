@@ -67,36 +67,36 @@ fn run_round(server: &TestRedis, round: usize) -> Option<String> {
         let command = command(&mut random);
         let real = connections[client].call(&command, IO_TIMEOUT).expect("the server replies");
         let execution = model.execute(wall_clock(), Some(ClientId(client as u16)), &command);
-        let modelled = match execution.outcome {
+        let modeled = match execution.outcome {
             Outcome::Reply(reply) => reply,
             Outcome::Subscribed(replies) => replies[0].clone(),
             Outcome::Blocked(blocked) => panic!("{command} blocked: {blocked:?}"),
         };
         history.push(format!("{client}> {command}"));
-        if !agree(&command, &real, &modelled) {
+        if !agree(&command, &real, &modeled) {
             let tail = history.len().saturating_sub(12);
             let before = history[tail..].join("\n  ");
-            return Some(format!("round {round}:\n  {before}\n    redis {real}\n    model {modelled}"));
+            return Some(format!("round {round}:\n  {before}\n    redis {real}\n    model {modeled}"));
         }
     }
     None
 }
 
 /// Compares replies, allowing for timing differences and unspecified order.
-fn agree(command: &Command, real: &Reply, modelled: &Reply) -> bool {
-    match (real, modelled) {
+fn agree(command: &Command, real: &Reply, modeled: &Reply) -> bool {
+    match (real, modeled) {
         // The two servers read their clocks at slightly different times.
-        (Reply::Integer(real), Reply::Integer(modelled)) if *real > 1_000_000 && real != modelled => {
+        (Reply::Integer(real), Reply::Integer(modeled)) if *real > 1_000_000 && real != modeled => {
             let text = command.to_string().to_uppercase();
             let reads_ttl = ["TTL", "EXPIRETIME"].iter().any(|name| text.contains(name)) || text == "EXEC";
-            reads_ttl && real.abs_diff(*modelled) < 5_000
+            reads_ttl && real.abs_diff(*modeled) < 5_000
         }
-        (Reply::Array(real), Reply::Array(modelled)) => {
-            real.len() == modelled.len()
-                && (real.iter().zip(modelled).all(|(real, modelled)| agree(command, real, modelled))
-                    || is_unordered(command) && sorted(real) == sorted(modelled))
+        (Reply::Array(real), Reply::Array(modeled)) => {
+            real.len() == modeled.len()
+                && (real.iter().zip(modeled).all(|(real, modeled)| agree(command, real, modeled))
+                    || is_unordered(command) && sorted(real) == sorted(modeled))
         }
-        _ => real == modelled,
+        _ => real == modeled,
     }
 }
 
@@ -111,3 +111,4 @@ fn sorted(items: &[Reply]) -> Vec<Reply> {
     items.sort();
     items
 }
+//@ history transcript, first first_round, before recent, agree replies_match

@@ -350,3 +350,4 @@ fn expires_soon(args: &[String]) -> bool {
     let sets = args.iter().any(|arg| RELATIVE.contains(&arg.to_uppercase().as_str()) || arg.contains("pexpire"));
     sets && args.iter().skip(1).any(|arg| arg.parse::<i64>().is_ok_and(|number| (1..10_000_000).contains(&number)))
 }
+//@ simple plain_command, sets sets_ttl, RELATIVE RELATIVE_TTL_WORDS, script.keys key_count, from options

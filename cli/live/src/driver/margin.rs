@@ -33,7 +33,7 @@ const MIN_SCALED_TOLERANCE_MS: u64 = 100;
 /// The time scales to suggest when the requested one is too high.
 const SCALES: [u32; 8] = [500, 200, 100, 50, 20, 10, 5, 2];
 
-/// An outcome is a set of violated property ids. It also contains this marker if the run meets its expectation.
+/// A run's outcome is the set of its violated property ids, plus this marker if the run meets its expectation.
 const MEETS_EXPECTATION: &str = "expect";
 
 /// The outcome marker for a run that hits the step limit.
@@ -67,9 +67,9 @@ pub fn margin(scenario: &Scenario, scale: u32, lock: &LockSpec, choices: &Choice
     let tolerance = match tolerance_at(scale)? {
         Ok(tolerance) => tolerance,
         Err(_) if scale == 1 => Duration::ZERO,
-        Err(property) => {
+        Err(changed) => {
             let mut slower = SCALES.into_iter().filter(|slower| *slower < scale);
-            return Err(too_fast(scale, property, slower.find(|slower| matches!(tolerance_at(*slower), Ok(Ok(_))))));
+            return Err(too_fast(scale, changed, slower.find(|slower| matches!(tolerance_at(*slower), Ok(Ok(_))))));
         }
     };
     Ok(Margin { tolerance, outcome })
@@ -85,16 +85,16 @@ fn find_tolerance(
 ) -> Result<Result<Duration, &'static str>, LiveError> {
     let mut scaled = scenario.clone();
     Transform { scale, prefix: None }.apply(&mut scaled);
-    let differs = |found: BTreeSet<&'static str>| expected.symmetric_difference(&found).next().copied();
-    let mut changed = differs(simulate_outcome(&scaled, lock, choices.clone())?);
+    let first_difference = |actual: BTreeSet<&'static str>| expected.symmetric_difference(&actual).next().copied();
+    let mut changed = first_difference(simulate_outcome(&scaled, lock, choices.clone())?);
     if changed.is_none() {
         for millis in CANDIDATE_DELAYS_MS.into_iter().filter(|millis| scale == 1 || *millis >= MIN_SCALED_TOLERANCE_MS)
         {
             let variants = [0, millis]
                 .map(|fault_delay| with_delays(&scaled, Span::from_millis(millis), Span::from_millis(fault_delay)));
-            let found = (1..=TRIALS).zip(variants.iter().cycle());
-            let found = found.map(|(seed, delayed)| simulate_outcome(delayed, lock, Choices::seeded(seed)));
-            changed = found.collect::<Result<Vec<_>, _>>()?.into_iter().find_map(differs);
+            let trials = (1..=TRIALS).zip(variants.iter().cycle());
+            let outcomes = trials.map(|(seed, delayed)| simulate_outcome(delayed, lock, Choices::seeded(seed)));
+            changed = outcomes.collect::<Result<Vec<_>, _>>()?.into_iter().find_map(first_difference);
             if changed.is_none() {
                 return Ok(Ok(Duration::from_millis(millis)));
             }
@@ -124,9 +124,7 @@ fn too_fast(scale: u32, changed: &str, slower: Option<u32>) -> LiveError {
     };
     let suggestion = match slower {
         Some(scale) => tr!("use --time-scale {scale}", "请用 --time-scale {scale}", scale),
-        None => {
-            tr!("omit --time-scale", "请去掉 --time-scale")
-        }
+        None => tr!("omit --time-scale", "请去掉 --time-scale"),
     };
     LiveError::NotApplicable(tr!(
         "at {scale}x speed, a message delay of {millis} ms would change {changed}; {suggestion}",

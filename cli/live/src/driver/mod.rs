@@ -24,7 +24,7 @@ use locklab_core::worker::Worker;
 
 use self::context::LiveContext;
 use self::margin::{Margin, margin};
-use self::service::LiveService;
+use self::service::{LiveService, ServiceKind};
 use self::service_backend::ServiceBackend;
 use self::transform::Transform;
 use crate::client::Setup;
@@ -53,7 +53,8 @@ pub struct LiveRequest<'a> {
     pub scenario: &'a Scenario,
     /// The lock under test.
     pub lock: &'a LockSpec,
-    /// Whether the choices order simultaneous events. Otherwise, they follow the order in the file.
+    /// Whether the [`Choices`] determine the order of simultaneous events. If not, they follow the scenario file's
+    /// order.
     pub order_is_chosen: bool,
 }
 
@@ -92,7 +93,7 @@ impl ExternalServers {
     }
 
     /// Rejects a run that could harm an external server or that needs a different kind of server.
-    fn check(&self, service: Option<service::ServiceKind>, plan: &Plan) -> Result<(), LiveError> {
+    fn check(&self, service: Option<ServiceKind>, plan: &Plan) -> Result<(), LiveError> {
         match service {
             _ if !self.any() => return Ok(()),
             None if self.redis.is_some() => return external::check_plan(plan),
@@ -159,7 +160,7 @@ pub fn run(
         return Err(LiveError::NotApplicable(reason.clone()));
     }
     let plan = request.plan(request.scenario)?;
-    let service = service::ServiceKind::for_plan(&plan)?;
+    let service = ServiceKind::for_plan(&plan)?;
     let clock = options.clock(&plan);
     options.external.check(service, &plan)?;
     if let Some(service) = service {
@@ -217,12 +218,7 @@ pub fn run(
             AttemptResult::Completed(run) => return Ok(*run),
         }
     }
-    Err(LiveError::Overloaded {
-        lag_ms: lag_ms,
-        tolerance_ms: tolerance_ms,
-        is_scaled: scale > 1,
-        supports_virtual_clock: supports_virtual_clock,
-    })
+    Err(LiveError::Overloaded { lag_ms, tolerance_ms, is_scaled: scale > 1, supports_virtual_clock })
 }
 
 /// The inputs of one attempt.
@@ -260,23 +256,23 @@ fn run_on_redis(
 ) -> Result<AttemptResult, LiveError> {
     let program = current_executable()?;
     let mut supervisor = Supervisor::start(&program)?;
-    let (nodes, time_source, servers) = match &options.external.redis {
+    let (nodes, clock_source, servers) = match &options.external.redis {
         None => {
             let cluster = Cluster::launch(&plan, clock, &mut supervisor)?;
-            (cluster.nodes, cluster.time_source, cluster.version)
+            (cluster.nodes, cluster.clock_source, cluster.version)
         }
         Some(server) => connect_external_redis(server, &spec, options.language, &mut supervisor)?,
     };
     let setup = Setup::new(&request.scenario.name, request.source, request.lock, spec.transform.clone());
-    let max_lag = time_source.max_lag();
-    let context = LiveContext::new(&plan, program, setup, time_source, supervisor)?;
+    let max_lag = clock_source.max_lag();
+    let context = LiveContext::new(&plan, program, setup, clock_source, supervisor)?;
     let mut backend = RedisBackend { nodes, context };
     backend.context.start_clients()?;
     run_attempt(plan, backend, spec, &max_lag, Environment::Servers { servers, clock })
 }
 
 fn run_on_service(
-    service: service::ServiceKind,
+    service: ServiceKind,
     request: LiveRequest<'_>,
     plan: Plan,
     options: &LiveOptions,
@@ -293,9 +289,9 @@ fn run_on_service(
     }
     let name = server.name();
     let setup = Setup::new(&request.scenario.name, request.source, request.lock, spec.transform.clone());
-    let time_source = ClockSource::wall();
-    let max_lag = time_source.max_lag();
-    let mut backend = ServiceBackend::new(server, LiveContext::new(&plan, program, setup, time_source, supervisor)?);
+    let clock_source = ClockSource::wall();
+    let max_lag = clock_source.max_lag();
+    let mut backend = ServiceBackend::new(server, LiveContext::new(&plan, program, setup, clock_source, supervisor)?);
     backend.start_clients()?;
     let clock = Clock::Wall { scale: spec.transform.scale };
     run_attempt(plan, backend, spec, &max_lag, Environment::Servers { servers: name, clock })
@@ -370,10 +366,10 @@ fn print_cleanup_command(server: impl Display, command: &str, language: Language
 fn check_time_scale(scaled: &Scenario, lock: &LockSpec, scale: u32) -> Result<(), LiveError> {
     let reject = |error: NotApplicable| {
         LiveError::NotApplicable(tr!(
-            "this scenario cannot run at {scale}x speed: {why}; use another --time-scale",
-            "该场景无法以 {scale} 倍速运行：{why}；请使用其他 --time-scale",
+            "this scenario cannot run at {scale}x speed: {reason}; use another --time-scale",
+            "该场景无法以 {scale} 倍速运行：{reason}；请使用其他 --time-scale",
             scale,
-            why = error.reason
+            reason = error.reason
         ))
     };
     Plan::new(scaled, lock).map(drop).map_err(reject)
@@ -404,17 +400,18 @@ pub fn build_worker(setup: &Setup) -> Result<Worker<LockClient>, String> {
         Scenario::parse_for(&setup.name, &setup.source, &[&setup.lock]).map_err(|errors| errors.to_string())?;
     setup.transform.apply(&mut scenario);
     let lock = match &setup.definition {
-        Some(code) => LockSpec::from_definition(&setup.lock, code).map_err(|errors| errors[0].to_string())?,
+        Some(definition) => {
+            LockSpec::from_definition(&setup.lock, definition).map_err(|errors| errors[0].to_string())?
+        }
         None => locks::find(&setup.lock).map_err(|error| error.to_string())?.clone(),
     };
-    let plan =
-        Plan::new(&scenario, &lock).map_err(|refused| refused.reason.in_language(Language::English).to_owned())?;
+    let plan = Plan::new(&scenario, &lock).map_err(|error| error.reason.in_language(Language::English).to_owned())?;
     Ok(Arc::unwrap_or_clone(plan.worker(ClientId(setup.client), setup.incarnation, setup.holds)))
 }
 
 /// Rejects clock options and clock faults that the service does not support.
 fn check_clock_support(
-    service: service::ServiceKind,
+    service: ServiceKind,
     plan: &Plan,
     options: &LiveOptions,
     clock: Clock,

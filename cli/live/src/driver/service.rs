@@ -131,3 +131,4 @@ impl ServiceKind {
         })
     }
 }
+//@ ends_with_connection is_removed_on_disconnect

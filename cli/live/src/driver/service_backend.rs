@@ -1,7 +1,7 @@
 //! The simulator backend for servers other than Redis.
 
 use std::sync::Arc;
-use std::time::Instant as RealInstant;
+use std::time::Instant;
 
 use locklab_core::history::{KeyChange, Outcome};
 use locklab_core::resource::ResourceRequest;
@@ -181,7 +181,7 @@ impl Backend for ServiceBackend {
 
     fn start_server(&mut self, _at: NodeContext<'_>, data_kept: bool) -> Result<(), LiveError> {
         // Restarts are instantaneous in a scenario.
-        let start = RealInstant::now();
+        let start = Instant::now();
         self.service.restart(data_kept)?;
         self.is_up = true;
         self.context.clock.skip(start.elapsed());

@@ -169,6 +169,7 @@ pub struct ProtocolError {
     truncated: bool,
 }
 
+/// The rule that a malformed reply violates.
 #[derive(Clone, Copy, Debug)]
 pub enum ProtocolErrorKind {
     /// The input is not a valid message of the named protocol.

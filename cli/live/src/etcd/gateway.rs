@@ -112,3 +112,4 @@ fn parse_response(body: Value) -> Response {
         None => Response::Success(body),
     }
 }
+//@ limit timeout

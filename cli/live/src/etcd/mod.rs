@@ -13,7 +13,7 @@ use std::fs;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::process::Command as Program;
+use std::process::Command as ProcessCommand;
 
 use locklab_core::servers::etcd::{Operation, Request};
 use locklab_core::servers::{Delivery, Outcome};
@@ -51,7 +51,7 @@ impl EtcdProgram {
 
     /// Returns the name and version, such as `etcd 3.4.23`.
     pub fn version(&self) -> Result<String, LiveError> {
-        let output = Program::new(&self.path).arg("--version").output();
+        let output = ProcessCommand::new(&self.path).arg("--version").output();
         let output = output.map_err(LiveError::system(SystemOperation::Spawn("etcd")))?;
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
         let number = text.lines().find_map(|line| line.strip_prefix("etcd Version: "));
@@ -117,7 +117,7 @@ impl Etcd {
     fn launch(&mut self) -> Result<(), LiveError> {
         let (address, peer) = (self.address, format!("http://{}", self.peer));
         let client = format!("http://{address}");
-        let mut command = Program::new(&self.program.path);
+        let mut command = ProcessCommand::new(&self.program.path);
         command.args(["--name", "locklab", "--log-level", "error", "--data-dir"]).arg(&self.data);
         command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
         command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
@@ -258,7 +258,7 @@ impl LiveService for Etcd {
         let args = command.str_args().unwrap_or_default();
         let reply = match (Request::parse(&args), client) {
             (None, _) | (Some(Request::Watch { .. }), None) => {
-                translate::error_reply(3, &format!("not understood: {command}"))
+                translate::error_reply(3, &format!("invalid or unsupported command: {command}"))
             }
             (Some(Request::Watch { key, revision }), Some(client)) => return self.watch(client, key, revision),
             (Some(Request::Grant { seconds }), _) => self.grant(now, seconds)?,
@@ -365,3 +365,4 @@ fn all_keys() -> Value {
 fn revision(body: &Value) -> u64 {
     body.get("header").map_or(0, |header| number(header, "revision"))
 }
+//@ Etcd.data data_dir, Etcd.single execute_operation, start.at loopback, soon min_expiry, transact.created create_revision, watch.since start_revision

@@ -108,3 +108,4 @@ fn string_field(kv: &Value, name: &str) -> String {
     let text = kv.get(name).and_then(Value::as_str).unwrap_or_default();
     String::from_utf8_lossy(&STANDARD.decode(text).unwrap_or_default()).into_owned()
 }
+//@ number u64_field, integer.number value

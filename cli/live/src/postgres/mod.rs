@@ -65,10 +65,10 @@ pub struct Postgres {
     deployment: Deployment,
     pooler: Option<Pooler>,
     settings: Settings,
-    /// In microseconds.
+    /// The injected offset of the server's clock, in microseconds.
     clock_offset: i64,
     version: String,
-    /// `None` while the server is down.
+    /// The driver's own connection. `None` while the server is down.
     control: Option<Connection>,
     sessions: BTreeMap<Option<ClientId>, Session>,
     /// Opened in advance, so that connecting does not delay the run.
@@ -422,7 +422,7 @@ impl LiveService for Postgres {
             let remaining = at.saturating_duration_since(Instant::now()).as_micros();
             now + Span(u64::try_from(remaining).unwrap_or(u64::MAX)).max(POLL_INTERVAL)
         });
-        next.into_iter().chain(self.observer.next_expiry().map(|end| end.max(now + POLL_INTERVAL))).min()
+        next.into_iter().chain(self.observer.next_expiry().map(|expiry| expiry.max(now + POLL_INTERVAL))).min()
     }
 
     fn crash(&mut self) {
@@ -470,3 +470,4 @@ fn termination_error(connection: &mut Connection) -> Reply {
 fn connection_error() -> impl FnOnce(std::io::Error) -> LiveError {
     LiveError::connection("PostgreSQL")
 }
+//@ Postgres.clients client_count, start.clients client_count, external.clients client_count, open.clients client_count, deadlock deadlock_timeout, Postgres.spare spare_connections

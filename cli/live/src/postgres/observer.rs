@@ -179,8 +179,8 @@ impl Observer {
             // Ignore other applications' locks on an external server.
             let Some(name) = self.advisory_names.get(&key).map(|name| format!("advisory/{name}")) else { continue };
             self.has_advisory_locks = true;
-            let created = self.record_ids.id(&name, &pid.to_string());
-            records.insert(name, holder(sessions, pid).record(created));
+            let generation = self.record_ids.id(&name, &pid.to_string());
+            records.insert(name, holder(sessions, pid).record(generation));
         }
         Ok(())
     }
@@ -200,10 +200,10 @@ impl TableSchema {
 /// Builds an SQL expression for a lease's remaining microseconds. Timestamps from a client's clock are compared with
 /// simulation time, and all others with the server's clock.
 fn remaining_lease_sql(now: Time) -> String {
-    let run = EPOCH.saturating_add_unsigned(now.0);
+    let simulated = EPOCH.saturating_add_unsigned(now.0);
     format!(
         "(extract(epoch FROM lock_until - CASE WHEN lock_until < to_timestamp({EPOCH} / 1000000) + interval \
-         '{MAX_RUN_INTERVAL}' THEN to_timestamp({run} / 1000000.0) ELSE clock_timestamp() END) * 1000000)::bigint"
+         '{MAX_RUN_INTERVAL}' THEN to_timestamp({simulated} / 1000000.0) ELSE clock_timestamp() END) * 1000000)::bigint"
     )
 }
 
@@ -230,3 +230,4 @@ fn holder(sessions: &Sessions, pid: i64) -> Holder {
 fn number(row: &[Reply], index: usize) -> Option<i64> {
     row.get(index).and_then(Reply::integer)
 }
+//@ known cached, fresh measured, TableSchema.primary primary_key, TableSchema.lease lease_columns, track_advisory_lock.number key

@@ -68,7 +68,7 @@ pub struct Pooler {
     version: String,
     configuration: PathBuf,
     endpoint: PostgresEndpoint,
-    /// `server_lifetime`
+    /// PgBouncer's `server_lifetime`: the age at which it closes an idle server session.
     lifetime: Duration,
     process: ServerProcess,
     /// The time first seen and the session number of each backend pid.
@@ -184,3 +184,4 @@ fn parse_application_name(name: &str) -> Option<Option<ClientId>> {
         None => (name == OPERATOR).then_some(None),
     }
 }
+//@ opened sessions_opened, configuration config_file, clients client_count

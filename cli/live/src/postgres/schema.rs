@@ -114,3 +114,4 @@ impl Schema {
         LiveError::connection(&self.endpoint)
     }
 }
+//@ end_sessions terminate_sessions

@@ -67,7 +67,7 @@ impl PostgresServer {
         command.current_dir(&self.dir).arg("-D").arg(self.dir.join("data"));
         command.envs(self.clock.iter().flat_map(ServerClock::environment));
         command.args(["-p", &self.port.to_string(), "-h", "127.0.0.1"]);
-        let deadlock = self.settings.deadlock_timeout.micros() / 1_000;
+        let deadlock_timeout_ms = self.settings.deadlock_timeout.micros() / 1_000;
         for setting in [
             "unix_socket_directories=",
             "fsync=off",
@@ -75,7 +75,7 @@ impl PostgresServer {
             "shared_buffers=8MB",
             // POSIX shared memory would leak if the server is killed. Mapped files are removed with the directory.
             "dynamic_shared_memory_type=mmap",
-            &format!("deadlock_timeout={deadlock}"),
+            &format!("deadlock_timeout={deadlock_timeout_ms}"),
         ] {
             command.args(["-c", setting]);
         }

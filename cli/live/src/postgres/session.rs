@@ -69,3 +69,4 @@ impl Session {
         }
     }
 }
+//@ deadlock deadlock_timeout, known existing

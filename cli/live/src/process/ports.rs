@@ -36,3 +36,4 @@ fn next() -> Option<u16> {
         }
     }
 }
+//@ FIRST FIRST_PORT, COUNT PORT_COUNT

@@ -91,11 +91,11 @@ impl LiveClient {
     /// Reconstructs a worker output, reading its payload from the client's socket.
     pub fn collect_output(&mut self, output: ClientOutput) -> Result<Output, LiveError> {
         Ok(match output {
-            ClientOutput::Send { sent, port: connection } => {
+            ClientOutput::Send { sent, port } => {
                 let EventKind::Sent { node: to, request, phase, location, .. } = parse_event(&sent)? else {
                     return Err(invalid_event(&sent));
                 };
-                let (link, connection) = (usize::from(to.0), ConnectionId(connection));
+                let (link, connection) = (usize::from(to.0), ConnectionId(port));
                 let command = Arc::new(
                     self.links[link].read_command(connection).map_err(LiveError::system(SystemOperation::HelperIo))?,
                 );
@@ -103,8 +103,8 @@ impl LiveClient {
                 self.pending.insert(request, (Some(link), connection));
                 Output::Send { to, request, phase, code: location, command }
             }
-            ClientOutput::ResourceRequest { request, port: connection } => {
-                let (request, connection) = (RequestId(request), ConnectionId(connection));
+            ClientOutput::ResourceRequest { request, port } => {
+                let (request, connection) = (RequestId(request), ConnectionId(port));
                 let command =
                     self.resource.read_command(connection).map_err(LiveError::system(SystemOperation::HelperIo))?;
                 let malformed = || LiveError::Internal(format!("invalid resource request: {command}"));
@@ -140,3 +140,4 @@ fn parse_event(json: &str) -> Result<EventKind, LiveError> {
 fn invalid_event(json: &str) -> LiveError {
     LiveError::Internal(format!("invalid event from a client process: {json}"))
 }
+//@ gone not_running

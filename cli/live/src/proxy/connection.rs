@@ -21,7 +21,7 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Connects to a server, within `limit`.
+    /// Connects to a server. Fails after `timeout`.
     pub fn connect(address: SocketAddr, limit: Duration) -> io::Result<Connection> {
         Connection::from_stream(TcpStream::connect_timeout(&address, limit)?)
     }
@@ -76,7 +76,7 @@ impl Connection {
         self.read_frame(Deadline::after(limit), Decoder::command)
     }
 
-    /// Sends a command and returns its reply. Fails with `TimedOut` after `limit`.
+    /// Sends a command and returns its reply. Fails with `TimedOut` after `timeout`.
     pub fn call(&mut self, command: &Command, limit: Duration) -> io::Result<Reply> {
         self.call_by(command, Deadline::after(limit))
     }
@@ -169,3 +169,4 @@ mod tests {
         assert_eq!(reply.unwrap_err().kind(), ErrorKind::InvalidData);
     }
 }
+//@ limit timeout, call_by call_with_deadline

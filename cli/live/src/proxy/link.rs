@@ -144,3 +144,4 @@ impl Link {
         Ok(())
     }
 }
+//@ limit timeout, entry pair

@@ -255,3 +255,4 @@ mod tests {
         }
     }
 }
+//@ up_from from_replica, up_to to_master, down_from from_master, down_to to_replica, finished is_closed, second_owner_after_failover acquire_after_failover

@@ -59,7 +59,7 @@ pub fn encode_outcome(outcome: &Outcome) -> Reply {
             Reply::Integer(i64::from(*version)),
             Reply::bulk(value.as_bytes()),
         ]),
-        Outcome::Rejected { conflict: reason } => Reply::Error(format!("REFUSED {reason}")),
+        Outcome::Rejected { conflict } => Reply::Error(format!("REFUSED {conflict}")),
         Outcome::SoldOut => Reply::Error("SOLDOUT".into()),
     }
 }
@@ -105,3 +105,4 @@ mod tests {
         }
     }
 }
+//@ effect written

@@ -268,3 +268,4 @@ mod tests {
         assert!(start.elapsed() < Duration::from_secs(10), "{:?}", start.elapsed());
     }
 }
+//@ encode encode_command, Decoder.open open_arrays

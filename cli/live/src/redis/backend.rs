@@ -341,3 +341,4 @@ fn parse_blocking(command: &Command) -> Option<Blocking> {
         _ => None,
     }
 }
+//@ read_outcome read_response, read_outcome.wait blocking, known subscription, RedisBackend.pair replica_and_master, parse_blocking.length timeout, replicated has_replicas

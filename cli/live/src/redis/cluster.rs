@@ -22,7 +22,7 @@ use crate::process::supervisor::{CleanupItem, Supervisor};
 #[derive(Debug)]
 pub struct Cluster {
     pub nodes: Vec<Node>,
-    pub time_source: ClockSource,
+    pub clock_source: ClockSource,
     /// For example, `redis 7.0.15`.
     pub version: String,
 }
@@ -33,14 +33,14 @@ impl Cluster {
         let redis = RedisProgram::find()?;
         let dir = supervisor.create_temp_dir()?;
         let shim = install(&dir)?;
-        let time_source = match clock {
+        let clock_source = match clock {
             Clock::Virtual => ClockSource::Virtual { epoch: epoch(plan) },
             Clock::Wall { .. } => ClockSource::wall(),
         };
         if shim.is_none() && (clock == Clock::Virtual || has_clock_faults(plan)) {
             return Err(shim_unavailable());
         }
-        let mut nodes = start_nodes(&redis, &dir, plan, shim.as_ref(), &time_source)?;
+        let mut nodes = start_nodes(&redis, &dir, plan, shim.as_ref(), &clock_source)?;
         for id in nodes.iter().filter_map(Node::process_id) {
             supervisor.register(&CleanupItem::process(id))?;
         }
@@ -50,7 +50,7 @@ impl Cluster {
                 node.command(&["CONFIG", "SET", "maxmemory", "1"])?;
             }
         }
-        Ok(Cluster { nodes, time_source, version: redis.version()? })
+        Ok(Cluster { nodes, clock_source, version: redis.version()? })
     }
 }
 
@@ -59,23 +59,23 @@ fn start_nodes(
     dir: &Path,
     plan: &Plan,
     shim: Option<&Shim>,
-    time_source: &ClockSource,
+    clock_source: &ClockSource,
 ) -> Result<Vec<Node>, LiveError> {
     let restarts = plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Down { restart: Some(_), .. }));
     let persistence = if restarts { Persistence::AppendOnly } else { Persistence::Disabled };
     let servers = plan.nodes.iter().enumerate().map(|(index, server)| {
         let name = format!("node-{index}");
         let offset = server.clock.error(Time::START);
-        let clock = shim.map(|shim| create_clock(shim, &name, time_source, offset)).transpose();
+        let clock = shim.map(|shim| create_clock(shim, &name, clock_source, offset)).transpose();
         let clock = clock.map_err(LiveError::temp_file(dir))?;
-        Node::local(RedisServer::start(redis, dir.join(&name), persistence, Vec::new(), clock)?, time_source)
+        Node::local(RedisServer::start(redis, dir.join(&name), persistence, Vec::new(), clock)?, clock_source)
     });
     servers.collect()
 }
 
 /// Creates a server's clock with an initial offset in microseconds.
-fn create_clock(shim: &Shim, name: &str, time_source: &ClockSource, offset: i64) -> io::Result<ServerClock> {
-    match time_source {
+fn create_clock(shim: &Shim, name: &str, clock_source: &ClockSource, offset: i64) -> io::Result<ServerClock> {
+    match clock_source {
         ClockSource::Virtual { epoch } => shim.clock(name, epoch + offset),
         ClockSource::Wall { .. } => {
             let clock = shim.clock(name, 0)?;

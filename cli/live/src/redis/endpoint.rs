@@ -130,3 +130,4 @@ mod tests {
         assert!(hint.contains("use redis://") && hint.contains("ssh -L 16379:127.0.0.1:6379 HOST"), "{hint}");
     }
 }
+//@ connect_by connect_with_deadline

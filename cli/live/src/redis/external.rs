@@ -73,16 +73,19 @@ pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
             count = plan.nodes.len().to_string()
         ));
     }
-    let is_server_fault = |kind: &FaultKind| {
-        matches!(
-            kind,
-            FaultKind::Down { .. }
-                | FaultKind::Failover { .. }
-                | FaultKind::Promote { .. }
-                | FaultKind::Evict { .. }
-                | FaultKind::FlushScripts { .. }
-                | FaultKind::Operator { .. }
-        ) || matches!(kind, FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } if is_server(*machine))
+    let is_server_fault = |kind: &FaultKind| match kind {
+        FaultKind::Down { .. }
+        | FaultKind::Failover { .. }
+        | FaultKind::Promote { .. }
+        | FaultKind::Evict { .. }
+        | FaultKind::FlushScripts { .. }
+        | FaultKind::Operator { .. } => true,
+        FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => is_server(*machine),
+        FaultKind::Pause { .. }
+        | FaultKind::Crash { .. }
+        | FaultKind::Partition { .. }
+        | FaultKind::Slow { .. }
+        | FaultKind::Message { .. } => false,
     };
     let has_skew = plan.initial_clock_offsets().iter().any(|(machine, _)| is_server(*machine));
     if has_skew || plan.faults.iter().any(|fault| is_server_fault(&fault.kind)) {
@@ -139,7 +142,7 @@ pub fn preflight(endpoint: &RedisEndpoint) -> Result<String, LiveError> {
     }
     let info = call(&["INFO", "server"])?.text().unwrap_or_default();
     let field =
-        |name: &str| info.lines().find_map(|field| field.strip_prefix(name)).unwrap_or_default().trim().to_owned();
+        |name: &str| info.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default().trim().to_owned();
     if field("redis_mode:") == "cluster" {
         return Err(LiveError::incompatible(endpoint, Incompatibility::RedisCluster));
     }
@@ -194,3 +197,4 @@ mod tests {
         assert_eq!(calls, 2);
     }
 }
+//@ since since_epoch

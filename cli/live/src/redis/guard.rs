@@ -60,7 +60,7 @@ impl ScriptGuard {
     /// Creates a guard that only allows keys that start with `prefix`.
     pub fn new(prefix: &str) -> ScriptGuard {
         let commands = ALLOWED_COMMANDS.iter().flat_map(|(keys, names)| names.split(' ').map(move |name| (name, keys)));
-        let known: String =
+        let key_specs: String =
             commands.map(|(name, KeySpec(first, last, step))| format!("{name}={{{first},{last},{step}}},")).collect();
         let (open, close) = ERROR_DELIMITERS;
         let prelude = format!(
@@ -80,7 +80,7 @@ impl ScriptGuard {
              local function barred(word) return function() stop('command',word) end end \
              local function closed(word) return setmetatable({{}},{{__index=barred(word)}}) end \
              return own,barred('loadstring'),barred('load'),barred('getfenv'),barred('setfenv'),closed('_G'),\
-             closed('debug') end)(redis,'{prefix}',{{{known}}}) "
+             closed('debug') end)(redis,'{prefix}',{{{key_specs}}}) "
         );
         ScriptGuard { prelude, digests: BTreeMap::new() }
     }
@@ -206,3 +206,4 @@ mod tests {
         }
     }
 }
+//@ rewrite.name digest

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::thread;
-use std::time::{Duration, Instant as RealInstant};
+use std::time::{Duration, Instant};
 
 use locklab_core::history::KeyChange;
 use locklab_core::sim::{NodeContext, RecordChange};
@@ -68,8 +68,8 @@ struct ReplicationLink {
 
 impl Node {
     /// Wraps a server that the run started.
-    pub fn local(server: RedisServer, time_source: &ClockSource) -> Result<Node, LiveError> {
-        let is_wall_clock = matches!(time_source, ClockSource::Wall { .. });
+    pub fn local(server: RedisServer, clock_source: &ClockSource) -> Result<Node, LiveError> {
+        let is_wall_clock = matches!(clock_source, ClockSource::Wall { .. });
         Node::new(RedisEndpoint::local(server.address()), Some(server), Observer::new(Scope::All, is_wall_clock))
     }
 
@@ -115,10 +115,10 @@ impl Node {
     }
 
     /// Sets the server's clock to its simulated time or, on the wall clock, to its simulated offset.
-    pub fn sync_clock(&mut self, at: NodeContext<'_>, time_source: &ClockSource) {
-        self.observer.epoch = time_source.epoch() + self.clock_offset;
+    pub fn sync_clock(&mut self, at: NodeContext<'_>, clock_source: &ClockSource) {
+        self.observer.epoch = clock_source.epoch() + self.clock_offset;
         let Some(clock) = self.process.as_ref().and_then(RedisServer::clock) else { return };
-        match time_source {
+        match clock_source {
             ClockSource::Virtual { epoch } => clock.freeze(epoch + at.local().wall),
             ClockSource::Wall { .. } => clock.set_offset(at.clock.error(at.now)),
         }
@@ -190,13 +190,13 @@ impl Node {
 
     /// Records the changes that the replication stream contains up to an offset.
     pub fn journal_changes(&mut self, upto: u64, changes: &[RecordChange], client: Option<ClientId>) {
-        let journaled = changes.iter().map(|RecordChange { key, change, .. }| JournalEntry {
+        let entries = changes.iter().map(|RecordChange { key, change, .. }| JournalEntry {
             upto,
             key: key.clone(),
             change: *change,
             client,
         });
-        self.journal.extend(journaled);
+        self.journal.extend(entries);
     }
 
     /// Becomes a replica of `master` and waits for the full sync. Leaves the relay's gate open.
@@ -227,10 +227,10 @@ impl Node {
     pub fn apply(&mut self, at: NodeContext<'_>, master: &mut Node, upto: u64) -> Result<Vec<RecordChange>, LiveError> {
         let latest = master.offset()?;
         let Some(replication) = &mut self.replication else { return Ok(Vec::new()) };
-        let journaled: Vec<JournalEntry> = master
+        let entries: Vec<JournalEntry> = master
             .journal
             .iter()
-            .filter(|journaled| journaled.upto > replication.applied && journaled.upto <= upto)
+            .filter(|entry| entry.upto > replication.applied && entry.upto <= upto)
             .cloned()
             .collect();
         replication.applied = upto;
@@ -241,12 +241,12 @@ impl Node {
             replication.hold(upto);
         }
         self.await_offset(upto)?;
-        for journaled in journaled {
-            match journaled.change {
-                KeyChange::Created => self.observer.record_creation(&journaled.key, journaled.client),
+        for entry in entries {
+            match entry.change {
+                KeyChange::Created => self.observer.record_creation(&entry.key, entry.client),
                 KeyChange::Changed => {}
                 KeyChange::Deleted | KeyChange::Expired | KeyChange::Evicted | KeyChange::Lost => {
-                    self.observer.record_deletion(&journaled.key);
+                    self.observer.record_deletion(&entry.key);
                 }
             }
         }
@@ -305,9 +305,9 @@ impl Node {
     }
 
     fn await_offset(&mut self, offset: u64) -> Result<(), LiveError> {
-        let deadline = RealInstant::now() + IO_TIMEOUT;
+        let deadline = Instant::now() + IO_TIMEOUT;
         while self.offset()? < offset {
-            if RealInstant::now() > deadline {
+            if Instant::now() > deadline {
                 return Err(LiveError::Internal("a replica failed to catch up with its master".into()));
             }
             thread::sleep(Duration::from_micros(200));
@@ -355,3 +355,4 @@ fn not_local(server: &RedisEndpoint) -> LiveError {
 fn down(server: &RedisEndpoint) -> LiveError {
     LiveError::Internal(format!("sent a command to {server} while it was down"))
 }
+//@ role info, JournalEntry.upto end_offset, journal_changes.upto end_offset, apply.upto offset, hold.upto offset, hold_beyond close_gate_at, ReplicationLink.hold close_gate_at, open_if_caught_up open_gate_if_caught_up, down server_down

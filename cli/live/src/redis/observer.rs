@@ -92,7 +92,7 @@ pub struct Origin {
     /// `None` for an operator or setup command.
     pub client: Option<ClientId>,
     /// A per-server sequence number.
-    pub created: u64,
+    pub generation: u64,
 }
 
 /// Tracks the keys of one server.
@@ -106,7 +106,7 @@ pub struct Observer {
     /// The `expired_keys` counter of the last snapshot.
     expired_count: Option<u64>,
     origins: BTreeMap<String, Origin>,
-    created: u64,
+    last_generation: u64,
 }
 
 impl Observer {
@@ -151,8 +151,8 @@ impl Observer {
                 None => KeyChange::Created,
             };
             if !self.origins.contains_key(key) {
-                self.created += 1;
-                self.origins.insert(key.clone(), Origin { client, created: self.created });
+                self.last_generation += 1;
+                self.origins.insert(key.clone(), Origin { client, generation: self.last_generation });
             }
             let record = self.record(key, state, at);
             changes.push(RecordChange { key: Arc::from(key.as_str()), change, record: Some(record) });
@@ -174,8 +174,8 @@ impl Observer {
 
     /// Records the creator of a replicated key. Call this before observing the replica.
     pub fn record_creation(&mut self, key: &str, client: Option<ClientId>) {
-        self.created += 1;
-        self.origins.insert(key.into(), Origin { client, created: self.created });
+        self.last_generation += 1;
+        self.origins.insert(key.into(), Origin { client, generation: self.last_generation });
     }
 
     /// Records a replicated deletion.
@@ -186,7 +186,7 @@ impl Observer {
     /// Copies the key origins from the master after a full sync.
     pub fn copy_origins(&mut self, master: &Observer) {
         self.origins = master.origins.clone();
-        self.created = self.created.max(master.created);
+        self.last_generation = self.last_generation.max(master.last_generation);
     }
 
     fn take_snapshot(&self, connection: &mut Connection) -> io::Result<Snapshot> {
@@ -254,7 +254,7 @@ impl Observer {
                 Some(unix_time) if unix_time < FAR_FUTURE => at.clock.time_at_wall(at.now, unix_time - self.epoch),
                 _ => Time::NEVER,
             });
-        let Origin { client, created: generation } = self.origins[key];
+        let Origin { client, generation } = self.origins[key];
         Record { value: state.value.clone(), expires_at, created_by: client, generation }
     }
 }
@@ -288,7 +288,7 @@ fn text(reply: &Reply) -> String {
 #[cfg(test)]
 mod tests {
     use std::thread;
-    use std::time::Instant as RealInstant;
+    use std::time::Instant;
 
     use locklab_core::time::LocalClock;
     use locklab_core::wire::NodeId;
@@ -303,7 +303,7 @@ mod tests {
     struct Harness {
         connection: Connection,
         observer: Observer,
-        start: RealInstant,
+        start: Instant,
         _server: RedisServer,
         _dir: tempfile::TempDir,
     }
@@ -316,7 +316,7 @@ mod tests {
                 RedisServer::start(&program, dir.path().join("node"), Persistence::Disabled, Vec::new(), None).unwrap();
             let connection = server.connect().unwrap();
             let observer = Observer { epoch: unix_micros(), ..Observer::new(Scope::All, true) };
-            Harness { connection, observer, start: RealInstant::now(), _server: server, _dir: dir }
+            Harness { connection, observer, start: Instant::now(), _server: server, _dir: dir }
         }
 
         fn call(&mut self, args: &[&str]) -> Reply {
@@ -389,12 +389,12 @@ mod tests {
     #[ignore = "needs Redis; run by cargo xtask test --all"]
     fn deletion_and_expiry_in_one_snapshot_are_distinguished() {
         let mut harness = Harness::start();
-        harness.call(&["SET", "ends", "A-1", "PX", "200"]);
+        harness.call(&["SET", "expiring", "A-1", "PX", "200"]);
         harness.call(&["SET", "lock", "A-1", "PX", "215"]);
         harness.observe();
         assert_eq!(harness.call(&["DEL", "lock"]), Reply::Integer(1));
         thread::sleep(Duration::from_millis(210));
-        assert_eq!(harness.observe(), [entry("ends", KeyChange::Expired), entry("lock", KeyChange::Deleted)]);
+        assert_eq!(harness.observe(), [entry("expiring", KeyChange::Expired), entry("lock", KeyChange::Deleted)]);
     }
 
     #[test]
@@ -410,3 +410,4 @@ mod tests {
         assert_eq!(harness.observe(), [entry("lock", KeyChange::Changed)]);
     }
 }
+//@ ignore_jitter.now current, ignore_jitter.then previous, earlier previous_keys, has_gone is_removed, gone removed

@@ -4,7 +4,7 @@ use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::Command as Program;
+use std::process::Command as ProcessCommand;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -50,8 +50,8 @@ impl RedisProgram {
     }
 
     /// The binary selects its mode from `argv[0]`.
-    fn command(&self) -> Program {
-        let mut command = Program::new(&self.path);
+    fn command(&self) -> ProcessCommand {
+        let mut command = ProcessCommand::new(&self.path);
         if self.path.ends_with("redis-check-rdb") {
             command.arg0("redis-server");
         }
@@ -224,3 +224,4 @@ mod tests {
         }
     }
 }
+//@ lose loses_data, start_replication.observer replica_connection, start_replication.source master_connection

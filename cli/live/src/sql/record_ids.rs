@@ -45,3 +45,4 @@ mod tests {
         assert_ne!(ids.id("claims/lock", "B-1"), taken_over);
     }
 }
+//@ RecordIds.known entries, id.known previous_holder

@@ -152,3 +152,4 @@ impl Drop for Sqlite {
 fn sqlite_error(error: rusqlite::Error) -> LiveError {
     LiveError::Internal(format!("SQLite: {error}"))
 }
+//@ clients client_count, found table_rows, texts fields

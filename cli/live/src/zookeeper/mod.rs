@@ -82,9 +82,9 @@ impl ZooKeeper {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, free_port()?));
         let configuration = format!(
             "tickTime={tick}\nclientPort={port}\nclientPortAddress=127.0.0.1\ndataDir={data}\n\
-             minSessionTimeout={shortest}\nmaxSessionTimeout={MAX_SESSION_TIMEOUT_MS}\nmaxClientCnxns=0\n",
+             minSessionTimeout={min_timeout}\nmaxSessionTimeout={MAX_SESSION_TIMEOUT_MS}\nmaxClientCnxns=0\n",
             tick = TICK.as_millis(),
-            shortest = 2 * TICK.as_millis(),
+            min_timeout = 2 * TICK.as_millis(),
             port = address.port(),
             data = dir.join("data").display(),
         );
@@ -164,7 +164,7 @@ impl ZooKeeper {
                 (znode, ..) => znode.map(exists_reply),
             },
             ["delete", path] => session.delete(&absolute_path(path)).map(|()| Reply::ok()),
-            _ => Ok(Reply::Error(format!("BADARGUMENTS not understood: {}", args.join(" ")))),
+            _ => Ok(Reply::Error(format!("BADARGUMENTS invalid or unsupported command: {}", args.join(" ")))),
         };
         Ok(reply.map(Outcome::Reply))
     }
@@ -318,8 +318,8 @@ impl LiveService for ZooKeeper {
     }
 
     fn next_poll(&self, now: Time) -> Option<Time> {
-        let expiry = self.znodes.values().filter_map(|znode| self.sessions.get(&znode.owner)?.expiry);
-        expiry.map(|expiry| if expiry > now { expiry } else { now + POLL_INTERVAL }).min()
+        let expiries = self.znodes.values().filter_map(|znode| self.sessions.get(&znode.owner)?.expiry);
+        expiries.map(|expiry| if expiry > now { expiry } else { now + POLL_INTERVAL }).min()
     }
 
     fn crash(&mut self) {
@@ -395,3 +395,4 @@ fn ignore_missing(error: RequestError) -> Result<Vec<String>, RequestError> {
 fn zxid_reply(czxid: u64) -> Reply {
     Reply::Integer(i64::try_from(czxid).unwrap_or(i64::MAX))
 }
+//@ refused error, soon min_expiry, timeout timeout_ms

@@ -69,3 +69,4 @@ impl ZooKeeperProgram {
         command
     }
 }
+//@ number versions, archives jars, archive jar, configuration config_file

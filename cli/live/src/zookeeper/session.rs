@@ -64,7 +64,7 @@ pub struct Znode {
 }
 
 impl Session {
-    /// Opens a session. `timeout` is the requested session timeout in milliseconds.
+    /// Opens a session. The server can adjust the requested session timeout.
     pub fn open(address: SocketAddr, timeout: i32, handshake_timeout: Duration) -> io::Result<Session> {
         let password = vec![0; 16];
         let mut session = Session { address, id: 0, password, timeout, stream: None, xid: 0, deleted: Vec::new() };
@@ -258,3 +258,4 @@ fn receive(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
     stream.read_exact(&mut message)?;
     Ok(message)
 }
+//@ timeout timeout_ms, request.kind opcode, exchange.kind opcode, hello handshake, _created _ctime, _modified _mtime, _children _cversion, _acl _aversion

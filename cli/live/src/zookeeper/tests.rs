@@ -11,7 +11,7 @@ const A: ClientId = ClientId(0);
 /// Formats an outcome without zxids, which differ because the driver also writes to the server.
 fn normalize(outcome: &Outcome) -> String {
     match outcome {
-        Outcome::Blocked { .. } => "(waits)".into(),
+        Outcome::Blocked { .. } => "(blocked)".into(),
         Outcome::Reply(Reply::Array(items)) => {
             let kept = items.iter().filter(|item| !matches!(item, Reply::Integer(_)));
             format!("{:?}", kept.map(Reply::to_string).collect::<Vec<_>>())

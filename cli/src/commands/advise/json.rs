@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 /// Returns the JSON document.
 pub fn render(situation: &Situation, advice: &Advice) -> String {
     let servers: Vec<&str> = situation.servers.iter().copied().map(Server::name).collect();
+    let risks: Vec<Value> = advice.remaining_risks.iter().map(|risk| risk_json(risk, situation.check)).collect();
     let document = json!({
         "format": 1,
         "situation": {
@@ -16,36 +17,36 @@ pub fn render(situation: &Situation, advice: &Advice) -> String {
             "work_micros": situation.work.map(|work| work.0),
             "servers": servers,
         },
-        "choice": mechanism(&advice.choice),
+        "choice": mechanism_json(&advice.choice),
         "needs_no_lock": advice.needs_no_lock(),
         "is_sufficient": advice.is_sufficient(),
-        "alternatives": advice.alternatives.iter().map(mechanism).collect::<Vec<_>>(),
-        "reasons": advice.reasons.iter().map(reason).collect::<Vec<_>>(),
-        "rejected": advice.rejected.iter().map(reason).collect::<Vec<_>>(),
-        "remaining_risks": advice.remaining_risks.iter().map(|reason| risk(reason, situation.check)).collect::<Vec<_>>(),
+        "alternatives": advice.alternatives.iter().map(mechanism_json).collect::<Vec<_>>(),
+        "reasons": advice.reasons.iter().map(evidence_json).collect::<Vec<_>>(),
+        "rejected": advice.rejected.iter().map(evidence_json).collect::<Vec<_>>(),
+        "remaining_risks": risks,
     });
     format!("{document:#}\n")
 }
 
-fn mechanism(mechanism: &Mechanism) -> Value {
+fn mechanism_json(mechanism: &Mechanism) -> Value {
     json!({ "mechanism": mechanism.name(), "title": mechanism.title() })
 }
 
-fn reason(reason: &Evidence) -> Value {
+fn evidence_json(evidence: &Evidence) -> Value {
     json!({
-        "mechanism": reason.cell.mechanism.name(),
-        "against": reason.cell.failure_mode.name(),
-        "answer": reason.result.verdict.name(),
-        "runs": reason.result.runs,
-        "broken": reason.result.broken,
-        "unavailable": reason.result.unavailable,
-        "overlapped": reason.result.overlapped,
-        "passes": reason.passes(),
+        "mechanism": evidence.cell.mechanism.name(),
+        "against": evidence.cell.failure_mode.name(),
+        "answer": evidence.result.verdict.name(),
+        "runs": evidence.result.runs,
+        "broken": evidence.result.broken,
+        "unavailable": evidence.result.unavailable,
+        "overlapped": evidence.result.overlapped,
+        "passes": evidence.passes(),
     })
 }
 
-fn risk(evidence: &Evidence, check: Check) -> Value {
-    let mut value = reason(evidence);
+fn risk_json(evidence: &Evidence, check: Check) -> Value {
+    let mut value = evidence_json(evidence);
     value["remedy"] = json!(evidence.remedy(check).message());
     value
 }

@@ -174,3 +174,4 @@ mod tests {
         assert_eq!((pick("0", Task::ALL, Task::name), pick("6", Task::ALL, Task::name)), (None, None));
     }
 }
+//@ asks_work prompts_for_work

@@ -5,6 +5,7 @@ use locklab_core::compare::{CellVerdict, Protection, workload_note};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
+use crate::output::analysis::group_by_key;
 use crate::output::document::Document;
 use crate::output::terminal::{ERROR, HINT, SUCCESS};
 
@@ -24,7 +25,8 @@ pub fn render(situation: &Situation, advice: &Advice, language: Language) -> Str
     if !advice.remaining_risks.is_empty() {
         document.heading(&tr!("Remaining risks and mitigations", "剩余风险与对策"));
     }
-    for (remedy, risks) in group(advice.remaining_risks.iter().map(|risk| (risk.remedy(situation.check), risk))) {
+    for (remedy, risks) in group_by_key(advice.remaining_risks.iter().map(|risk| (risk.remedy(situation.check), risk)))
+    {
         document.item(BULLET, &remedy.message());
         risks.into_iter().for_each(|risk| document.item("      ", &describe(risk)));
     }
@@ -87,7 +89,7 @@ fn write_evidence(document: &mut Document, advice: &Advice) {
             document.item(BULLET, &describe(evidence));
         }
     }
-    for (cause, faults) in group(inapplicable) {
+    for (cause, faults) in group_by_key(inapplicable.into_iter()) {
         let (cause, faults) = (cause.message(), Text::join_clauses(faults));
         document.item(BULLET, &tr!("{faults}: not applicable ({cause})", "{faults}：不适用（{cause}）", faults, cause));
     }
@@ -127,16 +129,4 @@ fn describe(evidence: &Evidence) -> Text {
         );
     }
     line
-}
-
-/// Groups values by key, in order of first appearance.
-fn group<K: PartialEq, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Vec<V>)> {
-    let mut groups: Vec<(K, Vec<V>)> = Vec::new();
-    for (key, value) in pairs {
-        match groups.iter_mut().find(|(existing, _)| *existing == key) {
-            Some((_, values)) => values.push(value),
-            None => groups.push((key, vec![value])),
-        }
-    }
-    groups
 }

@@ -140,3 +140,4 @@ fn skip_reason(run: &RunResult) -> Option<&Text> {
         Outcome::Checked(_) => None,
     }
 }
+//@ settings assignments

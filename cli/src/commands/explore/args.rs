@@ -46,7 +46,8 @@ pub struct ExploreArgs {
     #[arg(value_parser = integer_in::<u64>(1..=1_000_000_000))]
     pub split_after: u64,
     /// Run only shard I of N (at most 16); combine the results with `locklab merge`.
-    #[arg(long, allow_hyphen_values = true, value_name = "I/N", value_parser = parse_search_shard, conflicts_with = "swarm")]
+    #[arg(long, allow_hyphen_values = true, value_name = "I/N")]
+    #[arg(value_parser = parse_search_shard, conflicts_with = "swarm")]
     pub shard: Option<Shard>,
     /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]

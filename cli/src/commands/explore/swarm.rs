@@ -17,7 +17,7 @@ use crate::output::document::Document;
 use crate::output::subject::subject;
 use crate::output::terminal::{DIM, ERROR, WARNING};
 
-/// Runs a swarm for each request. Never exits with success, because sampling cannot show that a property holds.
+/// Samples random runs for each request. Never exits with success, because sampling cannot show that a property holds.
 pub fn run(
     requests: &[ExploreRequest],
     runs: u64,
@@ -95,3 +95,4 @@ fn json_entry(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)]) -> Value {
     }
     entry
 }
+//@ example counterexample

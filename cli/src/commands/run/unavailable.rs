@@ -110,3 +110,4 @@ mod tests {
         assert!(ServerErrors::default().into_error(0).is_none());
     }
 }
+//@ failures merged

@@ -44,7 +44,7 @@ fn reproduction(doc: &mut Document, counterexample: &CounterexampleReport) {
 }
 
 /// Groups values by key, in order of first appearance.
-fn group_by_key<K: PartialEq, V>(items: impl Iterator<Item = (K, V)>) -> Vec<(K, Vec<V>)> {
+pub fn group_by_key<K: PartialEq, V>(items: impl Iterator<Item = (K, V)>) -> Vec<(K, Vec<V>)> {
     let mut groups: Vec<(K, Vec<V>)> = Vec::new();
     for (key, value) in items {
         match groups.iter_mut().find(|(other, _)| *other == key) {

@@ -43,8 +43,8 @@ fn table(view: &View) -> String {
         for row in &view.report.rows {
             let cell = &row.cells[index];
             let (class, id) = (cell.result.verdict.name(), anchor(row, cell));
-            let (word, summary) = (localize(cell.result.verdict.title()), localize(cell.result.summary()));
-            html += &format!("<td class=\"{class}\"><a href=\"#{id}\" title=\"{summary}\">{word}</a></td>");
+            let (label, summary) = (localize(cell.result.verdict.title()), localize(cell.result.summary()));
+            html += &format!("<td class=\"{class}\"><a href=\"#{id}\" title=\"{summary}\">{label}</a></td>");
         }
         html += "</tr>\n";
     }

@@ -77,7 +77,7 @@ impl View<'_> {
         self.report.rows.iter().map(|row| row.mechanism.split_at(row.lock.len())).collect()
     }
 
-    /// Appends the verdict rows and the overhead rows. `decorate` adds emphasis to a verdict's word.
+    /// Appends the verdict rows and the overhead rows. `decorate` adds emphasis to a verdict's label.
     fn push_rows(&self, table: &mut Table, decorate: impl Fn(&CellVerdict, String) -> String) {
         for (index, failure_mode) in self.report.against.iter().enumerate() {
             let verdicts = self.report.rows.iter().map(|row| &row.cells[index].result.verdict);
@@ -129,3 +129,4 @@ impl View<'_> {
         blocks.join("\n")
     }
 }
+//@ word label

@@ -84,3 +84,4 @@ fn styled(verdict: &CellVerdict, text: &str) -> String {
     };
     format!("{style}{text}{style:#}")
 }
+//@ word label

@@ -58,7 +58,7 @@ fn arg_help(command: &str, flag: &str) -> Option<&'static str> {
 
         ("advise", "task") => "操作类型：update（读后写）、once（仅一次）、counter、several（多个资源）或 job",
         ("advise", "stakes") => "重复执行的后果：waste（浪费资源）、harm（数据损坏）或 money（资金损失）",
-        ("advise", "check") => "资源支持的校验：nothing、condition（版本号、条件或唯一键）或 token（防护令牌）",
+        ("advise", "check") => "资源支持的校验：nothing、condition（条件写入）或 token（防护令牌）",
         ("advise", "work") => "临界区的最长耗时，如 200ms；未知则写 unknown",
         ("advise", "servers") => {
             "可用的服务：redis、redlock（独立节点）、zookeeper、etcd、consul、kubernetes、database"

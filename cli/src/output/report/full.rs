@@ -89,7 +89,7 @@ fn findings(doc: &mut Document, run: &CheckedRun, verbose: bool) {
         messages::property_list(Property::ALL.into_iter().filter(|property| *run.report.verdict(*property) == verdict))
     };
     finding(doc, &tr!("Unknown:", "无法判定："), WARNING, &with_verdict(Verdict::Unknown));
-    finding(doc, &tr!("Satisfied:", "成立："), SUCCESS, &with_verdict(Verdict::Holds));
+    finding(doc, &tr!("Holds:", "成立："), SUCCESS, &with_verdict(Verdict::Holds));
     // Without this warning, a reader could conclude that the lock tolerated the fault.
     for fault in &run.report.ineffective_faults {
         finding(doc, &tr!("Warning:", "警告："), WARNING, &fault.reason);

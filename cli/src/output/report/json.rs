@@ -121,7 +121,7 @@ fn evidence(violation: &Violation, header: &Header) -> Evidence {
 fn totals(run: &CheckedRun) -> Map<String, Value> {
     let totals = &run.report.totals;
     let value = |name: &str| totals.by_name(name).map_or(Value::Null, |amount| metric_value(&amount));
-    TOTALS.iter().map(|total| (total.name.to_owned(), value(total.name))).collect()
+    TOTALS.iter().map(|info| (info.name.to_owned(), value(info.name))).collect()
 }
 
 fn metric_value(amount: &Amount) -> Value {
