@@ -35,7 +35,7 @@ spec:
           command: [sh, -c]
           # Job indexes start at 0 and shards at 1. To run another command, replace explore with:
           #   exec locklab risk expiry/gc-pause --model /model/model.toml --runs 100000000 --threads 2
-          #   exec locklab compare
+          #   exec locklab compare --all
           args:
             - >-
               shard=$((JOB_COMPLETION_INDEX + 1));

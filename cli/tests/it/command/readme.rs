@@ -1,45 +1,51 @@
-//! Checks that command output and files quoted in the documentation are current. `cargo xtask bless` updates them.
+//! Checks that the generated blocks in the documentation are current. `cargo xtask bless` updates them.
 //!
-//! A marker such as `<!-- excerpt of locklab run FILE: from "Cause" up to "Timeline" -->` precedes a block of output.
-//! `from` is inclusive, `up to` is exclusive, and both are optional. `<!-- contents of FILE -->` precedes a whole file.
+//! A block starts with one of these markers on a line of its own, and ends with `<!-- end -->`:
+//!
+//! - `<!-- locklab ARGS -->`: the output of a command that prints Markdown.
+//! - `<!-- excerpt of locklab ARGS: from "Cause" up to "Timeline" -->`: output in a code block. `from` is inclusive,
+//!   `up to` is exclusive, and both are optional.
+//! - `<!-- contents of FILE -->`: a file in a code block.
 
-use std::{env, fs};
+use std::collections::BTreeMap;
+use std::fs;
 
-use super::{locklab_with, workspace};
+use expect_test::expect_file;
 
-/// The markers around generated blocks.
-const EXCERPT_MARKER: &str = "<!-- excerpt of locklab ";
-const FILE_MARKER: &str = "<!-- contents of ";
-const BLOCK_START: &str = " -->\n```text\n";
-const BLOCK_END: &str = "```\n<!-- end -->";
+use super::{locklab, workspace};
 
-/// Replaces each excerpt with the current output of its command.
-fn update_excerpts(text: &str, run: impl Fn(&str) -> String) -> String {
-    let mut out = String::new();
-    let mut rest = text;
-    while let Some((before, tail)) = rest.split_once(EXCERPT_MARKER) {
-        let (directive, body) = tail.split_once(BLOCK_START).expect("a code block follows the marker");
-        let (_, after) = body.split_once(BLOCK_END).expect("the excerpt has an end marker");
-        assert!(!directive.contains('\n'), "the marker must fit on one line");
-        let (args, range) = directive.split_once(": ").unwrap_or((directive, ""));
-        let content = excerpt(&run(args), quoted(range, "from "), quoted(range, "up to "));
-        out.push_str(&format!("{before}{OPEN}{directive}{BLOCK}{content}{CLOSE}"));
-        rest = after;
+const END_MARKER: &str = "<!-- end -->";
+
+/// Regenerates every block of a page. `run` returns the output of `locklab` for the given arguments.
+fn update_blocks(page: &str, run: &mut impl FnMut(&str) -> String) -> String {
+    let mut updated = String::new();
+    let mut lines = page.split_inclusive('\n');
+    while let Some(line) = lines.next() {
+        updated.push_str(line);
+        if let Some(content) = generate(line, run) {
+            let end = lines.find(|line| line.starts_with("<!-- ")).unwrap_or_default();
+            assert_eq!(end.trim_end(), END_MARKER, "unclosed block: {line}");
+            updated.push_str(&content);
+            updated.push_str(end);
+        }
     }
-    out + rest
+    updated
 }
 
-/// Replaces each quoted file with its current contents.
-fn update_files(text: &str, read: impl Fn(&str) -> String) -> String {
-    let mut out = String::new();
-    let mut rest = text;
-    while let Some((before, tail)) = rest.split_once(FILE_MARKER) {
-        let (name, body) = tail.split_once(BLOCK_START).expect("a code block follows the marker");
-        let (_, after) = body.split_once(BLOCK_END).expect("the quoted file has an end marker");
-        out.push_str(&format!("{before}{FILE}{name}{BLOCK}{}{CLOSE}", read(name)));
-        rest = after;
+/// Returns the content of the block that `line` starts, or `None` if it is not one of the markers.
+fn generate(line: &str, run: &mut impl FnMut(&str) -> String) -> Option<String> {
+    let directive = line.trim_end().strip_prefix("<!-- ")?.strip_suffix(" -->")?;
+    if let Some(args) = directive.strip_prefix("locklab ") {
+        return Some(run(args));
     }
-    out + rest
+    let text = if let Some(path) = directive.strip_prefix("contents of ") {
+        fs::read_to_string(workspace().join(path)).expect("the quoted file exists")
+    } else {
+        let command = directive.strip_prefix("excerpt of locklab ")?;
+        let (args, range) = command.split_once(": ").unwrap_or((command, ""));
+        excerpt(&run(args), quoted(range, "from "), quoted(range, "up to "))
+    };
+    Some(format!("```text\n{text}```\n"))
 }
 
 /// Returns the quoted string that follows `keyword`.
@@ -63,33 +69,27 @@ fn excerpt(result: &str, from: Option<&str>, to: Option<&str>) -> String {
     format!("{}\n", lines.join("\n").trim_end())
 }
 
-fn assert_current(readme: &str) {
-    let path = workspace().join(readme);
-    let text = fs::read_to_string(&path).unwrap();
-    let updated = update_excerpts(&text, |args| {
-        let args: Vec<&str> = args.split_whitespace().collect();
-        locklab_with(&args, &[], b"").stdout
-    });
-    assert!(updated.contains(EXCERPT_MARKER), "{readme} has no excerpt");
-    let updated =
-        update_files(&updated, |name| fs::read_to_string(workspace().join(name)).expect("the quoted file exists"));
-    if env::var_os("UPDATE_EXPECT").is_some() {
-        fs::write(&path, updated).unwrap();
-    } else {
-        assert_eq!(text, updated, "{readme} is out of date; run cargo xtask bless");
+fn stdout_of(args: &str) -> String {
+    let result = locklab(&args.split_whitespace().collect::<Vec<_>>());
+    // Exit code 1 reports a violation, which many examples are meant to show.
+    assert!(matches!(result.code, Some(0 | 1)), "locklab {args} failed: {}", result.stderr);
+    result.stdout
+}
+
+#[test]
+fn generated_blocks_are_current() {
+    // Several pages quote the same command.
+    let mut outputs = BTreeMap::new();
+    let mut run = |args: &str| outputs.entry(args.to_owned()).or_insert_with(|| stdout_of(args)).clone();
+    let root = glob::Pattern::escape(workspace().to_str().unwrap());
+    for pattern in ["*.md", "docs/**/*.md"] {
+        for path in glob::glob(&format!("{root}/{pattern}")).unwrap() {
+            let path = path.unwrap();
+            let updated = update_blocks(&fs::read_to_string(&path).unwrap(), &mut run);
+            expect_file![path].assert_eq(&updated);
+        }
     }
-}
-
-#[test]
-fn readme_excerpts_are_current() {
-    assert_current("README.md");
-    assert_current("README.zh.md");
-}
-
-#[test]
-fn lock_definition_guide_is_current() {
-    assert_current("docs/lock-definitions.md");
-    assert_current("docs/zh/lock-definitions.md");
+    assert!(!outputs.is_empty(), "no page quotes a command");
 }
 
 #[test]
@@ -98,18 +98,22 @@ fn example_scenario_and_lock_file_have_the_same_definition() {
     let (scenario, definition) = (read("our-lock.toml"), read("our-lock.lock"));
     let (_, code) = definition.split_once('\n').expect("the first line is a comment");
     assert!(scenario.contains(&format!("listing = \"\"\"\n{code}\"\"\"\n")), "{definition}");
-    let result = locklab_with(&["run", "docs/examples/our-lock.toml"], &[], b"");
+    let result = locklab(&["run", "docs/examples/our-lock.toml"]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
 }
 
 #[test]
-fn excerpt_respects_its_range() {
-    let result = |_: &str| "one\ntwo\n\nthree\nfour\n".to_owned();
-    let page = |range: &str, content: &str| format!("a\n{OPEN}x{range}{BLOCK}{content}{CLOSE}\nb\n");
-    let assert_excerpt =
-        |range: &str, content: &str| assert_eq!(update_excerpts(&page(range, "old\n"), result), page(range, content));
-    assert_excerpt("", "one\ntwo\n\nthree\nfour\n");
-    assert_excerpt(": up to \"three\"", "one\ntwo\n");
-    assert_excerpt(": from \"two\" up to \"four\"", "two\n\nthree\n");
-    assert_excerpt(": from \"three\"", "three\nfour\n");
+fn marker_selects_the_content_of_its_block() {
+    let mut run = |_: &str| "one\n\ntwo\nthree\n".to_owned();
+    for (marker, content) in [
+        ("locklab x", "one\n\ntwo\nthree\n"),
+        ("excerpt of locklab x", "```text\none\n\ntwo\nthree\n```\n"),
+        ("excerpt of locklab x: up to \"two\"", "```text\none\n```\n"),
+        ("excerpt of locklab x: from \"two\"", "```text\ntwo\nthree\n```\n"),
+        ("excerpt of locklab x: from \"two\" up to \"three\"", "```text\ntwo\n```\n"),
+        ("measured: search", "old\n"),
+    ] {
+        let page = |content: &str| format!("before\n<!-- {marker} -->\n{content}{END_MARKER}\nafter\n");
+        assert_eq!(update_blocks(&page("old\n"), &mut run), page(content));
+    }
 }
