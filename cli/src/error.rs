@@ -152,4 +152,3 @@ mod tests {
         assert_eq!(escape_controls("锁 é"), "锁 é");
     }
 }
-//@ failures errors

@@ -50,23 +50,23 @@ impl RunMode {
 
     /// Executes and checks one run. Returns [`CliError::Server`] if a server cannot be reached or started.
     pub fn run(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, CliError> {
-        let RunMode::Live(config) = self else { return Ok(loaded.run(lock, choices)?) };
+        let RunMode::Live(options) = self else { return Ok(loaded.run(lock, choices)?) };
         let prepared = match PreparedRun::new(loaded, lock, choices.clone()) {
             Ok(prepared) => prepared,
             Err(error) => return Ok(loaded.not_applicable(lock, error.reason)),
         };
         let plan = prepared.plan();
-        let timing = match config.clock(plan) {
+        let timing = match options.clock(plan) {
             live::Clock::Virtual => Timing::Deterministic,
             live::Clock::Wall { .. } => Timing::WallClock,
         };
-        let spec = live::LiveRequest {
+        let request = live::LiveRequest {
             source: loaded.text(),
             scenario: &loaded.scenario,
             lock,
             order_is_chosen: plan.order_is_chosen,
         };
-        match live::run(spec, config, choices.choices()) {
+        match live::run(request, options, choices.choices()) {
             Ok(run) => Ok(prepared.finish(run.history, timing)),
             Err(LiveError::NotApplicable(reason)) => Ok(prepared.skip(reason)),
             Err(error) => Err(error.into()),
@@ -86,8 +86,7 @@ impl RunMode {
     pub fn replay_flags(&self) -> String {
         match self {
             RunMode::Simulated => String::new(),
-            RunMode::Live(config) => config.cli_flags(),
+            RunMode::Live(options) => options.cli_flags(),
         }
     }
 }
-//@ config options, spec request

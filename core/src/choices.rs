@@ -212,8 +212,8 @@ fn sample_cdf(rng: &mut Xoshiro256PlusPlus, table: &[(u32, u32)]) -> u32 {
     let above = table.partition_point(|(probability, _)| *probability <= sample);
     let Some((from, low)) = above.checked_sub(1).map(|index| table[index]) else { return 0 };
     let (to, high) = table.get(above).copied().unwrap_or((u32::MAX, low));
-    let part = u64::from(sample - from) * u64::from(high.saturating_sub(low)) / u64::from((to - from).max(1));
-    low + part as u32
+    let offset = u64::from(sample - from) * u64::from(high.saturating_sub(low)) / u64::from((to - from).max(1));
+    low + offset as u32
 }
 
 #[cfg(test)]
@@ -223,19 +223,20 @@ mod tests {
     #[test]
     fn replay_reproduces_seeded_choices() {
         let mut seeded = Choices::seeded(7);
-        let sample: Vec<u32> = (1..200).map(|count| seeded.choose(ChoiceKind::Delay, count % 7)).collect();
+        let original: Vec<u32> = (1..200).map(|count| seeded.choose(ChoiceKind::Delay, count % 7)).collect();
         let mut replayed = Choices::replayed(seeded.recorded().to_vec());
         let repeated: Vec<u32> = (1..200).map(|count| replayed.choose(ChoiceKind::Delay, count % 7)).collect();
-        assert_eq!(sample, repeated);
+        assert_eq!(original, repeated);
         assert_eq!(seeded.recorded(), replayed.recorded());
-        assert!(sample.iter().any(|index| *index > 0));
+        assert!(original.iter().any(|index| *index > 0));
     }
 
     #[test]
     fn delays_follow_their_distribution() {
         // p50 = 10, p90 = 20, maximum = 1,000.
-        let part = |tenths: u64| ((tenths << 32) / 10) as u32;
-        let table: Arc<[(u32, u32)]> = vec![(0, 0), (part(5), 10), (part(9), 20), (u32::MAX, 1_000)].into();
+        let probability = |tenths: u64| ((tenths << 32) / 10) as u32;
+        let table: Arc<[(u32, u32)]> =
+            vec![(0, 0), (probability(5), 10), (probability(9), 20), (u32::MAX, 1_000)].into();
         let mut choices = Choices::sampled(3, table);
         let sample: Vec<u32> = (0..10_000).map(|_| choices.choose(ChoiceKind::Delay, 1_001)).collect();
         let below = |limit| sample.iter().filter(|index| **index < limit).count();
@@ -250,4 +251,3 @@ mod tests {
         assert_eq!(sample, [811, 747, 100, 746, 184, 590, 986, 523]);
     }
 }
-//@ sample_cdf.part offset, delays_follow_their_distribution.part probability, replay_reproduces_seeded_choices.sample original

@@ -89,8 +89,8 @@ impl FromStr for Span {
     fn from_str(text: &str) -> Result<Span, SpanError> {
         let end = text.find(|char: char| !char.is_ascii_digit() && char != '.').unwrap_or(text.len());
         let (number, unit) = text.split_at(end);
-        let (whole, part) = number.split_once('.').unwrap_or((number, "0"));
-        if whole.is_empty() || part.is_empty() || part.contains('.') {
+        let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
+        if whole.is_empty() || fraction.is_empty() || fraction.contains('.') {
             return Err(SpanError::NoNumber);
         }
         let unit_micros: u64 = match unit {
@@ -102,15 +102,17 @@ impl FromStr for Span {
             "d" => 86_400_000_000,
             _ => return Err(SpanError::NoUnit),
         };
-        let part = part.trim_end_matches('0');
-        let scale = 10_u128.checked_pow(part.len() as u32).filter(|_| part.len() < 20).ok_or(SpanError::TooPrecise)?;
+        let fraction = fraction.trim_end_matches('0');
+        let scale =
+            10_u128.checked_pow(fraction.len() as u32).filter(|_| fraction.len() < 20).ok_or(SpanError::TooPrecise)?;
         let whole: u128 = whole.parse().map_err(|_| SpanError::TooLong)?;
-        let part: u128 = if part.is_empty() { 0 } else { part.parse().map_err(|_| SpanError::TooPrecise)? };
-        if !(part * u128::from(unit_micros)).is_multiple_of(scale) {
+        let fraction: u128 =
+            if fraction.is_empty() { 0 } else { fraction.parse().map_err(|_| SpanError::TooPrecise)? };
+        if !(fraction * u128::from(unit_micros)).is_multiple_of(scale) {
             return Err(SpanError::TooPrecise);
         }
         let micros = whole.checked_mul(u128::from(unit_micros)).ok_or(SpanError::TooLong)?
-            + part * u128::from(unit_micros) / scale;
+            + fraction * u128::from(unit_micros) / scale;
         if micros > 100_000 * 86_400_000_000 {
             return Err(SpanError::TooLong);
         }
@@ -188,8 +190,8 @@ impl fmt::Display for Time {
 }
 
 /// Adds a span to a local clock reading in microseconds, saturating on overflow.
-pub fn add_span(now: i64, by: Span) -> i64 {
-    now.saturating_add(i64::try_from(by.micros()).unwrap_or(i64::MAX))
+pub fn add_span(now: i64, span: Span) -> i64 {
+    now.saturating_add(i64::try_from(span.micros()).unwrap_or(i64::MAX))
 }
 
 /// Returns the span between two local clock readings in microseconds, saturating at zero.
@@ -213,7 +215,7 @@ impl LocalTime {
     }
 }
 
-/// A machine's clock, modeled by its deviation from global time.
+/// A machine's clock, modelled by its deviation from global time.
 ///
 /// `wall = global + offset + drift` and `monotonic = global + drift`. Drift accumulates from the instant at which its
 /// rate is set, so changing the rate never makes the clock jump.
@@ -297,7 +299,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spans_print_in_their_shortest_exact_form() {
+    fn spans_are_formatted_exactly() {
         for (micros, text) in [
             (0, "0s"),
             (12, "12us"),
@@ -355,4 +357,3 @@ mod tests {
         assert_eq!(clock.read(Time(1)), LocalTime { wall: 60_000_001, monotonic: 1 });
     }
 }
-//@ part fraction, add_span.by span, spans_print_in_their_shortest_exact_form spans_are_formatted_exactly

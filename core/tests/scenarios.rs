@@ -57,7 +57,7 @@ fn run_and_check(scenario: &Scenario, expectation: &Expectation) -> (Run, Report
     let choices = scenario.seed.map_or_else(Choices::scripted, Choices::seeded);
     let lock = resolve_lock(scenario, &expectation.lock);
     let run = sim::run(scenario, &lock, choices)
-        .unwrap_or_else(|reason| panic!("{} with {}: {}", scenario.name, expectation.lock, reason.reason.english()));
+        .unwrap_or_else(|error| panic!("{} with {}: {}", scenario.name, expectation.lock, error.reason.english()));
     assert!(run.end != EndReason::EventLimit, "{} with {} does not end", scenario.name, expectation.lock);
     let report = check(&run.history);
     (run, report)
@@ -81,4 +81,3 @@ fn render(lock: &str, run: &Run, report: &Report) -> String {
     writeln!(output, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("writing to a String cannot fail");
     output
 }
-//@ run_and_check.reason error

@@ -85,7 +85,7 @@ fn scenario_name(path: &Path) -> String {
     }
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     match path.parent().and_then(Path::file_name) {
-        Some(topic) => format!("{}/{stem}", topic.to_string_lossy()),
+        Some(directory) => format!("{}/{stem}", directory.to_string_lossy()),
         None => stem.into_owned(),
     }
 }
@@ -101,4 +101,3 @@ mod tests {
         assert_eq!(scenario_name(Path::new("/mine.toml")), "mine");
     }
 }
-//@ topic directory

@@ -10,9 +10,9 @@ use crate::error::CliError;
 use crate::input::{self, lock_file};
 
 /// Builds a spec from a scenario path, `--lock` and `--set`.
-pub fn run_spec(path: &Path, lock: Option<&String>, settings: &[String]) -> Result<RunSpec, CliError> {
+pub fn run_spec(path: &Path, lock: Option<&String>, overrides: &[String]) -> Result<RunSpec, CliError> {
     let (scenario, lock) = lock_file::embed_one(input::read_scenario(path)?, lock)?;
-    Ok(RunSpec { scenario, lock, overrides: api::parse_overrides(settings)?, choices: None })
+    Ok(RunSpec { scenario, lock, overrides: api::parse_overrides(overrides)?, choices: None })
 }
 
 /// Parses `--faults`.
@@ -24,4 +24,3 @@ pub fn fault_budget(text: Option<&str>) -> Result<Option<FaultBudget>, api::Erro
 pub fn strip_path(spec: &mut RunSpec) {
     spec.scenario.label.clone_from(&spec.scenario.name);
 }
-//@ settings overrides

@@ -31,7 +31,7 @@ pub fn resolve<F: ValueEnum + Default>(requested: Option<F>, file: Option<&Path>
         return Ok(format);
     }
     let extension = file.and_then(Path::extension).and_then(|extension| extension.to_str()).unwrap_or_default();
-    match EXTENSIONS.iter().find(|(known, _)| extension.eq_ignore_ascii_case(known)) {
+    match EXTENSIONS.iter().find(|(candidate, _)| extension.eq_ignore_ascii_case(candidate)) {
         Some((_, name)) => parse(name),
         None => Ok(F::default()),
     }
@@ -100,4 +100,3 @@ mod tests {
         assert_eq!(resolve::<PlainFormat>(None, Some(Path::new("a.svg"))).unwrap_err().exit_code(), 2);
     }
 }
-//@ resolve.known candidate

@@ -56,18 +56,18 @@ fn pooler_shares_session_locks_but_not_transaction_locks() {
 #[test]
 fn waiter_acquires_a_leaked_lock_when_its_session_is_retired() {
     let scenario = include_str!("../../../scenarios/database/pooler-orphan.toml");
-    let waits = "[[client]]\nname = \"B\"\nstarts = \"1s\"\nwork = \"100ms\"\n\n[[fault]]\noperator = \"BEGIN\"";
+    let add_waiter = "[[client]]\nname = \"B\"\nstarts = \"1s\"\nwork = \"100ms\"\n\n[[fault]]\noperator = \"BEGIN\"";
     // B gets the session that ran the failed unlock, and waits for the session that still holds A's lock.
     let scenario = scenario
         .replace("work = \"1s\"", "work = \"700ms\"")
         .replace("900ms", "500ms")
         .replace("1100ms", "1300ms")
-        .replacen("[[fault]]\noperator = \"BEGIN\"", waits, 1)
+        .replacen("[[fault]]\noperator = \"BEGIN\"", add_waiter, 1)
         .replace("\"transaction\"\n", "\"transaction\"\npool_lifetime = \"3s\"\n");
     let (scenario, _) = scenario.split_once("[expect.").expect("the scenario has expectations");
-    let expect = "until = \"20s\"\n";
+    let time_limit = "until = \"20s\"\n";
     let scenario =
-        format!("{expect}{scenario}[expect.advisory-lock]\nhappens = [\"A.release-failed\", \"B.acquired\"]\n");
+        format!("{time_limit}{scenario}[expect.advisory-lock]\nhappens = [\"A.release-failed\", \"B.acquired\"]\n");
     let simulated = locklab_with(&["run", "-"], &[], scenario.as_bytes());
     assert_eq!(simulated.code, Some(0), "{}{}", simulated.stdout, simulated.stderr);
     let output = locklab_with(&["run", "-", "--live"], &[], scenario.as_bytes());
@@ -111,4 +111,3 @@ fn processes_in(dir: &Path) -> usize {
     let all = glob::glob("/proc/[0-9]*/cwd").unwrap().flatten();
     all.filter(|cwd| fs::read_link(cwd).is_ok_and(|cwd| cwd.starts_with(dir))).count()
 }
-//@ waits add_waiter, expect time_limit

@@ -42,7 +42,7 @@ fn runs_on_redis(scenario: &Scenario, lock: &str) -> bool {
     use locklab_core::locks::{ServerRequirement, find};
     use locklab_core::scenario::ResourceHome;
     let on_redis = match find(lock) {
-        Ok(kind) => matches!(kind.requires, ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. }),
+        Ok(spec) => matches!(spec.requires, ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. }),
         // The lock is defined in the scenario.
         Err(_) => true,
     };
@@ -94,4 +94,3 @@ fn failure_to_load_the_clock_shim_is_reported() {
         output.stderr
     );
 }
-//@ kind spec

@@ -21,7 +21,7 @@ struct Fixture {
 }
 
 impl Fixture {
-    fn open() -> Fixture {
+    fn start() -> Fixture {
         let server = TestPostgres::start(Duration::from_secs(1));
         let mut administrator = server.connect("postgres");
         for statement in [
@@ -43,7 +43,7 @@ impl Fixture {
         format!("postgres://{user}@127.0.0.1:{}/{database}", self.server.port())
     }
 
-    fn app(&self) -> String {
+    fn app_url(&self) -> String {
         self.url("app:p%40ss%3A%20word", "orders")
     }
 
@@ -69,10 +69,10 @@ impl Fixture {
 
 #[test]
 fn run_drops_its_schema_and_preserves_other_data() {
-    let mut orders = Fixture::open();
+    let mut orders = Fixture::start();
     orders.query("CREATE TABLE locks (name text PRIMARY KEY); INSERT INTO locks VALUES ('lock')");
     orders.query("SELECT pg_advisory_lock(hashtext('lock'))");
-    let url = orders.app();
+    let url = orders.app_url();
     for (scenario, lock, scale) in [
         ("database/for-update", "for-update", "1"),
         ("database/holder-dies", "advisory-lock", "2"),
@@ -82,8 +82,8 @@ fn run_drops_its_schema_and_preserves_other_data() {
         let output = locklab(&["run", scenario, "--lock", lock, "--postgres", &url, "--time-scale", scale, "-v"]);
         assert_eq!(output.code, Some(0), "{scenario} {lock}: {}{}", output.stdout, output.stderr);
         assert!(output.stdout.contains("Ran on PostgreSQL "), "{}", output.stdout);
-        let clean_up = format!("psql {} -c 'DROP SCHEMA IF EXISTS locklab_", orders.url("app", "orders"));
-        assert!(output.stderr.contains(&clean_up), "{}", output.stderr);
+        let cleanup_command = format!("psql {} -c 'DROP SCHEMA IF EXISTS locklab_", orders.url("app", "orders"));
+        assert!(output.stderr.contains(&cleanup_command), "{}", output.stderr);
         assert_eq!(orders.leftovers(), 0, "{scenario} {lock}");
     }
     assert_eq!(orders.query("SELECT name FROM public.locks"), [[Reply::bulk("lock")]]);
@@ -91,8 +91,8 @@ fn run_drops_its_schema_and_preserves_other_data() {
 
 #[test]
 fn killed_run_leaves_no_schema_or_session() {
-    let mut orders = Fixture::open();
-    let url = orders.app();
+    let mut orders = Fixture::start();
+    let url = orders.app_url();
     // Kill the run while its clients are blocked on row locks.
     let mut command = command(&["run", "database/for-update", "--lock", "for-update", "--postgres", &url]);
     let mut run = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
@@ -105,7 +105,7 @@ fn killed_run_leaves_no_schema_or_session() {
 
 #[test]
 fn unusable_server_exits_with_3_and_a_hint() {
-    let orders = Fixture::open();
+    let orders = Fixture::start();
     for (url, expected, hint) in [
         (orders.url("app:wrong", "orders"), "28P01 password authentication failed", "check the password"),
         (orders.url("app", "orders"), "a password is required", "postgres://USER[:PASSWORD]@HOST"),
@@ -133,8 +133,8 @@ fn unusable_server_exits_with_3_and_a_hint() {
 
 #[test]
 fn unsupported_scenarios_are_not_applicable() {
-    let mut orders = Fixture::open();
-    let url = orders.app();
+    let mut orders = Fixture::start();
+    let url = orders.app_url();
     for (arguments, reason) in [
         (&["database/server-restart", "--lock", "advisory-lock"][..], "injects server faults"),
         (&["database/pooler-shared"], "needs a connection pooler"),
@@ -178,7 +178,7 @@ fn expensive_scram_server() -> String {
 }
 
 /// Returns the URL of a fake server that reports pid 7 at login, then `version` and `pid` to the preflight query.
-fn fake_postgres(version: &'static str, process: i64) -> String {
+fn fake_postgres(version: &'static str, pid: i64) -> String {
     let port = fake_server(move |stream, bytes| {
         let mut send = |kind: u8, body: &[u8]| {
             let length = (body.len() as u32 + 4).to_be_bytes();
@@ -191,7 +191,7 @@ fn fake_postgres(version: &'static str, process: i64) -> String {
             .iter()
             .map(|kind| [&b"c\0"[..], &[0; 6], &kind.to_be_bytes(), &[0; 8]].concat())
             .collect();
-        let values: Vec<Vec<u8>> = [process.to_string().as_str(), version, "f", "t"]
+        let values: Vec<Vec<u8>> = [pid.to_string().as_str(), version, "f", "t"]
             .iter()
             .map(|value| [&(value.len() as u32).to_be_bytes()[..], value.as_bytes()].concat())
             .collect();
@@ -204,4 +204,3 @@ fn fake_postgres(version: &'static str, process: i64) -> String {
     });
     format!("postgres://me@127.0.0.1:{port}")
 }
-//@ process pid, Fixture.app app_url, Fixture.open start, clean_up cleanup_command

@@ -51,11 +51,11 @@ fn killed_run_leaves_no_keys() {
 fn unusable_server_exits_with_3_and_a_hint() {
     let server = TestRedis::start();
     call(&mut server.connect(), &["CONFIG", "SET", "requirepass", "secret"]);
-    let locked = format!("redis://127.0.0.1:{}", server.port());
-    let wrong = format!("redis://:wrong@127.0.0.1:{}", server.port());
+    let no_password = format!("redis://127.0.0.1:{}", server.port());
+    let wrong_password = format!("redis://:wrong@127.0.0.1:{}", server.port());
     for (url, expected, hint) in [
-        (locked.as_str(), "NOAUTH", "check the password"),
-        (wrong.as_str(), "WRONGPASS", "check the password"),
+        (no_password.as_str(), "NOAUTH", "check the password"),
+        (wrong_password.as_str(), "WRONGPASS", "check the password"),
         ("redis://127.0.0.1:1", "cannot reach the server", "check that it is running"),
     ] {
         let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--redis", url]);
@@ -76,7 +76,7 @@ fn unsafe_run_is_rejected_before_any_write() {
              broken = [\"progress\"]\n"
         )
     };
-    let flush = scenario(
+    let foreign_key = scenario(
         "kind = \"mine\"\nlisting = \"\"\"\n\
          acquire:\n    SET {key} {token} NX -> OK: next, nil: retry\n    SET elsewhere {token}\n\
          release:\n    DEL {key}\n\"\"\"",
@@ -87,7 +87,7 @@ fn unsafe_run_is_rejected_before_any_write() {
          release:\n    DEL {key}\n\"\"\"",
         "[[fault]]\ncrash = \"redis\"\nat = \"A.acquired\"\n",
     );
-    for (text, reason) in [(&flush, "\"elsewhere\""), (&crash, "injects server faults")] {
+    for (text, reason) in [(&foreign_key, "\"elsewhere\""), (&crash, "injects server faults")] {
         let output = locklab_with(&["run", "-", "--redis", &url], &[], text.as_bytes());
         assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
         assert!(output.stdout.contains(reason), "{}{}", output.stdout, output.stderr);
@@ -150,4 +150,3 @@ fn multi_server_runs_are_skipped_in_a_batch() {
     assert!(output.stdout.contains("this run needs 2 Redis servers, but --redis provides one"), "{}", output.stdout);
     assert!(output.stdout.contains("basics/uncontended"), "{}", output.stdout);
 }
-//@ flush foreign_key, locked no_password, wrong wrong_password

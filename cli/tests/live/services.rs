@@ -17,7 +17,7 @@ fn assert_as_expected(arguments: &[&str], server: &str) {
     assert!(output.stdout.contains("as expected"), "{}", output.stdout);
     assert!(output.stdout.contains(&format!("Ran on {server} ")), "{}", output.stdout);
     let clock = match arguments {
-        [_, "--time-scale", times] => format!(", wall clock at {times}x speed."),
+        [_, "--time-scale", scale] => format!(", wall clock at {scale}x speed."),
         _ => ", wall clock.".to_owned(),
     };
     assert!(output.stdout.contains(&clock), "{}", output.stdout);
@@ -91,4 +91,3 @@ fn unsupported_live_run_fails_with_a_reason() {
         assert!(text.contains(reason), "{text}");
     }
 }
-//@ times scale

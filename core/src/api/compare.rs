@@ -132,7 +132,7 @@ impl CompareCell {
     /// Evaluates a cell, and reruns its witness to obtain a replay code and an explanation.
     ///
     /// # Errors
-    /// Fails if the witness cannot be run, for example because a custom lock sends a command that is not modeled.
+    /// Fails if the witness cannot be run, for example because a custom lock sends a command that is not modelled.
     pub fn evaluate(cell: Cell) -> Result<CompareCell, Error> {
         let mut output = CompareCell { result: cell.evaluate(), ..CompareCell::skipped(cell.failure_mode) };
         if let Some(witness) = &output.result.witness {
@@ -172,7 +172,7 @@ pub struct CompareShard {
 #[derive(Debug)]
 pub struct CompareJob {
     mechanisms: Vec<Mechanism>,
-    against: Vec<FailureMode>,
+    failure_modes: Vec<FailureMode>,
     shard: Shard,
     issued: usize,
     result: Result<CompareShard, Error>,
@@ -196,8 +196,15 @@ impl CompareJob {
                 }
             }
         }
-        let against = if request.against.is_empty() { FailureMode::ALL.to_vec() } else { request.against.clone() };
-        Ok(CompareJob { mechanisms, against, shard: Shard::WHOLE, issued: 0, result: Ok(CompareShard::default()) })
+        let failure_modes =
+            if request.against.is_empty() { FailureMode::ALL.to_vec() } else { request.against.clone() };
+        Ok(CompareJob {
+            mechanisms,
+            failure_modes,
+            shard: Shard::WHOLE,
+            issued: 0,
+            result: Ok(CompareShard::default()),
+        })
     }
 
     /// Restricts a new job to one shard.
@@ -219,12 +226,12 @@ impl CompareJob {
     /// Fails if a cell is out of range, or is missing although no shard was stopped.
     pub fn merge(&self, shards: &[&CompareShard]) -> Result<CompareReport, Error> {
         let mut rows: Vec<CompareRow> = self.mechanisms.iter().map(|mechanism| self.empty_row(mechanism)).collect();
-        let width = self.against.len();
+        let width = self.failure_modes.len();
         for (index, cell) in shards.iter().flat_map(|shard| &shard.cells) {
             rows.get_mut(index / width).ok_or_else(messages::inconsistent_shards)?.cells[index % width] = cell.clone();
         }
         let stopped = shards.iter().find_map(|shard| shard.stopped);
-        let report = CompareReport { against: self.against.clone(), rows, stopped };
+        let report = CompareReport { against: self.failure_modes.clone(), rows, stopped };
         if stopped.is_none() && report.cells().any(|(_, cell)| cell.is_skipped()) {
             return Err(messages::inconsistent_shards());
         }
@@ -238,12 +245,12 @@ impl CompareJob {
             resource: mechanism.protection,
             title: mechanism.title(),
             cost: Overhead::measure(mechanism).ok(),
-            cells: self.against.iter().copied().map(CompareCell::skipped).collect(),
+            cells: self.failure_modes.iter().copied().map(CompareCell::skipped).collect(),
         }
     }
 
     fn cell_indexes(&self) -> impl Iterator<Item = usize> {
-        self.shard.indices(self.mechanisms.len() * self.against.len())
+        self.shard.indices(self.mechanisms.len() * self.failure_modes.len())
     }
 }
 
@@ -265,8 +272,8 @@ impl Job for CompareJob {
         if let Some(reason) = checkpoint(Step::new(1)) {
             return Ok(CompareShard { cells: Vec::new(), stopped: Some(reason) });
         }
-        let width = self.against.len();
-        let cell = Cell { mechanism: self.mechanisms[index / width], failure_mode: self.against[index % width] };
+        let width = self.failure_modes.len();
+        let cell = Cell { mechanism: self.mechanisms[index / width], failure_mode: self.failure_modes[index % width] };
         Ok(CompareShard { cells: vec![(index, CompareCell::evaluate(cell)?)], stopped: None })
     }
 
@@ -289,4 +296,3 @@ impl Job for CompareJob {
         Some(self.cell_indexes().count() as u64)
     }
 }
-//@ CompareJob.against failure_modes, new.against failure_modes

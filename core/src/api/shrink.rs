@@ -67,16 +67,16 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
         CaseChoices::Seed(seed) => ChoiceSpec::Seed(seed),
         CaseChoices::Recorded(choices) => recorded_choices(choices),
     };
-    let run_text = |text: &str, choices| {
+    let run_scenario = |text: &str, choices| {
         let spec = RunSpec::new(ScenarioSource::new(name, text));
         run(&RunSpec { lock: Some(lock.name.to_string()), choices: Some(choices), ..spec })
     };
-    let scenario = run_text(&text, ChoiceSpec::Defaults)?
+    let scenario = run_scenario(&text, ChoiceSpec::Defaults)?
         .checked()
         .and_then(|run| with_expectation(&text, &lock.name, &run.report.violated().collect::<Vec<_>>(), &run.history))
         .unwrap_or(text);
     // The expectation was generated above, so meeting it is not worth reporting.
-    let result = run_text(&scenario, choices)?.without_expectation();
+    let result = run_scenario(&scenario, choices)?.without_expectation();
     Ok(ShrinkReport { property, scenario, result, attempts: shrinker.attempts(), is_minimal })
 }
 
@@ -90,4 +90,3 @@ pub fn first_violation(result: &RunResult) -> Result<Property, Error> {
         .and_then(|run| run.report.violated().next())
         .ok_or_else(|| messages::nothing_to_shrink(&result.lock))
 }
-//@ run_text run_scenario

@@ -7,8 +7,8 @@ use crate::i18n::Text;
 pub struct FaultInfo {
     /// The key that selects this type in a `[[fault]]` table.
     pub key: &'static str,
-    en: &'static str,
-    zh: &'static str,
+    english: &'static str,
+    chinese: &'static str,
     /// The body of an example `[[fault]]` table.
     pub example: &'static str,
 }
@@ -16,7 +16,7 @@ pub struct FaultInfo {
 impl FaultInfo {
     /// Returns a short description.
     pub fn summary(&self) -> Text {
-        Text::new(self.en, self.zh)
+        Text::new(self.english, self.chinese)
     }
 }
 
@@ -29,80 +29,80 @@ pub fn fault(key: &str) -> Option<&'static FaultInfo> {
 pub const ALL: &[FaultInfo] = &[
     FaultInfo {
         key: "pause",
-        en: "Pauses a client's whole process (as in a GC or VM pause), or only its task while its timers keep running.",
-        zh: "暂停客户端的整个进程（如垃圾回收、虚拟机挂起），或只暂停业务线程而定时器继续运行。",
+        english: "Pauses a client's whole process (as in a GC or VM pause), or only its task while its timers keep running.",
+        chinese: "暂停客户端的整个进程（如垃圾回收、虚拟机挂起），或只暂停业务线程而定时器继续运行。",
         example: "pause = \"A\"\nat    = \"A.acquired + 2s\"\nfor   = \"15s\"",
     },
     FaultInfo {
         key: "crash",
-        en: "Crashes a client or server and optionally restarts it. A server may lose its data.",
-        zh: "使客户端或服务器崩溃，并可选择重启。服务器可能丢失数据。",
+        english: "Crashes a client or server and optionally restarts it. A server may lose its data.",
+        chinese: "使客户端或服务器崩溃，并可选择重启。服务器可能丢失数据。",
         example: "crash         = \"A\"\nat            = \"A.acquired\"\nrestart_after = \"5s\"",
     },
     FaultInfo {
         key: "failover",
-        en: "Crashes the master and promotes a replica.",
-        zh: "主节点宕机，副本接管。",
+        english: "Crashes the master and promotes a replica.",
+        chinese: "主节点宕机，副本接管。",
         example: "failover = \"replica-1\"\nat       = \"A.acquired\"\nafter    = \"1s\"",
     },
     FaultInfo {
         key: "promote",
-        en: "Promotes a replica while the old master keeps running.",
-        zh: "副本被提升为主节点，而旧主节点仍在运行。",
+        english: "Promotes a replica while the old master keeps running.",
+        chinese: "副本被提升为主节点，而旧主节点仍在运行。",
         example: "promote = \"replica-1\"\nat      = \"A.acquired\"",
     },
     FaultInfo {
         key: "partition",
-        en: "Blocks network traffic between two machines.",
-        zh: "两台机器之间发生网络分区。",
+        english: "Blocks network traffic between two machines.",
+        chinese: "两台机器之间发生网络分区。",
         example: "partition = \"redis\"\nfrom      = \"A\"\nat        = \"A.acquired\"\nfor       = \"20s\"",
     },
     FaultInfo {
         key: "lose",
-        en: "Drops one request, or drops the reply after the server has executed the request.",
-        zh: "丢失一条消息：请求丢失，或服务器执行之后回复丢失。",
+        english: "Drops one request, or drops the reply after the server has executed the request.",
+        chinese: "丢失一条消息：请求丢失，或服务器执行之后回复丢失。",
         example: "lose = \"reply\"\nat   = \"A.acquire-executed\"",
     },
     FaultInfo {
         key: "delay",
-        en: "Delays one message.",
-        zh: "一条消息延迟到达。",
+        english: "Delays one message.",
+        chinese: "一条消息延迟到达。",
         example: "delay = \"request\"\nat    = \"A.write-sent\"\nby    = \"12s\"",
     },
     FaultInfo {
         key: "duplicate",
-        en: "Delivers one message twice.",
-        zh: "一条消息重复到达。",
+        english: "Delivers one message twice.",
+        chinese: "一条消息重复到达。",
         example: "duplicate = \"request\"\nat        = \"A.write-sent\"",
     },
     FaultInfo {
         key: "clock",
-        en: "Makes a machine's wall clock jump or drift.",
-        zh: "某台机器的时钟跳变或漂移。",
+        english: "Makes a machine's wall clock jump or drift.",
+        chinese: "某台机器的时钟跳变或漂移。",
         example: "clock = \"redis\"\nstep  = \"+8s\"\nat    = \"A.acquired\"",
     },
     FaultInfo {
         key: "slow",
-        en: "Increases the time that a server takes for each command.",
-        zh: "服务器执行每条命令都变慢。",
+        english: "Increases the time that a server takes for each command.",
+        chinese: "服务器执行每条命令都变慢。",
         example: "slow = \"redis\"\nby   = \"2s\"\nat   = \"A.acquired\"\nfor  = \"10s\"",
     },
     FaultInfo {
         key: "evict",
-        en: "Evicts a key, as a server does under memory pressure.",
-        zh: "服务器内存不足，淘汰了一个键。",
+        english: "Evicts a key, as a server does under memory pressure.",
+        chinese: "服务器内存不足，淘汰了一个键。",
         example: "evict = \"lock\"\nat    = \"A.acquired\"",
     },
     FaultInfo {
         key: "flush_scripts",
-        en: "Clears a server's script cache.",
-        zh: "服务器的脚本缓存被清空。",
+        english: "Clears a server's script cache.",
+        chinese: "服务器的脚本缓存被清空。",
         example: "flush_scripts = \"redis\"\nat            = \"A.acquired\"",
     },
     FaultInfo {
         key: "operator",
-        en: "Runs a command on a server, as an operator would.",
-        zh: "运维人员手动执行一条命令。",
+        english: "Runs a command on a server, as an operator would.",
+        chinese: "运维人员手动执行一条命令。",
         example: "operator = \"DEL lock\"\nat       = \"A.acquired\"",
     },
 ];
@@ -132,4 +132,3 @@ mod tests {
         }
     }
 }
-//@ FaultInfo.en english, FaultInfo.zh chinese

@@ -141,10 +141,10 @@ pub fn suggest(name: &str) -> Option<String> {
 
 /// The Chinese summary starts with the display name, because Chinese reports use that in place of the id.
 fn property_entry(property: Property) -> Entry {
-    let (title, definition) = (property.title(), property.description());
+    let (title, description) = (property.title(), property.description());
     let summary = Text::from_fn(|language| match language {
-        Language::English => definition.in_language(language).to_owned(),
-        Language::Chinese => format!("{}：{}", title.in_language(language), definition.in_language(language)),
+        Language::English => description.in_language(language).to_owned(),
+        Language::Chinese => format!("{}：{}", title.in_language(language), description.in_language(language)),
     });
     Entry::new(property.name(), summary)
 }
@@ -153,4 +153,3 @@ fn scenario_entry(built_in: &library::BuiltIn) -> Entry {
     let scenario = Scenario::parse(built_in.name, built_in.text).expect("built-in scenarios are valid");
     Entry::new(built_in.name, scenario.title)
 }
-//@ property_entry.definition description

@@ -71,8 +71,8 @@ impl Checker {
     /// Returns `(exercised, violated)` for `property`, based on the events so far.
     pub fn status(&self, property: Property) -> (bool, bool) {
         let entry = self.monitors.iter().find(|(entry, _)| *entry == property);
-        let status = entry.map_or(Status::Untested, |(_, monitor)| monitor.status());
-        (status != Status::Untested, status == Status::Violated)
+        let status = entry.map_or(Status::NotExercised, |(_, monitor)| monitor.status());
+        (status != Status::NotExercised, status == Status::Violated)
     }
 
     /// Returns the start time of the first violation of `property`, including one that would be detected if the run
@@ -133,9 +133,9 @@ impl Checker {
     fn monitor_verdict(&self, monitor: &Monitor) -> Verdict {
         match (monitor.status(), self.state.end_reason) {
             (Status::Violated, _) => Verdict::Violated { evidence: monitor.violations() },
-            (Status::Untested, Some(EndReason::Idle | EndReason::TimeLimit)) => Verdict::NotApplicable,
+            (Status::NotExercised, Some(EndReason::Idle | EndReason::TimeLimit)) => Verdict::NotApplicable,
             (Status::Holds, Some(EndReason::Idle | EndReason::TimeLimit)) => Verdict::Holds,
-            (Status::Untested | Status::Holds | Status::Undecided, _) => Verdict::Unknown,
+            (Status::NotExercised | Status::Holds | Status::Undecided, _) => Verdict::Unknown,
         }
     }
 }

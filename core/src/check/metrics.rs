@@ -29,7 +29,7 @@ pub struct MetricsCollector {
     /// Whether the resource's guard detects concurrent modification.
     detects_conflicts: bool,
     /// Whether each client completed its last run, or `None` if it has not finished.
-    done: Vec<Option<bool>>,
+    completed: Vec<Option<bool>>,
     /// The reentrancy count stored under each lock's key.
     hold_counts: Vec<u64>,
 }
@@ -62,7 +62,7 @@ impl MetricsCollector {
             messages: 0,
             versions: BTreeMap::new(),
             detects_conflicts: detects_conflicts(header.resource.guard),
-            done: vec![None; header.clients.len()],
+            completed: vec![None; header.clients.len()],
             hold_counts: vec![0; header.locks.len()],
         }
     }
@@ -119,10 +119,12 @@ impl MetricsCollector {
             }
             EventKind::Client { client, event: ClientEvent::Left { .. } } => self.clear_claim(*client),
             EventKind::Client { client, event: ClientEvent::Finished { done } } => {
-                self.done[usize::from(client.0)] = Some(*done);
+                self.completed[usize::from(client.0)] = Some(*done);
                 self.clear_claim(*client);
             }
-            EventKind::Client { client, event: ClientEvent::Started { .. } } => self.done[usize::from(client.0)] = None,
+            EventKind::Client { client, event: ClientEvent::Started { .. } } => {
+                self.completed[usize::from(client.0)] = None
+            }
             EventKind::Grant { event: GrantEvent::ExpiryChanged { by: Some(by), expires_at, grant }, lock } => {
                 let leases = before.lock(*lock).map_or(&[][..], |lock| &lock.leases);
                 let later = leases.iter().any(|lease| lease.grant == *grant && is_later(*expires_at, lease.expires_at));
@@ -143,7 +145,7 @@ impl MetricsCollector {
                 };
             }
             EventKind::Fault(FaultEvent::Crashed { client }) => {
-                self.done[usize::from(client.0)] = Some(false);
+                self.completed[usize::from(client.0)] = Some(false);
                 self.clear_claim(*client);
             }
             _ => {}
@@ -152,7 +154,7 @@ impl MetricsCollector {
 
     /// Returns all metrics, including those tracked by the checker's monitors.
     pub fn totals(&self, checker: &Checker) -> Totals {
-        let count = |done: bool| self.done.iter().filter(|result| **result == Some(done)).count() as u64;
+        let count = |done: bool| self.completed.iter().filter(|result| **result == Some(done)).count() as u64;
         let mut totals = Totals {
             winners: count(true),
             failures: count(false),
@@ -318,4 +320,3 @@ fn extend(intervals: &mut Vec<Interval>, from: Time, until: Time) {
         _ => intervals.push((from, until)),
     }
 }
-//@ MetricsCollector.done completed

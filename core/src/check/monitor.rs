@@ -15,7 +15,7 @@ use crate::time::Time;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     /// Nothing has happened that could violate the property.
-    Untested,
+    NotExercised,
     /// The property was exercised and not violated.
     Holds,
     /// The result depends on events after the end of the history.
@@ -45,11 +45,11 @@ pub trait PropertyMonitor {
 }
 
 /// Returns the status of a monitor that is never undecided.
-pub fn status(violated: bool, tested: bool) -> Status {
-    match (violated, tested) {
+pub fn status(violated: bool, exercised: bool) -> Status {
+    match (violated, exercised) {
         (true, _) => Status::Violated,
         (false, true) => Status::Holds,
-        (false, false) => Status::Untested,
+        (false, false) => Status::NotExercised,
     }
 }
 
@@ -110,4 +110,3 @@ monitors! {
     ExactlyOnce => exactly_once,
     Fairness => fairness,
 }
-//@ Untested NotExercised, tested exercised

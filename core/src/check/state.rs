@@ -70,7 +70,7 @@ pub struct LockState {
     /// The active leases, oldest first.
     pub leases: SmallVec<[Lease; 1]>,
     /// Each client's most recent grant, indexed by client id.
-    pub latest: SmallVec<[Option<GrantId>; 4]>,
+    pub latest_by_client: SmallVec<[Option<GrantId>; 4]>,
     /// The most recent grant to any client.
     pub newest: GrantId,
 }
@@ -98,7 +98,7 @@ pub struct RunState {
 
 impl RunState {
     pub fn new(header: &Header) -> RunState {
-        let lock = LockState { latest: smallvec![None; header.clients.len()], ..LockState::default() };
+        let lock = LockState { latest_by_client: smallvec![None; header.clients.len()], ..LockState::default() };
         RunState {
             now: Time::START,
             event_count: 0,
@@ -211,7 +211,7 @@ impl RunState {
         }
         for (id, lock) in self.iter_locks() {
             // A client that enters without a lease is attributed to its most recent grant.
-            let latest = lock.latest.iter();
+            let latest = lock.latest_by_client.iter();
             latest.for_each(|grant| grant.map(|grant| lock.newest.0 - grant.0).hash(hasher));
             lock.leases.len().hash(hasher);
             for lease in &lock.leases {
@@ -245,7 +245,8 @@ impl RunState {
 
     fn on_client_event(&mut self, id: ClientId, event: &ClientEvent) {
         let now = self.now;
-        let latest = |lock: LockId, locks: &[LockState]| locks.get(usize::from(lock.0))?.latest[usize::from(id.0)];
+        let latest =
+            |lock: LockId, locks: &[LockState]| locks.get(usize::from(lock.0))?.latest_by_client[usize::from(id.0)];
         let Some(client) = self.clients.get_mut(usize::from(id.0)) else { return };
         match event {
             ClientEvent::Started { .. } => client.exited = false,
@@ -282,7 +283,7 @@ impl RunState {
                 state.leases.push(Lease { grant, holder, mode, since: now, expires_at, holder_crashed_at: None });
                 state.newest = state.newest.max(grant);
                 let Some(client) = self.clients.get_mut(usize::from(holder.0)) else { return };
-                state.latest[usize::from(holder.0)] = Some(grant);
+                state.latest_by_client[usize::from(holder.0)] = Some(grant);
                 for section in client.sections.iter_mut().filter(|section| section.lock == lock) {
                     section.grant = Some(grant);
                 }
@@ -336,4 +337,3 @@ impl ClientState {
         self.past_holds.drain(..surplus);
     }
 }
-//@ LockState.latest latest_by_client

@@ -21,7 +21,7 @@ pub type Stall = (LockId, Time);
 pub struct WaitBound {
     property: Property,
     applies: bool,
-    tested: bool,
+    exercised: bool,
     since: Vec<Option<Time>>,
     violated: bool,
     truncated: bool,
@@ -33,7 +33,7 @@ impl WaitBound {
         WaitBound {
             property,
             applies: header.guarantees.exclusion,
-            tested: false,
+            exercised: false,
             since: vec![None; header.locks.len()],
             violated: false,
             truncated: false,
@@ -42,8 +42,8 @@ impl WaitBound {
     }
 
     /// Records that the property was exercised.
-    pub fn mark_tested(&mut self) {
-        self.tested = true;
+    pub fn mark_exercised(&mut self) {
+        self.exercised = true;
     }
 
     /// Starts a stall on `lock`, unless one is in progress.
@@ -93,8 +93,8 @@ impl WaitBound {
     }
 
     pub fn status(&self) -> Status {
-        match (self.applies && self.tested, self.violated, self.truncated) {
-            (false, ..) => Status::Untested,
+        match (self.applies && self.exercised, self.violated, self.truncated) {
+            (false, ..) => Status::NotExercised,
             (true, true, _) => Status::Violated,
             (true, false, true) => Status::Undecided,
             (true, false, false) => Status::Holds,
@@ -107,10 +107,9 @@ impl WaitBound {
 
     /// Hashes the status and the duration of each stall.
     pub fn hash_state<H: Hasher>(&self, state: &RunState, stalls: impl Iterator<Item = Stall>, hasher: &mut H) {
-        (self.tested, self.violated, self.truncated).hash(hasher);
+        (self.exercised, self.violated, self.truncated).hash(hasher);
         for (lock, from) in stalls {
             (lock, state.now.since(from).min(state.wait_limit)).hash(hasher);
         }
     }
 }
-//@ tested exercised, mark_tested mark_exercised

@@ -40,7 +40,7 @@ impl Cell {
     /// Runs the workload once for each injection. If any run corrupts data, also finds the threshold.
     pub fn evaluate(&self) -> CellResult {
         let mut result = self.run_injections();
-        if result.verdict == CellVerdict::Broken {
+        if result.verdict == CellVerdict::Corrupted {
             result.threshold = self.threshold();
         }
         result
@@ -55,12 +55,12 @@ impl Cell {
                 Ok(baseline) => baseline,
                 Err(NotApplicable { reason }) => return CellResult::not_applicable(Inapplicable::Incompatible(reason)),
             };
-            let Injections { all, coverage } = match injections(self.failure_mode, &baseline) {
+            let Injections { runs, coverage } = match injections(self.failure_mode, &baseline) {
                 Ok(placements) => placements,
                 Err(reason) => return CellResult::not_applicable(reason),
             };
             tally.coverage = coverage;
-            for faults in all {
+            for faults in runs {
                 let outcome = baseline.run(&faults, self.failure_mode);
                 // A run in which no fault took effect is no evidence of fault tolerance.
                 if !faults.is_empty() && outcome.ineffective_faults == faults.len() {
@@ -84,7 +84,7 @@ impl Baseline {
             if lock.requires == ServerRequirement::Redis { workload::replicated() } else { Overrides::new() };
         for extra in [Overrides::new(), replicated, workload::long_lease()] {
             let baseline = Baseline::prepare(workload, overrides.iter().cloned().chain(extra).collect(), lock)?;
-            if baseline.acquired() {
+            if baseline.has_acquisition() {
                 return Ok(baseline);
             }
         }
@@ -104,7 +104,7 @@ impl Baseline {
         injection_points(&self.history, FAULTY_CLIENT)
     }
 
-    fn acquired(&self) -> bool {
+    fn has_acquisition(&self) -> bool {
         let entered = |kind: &EventKind| matches!(kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
         self.history.events.iter().any(|event| entered(&event.kind))
     }
@@ -148,7 +148,7 @@ impl Baseline {
 #[derive(Debug, Default)]
 struct Tally {
     runs: u32,
-    broken: u32,
+    corrupted: u32,
     unavailable: u32,
     overlapped: u32,
     completed: u32,
@@ -163,7 +163,7 @@ type Rank = (Severity, bool);
 impl Tally {
     fn add(&mut self, run: RunOutcome, witness: impl FnOnce() -> Witness) {
         self.runs += 1;
-        self.broken += u32::from(run.severity == Severity::Corrupted);
+        self.corrupted += u32::from(run.severity == Severity::Corrupted);
         self.unavailable += u32::from(run.severity == Severity::Unavailable);
         self.overlapped += u32::from(run.overlapped);
         self.completed += u32::from(run.completed);
@@ -178,15 +178,15 @@ impl Tally {
     }
 
     fn finish(self) -> CellResult {
-        let verdict = match (self.broken, self.unavailable) {
-            (0, 0) => CellVerdict::Held,
+        let verdict = match (self.corrupted, self.unavailable) {
+            (0, 0) => CellVerdict::Safe,
             (0, _) => CellVerdict::Unavailable,
-            _ => CellVerdict::Broken,
+            _ => CellVerdict::Corrupted,
         };
         CellResult {
             verdict,
             runs: self.runs,
-            broken: self.broken,
+            corrupted: self.corrupted,
             unavailable: self.unavailable,
             overlapped: self.overlapped,
             completed: self.completed,
@@ -197,4 +197,3 @@ impl Tally {
         }
     }
 }
-//@ placements injections, Tally.broken corrupted, Baseline.acquired has_acquisition, all runs

@@ -19,7 +19,7 @@ use crate::wire::{Command, NodeId};
 #[derive(Clone, Debug)]
 pub(super) struct Injections {
     /// The faults of each run.
-    pub all: Vec<Vec<Fault>>,
+    pub runs: Vec<Vec<Fault>>,
     /// A description of these runs for the report.
     pub coverage: Text,
 }
@@ -41,7 +41,7 @@ pub(super) fn injections(failure_mode: FailureMode, baseline: &Baseline) -> Resu
 
 /// Returns the runs for a single fault duration or clock jump. Empty if the failure mode does not apply.
 pub(super) fn with_duration(failure_mode: FailureMode, baseline: &Baseline, duration: Span) -> Vec<Vec<Fault>> {
-    expand(failure_mode, baseline, &[duration], duration).map_or(Vec::new(), |injections| injections.all)
+    expand(failure_mode, baseline, &[duration], duration).map_or(Vec::new(), |injections| injections.runs)
 }
 
 fn expand(
@@ -53,33 +53,33 @@ fn expand(
     check_applicable(failure_mode, baseline)?;
     let nodes = baseline.plan.params.first().map_or(Vec::new(), |params| params.nodes.clone());
     let all_points = baseline.injection_points();
-    let at = |predicate: fn(&InjectionPoint) -> bool| {
+    let points_where = |predicate: fn(&InjectionPoint) -> bool| {
         all_points.iter().filter(|point| predicate(point)).cloned().collect::<Vec<_>>()
     };
-    let everywhere = at(|_| true);
+    let everywhere = points_where(|_| true);
     let jumps = [signed(clock_jump), -signed(clock_jump)];
     let (points, fault_sets): (Vec<InjectionPoint>, FaultSets) = match failure_mode {
         FailureMode::LongWork | FailureMode::ReEntry => {
-            return Ok(Injections { all: vec![Vec::new()], coverage: messages::coverage(failure_mode, 0, baseline) });
+            return Ok(Injections { runs: vec![Vec::new()], coverage: messages::coverage(failure_mode, 0, baseline) });
         }
-        FailureMode::CrashHolding => (at(|point| point.phase == ClientPhase::Holding), crashes()),
-        FailureMode::CrashBetween => (at(|point| point.phase != ClientPhase::Holding), crashes()),
+        FailureMode::CrashHolding => (points_where(|point| point.phase == ClientPhase::Holding), crashes()),
+        FailureMode::CrashBetween => (points_where(|point| point.phase != ClientPhase::Holding), crashes()),
         FailureMode::Pause => (everywhere, pauses(durations)),
-        FailureMode::PauseAfterCheck => (at(|point| point.phase == ClientPhase::Checked), pauses(durations)),
+        FailureMode::PauseAfterCheck => (points_where(|point| point.phase == ClientPhase::Checked), pauses(durations)),
         FailureMode::LateRequest => (
-            at(|point| matches!(point.activity, Activity::Sent | Activity::SentToResource)),
+            points_where(|point| matches!(point.activity, Activity::Sent | Activity::SentToResource)),
             durations.iter().map(|by| vec![message(MessageDirection::Request, MessageFault::Delayed(*by))]).collect(),
         ),
         FailureMode::LateRelease => (
-            at(|point| point.phase == ClientPhase::Releasing && point.activity == Activity::Sent),
+            points_where(|point| point.phase == ClientPhase::Releasing && point.activity == Activity::Sent),
             durations.iter().map(|by| vec![message(MessageDirection::Request, MessageFault::Delayed(*by))]).collect(),
         ),
         FailureMode::LostReply => (
-            at(|point| matches!(point.activity, Activity::Executed | Activity::SentToResource)),
+            points_where(|point| matches!(point.activity, Activity::Executed | Activity::SentToResource)),
             vec![vec![message(MessageDirection::Reply, MessageFault::Lost)]],
         ),
         FailureMode::Duplicate => (
-            at(|point| matches!(point.activity, Activity::Sent | Activity::SentToResource)),
+            points_where(|point| matches!(point.activity, Activity::Sent | Activity::SentToResource)),
             vec![vec![message(MessageDirection::Request, MessageFault::Duplicated)]],
         ),
         FailureMode::Partition => {
@@ -130,8 +130,8 @@ fn expand(
     let run = |point: &InjectionPoint, kinds: &Vec<FaultKind>| -> Vec<Fault> {
         kinds.iter().map(|kind| Fault { kind: kind.clone(), at: point.at.clone() }).collect()
     };
-    let all = points.iter().flat_map(|point| fault_sets.iter().map(|kinds| run(point, kinds))).collect();
-    Ok(Injections { all, coverage: messages::coverage(failure_mode, points.len() as u64, baseline) })
+    let runs = points.iter().flat_map(|point| fault_sets.iter().map(|kinds| run(point, kinds))).collect();
+    Ok(Injections { runs, coverage: messages::coverage(failure_mode, points.len() as u64, baseline) })
 }
 
 fn check_applicable(failure_mode: FailureMode, baseline: &Baseline) -> Result<(), Inapplicable> {
@@ -214,9 +214,9 @@ fn jump(machine: Machine, by: i64) -> FaultKind {
 /// Restarts each node separately, and then all nodes together as in a power failure.
 fn restarts(nodes: &[NodeId]) -> FaultSets {
     let down = |node: &NodeId| FaultKind::Down { node: *node, restart: Some(RESTART), data_kept: Some(false) };
-    let each = nodes.iter().map(|node| vec![down(node)]);
-    let all = nodes.iter().map(down).collect();
-    each.chain((nodes.len() > 1).then_some(all)).collect()
+    let separately = nodes.iter().map(|node| vec![down(node)]);
+    let together = nodes.iter().map(down).collect();
+    separately.chain((nodes.len() > 1).then_some(together)).collect()
 }
 
 /// Takes all of `nodes` down together, once temporarily and once permanently.
@@ -241,4 +241,3 @@ fn keys(baseline: &Baseline) -> BTreeSet<Arc<str>> {
 fn signed(span: Span) -> i64 {
     span.0 as i64
 }
-//@ Injections.all runs, expand.all runs, expand.at points_where, expand.each fault_sets, restarts.each separately, restarts.all together

@@ -92,7 +92,7 @@ impl Eq for Mechanism {}
 
 /// Returns the mechanisms of the full comparison: the variants of every built-in lock except library presets.
 pub fn mechanisms() -> Vec<Mechanism> {
-    locks::all_specs().iter().filter(|kind| kind.category == LockCategory::Algorithm).flat_map(lock_variants).collect()
+    locks::all_specs().iter().filter(|lock| lock.category == LockCategory::Algorithm).flat_map(lock_variants).collect()
 }
 
 /// An invalid mechanism name.
@@ -145,4 +145,3 @@ impl fmt::Display for Mechanism {
         f.write_str(&self.name())
     }
 }
-//@ kind lock

@@ -162,8 +162,8 @@ impl CellVerdict {
     /// Returns the word to show in a table cell.
     pub fn title(&self) -> Text {
         match self {
-            CellVerdict::Held => tr!("ok", "正常"),
-            CellVerdict::Broken => tr!("unsafe", "不安全"),
+            CellVerdict::Safe => tr!("ok", "正常"),
+            CellVerdict::Corrupted => tr!("unsafe", "不安全"),
             CellVerdict::Unavailable => tr!("blocked", "阻塞"),
             CellVerdict::NotApplicable { .. } => tr!("n/a", "不适用"),
             CellVerdict::Unknown => tr!("skipped", "未运行"),
@@ -181,12 +181,12 @@ impl Inapplicable {
                 tr!("the nodes are independent and have no replicas", "各节点相互独立，没有副本")
             }
             Inapplicable::Durable => tr!(
-                "the service persists writes before it replies, and is modeled as never losing data",
+                "the service persists writes before it replies, and is modelled as never losing data",
                 "该服务先持久化再回复，模型中不会丢失数据"
             ),
             Inapplicable::NoRedisKeys => tr!("no keys are stored in Redis", "不在 Redis 中保存键"),
             Inapplicable::Cluster => tr!(
-                "the cluster tolerates the loss of one server, and is modeled as a single service",
+                "the cluster tolerates the loss of one server, and is modelled as a single service",
                 "集群可以容忍一台服务器宕机，模型将其视为一个整体"
             ),
             Inapplicable::SingleServer => {
@@ -206,12 +206,12 @@ impl CellResult {
     pub fn summary(&self) -> Text {
         let runs = self.runs;
         match &self.verdict {
-            CellVerdict::Held if runs == 1 => tr!("ok in 1 run", "运行 1 次，结果正常"),
-            CellVerdict::Held => tr!("ok in all {runs} runs", "{runs} 次运行均正常", runs),
-            CellVerdict::Broken => tr!(
+            CellVerdict::Safe if runs == 1 => tr!("ok in 1 run", "运行 1 次，结果正常"),
+            CellVerdict::Safe => tr!("ok in all {runs} runs", "{runs} 次运行均正常", runs),
+            CellVerdict::Corrupted => tr!(
                 "data corrupted in {count} of {runs} runs",
                 "{runs} 次运行中有 {count} 次数据损坏",
-                count = self.broken,
+                count = self.corrupted,
                 runs
             ),
             CellVerdict::Unavailable => tr!(
@@ -276,8 +276,8 @@ impl Threshold {
             "Threshold: safe for {quantity} of up to {safe}; data is corrupted at {corrupting}",
             "阈值：{quantity}不超过 {safe}时安全，达到 {corrupting}时数据损坏",
             quantity,
-            safe = self.held,
-            corrupting = self.broken
+            safe = self.safe,
+            corrupting = self.corrupting
         )
     }
 }

@@ -20,7 +20,7 @@ struct Classifier {
     data_properties: &'static [Property],
     checker: Checker,
     /// Whether the resource accepted an update from client A and from client B.
-    changed: [bool; 2],
+    updated: [bool; 2],
     waiting_since: Option<Time>,
     longest_wait: Span,
     ineffective_faults: usize,
@@ -61,13 +61,13 @@ impl RunOutcome {
 
 impl Classifier {
     fn new(header: &Header, workload: Workload) -> Classifier {
-        let data_properties = safety_properties(workload, header.resource.guard);
+        let data_properties = data_properties(workload, header.resource.guard);
         let properties = data_properties.iter().chain(&LIVENESS_PROPERTIES).copied().chain([Property::MutualExclusion]);
         Classifier {
             workload,
             data_properties,
             checker: Checker::new(header, properties),
-            changed: [false; 2],
+            updated: [false; 2],
             waiting_since: None,
             longest_wait: Span::ZERO,
             ineffective_faults: 0,
@@ -76,14 +76,14 @@ impl Classifier {
 
     fn finish(&self, failure_mode: FailureMode) -> RunOutcome {
         let violated: Vec<Property> = self.checker.violated().filter(|property| self.is_relevant(*property)).collect();
-        let any = |properties: &[Property]| violated.iter().any(|property| properties.contains(property));
+        let violates_any = |properties: &[Property]| violated.iter().any(|property| properties.contains(property));
         let completed = match self.workload {
-            Workload::Update | Workload::Queue => self.changed[1],
+            Workload::Update | Workload::Queue => self.updated[1],
             // These tasks need to be done only once, by either client.
-            Workload::Once | Workload::Stock => self.changed[0] || self.changed[1],
+            Workload::Once | Workload::Stock => self.updated[0] || self.updated[1],
         };
-        let completed = completed || (failure_mode == FailureMode::Duplicate && self.changed[0]);
-        let severity = match (any(self.data_properties), any(&LIVENESS_PROPERTIES) || !completed) {
+        let completed = completed || (failure_mode == FailureMode::Duplicate && self.updated[0]);
+        let severity = match (violates_any(self.data_properties), violates_any(&LIVENESS_PROPERTIES) || !completed) {
             (true, _) => Severity::Corrupted,
             (false, true) => Severity::Unavailable,
             (false, false) => Severity::Safe,
@@ -131,8 +131,8 @@ impl Classifier {
 
     fn on_effect(&mut self, effect: &Effect) {
         let is_update = effect.operation != Operation::Read && matches!(effect.outcome, Outcome::Accepted(_));
-        if let Some(changed) = self.changed.get_mut(usize::from(effect.client.0)) {
-            *changed |= is_update;
+        if let Some(updated) = self.updated.get_mut(usize::from(effect.client.0)) {
+            *updated |= is_update;
         }
     }
 
@@ -144,7 +144,7 @@ impl Classifier {
 }
 
 /// Returns the properties that define data safety for a workload.
-fn safety_properties(workload: Workload, guard: Guard) -> &'static [Property] {
+fn data_properties(workload: Workload, guard: Guard) -> &'static [Property] {
     match (workload, guard) {
         // A stale write based on the latest version is harmless: the next writer is rejected and retries.
         (Workload::Update | Workload::Queue, Guard::Version) => &[Property::NoLostUpdate],
@@ -153,4 +153,3 @@ fn safety_properties(workload: Workload, guard: Guard) -> &'static [Property] {
         (Workload::Stock, _) => &[Property::NoOversell],
     }
 }
-//@ changed updated, safety_properties data_properties, finish.any violates_any

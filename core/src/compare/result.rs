@@ -13,10 +13,10 @@ use crate::time::Span;
 pub enum CellVerdict {
     /// In every run, the data was safe and the healthy client made progress.
     #[serde(rename = "held")]
-    Held,
+    Safe,
     /// A run corrupted the data: a stale write, a lost update, overselling or a duplicate effect.
     #[serde(rename = "broken")]
-    Broken,
+    Corrupted,
     /// The data was always safe, but in some run the healthy client could not finish its work in time.
     Unavailable,
     /// The failure mode does not apply to the mechanism.
@@ -33,8 +33,8 @@ impl CellVerdict {
     /// Returns the identifier used in JSON and CSV.
     pub fn name(&self) -> &'static str {
         match self {
-            CellVerdict::Held => "held",
-            CellVerdict::Broken => "broken",
+            CellVerdict::Safe => "held",
+            CellVerdict::Corrupted => "broken",
             CellVerdict::Unavailable => "unavailable",
             CellVerdict::NotApplicable { .. } => "not-applicable",
             CellVerdict::Unknown => "unknown",
@@ -52,11 +52,11 @@ pub enum Inapplicable {
     NoLock,
     /// The nodes are independent, so there is no failover.
     NoReplicas,
-    /// The service is modeled as never losing acknowledged writes.
+    /// The service is modelled as never losing acknowledged writes.
     Durable,
     /// The mechanism stores no keys in Redis.
     NoRedisKeys,
-    /// The service is a fault-tolerant cluster that is modeled as one server.
+    /// The service is a fault-tolerant cluster that is modelled as one server.
     Cluster,
     /// There is only one server, so there is no majority to lose.
     SingleServer,
@@ -78,7 +78,7 @@ pub struct CellResult {
     pub runs: u32,
     /// The number of runs that corrupted data.
     #[serde(rename = "broken")]
-    pub broken: u32,
+    pub corrupted: u32,
     /// The number of runs in which the data was safe but the healthy client was blocked.
     pub unavailable: u32,
     /// The number of runs that violated mutual exclusion.
@@ -114,4 +114,3 @@ impl CellResult {
         CellResult { verdict: CellVerdict::NotApplicable { reason }, ..CellResult::default() }
     }
 }
-//@ CellVerdict.Held Safe, CellVerdict.Broken Corrupted, CellResult.broken corrupted

@@ -38,7 +38,7 @@ fn witness(mechanism: &Mechanism, failure_mode: FailureMode) -> Option<Witness> 
     let (workload, variants) = workload::variants(mechanism, failure_mode);
     variants.into_iter().take(MAX_RUNS).find_map(|overrides| {
         let baseline = Baseline::new(workload, overrides, mechanism.lock).ok()?;
-        let all = injections(failure_mode, &baseline).ok()?.all;
+        let all = injections(failure_mode, &baseline).ok()?.runs;
         all.into_iter().take(MAX_RUNS).find_map(|faults| {
             let run = baseline.run(&faults, failure_mode);
             (run.severity == Severity::Corrupted)

@@ -22,10 +22,10 @@ const STRIDE: u64 = 10;
 pub struct Threshold {
     /// The longest safe duration below the boundary.
     #[serde(rename = "held_micros")]
-    pub held: Span,
+    pub safe: Span,
     /// The shortest duration that corrupted data.
     #[serde(rename = "broken_micros")]
-    pub broken: Span,
+    pub corrupting: Span,
 }
 
 impl Cell {
@@ -75,21 +75,21 @@ impl Cell {
 /// Finds the first transition from safe to unsafe in `1..=longest`, in multiples of the resolution.
 fn first_threshold(longest: u64, mut corrupts: impl FnMut(u64) -> bool) -> Option<Threshold> {
     let durations = (1..longest).step_by(STRIDE as usize).chain([longest]);
-    let mut held = None;
-    let mut broken = None;
+    let mut safe = None;
+    let mut corrupting = None;
     for duration in durations {
         if corrupts(duration) {
-            broken = Some(duration);
+            corrupting = Some(duration);
             break;
         }
-        held = Some(duration);
+        safe = Some(duration);
     }
-    let (mut held, mut broken) = held.zip(broken)?;
-    while broken - held > 1 {
-        let middle = held + (broken - held) / 2;
-        *(if corrupts(middle) { &mut broken } else { &mut held }) = middle;
+    let (mut safe, mut corrupting) = safe.zip(corrupting)?;
+    while corrupting - safe > 1 {
+        let middle = safe + (corrupting - safe) / 2;
+        *(if corrupts(middle) { &mut corrupting } else { &mut safe }) = middle;
     }
-    Some(Threshold { held: Span(held * RESOLUTION.0), broken: Span(broken * RESOLUTION.0) })
+    Some(Threshold { safe: Span(safe * RESOLUTION.0), corrupting: Span(corrupting * RESOLUTION.0) })
 }
 
 #[cfg(test)]
@@ -106,7 +106,7 @@ mod tests {
     fn bisection_finds_the_exact_threshold() {
         for shortest in 2..=100 {
             let result = first_threshold(100, |duration| duration >= shortest).expect("the range contains a threshold");
-            assert_eq!((result.held.0 / RESOLUTION.0, result.broken.0 / RESOLUTION.0), (shortest - 1, shortest));
+            assert_eq!((result.safe.0 / RESOLUTION.0, result.corrupting.0 / RESOLUTION.0), (shortest - 1, shortest));
         }
         assert_eq!(first_threshold(100, |_| true), None, "always unsafe");
         assert_eq!(first_threshold(100, |_| false), None, "always safe");
@@ -116,16 +116,19 @@ mod tests {
     fn work_threshold_is_near_the_ttl() {
         let threshold = threshold("token-lua+nothing", FailureMode::LongWork).expect("short work is safe");
         assert!(
-            threshold.held < Span::from_millis(3_200) && threshold.broken <= Span::from_millis(3_200),
+            threshold.safe < Span::from_millis(3_200) && threshold.corrupting <= Span::from_millis(3_200),
             "{threshold:?}"
         );
-        assert_eq!(threshold.broken.0 - threshold.held.0, RESOLUTION.0);
+        assert_eq!(threshold.corrupting.0 - threshold.safe.0, RESOLUTION.0);
     }
 
     #[test]
     fn a_pause_is_harmless_while_work_and_pause_fit_into_the_lease() {
         let threshold = threshold("token-lua+nothing", FailureMode::Pause).expect("a short pause is safe");
-        assert!(Span::from_millis(1_000) < threshold.held && threshold.broken < Span::from_secs(2), "{threshold:?}");
+        assert!(
+            Span::from_millis(1_000) < threshold.safe && threshold.corrupting < Span::from_secs(2),
+            "{threshold:?}"
+        );
     }
 
     #[test]
@@ -133,4 +136,3 @@ mod tests {
         assert_eq!(threshold("token-lua+nothing", FailureMode::Failover), None);
     }
 }
-//@ held safe, broken corrupting

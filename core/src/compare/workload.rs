@@ -81,7 +81,7 @@ pub(super) fn variants(mechanism: &Mechanism, failure_mode: FailureMode) -> (Wor
         FailureMode::LateRelease => Workload::Queue,
         _ => default,
     };
-    let overrides = resource(mechanism.protection);
+    let overrides = protection_overrides(mechanism.protection);
     let with_steps = |steps: String| {
         let mut overrides = overrides.clone();
         overrides.push(("A.steps".into(), steps));
@@ -112,7 +112,7 @@ pub(super) fn variants(mechanism: &Mechanism, failure_mode: FailureMode) -> (Wor
 /// Returns the workload with the given work time for client A.
 pub(super) fn with_work_time(mechanism: &Mechanism, work: Span) -> (Workload, Overrides) {
     let workload = mechanism.protection.workload();
-    let mut overrides = resource(mechanism.protection);
+    let mut overrides = protection_overrides(mechanism.protection);
     overrides.push(("A.steps".into(), workload.steps("\"lock\"", work, "", "\"unlock\"")));
     (workload, overrides)
 }
@@ -120,13 +120,13 @@ pub(super) fn with_work_time(mechanism: &Mechanism, work: Span) -> (Workload, Ov
 /// Returns the workload for measuring overhead, with uncontended and contended overrides. B's start time varies in the
 /// latter, because a polling client's wait depends on its phase.
 pub(super) fn for_overhead(mechanism: &Mechanism) -> (Workload, Overrides, Vec<Overrides>) {
-    let starting = |starts: Span| {
-        let mut overrides = resource(mechanism.protection);
-        overrides.push(("B.starts".into(), starts.to_string()));
+    let with_start = |start: Span| {
+        let mut overrides = protection_overrides(mechanism.protection);
+        overrides.push(("B.starts".into(), start.to_string()));
         overrides
     };
-    let contended = (0..8).map(|step| starting(Span::from_millis(3_100 + 25 * step)));
-    (mechanism.protection.workload(), starting(Span::from_secs(12)), contended.collect())
+    let contended = (0..8).map(|step| with_start(Span::from_millis(3_100 + 25 * step)));
+    (mechanism.protection.workload(), with_start(Span::from_secs(12)), contended.collect())
 }
 
 /// Configures a master with one fast and one slow replica.
@@ -148,7 +148,7 @@ pub(super) fn long_lease() -> Overrides {
 }
 
 /// Configures the resource's protection.
-fn resource(protection: Protection) -> Overrides {
+fn protection_overrides(protection: Protection) -> Overrides {
     let setting = |key: &str, value: &str| (key.to_owned(), value.to_owned());
     match protection {
         Protection::Nothing | Protection::Atomic => vec![setting("resource.guard", "none")],
@@ -164,4 +164,3 @@ fn resource(protection: Protection) -> Overrides {
         Protection::Script => vec![setting("resource.home", "redis")],
     }
 }
-//@ starting with_start, starts start, resource protection_overrides

@@ -209,10 +209,10 @@ impl Diagnostic {
         match names.len() {
             0 => self,
             1..=MAX_LISTED_NAMES => self.allowed(Text::list(names)),
-            all => {
-                let like = &sort_by_similarity(given, names)[..CLOSEST_NAMES];
-                let shown = Text::list(like);
-                let omitted = all - like.len();
+            count => {
+                let similar = &sort_by_similarity(given, names)[..CLOSEST_NAMES];
+                let shown = Text::list(similar);
+                let omitted = count - similar.len();
                 self.allowed(tr!(
                     "{shown} and {omitted} others",
                     "{shown}，以及另外 {omitted} 个",
@@ -249,4 +249,3 @@ fn floor_boundary(text: &str, mut at: usize) -> usize {
     }
     at
 }
-//@ like similar, names.all count

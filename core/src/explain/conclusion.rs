@@ -194,7 +194,7 @@ fn summarize_violation(
 /// Describes the lost updates after the first.
 fn other_lost_updates(header: &Header, verdicts: &[(Property, Verdict)]) -> Option<Text> {
     const MAX_LISTED: usize = 4;
-    let (_, more) = evidence(verdicts, Property::NoLostUpdate).split_first()?;
+    let (_, more) = violations_of(verdicts, Property::NoLostUpdate).split_first()?;
     let list = more.iter().take(MAX_LISTED).map(|violation| {
         let clients = names::clients(header, &violation.clients);
         tr!(
@@ -213,14 +213,14 @@ fn other_lost_updates(header: &Header, verdicts: &[(Property, Verdict)]) -> Opti
     Some(tr!("Also lost: {list}{rest}.", "同样丢失的还有：{list}{rest}。", list, rest))
 }
 
-fn evidence(verdicts: &[(Property, Verdict)], property: Property) -> &[Violation] {
+fn violations_of(verdicts: &[(Property, Verdict)], property: Property) -> &[Violation] {
     verdicts.iter().find(|(candidate, _)| *candidate == property).map_or(&[], |(_, verdict)| verdict.violations())
 }
 
 /// Describes the first lease overrun, and the total across clients.
 fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation, totals: &Totals) -> Text {
     let name = names::clients(header, &first.clients).first().cloned().unwrap_or_default();
-    let all = evidence(verdicts, Property::NoOverrun);
+    let all = violations_of(verdicts, Property::NoOverrun);
     let (own, others): (Vec<_>, Vec<_>) = all.iter().partition(|violation| violation.clients == first.clients);
     if others.is_empty() || own.iter().any(|violation| violation.until == Time::NEVER) {
         return tr!(
@@ -252,8 +252,8 @@ fn late_ownership_check(history: &History, violation: &Violation) -> Option<Text
     };
     // A release after the next acquire belongs to a different critical section.
     let after = history.events.iter().skip(violation.event);
-    let mut reports = after.filter_map(|event| Some((event.at, writer_event(event)?)));
-    let (at, _) = reports
+    let mut lock_events = after.filter_map(|event| Some((event.at, writer_event(event)?)));
+    let (at, _) = lock_events
         .by_ref()
         .take_while(|(_, event)| *event != LockEvent::Acquiring)
         .find(|(_, event)| *event == LockEvent::ReleaseFailed { reason: LockFailure::NotHolder })?;
@@ -323,4 +323,3 @@ fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], totals: &Tot
         ),
     }
 }
-//@ evidence violations_of, reports lock_events

@@ -84,7 +84,7 @@ pub struct Explainer<'a> {
     /// The most recent server fault, until it is blamed for the end of a lease.
     pub(super) last_server_fault: Option<FaultEvent>,
     /// The reason that each lock became free, kept until its next acquisition.
-    freed: BTreeMap<LockId, FreeReason>,
+    free_reasons: BTreeMap<LockId, FreeReason>,
     /// The sentences so far, each with the time at which the timeline shows its event.
     sentences: Vec<(Time, Text)>,
 }
@@ -98,7 +98,7 @@ impl<'a> Explainer<'a> {
             state: RunState::new(&history.header),
             clients: vec![ClientContext::default(); history.header.clients.len()],
             last_server_fault: None,
-            freed: BTreeMap::new(),
+            free_reasons: BTreeMap::new(),
             sentences: Vec::new(),
         }
     }
@@ -114,8 +114,8 @@ impl<'a> Explainer<'a> {
                 self.free_reason(*lock, *grant, *reason, *by)
             };
             match freed {
-                Some(freed) => self.freed.insert(*lock, freed),
-                None => self.freed.remove(lock),
+                Some(freed) => self.free_reasons.insert(*lock, freed),
+                None => self.free_reasons.remove(lock),
             };
         }
         let sentence = sentence.map(|sentence| (self.display_time(position, event), sentence));
@@ -131,8 +131,8 @@ impl<'a> Explainer<'a> {
     }
 
     /// Removes and returns the reason that `lock` became free.
-    pub fn take_freed(&mut self, lock: LockId) -> Option<FreeReason> {
-        self.freed.remove(&lock)
+    pub fn take_free_reason(&mut self, lock: LockId) -> Option<FreeReason> {
+        self.free_reasons.remove(&lock)
     }
 
     /// Returns whether the client's actions are described.
@@ -357,4 +357,3 @@ impl<'a> Explainer<'a> {
         }
     }
 }
-//@ take_freed take_free_reason, Explainer.freed free_reasons

@@ -13,12 +13,12 @@ pub fn describe(explainer: &Explainer, position: usize, at: Time, fault: &FaultE
     let header = explainer.header;
     let server = |node: &NodeId| names::node(header, *node);
     Some(match fault {
-        FaultEvent::Paused { client, task, duration } if explainer.is_in_scope(*client) => {
+        FaultEvent::Paused { client, task: worker_only, duration } if explainer.is_in_scope(*client) => {
             return Some(describe_pause(
                 explainer,
                 at,
                 *client,
-                *task,
+                *worker_only,
                 explainer.pause_duration(position, *client, *duration),
             ));
         }
@@ -214,7 +214,13 @@ pub fn client_server_link(from: Machine, to: Machine) -> Option<(ClientId, NodeI
     }
 }
 
-fn describe_pause(explainer: &Explainer, at: Time, client: ClientId, task: bool, duration: Option<Span>) -> Text {
+fn describe_pause(
+    explainer: &Explainer,
+    at: Time,
+    client: ClientId,
+    worker_only: bool,
+    duration: Option<Span>,
+) -> Text {
     let name = names::client(explainer.header, client);
     let in_section = explainer.state.client(client).is_some_and(|client| !client.sections.is_empty());
     let resumes = duration.is_some();
@@ -223,7 +229,7 @@ fn describe_pause(explainer: &Explainer, at: Time, client: ClientId, task: bool,
         Some(duration) => tr!("for {duration}", "暂停了 {duration}", duration),
         None => tr!("indefinitely", "无限期暂停"),
     };
-    match (in_section, task) {
+    match (in_section, worker_only) {
         (true, false) if !has_lease => tr!(
             "At {at}, {name} was paused {duration} in the middle of its work.",
             "{at}时，{name} 在工作途中{duration}。",
@@ -291,4 +297,3 @@ fn describe_crash(explainer: &Explainer, at: Time, client: ClientId) -> Text {
         None => tr!("At {at}, {name} crashed.", "{at}时，{name} 崩溃。", at, name),
     }
 }
-//@ task worker_only

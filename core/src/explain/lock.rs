@@ -155,7 +155,7 @@ fn describe_acquire(explainer: &mut Explainer, at: Time, client: ClientId, lock:
     };
     let lease_phrase = lease_phrase(explainer, at, &lease);
     let server = explainer.context(client).last_server;
-    let freed = explainer.take_freed(lock);
+    let freed = explainer.take_free_reason(lock);
     if others.is_empty() {
         let key_suffix = key_suffix(explainer, lock);
         return match freed {

@@ -169,25 +169,27 @@ fn normalize(text: &str, lock: &str, property: Property) -> Option<String> {
 /// If there are no violations, the scenario instead expects an event that occurs in `history`.
 pub fn with_expectation(text: &str, lock: &str, violated: &[Property], history: &History) -> Option<String> {
     let names = event_names().map(|(name, _)| format!("any.{name}"));
-    let happens = names.filter(|_| violated.is_empty()).find(|name| happened(history, name) == Ok(true));
-    Some(set_expectation(text.parse().ok()?, lock, violated, happens.as_deref()))
+    let event = names.filter(|_| violated.is_empty()).find(|name| happened(history, name) == Ok(true));
+    Some(set_expectation(text.parse().ok()?, lock, violated, event.as_deref()))
 }
 
-fn set_expectation(mut document: DocumentMut, lock: &str, violated: &[Property], happens: Option<&str>) -> String {
-    let setting = document.get_mut("lock").and_then(Item::as_table_like_mut);
-    if let Some(setting) = setting.filter(|setting| setting.get("kind").and_then(Item::as_str) != Some(lock)) {
-        setting.insert("kind", Item::Value(Value::from(lock)));
-        setting.remove("listing");
+fn set_expectation(mut document: DocumentMut, lock: &str, violated: &[Property], event: Option<&str>) -> String {
+    let lock_table = document.get_mut("lock").and_then(Item::as_table_like_mut);
+    if let Some(lock_table) =
+        lock_table.filter(|lock_table| lock_table.get("kind").and_then(Item::as_str) != Some(lock))
+    {
+        lock_table.insert("kind", Item::Value(Value::from(lock)));
+        lock_table.remove("listing");
     }
     let mut expectation = Table::new();
     expectation.insert("broken", Array::from_iter(violated.iter().map(|property| property.name())).into());
-    if let Some(name) = happens {
+    if let Some(name) = event {
         expectation.insert("happens", Array::from_iter([name]).into());
     }
-    let mut expected = Table::new();
-    expected.set_implicit(true);
-    expected.insert(lock, Item::Table(expectation));
-    document.insert("expect", Item::Table(expected));
+    let mut expect_table = Table::new();
+    expect_table.set_implicit(true);
+    expect_table.insert(lock, Item::Table(expectation));
+    document.insert("expect", Item::Table(expect_table));
     document.to_string()
 }
 
@@ -381,4 +383,3 @@ mod tests {
         );
     }
 }
-//@ setting lock_table, expected expect_table, happens event

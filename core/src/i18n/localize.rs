@@ -131,14 +131,14 @@ impl<T: Localize> Localize for [T] {
         match self {
             [] => String::new(),
             [one] => one.localize(language),
-            [first @ .., last] => {
-                let first: Vec<String> = first.iter().map(|item| item.localize(language)).collect();
+            [leading @ .., last] => {
+                let leading: Vec<String> = leading.iter().map(|item| item.localize(language)).collect();
                 let and = if language == Language::Chinese {
-                    trim_conjunction(and, &first, &last.localize(language))
+                    trim_conjunction(and, &leading, &last.localize(language))
                 } else {
                     and
                 };
-                format!("{}{and}{}", first.join(comma), last.localize(language))
+                format!("{}{and}{}", leading.join(comma), last.localize(language))
             }
         }
     }
@@ -151,10 +151,10 @@ impl<T: Localize> Localize for Vec<T> {
 }
 
 /// Trims the spaces around `和` unless it is next to a Latin letter or a digit.
-fn trim_conjunction<'a>(and: &'a str, first: &[String], last: &str) -> &'a str {
-    let latin = |char: Option<char>| char.is_some_and(|char| char.is_ascii_alphanumeric());
-    let before = first.last().and_then(|word| word.chars().next_back());
-    if latin(before) || latin(last.chars().next()) { and } else { and.trim() }
+fn trim_conjunction<'a>(and: &'a str, leading: &[String], last: &str) -> &'a str {
+    let is_latin = |char: Option<char>| char.is_some_and(|char| char.is_ascii_alphanumeric());
+    let before = leading.last().and_then(|word| word.chars().next_back());
+    if is_latin(before) || is_latin(last.chars().next()) { and } else { and.trim() }
 }
 
 #[cfg(test)]
@@ -184,4 +184,3 @@ mod tests {
         assert_eq!(12_u32.localize(Language::Chinese), "12");
     }
 }
-//@ first leading, latin is_latin

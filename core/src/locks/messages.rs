@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{ParamError, ParamProblem, Range, UnknownLock};
+use super::{ParamError, ParamErrorKind, Range, UnknownLock};
 use crate::i18n::{Language, Text, did_you_mean};
 use crate::tr;
 
@@ -28,29 +28,29 @@ impl ParamError {
     /// Returns the error message, including the accepted names or values.
     pub fn message(&self) -> Text {
         let name = &self.name;
-        match &self.problem {
-            ParamProblem::Unknown { lock, allowed, .. } if allowed.is_empty() => tr!(
+        match &self.kind {
+            ParamErrorKind::Unknown { lock, allowed, .. } if allowed.is_empty() => tr!(
                 "lock {lock} has no parameter \"{name}\"; it takes no lock-specific parameters",
                 "锁 {lock} 没有参数 \"{name}\"；该锁没有专用参数",
                 lock,
                 name
             ),
-            ParamProblem::Unknown { lock, allowed, .. } => tr!(
+            ParamErrorKind::Unknown { lock, allowed, .. } => tr!(
                 "lock {lock} has no parameter \"{name}\"; expected one of {allowed}",
                 "锁 {lock} 没有参数 \"{name}\"；可用的参数：{allowed}",
                 lock,
                 name,
                 allowed = Text::list(allowed)
             ),
-            ParamProblem::OutOfRange(range) => {
+            ParamErrorKind::OutOfRange(range) => {
                 tr!("\"{name}\" must be {range}", "\"{name}\" 必须是 {range}", name, range = range.describe())
             }
-            ParamProblem::NotWholeSeconds => tr!(
+            ParamErrorKind::NotWholeSeconds => tr!(
                 "\"{name}\" must be whole seconds, because this lock sets its TTL in seconds",
                 "\"{name}\" 必须是整秒：该锁以秒为单位设置 TTL",
                 name
             ),
-            ParamProblem::NotWholeMilliseconds => tr!(
+            ParamErrorKind::NotWholeMilliseconds => tr!(
                 "\"{name}\" must be whole milliseconds, the finest TTL resolution that servers support",
                 "\"{name}\" 必须是整毫秒：服务器的 TTL 精度最高为毫秒",
                 name
@@ -60,7 +60,7 @@ impl ParamError {
 
     /// Suggests a similar parameter name, if there is one.
     pub fn hint(&self) -> Option<Text> {
-        let ParamProblem::Unknown { nearest: Some(nearest), .. } = &self.problem else { return None };
+        let ParamErrorKind::Unknown { nearest: Some(nearest), .. } = &self.kind else { return None };
         Some(did_you_mean(nearest))
     }
 }

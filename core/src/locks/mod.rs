@@ -49,7 +49,7 @@ pub use redisson::{MultiLock, Redisson};
 pub use redlock::Redlock;
 pub use registry::{Preset, PresetOverride, UnknownLock, all_specs, find, preset};
 pub use spec::{
-    Defaults, Implementation, LockCategory, LockSpec, MAX_TTL, ParamError, ParamProblem, Parameter, Range,
+    Defaults, Implementation, LockCategory, LockSpec, MAX_TTL, ParamError, ParamErrorKind, Parameter, Range,
     ServerRequirement,
 };
 pub use tables::tables;

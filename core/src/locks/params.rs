@@ -34,8 +34,8 @@ pub struct Params {
 
 impl Params {
     /// Returns the local time at which a request sent at `sent_at` times out, if a timeout is set.
-    pub(super) fn timeout_at(&self, sent: i64) -> Option<i64> {
-        self.timeout.map(|timeout| add_span(sent, timeout))
+    pub(super) fn timeout_at(&self, sent_at: i64) -> Option<i64> {
+        self.timeout.map(|timeout| add_span(sent_at, timeout))
     }
 
     /// Returns the jitter in microseconds, capped so that adding 1 cannot overflow.
@@ -128,4 +128,3 @@ pub enum TokenFormat {
     /// `locked`: the same for all clients.
     Fixed,
 }
-//@ sent sent_at

@@ -223,23 +223,23 @@ impl LockSpec {
     /// # Errors
     /// Returns the first parameter that is unknown, has the wrong type or is out of range.
     pub fn check(&self, params: &Params) -> Result<(), ParamError> {
-        let invalid = |name: &str, problem| Err(ParamError { name: name.to_owned(), problem });
+        let invalid = |name: &str, kind| Err(ParamError { name: name.to_owned(), kind });
         let range = Range::Span { min: Span::from_millis(1), max: MAX_TTL };
         if !range.contains(&Value::Span(params.ttl)) {
-            return invalid("ttl", ParamProblem::OutOfRange(range));
+            return invalid("ttl", ParamErrorKind::OutOfRange(range));
         }
         if !params.ttl.micros().is_multiple_of(1_000) {
-            return invalid("ttl", ParamProblem::NotWholeMilliseconds);
+            return invalid("ttl", ParamErrorKind::NotWholeMilliseconds);
         }
         if self.uses_whole_seconds() && !params.ttl.micros().is_multiple_of(1_000_000) {
-            return invalid("ttl", ParamProblem::NotWholeSeconds);
+            return invalid("ttl", ParamErrorKind::NotWholeSeconds);
         }
         for (name, span, min) in
             [("retry", params.retry, 1), ("backoff", params.backoff, 0), ("jitter", params.jitter, 0)]
         {
             let range = Range::Span { min: Span(min), max: Span::from_secs(3_600) };
             if !range.contains(&Value::Span(span)) {
-                return invalid(name, ParamProblem::OutOfRange(range));
+                return invalid(name, ParamErrorKind::OutOfRange(range));
             }
         }
         params.extra.iter().try_for_each(|(name, value)| self.parameter(name)?.check(value))
@@ -254,7 +254,7 @@ impl LockSpec {
             let allowed: Vec<String> = self.parameters.iter().map(|parameter| parameter.name.clone()).collect();
             let nearest = nearest(name, allowed.iter().map(String::as_str)).map(str::to_owned);
             let lock = self.name.to_string();
-            ParamError { name: name.to_owned(), problem: ParamProblem::Unknown { lock, allowed, nearest } }
+            ParamError { name: name.to_owned(), kind: ParamErrorKind::Unknown { lock, allowed, nearest } }
         })
     }
 
@@ -314,7 +314,7 @@ impl Parameter {
     }
 
     fn out_of_range(&self) -> ParamError {
-        ParamError { name: self.name.clone(), problem: ParamProblem::OutOfRange(self.range.clone()) }
+        ParamError { name: self.name.clone(), kind: ParamErrorKind::OutOfRange(self.range.clone()) }
     }
 }
 
@@ -337,12 +337,12 @@ pub struct ParamError {
     /// The parameter's name.
     pub name: String,
     /// The reason it was rejected.
-    pub problem: ParamProblem,
+    pub kind: ParamErrorKind,
 }
 
 /// The reason for a [`ParamError`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ParamProblem {
+pub enum ParamErrorKind {
     /// The lock has no such parameter.
     Unknown {
         /// The lock's name.
@@ -390,4 +390,3 @@ pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
     });
     declared.chain(renew_every).chain(max_renewals).collect()
 }
-//@ ParamProblem ParamErrorKind, problem kind

@@ -213,9 +213,9 @@ pub(super) fn client(lock: &str, nodes: u8, configure: impl FnOnce(&mut Params))
 }
 
 /// Builds an array reply. Numeric items become integers, and the rest bulk strings.
-pub(super) fn array(parts: &[&str]) -> Reply {
-    let part = |part: &&str| part.parse().map_or_else(|_| Reply::bulk(part), Reply::Integer);
-    Reply::Array(parts.iter().map(part).collect())
+pub(super) fn array(items: &[&str]) -> Reply {
+    let item = |item: &&str| item.parse().map_or_else(|_| Reply::bulk(item), Reply::Integer);
+    Reply::Array(items.iter().map(item).collect())
 }
 
 /// Builds an error reply with the given code.
@@ -228,4 +228,3 @@ pub(super) fn assert_source_line(source: &str, operation: impl ServiceOperation,
     let line = source.lines().nth(usize::from(operation.source_line().line) - 1).expect("the line exists");
     assert!(line.trim_start().starts_with(prefix), "{operation:?}: {line}");
 }
-//@ parts items, part item

@@ -60,8 +60,8 @@ impl FromStr for ReplayCode {
                 ReplayCodeError::Corrupted
             }
         })?;
-        let (bytes, given) = bytes.split_last_chunk::<CHECKSUM_BYTES>().ok_or(ReplayCodeError::Corrupted)?;
-        if trailer(bytes) != *given {
+        let (bytes, stored) = bytes.split_last_chunk::<CHECKSUM_BYTES>().ok_or(ReplayCodeError::Corrupted)?;
+        if trailer(bytes) != *stored {
             return Err(ReplayCodeError::Corrupted);
         }
         match bytes.split_first() {
@@ -114,9 +114,9 @@ fn encode_body(code: &ReplayCode) -> Vec<u8> {
     }
     writer.string(&code.lock);
     writer.varint(code.overrides.len() as u64);
-    for change in &code.overrides {
-        writer.string(&change.key);
-        writer.string(&change.value);
+    for setting in &code.overrides {
+        writer.string(&setting.key);
+        writer.string(&setting.value);
     }
     match &code.choices {
         ChoiceSpec::Defaults => writer.byte(DEFAULTS),
@@ -189,4 +189,3 @@ fn read_choices(reader: &mut Reader<'_>) -> Result<Vec<Choice>, ReplayCodeError>
     }
     Ok(recorded)
 }
-//@ change setting, given stored

@@ -116,8 +116,8 @@ fn any_code() -> impl Strategy<Value = ReplayCode> {
         any::<u64>().prop_map(ChoiceSpec::Seed),
         recorded.prop_map(ChoiceSpec::Recorded),
     ];
-    let change = (".*", ".*").prop_map(|(key, value)| Override { key, value });
-    let overrides = proptest::collection::vec(change, 0..4);
+    let any_override = (".*", ".*").prop_map(|(key, value)| Override { key, value });
+    let overrides = proptest::collection::vec(any_override, 0..4);
     (scenario, ".*", overrides, choices, checksum).prop_map(|(scenario, lock, overrides, choices, checksum)| {
         ReplayCode { scenario, lock, overrides, choices, checksum }
     })
@@ -143,4 +143,3 @@ proptest! {
         }
     }
 }
-//@ change any_override

@@ -12,7 +12,7 @@ struct Cell {
     value: Arc<str>,
     version: u32,
     max_token: Option<Token>,
-    keys: BTreeSet<Arc<str>>,
+    idempotency_keys: BTreeSet<Arc<str>>,
 }
 
 /// The protected resource: its cells and its guard.
@@ -26,7 +26,12 @@ pub struct Resource {
 impl Resource {
     /// Creates a resource with at least one cell. Numeric cells start at `initial`, and registers start empty.
     pub fn new(kind: ResourceKind, guard: Guard, initial: i64, cells: usize) -> Resource {
-        let cell = Cell { value: initial_value(kind, initial), version: 0, max_token: None, keys: BTreeSet::new() };
+        let cell = Cell {
+            value: initial_value(kind, initial),
+            version: 0,
+            max_token: None,
+            idempotency_keys: BTreeSet::new(),
+        };
         Resource { kind, guard, cells: vec![cell; cells.max(1)] }
     }
 
@@ -44,7 +49,7 @@ impl Resource {
         }
         cell.update_guard(guard, request);
         match (request.operation, &request.write) {
-            (Operation::Read, _) => Outcome::Accepted(cell.result(cell.version)),
+            (Operation::Read, _) => Outcome::Accepted(cell.versioned_value(cell.version)),
             (Operation::Write, Some((base, value))) => cell.accept(*base, value.clone()),
             (Operation::Write | Operation::Atomic | Operation::Call, _) => {
                 if is_sold_out(kind, &cell.value) {
@@ -73,7 +78,7 @@ impl Cell {
                 Some((base, _)) if *base != self.version => Some(Arc::from(self.version.to_string())),
                 _ => None,
             },
-            Guard::UniqueKey if !is_read && self.keys.contains(&request.idempotency_key) => {
+            Guard::UniqueKey if !is_read && self.idempotency_keys.contains(&request.idempotency_key) => {
                 Some(request.idempotency_key.clone())
             }
             Guard::StateMachine if !is_read && self.version > 0 => Some(Arc::from("done")),
@@ -86,7 +91,7 @@ impl Cell {
         match guard {
             Guard::Fencing => self.max_token = self.max_token.take().max(request.token.clone()),
             Guard::UniqueKey if request.operation != Operation::Read => {
-                self.keys.insert(request.idempotency_key.clone());
+                self.idempotency_keys.insert(request.idempotency_key.clone());
             }
             Guard::None | Guard::Version | Guard::Timestamp | Guard::UniqueKey | Guard::StateMachine => {}
         }
@@ -95,10 +100,10 @@ impl Cell {
     fn accept(&mut self, base: u32, value: Arc<str>) -> Outcome {
         self.version += 1;
         self.value = value;
-        Outcome::Accepted(self.result(base))
+        Outcome::Accepted(self.versioned_value(base))
     }
 
-    fn result(&self, base: u32) -> VersionedValue {
+    fn versioned_value(&self, base: u32) -> VersionedValue {
         VersionedValue { base, version: self.version, value: self.value.clone() }
     }
 }
@@ -162,4 +167,3 @@ mod tests {
         assert!(is_rejected(&resource.execute("B", &request(Operation::Atomic, None, None))));
     }
 }
-//@ Cell.keys idempotency_keys, Cell.result versioned_value

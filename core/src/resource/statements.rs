@@ -34,7 +34,7 @@ pub struct StatementParams<'a> {
     /// The fencing token, if the lock issued one.
     pub token: Option<&'a Token>,
     /// The client's wall clock in milliseconds.
-    pub now: i64,
+    pub now_ms: i64,
 }
 
 impl Statements {
@@ -44,15 +44,15 @@ impl Statements {
         if self.inserts_keys() {
             return vec![Command::sql(&format!("CREATE TABLE {table} (id text PRIMARY KEY)"))];
         }
-        let value = if self.kind == ResourceKind::Register { "text" } else { "bigint" };
-        let guard = match self.guard {
+        let value_type = if self.kind == ResourceKind::Register { "text" } else { "bigint" };
+        let guard_column = match self.guard {
             Guard::Version => ", version bigint DEFAULT 0",
             Guard::Timestamp => ", changed_ms bigint DEFAULT 0",
             Guard::Fencing => ", fence bigint DEFAULT 0",
             Guard::StateMachine => ", state text DEFAULT 'new'",
             Guard::None | Guard::UniqueKey => "",
         };
-        let create = format!("CREATE TABLE {table} (id text PRIMARY KEY, value {value}{guard})");
+        let create = format!("CREATE TABLE {table} (id text PRIMARY KEY, value {value_type}{guard_column})");
         let initial_literal = self.literal(&initial_value(self.kind, initial));
         let rows =
             cells.iter().map(|cell| format!("INSERT INTO {table} (id, value) VALUES ('{cell}', {initial_literal})"));
@@ -134,7 +134,7 @@ impl Statements {
         match (self.guard, params.token, base) {
             (Guard::Version, _, Some(base)) => (", version = version + 1".into(), format!(" AND version = {base}")),
             (Guard::Timestamp, _, base) => {
-                let assignment = format!(", changed_ms = {}", params.now);
+                let assignment = format!(", changed_ms = {}", params.now_ms);
                 let resolution = self.resolution.max(1);
                 let condition = base.map(|base| format!(" AND changed_ms <= {}", base / resolution * resolution));
                 (assignment, condition.unwrap_or_default())
@@ -163,4 +163,3 @@ impl Statements {
         if self.kind == ResourceKind::Register { format!("'{value}'") } else { value.to_owned() }
     }
 }
-//@ setup_commands.value value_type, setup_commands.guard guard_column, StatementParams.now now_ms

@@ -69,11 +69,11 @@ pub fn complete(text: &str, at: usize) -> Completion {
 
 /// Returns the range of the word at the cursor.
 fn word_at(text: &str, at: usize, line: &Range<usize>) -> Range<usize> {
-    let is_part = |char: char| char.is_ascii_alphanumeric() || char == '_' || char == '-';
-    let start = text[line.start..at].rfind(|char| !is_part(char)).map_or(line.start, |before| {
+    let is_word_char = |char: char| char.is_ascii_alphanumeric() || char == '_' || char == '-';
+    let start = text[line.start..at].rfind(|char| !is_word_char(char)).map_or(line.start, |before| {
         line.start + before + text[line.start + before..].chars().next().map_or(0, char::len_utf8)
     });
-    let end = text[at..line.end].find(|char| !is_part(char)).map_or(line.end, |after| at + after);
+    let end = text[at..line.end].find(|char| !is_word_char(char)).map_or(line.end, |after| at + after);
     start..end
 }
 
@@ -115,9 +115,9 @@ mod tests {
 
     #[test]
     fn completes_unused_keys() {
-        let offered = at(&TEXT.replace("ttl = ", "re|\nttl = "));
-        assert!(offered.are_keys);
-        assert_eq!(offered.names, ["retry"]);
+        let completion = at(&TEXT.replace("ttl = ", "re|\nttl = "));
+        assert!(completion.are_keys);
+        assert_eq!(completion.names, ["retry"]);
         let all = at(&TEXT.replace("ttl = ", "|\nttl = ")).names;
         assert!(all.contains(&"backoff".to_owned()) && !all.contains(&"ttl".to_owned()), "{all:?}");
         assert!(at(&format!("{TEXT}[[fault]]\npa|")).names.contains(&"pause".to_owned()));
@@ -131,10 +131,10 @@ mod tests {
         assert!(!locks.are_keys && locks.names.contains(&"redlock".to_owned()), "{locks:?}");
         assert!(at(&TEXT.replace("single", "|")).names.contains(&"replicated".to_owned()));
         let fault = format!("{TEXT}[[fault]]\npause = \"A\"\nat = \"A.acq| + 2s\"\n");
-        let moment = at(&fault);
-        assert!(moment.names.contains(&"acquired".to_owned()), "{moment:?}");
-        assert!(moment.names.iter().all(|name| name.contains("acq")));
-        assert_eq!(&fault.replace('|', "")[moment.replaces], "acq");
+        let milestones = at(&fault);
+        assert!(milestones.names.contains(&"acquired".to_owned()), "{milestones:?}");
+        assert!(milestones.names.iter().all(|name| name.contains("acq")));
+        assert_eq!(&fault.replace('|', "")[milestones.replaces], "acq");
     }
 
     #[test]
@@ -153,4 +153,3 @@ mod tests {
         }
     }
 }
-//@ moment milestones, offered completion, is_part is_word_char

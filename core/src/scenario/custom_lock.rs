@@ -39,8 +39,8 @@ pub fn with_custom_lock(text: &str, lock: &LockSpec) -> Result<String, TomlError
 fn lock_name(stem: &str) -> String {
     let sanitize = |letter: char| if letter.is_ascii_alphanumeric() || letter == '_' { letter } else { '-' };
     let name: String = stem.chars().map(sanitize).take(MAX_NAME_CHARS).collect();
-    let is_free = is_valid_name(&name) && locks::find(&name).is_err();
-    if is_free { name } else { format!("my-{name}").chars().take(MAX_NAME_CHARS).collect() }
+    let is_usable = is_valid_name(&name) && locks::find(&name).is_err();
+    if is_usable { name } else { format!("my-{name}").chars().take(MAX_NAME_CHARS).collect() }
 }
 
 const MAX_NAME_CHARS: usize = 24;
@@ -90,4 +90,3 @@ mod tests {
         assert!(errors.to_string().contains("--> mine.lock:2:5"), "{errors}");
     }
 }
-//@ is_free is_usable

@@ -28,8 +28,8 @@ pub struct ServerSettings {
 
 impl ServerSettings {
     /// Returns whether data survives a restart by default. It always does for services other than Redis.
-    pub fn is_durable(&self, servers: Option<&Topology>) -> bool {
-        self.persistence == Persistence::Always || servers.is_some_and(|servers| !servers.is_redis())
+    pub fn is_durable(&self, topology: Option<&Topology>) -> bool {
+        self.persistence == Persistence::Always || topology.is_some_and(|topology| !topology.is_redis())
     }
 }
 
@@ -57,9 +57,9 @@ pub enum Topology {
         /// The number of nodes, from 1 to 15.
         nodes: u8,
     },
-    /// A ZooKeeper ensemble, modeled as one server: `zookeeper`.
+    /// A ZooKeeper ensemble, modelled as one server: `zookeeper`.
     ZooKeeper,
-    /// An etcd cluster, modeled as one server: `etcd`.
+    /// An etcd cluster, modelled as one server: `etcd`.
     Etcd,
     /// A Kubernetes API server: `kubernetes`.
     Kubernetes,
@@ -223,4 +223,3 @@ pub struct LinkSettings {
     /// The probability that a message is duplicated, in parts per million.
     pub duplicate_ppm: u32,
 }
-//@ servers topology

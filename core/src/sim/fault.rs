@@ -156,7 +156,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     fn slow(&mut self, node: NodeId, by: Span) {
         self.emit(|| EventKind::Fault(FaultEvent::Slowed { node, by }));
-        self.node(node).slow = by;
+        self.node(node).slowdown = by;
     }
 
     /// Changes a machine's clock and updates the timers or expiries that depend on it.

@@ -31,13 +31,13 @@ const MAX_TRIAL_STEPS: u32 = 20_000;
 ///
 /// Fails if the name is unknown, the lock definition is invalid, or one of its scripts does not terminate.
 pub fn resolve_lock(scenario: &Scenario, name: &str) -> Result<LockSpec, InvalidLock> {
-    let setting = &scenario.lock;
-    match &setting.definition {
-        Some(definition) if *setting.kind == *name => {
+    let settings = &scenario.lock;
+    match &settings.definition {
+        Some(definition) if *settings.kind == *name => {
             let custom_lock = LockSpec::from_definition(name, definition);
             let custom_lock = custom_lock.map_err(|errors| InvalidLock { message: errors[0].message(), hint: None })?;
             match find_nonterminating_script(scenario, &custom_lock) {
-                Some(code) => Err(nontermination_error(&custom_lock, code)),
+                Some(location) => Err(nontermination_error(&custom_lock, location)),
                 None => Ok(custom_lock),
             }
         }
@@ -74,8 +74,8 @@ fn is_killed_script(event: &Event) -> bool {
 fn call_site(events: &[Event], executed: &Event) -> Option<CodeLocation> {
     let EventKind::Executed { client, request, .. } = &executed.kind else { return None };
     events.iter().find_map(|event| match &event.kind {
-        EventKind::Sent { client: by, request: sent, location, .. }
-            if (Some(*by), Some(*sent)) == (*client, *request) =>
+        EventKind::Sent { client: sender, request: sent, location, .. }
+            if (Some(*sender), Some(*sent)) == (*client, *request) =>
         {
             *location
         }
@@ -83,10 +83,10 @@ fn call_site(events: &[Event], executed: &Event) -> Option<CodeLocation> {
     })
 }
 
-fn nontermination_error(lock: &LockSpec, code: CodeLocation) -> InvalidLock {
-    let line = usize::from(code.line);
-    let line_of_code = lock.source.lines().nth(line.saturating_sub(1)).unwrap_or_default();
-    let call = line_of_code.split("->").next().unwrap_or_default().trim();
+fn nontermination_error(lock: &LockSpec, location: CodeLocation) -> InvalidLock {
+    let line = usize::from(location.line);
+    let source_line = lock.source.lines().nth(line.saturating_sub(1)).unwrap_or_default();
+    let call = source_line.split("->").next().unwrap_or_default().trim();
     InvalidLock {
         message: tr!(
             "lock \"{lock}\": the script called on line {line} does not terminate: {call}",
@@ -146,4 +146,3 @@ happens = ["A.acquired"]
         assert!(custom_lock("error('no')").is_ok());
     }
 }
-//@ setting settings, code location, by sender, line_of_code source_line

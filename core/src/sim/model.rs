@@ -90,8 +90,8 @@ impl Model {
         if plan.is_replicated && at.node == *master {
             let others = servers.iter().enumerate().filter(|(index, _)| *index != usize::from(at.node.0));
             let min_offset = others.map(|(_, server)| server.offset()).min().unwrap_or(u64::MAX);
-            let pending = (min_offset.saturating_sub(*stream_start) as usize).min(stream.len());
-            for effect in &stream[pending..] {
+            let first_pending = (min_offset.saturating_sub(*stream_start) as usize).min(stream.len());
+            for effect in &stream[first_pending..] {
                 effect.hash_state(at.local(), hasher);
             }
         }
@@ -313,4 +313,3 @@ fn changes(redis: &Redis, at: NodeContext<'_>, execution: &redis::Execution) -> 
     }
     changes
 }
-//@ hash_server.pending first_pending

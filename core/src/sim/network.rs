@@ -104,7 +104,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             return false;
         }
         let state = self.client(client);
-        let broken = state.broken.iter().position(|lost| *lost == node);
+        let broken = state.broken.iter().position(|other| *other == node);
         match broken {
             Some(position) => drop(state.broken.remove(position)),
             None if !state.connected.contains(&node) => state.connected.push(node),
@@ -133,7 +133,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 })
             });
         }
-        let by_chance = |world: &mut Self, ppm: u32, label| ppm > 0 && world.chance(ppm, label);
+        let by_chance = |world: &mut Self, ppm: u32, kind| ppm > 0 && world.chance(ppm, kind);
         match message_fault {
             Some(MessageFault::Lost) => return self.drop_message(client, peer, request, is_request),
             Some(MessageFault::Delayed(delay)) => {
@@ -187,9 +187,9 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Returns `true` with a probability of `ppm` parts per million. The highest indices mean `true`, so that the
     /// default choice causes no fault.
-    fn chance(&mut self, ppm: u32, label: ChoiceKind) -> bool {
+    fn chance(&mut self, ppm: u32, kind: ChoiceKind) -> bool {
         const MILLION: u32 = 1_000_000;
-        self.choices.choose(label, MILLION) >= MILLION - ppm.min(MILLION)
+        self.choices.choose(kind, MILLION) >= MILLION - ppm.min(MILLION)
     }
 
     /// Returns whether two machines are partitioned. Partitions are symmetric.
@@ -231,4 +231,3 @@ pub(super) struct Arrivals {
     at: Time,
     duplicate_at: Option<Time>,
 }
-//@ label kind, lost other

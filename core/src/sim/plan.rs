@@ -177,8 +177,8 @@ impl Plan {
     /// # Errors
     ///
     /// Returns [`NotApplicable`] if the budget includes a failover but there is no replica.
-    pub fn check_budget(&self, faults: FaultBudget) -> Result<(), NotApplicable> {
-        if faults.count(FaultClass::Failover) == 0 || self.is_replicated {
+    pub fn check_budget(&self, budget: FaultBudget) -> Result<(), NotApplicable> {
+        if budget.count(FaultClass::Failover) == 0 || self.is_replicated {
             return Ok(());
         }
         Err(NotApplicable {
@@ -248,17 +248,17 @@ fn topology(scenario: &Scenario, spec: &LockSpec) -> Result<Topology, NotApplica
         ServerRequirement::Consul => Topology::Consul,
         ServerRequirement::Database => Topology::Database,
     };
-    let Some(given) = &scenario.servers.topology else { return Ok(default) };
+    let Some(configured) = &scenario.servers.topology else { return Ok(default) };
     if spec.is_no_op() {
-        return Ok(given.clone());
+        return Ok(configured.clone());
     }
     let can_host = match spec.requires {
         ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => {
-            matches!(given, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
+            matches!(configured, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
         }
-        _ => std::mem::discriminant(given) == std::mem::discriminant(&default),
+        _ => std::mem::discriminant(configured) == std::mem::discriminant(&default),
     };
-    Ok(if can_host && !needs_more_nodes(given, spec) { given.clone() } else { default })
+    Ok(if can_host && !needs_more_nodes(configured, spec) { configured.clone() } else { default })
 }
 
 /// Creates the observer for a colocated resource.
@@ -297,17 +297,17 @@ fn guard(scenario: &Scenario, spec: &LockSpec) -> Guard {
 }
 
 fn database_settings(scenario: &Scenario) -> database::Settings {
-    let setting = scenario.servers.database;
-    let connection_mode = match setting.pool_lifetime {
+    let settings = scenario.servers.database;
+    let connection_mode = match settings.pool_lifetime {
         Some(lifetime) => database::ConnectionMode::Pooled { lifetime },
         None => database::ConnectionMode::Direct,
     };
-    database::Settings { connection_mode, keep_alive: setting.keep_alive, ..database::Settings::default() }
+    database::Settings { connection_mode, keep_alive: settings.keep_alive, ..database::Settings::default() }
 }
 
 /// Returns whether a multi-node lock must replace the scenario's single Redis with its default nodes.
-fn needs_more_nodes(given: &Topology, spec: &LockSpec) -> bool {
-    matches!((given, spec.requires), (Topology::Single, ServerRequirement::IndependentRedis { .. }))
+fn needs_more_nodes(configured: &Topology, spec: &LockSpec) -> bool {
+    matches!((configured, spec.requires), (Topology::Single, ServerRequirement::IndependentRedis { .. }))
 }
 
 /// Rejects faults that cannot occur with this lock and topology.
@@ -462,7 +462,7 @@ fn client_plan(
     id: usize,
     params: &[Params],
 ) -> ClientPlan {
-    let first = client.locks.first().and_then(|(lock, _)| params.get(usize::from(lock.0)));
+    let first_lock_params = client.locks.first().and_then(|(lock, _)| params.get(usize::from(lock.0)));
     let cell_name = scenario.resource.cells[usize::from(client.cell.0)].clone();
     let plan = worker::Plan {
         name: client.name.clone(),
@@ -479,7 +479,9 @@ fn client_plan(
         amount: client.amount,
         location: match scenario.resource.home {
             ResourceHome::Dedicated => worker::ResourceLocation::Standalone,
-            ResourceHome::Redis => worker::ResourceLocation::Redis(first.map_or(NodeId(0), |params| params.nodes[0])),
+            ResourceHome::Redis => {
+                worker::ResourceLocation::Redis(first_lock_params.map_or(NodeId(0), |params| params.nodes[0]))
+            }
             ResourceHome::Database => worker::ResourceLocation::Database(NodeId(0), statements(scenario, spec)),
         },
         when_refused: client.when_refused,
@@ -504,4 +506,3 @@ fn worker(spec: &LockSpec, params: &[Params], plan: Arc<worker::Plan>, incarnati
     let locks = locks.collect();
     Worker::new(plan, locks, holds)
 }
-//@ check_budget.faults budget, setting settings, given configured, client_plan.first first_lock_params

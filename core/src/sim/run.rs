@@ -70,9 +70,9 @@ fn execute<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices, max_steps:
     let header = plan.header.clone();
     let mut world = World::new(plan, backend, Recorder::default(), choices)?;
     let end = world.run_to_end(max_steps)?;
-    let taken = world.choices().recorded().to_vec();
+    let recorded = world.choices().recorded().to_vec();
     let is_busy = world.busy_until().next().is_some();
-    Ok((Run { history: History { header, events: world.into_sink().events }, choices: taken, end }, is_busy))
+    Ok((Run { history: History { header, events: world.into_sink().events }, choices: recorded, end }, is_busy))
 }
 
 /// Returns the time of the last significant event plus the idle limit, rounded up to a second, if the run got that far.
@@ -178,4 +178,3 @@ happens = ["C.acquired"]
         assert!(run.history.events.len() < 2_000, "{} events", run.history.events.len());
     }
 }
-//@ taken recorded

@@ -39,8 +39,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         if !state.is_available() || state.boot != boot {
             return Ok(());
         }
-        if state.slow > Span::ZERO && !delay_elapsed {
-            let at = self.now + self.node(node).slow;
+        if state.slowdown > Span::ZERO && !delay_elapsed {
+            let at = self.now + self.node(node).slowdown;
             let item = Pending::Request { client, incarnation, node, boot, message, delay_elapsed: true };
             self.queue.push(at, Rank::client(client), item);
             return Ok(());
@@ -161,8 +161,8 @@ impl<B: Backend, S: Sink> World<B, S> {
     pub(super) fn apply_changes(&mut self, node: NodeId, mut changes: Vec<RecordChange>, cause: ChangeCause) {
         if let ChangeCause::Command(_) = cause {
             // Do not attribute lazy expiry to the command. In real time, a key can expire earlier than scheduled.
-            let ended = changes.extract_if(.., |change| change.change == KeyChange::Expired).collect();
-            self.apply_changes(node, ended, ChangeCause::Expired);
+            let expired = changes.extract_if(.., |change| change.change == KeyChange::Expired).collect();
+            self.apply_changes(node, expired, ChangeCause::Expired);
         }
         if changes.is_empty() {
             return;
@@ -234,9 +234,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                 })
                 .collect();
             let rule = &self.plan.holder_rules[lock];
-            let mut holdings = rule.holders(self.now, &records, &self.plan.names);
-            rule.attribute(&mut holdings, cause, &self.grants[lock]);
-            self.grants[lock].observe(self.now, &holdings, cause, &mut events);
+            let mut owners = rule.holders(self.now, &records, &self.plan.names);
+            rule.attribute(&mut owners, cause, &self.grants[lock]);
+            self.grants[lock].observe(self.now, &owners, cause, &mut events);
             self.emit_grant_events(lock, &mut events);
         }
         self.update_next_expiry();
@@ -280,7 +280,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 }
             }
             // The expiry may have unblocked a client, whose reply comes first.
-            to = self.queue.next_time().map_or(to, |sooner| to.min(sooner).max(self.now));
+            to = self.queue.next_time().map_or(to, |queued| to.min(queued).max(self.now));
         }
     }
 
@@ -577,4 +577,3 @@ mod tests {
         assert_eq!(ended, [(GrantEnd::Expired, None)]);
     }
 }
-//@ holdings owners, apply_changes.ended expired, sooner queued

@@ -199,7 +199,7 @@ pub(super) struct NodeState {
     /// The number of restarts.
     pub boot: u32,
     /// The extra delay before each command is executed.
-    pub slow: Span,
+    pub slowdown: Span,
     /// The replication offset that a replica has applied.
     pub applied_offset: u64,
     /// The replication offset up to which the stream has been sent to a replica.
@@ -226,7 +226,7 @@ impl NodeState {
             up: true,
             quarantined: false,
             boot: 0,
-            slow: Span::ZERO,
+            slowdown: Span::ZERO,
             applied_offset: 0,
             sent_offset: 0,
             lag,
@@ -253,4 +253,3 @@ impl NodeState {
         self.up && !self.quarantined
     }
 }
-//@ NodeState.slow slowdown

@@ -186,7 +186,7 @@ impl<S: Sink> World<Model, S> {
             up,
             quarantined,
             boot: _, // Compared with each in-flight message in `hash_pending`.
-            slow,
+            slowdown,
             applied_offset,
             sent_offset,
             lag: _,    // Constant during a search.
@@ -199,7 +199,7 @@ impl<S: Sink> World<Model, S> {
             deadline: _,    // Implied by the queue.
         } = node;
         let master_offset = self.nodes[usize::from(self.master.0)].offset;
-        (up, quarantined, slow, is_replica).hash(hasher);
+        (up, quarantined, slowdown, is_replica).hash(hasher);
         self.hash_clock(clock, hasher);
         if *is_replica {
             (master_offset.wrapping_sub(*applied_offset), master_offset.wrapping_sub(*sent_offset)).hash(hasher);

@@ -30,7 +30,7 @@ impl TriggerMatcher {
     /// Returns whether `event` matches `trigger`.
     pub fn matches(&self, trigger: &Trigger, event: &Event) -> bool {
         match (trigger, &event.kind) {
-            (Trigger::Client { client, milestone }, what) => self.matches_milestone(*client, *milestone, what),
+            (Trigger::Client { client, milestone }, kind) => self.matches_milestone(*client, *milestone, kind),
             (Trigger::Sent { client, command }, EventKind::Sent { client: actor, command: sent, .. }) => {
                 client == actor && has_name(sent, command)
             }
@@ -91,8 +91,8 @@ impl TriggerMatcher {
         }
     }
 
-    fn matches_milestone(&self, client: ClientId, milestone: Milestone, what: &EventKind) -> bool {
-        match what {
+    fn matches_milestone(&self, client: ClientId, milestone: Milestone, kind: &EventKind) -> bool {
+        match kind {
             EventKind::Sent { client: actor, phase, .. } => {
                 *actor == client
                     && match milestone {
@@ -263,4 +263,3 @@ fn matches_lock_event(milestone: Milestone, event: &LockEvent) -> bool {
 fn has_name(command: &Command, name: &str) -> bool {
     command.arg(0).is_some_and(|word| word.eq_ignore_ascii_case(name))
 }
-//@ what kind

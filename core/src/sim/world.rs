@@ -291,11 +291,11 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn drain_triggered(&mut self) -> Result<(), B::Error> {
         while !self.triggered.is_empty() {
             let fault = self.triggered.remove(0);
-            let offset = self.plan.faults[fault].at.delay;
-            if offset.0 == 0 {
+            let delay = self.plan.faults[fault].at.delay;
+            if delay.0 == 0 {
                 self.inject(fault)?;
             } else {
-                self.queue.push(self.now + offset, Rank::FAULT, Pending::Inject(fault));
+                self.queue.push(self.now + delay, Rank::FAULT, Pending::Inject(fault));
             }
         }
         Ok(())
@@ -331,4 +331,3 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.queue.push(at, Rank::client(client), Pending::Client { client, incarnation, item });
     }
 }
-//@ drain_triggered.offset delay

@@ -63,20 +63,20 @@ impl Axis {
     fn readable(scene: &Scene, width: u32) -> Axis {
         let events = scene.times.len() as u32;
         let mut knots = vec![Knot { event: 0, at: Time::START, x: 0 }];
-        let mut raw = 0;
+        let mut unscaled_x = 0;
         let mut spacing = 0;
         for (event, next_spacing) in anchors(scene) {
             let last = knots[knots.len() - 1];
             let at = scene.times[event as usize];
-            raw += spacing + gap_width(at.since(last.at).micros());
+            unscaled_x += spacing + gap_width(at.since(last.at).micros());
             spacing = next_spacing;
             match event {
-                0 => knots[0] = Knot { event, at, x: raw },
-                _ => knots.push(Knot { event, at, x: raw }),
+                0 => knots[0] = Knot { event, at, x: unscaled_x },
+                _ => knots.push(Knot { event, at, x: unscaled_x }),
             }
         }
         let last = knots[knots.len() - 1];
-        let unscaled_width = (raw + spacing + gap_width(scene.end.since(last.at).micros())).max(1);
+        let unscaled_width = (unscaled_x + spacing + gap_width(scene.end.since(last.at).micros())).max(1);
         knots.push(Knot { event: events, at: scene.end, x: unscaled_width });
         let times = scene.times.as_slice().into();
         Axis { knots: knots.into(), times, unscaled_width, width: i64::from(width.max(1)) }
@@ -149,8 +149,8 @@ impl Axis {
         let from = self.scaled_x(knot);
         let (span, length) = (following.at.0 - knot.at.0, (self.scaled_x(*following) - from).max(1));
         // Round up to get the earliest time drawn at this pixel.
-        let part = (u128::from(span) * (x - from).max(0) as u128).div_ceil(length as u128);
-        Time(knot.at.0 + part as u64)
+        let offset = (u128::from(span) * (x - from).max(0) as u128).div_ceil(length as u128);
+        Time(knot.at.0 + offset as u64)
     }
 
     /// Returns the index of the last event at or before pixel `x`, if any.
@@ -172,8 +172,8 @@ impl Axis {
         if span == 0 {
             return from;
         }
-        let part = at.0.saturating_sub(before.at.0).min(span);
-        from + (i128::from(to - from) * i128::from(part) / i128::from(span)) as i64
+        let offset = at.0.saturating_sub(before.at.0).min(span);
+        from + (i128::from(to - from) * i128::from(offset) / i128::from(span)) as i64
     }
 }
 
@@ -291,4 +291,3 @@ mod tests {
         }
     }
 }
-//@ raw unscaled_x, time_at.part offset, interpolate.part offset

@@ -33,9 +33,12 @@ pub fn differences(one: &Scene, other: &Scene) -> Vec<Difference> {
             unmatched(ours, theirs, |one, other| near(one.from, other.from) && near(one.until, other.until));
         let same_start = |one: &Occurrence, other: &Occurrence| near(one.from, other.from);
         // If the starts match, the runs diverge at the earlier end.
-        let mut ends = theirs.iter();
+        let mut candidates = theirs.iter();
         for occurrence in ours {
-            let other = ends.clone().position(|other| same_start(&occurrence, other)).and_then(|index| ends.nth(index));
+            let other = candidates
+                .clone()
+                .position(|other| same_start(&occurrence, other))
+                .and_then(|index| candidates.nth(index));
             let at = other.map_or(occurrence.from, |other| occurrence.until.min(other.until));
             found.push(Difference { at, element: occurrence.element });
         }
@@ -169,13 +172,13 @@ mod tests {
         let mut modified = original.clone();
         let section = original.bars.iter().rposition(|bar| bar.kind == BarKind::Section).expect("a critical section");
         modified.bars[section].until.at = Time(modified.bars[section].until.at.0 - 500_000);
-        let change = original.exchanges.iter().position(|exchange| matches!(exchange.target, ExchangeTarget::Write(_)));
-        let change = change.expect("a write");
-        modified.exchanges[change].target = ExchangeTarget::Write(Some(false));
+        let write = original.exchanges.iter().position(|exchange| matches!(exchange.target, ExchangeTarget::Write(_)));
+        let write = write.expect("a write");
+        modified.exchanges[write].target = ExchangeTarget::Write(Some(false));
         let found = differences(&original, &modified);
         let expected = [
             (modified.bars[section].until.at, Element::Bar(section as u32)),
-            (original.exchanges[change].anchor().at, Element::Exchange(change as u32)),
+            (original.exchanges[write].anchor().at, Element::Exchange(write as u32)),
         ];
         assert_eq!(found.len(), 2, "{found:?}");
         assert!(expected.iter().all(|(at, element)| found.contains(&Difference { at: *at, element: *element })));
@@ -212,4 +215,3 @@ mod tests {
         assert_eq!(differences(&original, &modified), []);
     }
 }
-//@ ends candidates, change write

@@ -33,13 +33,13 @@ pub(super) fn anchor_to_events(scene: &mut Scene) {
     let entered = scene.bars.iter().filter(|bar| bar.kind == BarKind::Section).map(|bar| bar.from);
     let ended = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease).map(|bar| bar.until);
     let mut transitions: Vec<Point> = entered.chain(ended).collect();
-    let changed = scene.exchanges.iter().filter(|exchange| matches!(exchange.target, ExchangeTarget::Write(_)));
-    let mut changes: Vec<Point> = changed.filter_map(|exchange| exchange.executed).collect();
+    let write_exchanges = scene.exchanges.iter().filter(|exchange| matches!(exchange.target, ExchangeTarget::Write(_)));
+    let mut writes: Vec<Point> = write_exchanges.filter_map(|exchange| exchange.executed).collect();
     transitions.sort_unstable();
-    changes.sort_unstable();
+    writes.sort_unstable();
     for highlight in &mut scene.highlights {
         let at = highlight.from;
-        let points = if highlight.resource { &changes } else { &transitions };
+        let points = if highlight.resource { &writes } else { &transitions };
         let latest = points[..points.partition_point(|point| point.at <= at)].last().filter(|point| point.at == at);
         let reported = highlight.event.filter(|event| scene.times.get(*event as usize) == Some(&at));
         highlight.event = reported.or(latest.map(|point| point.event));
@@ -108,4 +108,3 @@ fn describe(violation: &Violation, clients: &[String]) -> Text {
         Property::Fairness => tr!("{first} overtakes {second}", "{first} 插队到 {second} 之前", first, second),
     }
 }
-//@ changed write_exchanges, changes writes

@@ -41,7 +41,7 @@ pub struct ClientSnapshot {
     /// The number of critical sections that it is in. A writer downgrading to a reader is in two.
     pub sections: u32,
     /// The last line of the lock definition that it executed, if known.
-    pub code: Option<CodeLocation>,
+    pub location: Option<CodeLocation>,
     /// The current step, as written in the scenario.
     pub step: Option<Arc<str>>,
     /// The expiry that the client expects, if any, in run time rather than on its own clock.
@@ -49,7 +49,7 @@ pub struct ClientSnapshot {
     /// The start of the current pause, if any.
     pub paused_since: Option<Time>,
     /// The clock offset in microseconds.
-    pub clock_error: i64,
+    pub clock_offset: i64,
 }
 
 /// A client's own view of the lock.
@@ -78,7 +78,7 @@ pub struct NodeSnapshot {
     /// The stored records, by key. See [`Snapshot::remaining`] for their TTLs.
     pub records: Records,
     /// The clock offset in microseconds.
-    pub clock_error: i64,
+    pub clock_offset: i64,
 }
 
 /// An active lease.
@@ -127,7 +127,7 @@ impl Snapshot {
         match &event.kind {
             EventKind::Sent { client, location, .. } => {
                 if let (Some(client), Some(location)) = (self.client(*client), location) {
-                    client.code = Some(*location);
+                    client.location = Some(*location);
                 }
             }
             EventKind::Client { client, event: client_event } => self.client_event(event.at, *client, client_event),
@@ -148,10 +148,10 @@ impl Snapshot {
             EventKind::Fault(fault) => self.fault(event.at, fault),
             EventKind::Clock { machine, error } => match machine {
                 Machine::Client(client) => {
-                    self.client(*client).into_iter().for_each(|client| client.clock_error = *error)
+                    self.client(*client).into_iter().for_each(|client| client.clock_offset = *error)
                 }
                 Machine::Node(node) => {
-                    self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.clock_error = *error);
+                    self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.clock_offset = *error);
                 }
                 Machine::Resource => {}
             },
@@ -171,7 +171,7 @@ impl Snapshot {
     fn client_event(&mut self, at: Time, client: ClientId, event: &ClientEvent) {
         let Some(client) = self.client(client) else { return };
         match event {
-            ClientEvent::Started { .. } => (client.belief, client.step, client.code) = (Belief::Idle, None, None),
+            ClientEvent::Started { .. } => (client.belief, client.step, client.location) = (Belief::Idle, None, None),
             ClientEvent::Step { step } => client.step = Some(step.clone()),
             ClientEvent::Entered { .. } => (client.belief, client.sections) = (Belief::Holding, client.sections + 1),
             ClientEvent::Left { .. } if client.sections > 1 => client.sections -= 1,
@@ -197,7 +197,7 @@ impl Snapshot {
                 | LockEvent::Released
                 | LockEvent::ReleaseFailed { .. } => {}
             },
-            ClientEvent::Finished { .. } => (client.step, client.code) = (None, None),
+            ClientEvent::Finished { .. } => (client.step, client.location) = (None, None),
             ClientEvent::ResourceRequest { .. }
             | ClientEvent::ResourceReply { .. }
             | ClientEvent::ResourceTimeout { .. } => {}
@@ -230,7 +230,7 @@ impl Snapshot {
                 let Some(client) = self.client(*client) else { return };
                 *client = ClientSnapshot {
                     belief: Belief::Crashed,
-                    clock_error: client.clock_error,
+                    clock_offset: client.clock_offset,
                     ..ClientSnapshot::default()
                 };
             }
@@ -323,7 +323,7 @@ mod tests {
         let last = Snapshots::new(&history).after(usize::MAX);
         assert!(last.nodes[0].is_down && !last.nodes[0].is_master);
         assert!(last.nodes[1].is_master);
-        assert_eq!(last.nodes[1].clock_error, -3_000_000);
+        assert_eq!(last.nodes[1].clock_offset, -3_000_000);
     }
 
     #[test]
@@ -337,4 +337,3 @@ mod tests {
         }
     }
 }
-//@ ClientSnapshot.code location, clock_error clock_offset

@@ -93,7 +93,7 @@ impl Snapshot {
                 Err(_) => tr!("step: {step}", "步骤：{step}", step = step.to_string()),
             });
         }
-        parts.extend(clock(client.clock_error));
+        parts.extend(clock(client.clock_offset));
         parts
     }
 
@@ -106,7 +106,7 @@ impl Snapshot {
             true => parts.push(tr!("no keys", "没有记录")),
             false => parts.extend(node.records.iter().map(|(key, record)| self.record(key, record))),
         }
-        parts.extend(clock(node.clock_error));
+        parts.extend(clock(node.clock_offset));
         parts
     }
 
@@ -134,7 +134,7 @@ impl Snapshot {
 }
 
 fn code(client: &ClientSnapshot, header: &Header) -> Option<Text> {
-    let code = client.code?;
+    let code = client.location?;
     let line = header.definition.lines().nth(usize::from(code.line).checked_sub(1)?)?;
     let number = code.line.to_string();
     Some(tr!("line {number}: {line}", "代码第 {number} 行：{line}", number, line = line.trim()))

@@ -24,7 +24,7 @@ pub struct Step {
 pub fn steps(scene: &Scene) -> Vec<Step> {
     let mut events = 0;
     let step = |row: super::text::rows::Row| {
-        events = events.max(row.state as usize + 1).min(scene.times.len());
+        events = events.max(row.last_event as usize + 1).min(scene.times.len());
         let element = scene.owners.get(row.at.event as usize).copied();
         let is_violation = row.style == Style::Violation;
         Step { at: row.at, events, element, description: row.description, is_violation }

@@ -49,7 +49,7 @@ pub struct Worker<L> {
     /// See [`Input::Suspend`].
     pub(super) suspended: bool,
     /// The index of the current step.
-    pub(super) position: usize,
+    pub(super) step_index: usize,
     /// The number of the current run, starting at 1.
     pub(super) run: u32,
     /// When the current run started or, if periodic, was due, in microseconds on the client's monotonic clock.
@@ -84,7 +84,7 @@ impl<L: LockClient> Worker<L> {
             state: State::Idle,
             aborting: false,
             suspended: false,
-            position: 0,
+            step_index: 0,
             run: 0,
             run_started: 0,
             holds,
@@ -256,12 +256,12 @@ impl<L: LockClient> Worker<L> {
         if self.aborting {
             return self.unlock_or_finish(now);
         }
-        let Some(step) = self.plan.steps.get(self.position).copied() else {
+        let Some(step) = self.plan.steps.get(self.step_index).copied() else {
             return self.finish(now);
         };
         if self.state == State::Ready {
             self.state = State::Announced;
-            let step = self.plan.labels[self.position].clone();
+            let step = self.plan.labels[self.step_index].clone();
             self.outputs.push_back(Output::Event(ClientEvent::Step { step }));
             return;
         }
@@ -325,7 +325,7 @@ impl<L: LockClient> Worker<L> {
         let is_periodic = self.run > 0 && self.plan.every > Span::ZERO;
         self.run_started = if is_periodic { due } else { now.monotonic };
         self.run += 1;
-        self.position = 0;
+        self.step_index = 0;
         self.aborting = false;
         self.rejected = 0;
         self.last_read = None;
@@ -335,7 +335,7 @@ impl<L: LockClient> Worker<L> {
 
     pub(super) fn next_step(&mut self) {
         if !self.aborting {
-            self.position += 1;
+            self.step_index += 1;
         }
         self.state = State::Ready;
     }
@@ -362,8 +362,8 @@ impl<L: LockClient> Worker<L> {
 
     /// Rewinds to the most recent `read` step, or repeats the current step if there is none.
     pub(super) fn rewind_to_read(&mut self) {
-        let before = &self.plan.steps[..=self.position];
-        self.position = before.iter().rposition(|step| *step == Step::Read).unwrap_or(self.position);
+        let before = &self.plan.steps[..=self.step_index];
+        self.step_index = before.iter().rposition(|step| *step == Step::Read).unwrap_or(self.step_index);
         self.state = State::Ready;
     }
 
@@ -420,7 +420,7 @@ impl<L: LockClient> Worker<L> {
     }
 
     pub(super) fn current_step(&self) -> Step {
-        self.plan.steps[self.position]
+        self.plan.steps[self.step_index]
     }
 
     fn on_colocated_reply(&mut self, request: RequestId, reply: &Reply) {
@@ -428,4 +428,3 @@ impl<L: LockClient> Worker<L> {
         self.on_resource_reply(request, outcome);
     }
 }
-//@ Worker.position step_index

@@ -82,18 +82,18 @@ impl<L: LockClient> Worker<L> {
     ) -> Command {
         let (_, token) = self.hold_and_token();
         let idempotency_key = self.idempotency_key();
-        let request = resource::StatementParams {
+        let params = resource::StatementParams {
             cell: &self.plan.cell.1,
             client: &self.plan.name,
             amount: self.plan.amount,
             idempotency_key: &idempotency_key,
             token: token.as_ref(),
-            now: now.wall_millis(),
+            now_ms: now.wall_millis(),
         };
         match (step, write) {
-            (Step::Read, _) => statements.read(request),
-            (Step::Write, Some((base, value))) => statements.write(request, *base, value),
-            _ => statements.atomic(request),
+            (Step::Read, _) => statements.read(params),
+            (Step::Write, Some((base, value))) => statements.write(params, *base, value),
+            _ => statements.atomic(params),
         }
     }
 
@@ -198,4 +198,3 @@ fn redis_outcome(step: Step, reply: &Reply) -> Outcome {
         }
     }
 }
-//@ statement.request params

@@ -26,7 +26,7 @@ impl Worker<Client> {
             state,
             aborting,
             suspended,
-            position,
+            step_index,
             run,
             run_started,
             holds,
@@ -51,7 +51,7 @@ impl Worker<Client> {
                 (self.request_age(request), deadline.map(|deadline| deadline - now.monotonic)).hash(hasher);
             }
         }
-        (aborting, suspended, position, run, choosing).hash(hasher);
+        (aborting, suspended, step_index, run, choosing).hash(hasher);
         if plan.every > Span::ZERO {
             (run_started - now.monotonic).hash(hasher);
         }
@@ -61,4 +61,3 @@ impl Worker<Client> {
         (last_read, outputs).hash(hasher);
     }
 }
-//@ position step_index

@@ -26,7 +26,7 @@ fn efficiency_lock_gets_a_watchdog() {
     assert_eq!(advice.rejected[0].cell.mechanism.name(), "token-lua");
     assert_eq!(
         (advice.rejected[0].cell.failure_mode, &advice.rejected[0].result.verdict),
-        (FailureMode::LongWork, &CellVerdict::Broken)
+        (FailureMode::LongWork, &CellVerdict::Corrupted)
     );
     // Pauses are reported as a remaining risk.
     assert!(advice.remaining_risks.iter().any(|reason| reason.cell.failure_mode == FailureMode::Pause));

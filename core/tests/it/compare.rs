@@ -35,33 +35,33 @@ fn replay(witness: &Witness) -> History {
 #[test]
 fn cells_have_the_expected_verdicts() {
     let table = [
-        ("none", FailureMode::Pause, CellVerdict::Broken),
-        ("none+version", FailureMode::Pause, CellVerdict::Held),
-        ("none+unique-key", FailureMode::Duplicate, CellVerdict::Held),
-        ("none+atomic", FailureMode::LongWork, CellVerdict::Held),
-        ("none+script", FailureMode::Failover, CellVerdict::Broken),
+        ("none", FailureMode::Pause, CellVerdict::Corrupted),
+        ("none+version", FailureMode::Pause, CellVerdict::Safe),
+        ("none+unique-key", FailureMode::Duplicate, CellVerdict::Safe),
+        ("none+atomic", FailureMode::LongWork, CellVerdict::Safe),
+        ("none+script", FailureMode::Failover, CellVerdict::Corrupted),
         ("setnx-del", FailureMode::CrashHolding, CellVerdict::Unavailable),
         ("setnx-expire", FailureMode::CrashBetween, CellVerdict::Unavailable),
-        ("token-lua", FailureMode::CrashHolding, CellVerdict::Held),
-        ("token-lua", FailureMode::LongWork, CellVerdict::Broken),
+        ("token-lua", FailureMode::CrashHolding, CellVerdict::Safe),
+        ("token-lua", FailureMode::LongWork, CellVerdict::Corrupted),
         ("token-lua", FailureMode::ReEntry, CellVerdict::Unavailable),
         ("token-lua", FailureMode::OneDown, CellVerdict::Unavailable),
         ("lease-row", FailureMode::OneDown, CellVerdict::Unavailable),
-        ("watchdog", FailureMode::LongWork, CellVerdict::Held),
-        ("watchdog", FailureMode::Pause, CellVerdict::Broken),
-        ("fenced+fencing", FailureMode::Pause, CellVerdict::Held),
-        ("fenced+fencing", FailureMode::PauseAfterCheck, CellVerdict::Held),
-        ("fenced+fencing", FailureMode::Failover, CellVerdict::Broken),
-        ("fenced+nothing", FailureMode::Pause, CellVerdict::Broken),
-        ("redlock", FailureMode::OneDown, CellVerdict::Held),
+        ("watchdog", FailureMode::LongWork, CellVerdict::Safe),
+        ("watchdog", FailureMode::Pause, CellVerdict::Corrupted),
+        ("fenced+fencing", FailureMode::Pause, CellVerdict::Safe),
+        ("fenced+fencing", FailureMode::PauseAfterCheck, CellVerdict::Safe),
+        ("fenced+fencing", FailureMode::Failover, CellVerdict::Corrupted),
+        ("fenced+nothing", FailureMode::Pause, CellVerdict::Corrupted),
+        ("redlock", FailureMode::OneDown, CellVerdict::Safe),
         ("redlock", FailureMode::MajorityDown, CellVerdict::Unavailable),
         ("redisson-multi", FailureMode::OneDown, CellVerdict::Unavailable),
-        ("advisory-lock", FailureMode::CrashBetween, CellVerdict::Held),
-        ("for-update+nothing", FailureMode::Partition, CellVerdict::Broken),
-        ("for-update+transaction", FailureMode::Partition, CellVerdict::Held),
-        ("advisory-xact+transaction", FailureMode::LateRequest, CellVerdict::Held),
-        ("redlock", FailureMode::ClockMajority, CellVerdict::Broken),
-        ("token-lua", FailureMode::Duplicate, CellVerdict::Broken),
+        ("advisory-lock", FailureMode::CrashBetween, CellVerdict::Safe),
+        ("for-update+nothing", FailureMode::Partition, CellVerdict::Corrupted),
+        ("for-update+transaction", FailureMode::Partition, CellVerdict::Safe),
+        ("advisory-xact+transaction", FailureMode::LateRequest, CellVerdict::Safe),
+        ("redlock", FailureMode::ClockMajority, CellVerdict::Corrupted),
+        ("token-lua", FailureMode::Duplicate, CellVerdict::Corrupted),
     ];
     for (name, failure_mode, expected) in table {
         let result = cell(name, failure_mode);
@@ -73,7 +73,7 @@ fn cells_have_the_expected_verdicts() {
 #[test]
 fn fencing_keeps_data_safe_despite_overlap() {
     let result = cell("fenced+fencing", FailureMode::Pause);
-    assert_eq!((result.broken, result.unavailable, result.completed), (0, 0, result.runs));
+    assert_eq!((result.corrupted, result.unavailable, result.completed), (0, 0, result.runs));
     assert!(result.overlapped > 0);
     let report = check::check(&replay(result.witness.as_ref().expect("an overlap has a witness")));
     assert!(report.totals.rejected_writes > 0 && report.totals.overlap.0 > 0);
@@ -118,17 +118,17 @@ fn cells_are_deterministic() {
 #[test]
 fn locks_are_paired_with_their_protections() {
     let rows = mechanisms();
-    for kind in locks::all_specs() {
+    for spec in locks::all_specs() {
         let protections: Vec<_> =
-            rows.iter().filter(|row| row.lock.name == kind.name).map(|row| row.protection.name()).collect();
-        match (kind.category, kind.guarantees.exclusion, kind.guarantees.fencing) {
-            (LockCategory::Preset, ..) => assert!(protections.is_empty(), "{}", kind.name),
-            (_, true, true) => assert_eq!(protections, ["nothing", "fencing"], "{}", kind.name),
-            (_, true, false) if kind.is_transaction_scoped() => {
-                assert_eq!(protections, ["nothing", "transaction"], "{}", kind.name)
+            rows.iter().filter(|row| row.lock.name == spec.name).map(|row| row.protection.name()).collect();
+        match (spec.category, spec.guarantees.exclusion, spec.guarantees.fencing) {
+            (LockCategory::Preset, ..) => assert!(protections.is_empty(), "{}", spec.name),
+            (_, true, true) => assert_eq!(protections, ["nothing", "fencing"], "{}", spec.name),
+            (_, true, false) if spec.is_transaction_scoped() => {
+                assert_eq!(protections, ["nothing", "transaction"], "{}", spec.name)
             }
-            (_, true, false) => assert_eq!(protections, ["nothing"], "{}", kind.name),
-            (_, false, _) => assert!(protections.contains(&"version"), "{}", kind.name),
+            (_, true, false) => assert_eq!(protections, ["nothing"], "{}", spec.name),
+            (_, false, _) => assert!(protections.contains(&"version"), "{}", spec.name),
         }
     }
     let error = find_mechanisms("token-lua+fencing").expect_err("no fencing tokens");
@@ -136,21 +136,21 @@ fn locks_are_paired_with_their_protections() {
     let error = find_mechanisms("advisory-lock+transaction").expect_err("a session-level lock");
     assert_eq!(error.message.english(), "advisory-lock is not a transaction-scoped lock");
     assert_eq!(find_mechanisms("v4").expect("an alias")[0].name(), "token-lua");
-    let near = "pauze".parse::<FailureMode>().expect_err("a typo").nearest;
-    assert_eq!(near.as_deref(), Some("pause"));
+    let suggestion = "pauze".parse::<FailureMode>().expect_err("a typo").nearest;
+    assert_eq!(suggestion.as_deref(), Some("pause"));
 }
 
 #[test]
 fn overhead_is_measured_without_faults() {
-    let cost = |name| Overhead::measure(&mechanism(name)).expect("the lock is applicable");
-    let (one, many, checked) = (cost("token-lua"), cost("redlock"), cost("none+version"));
+    let overhead = |name| Overhead::measure(&mechanism(name)).expect("the lock is applicable");
+    let (single, redlock, optimistic) = (overhead("token-lua"), overhead("redlock"), overhead("none+version"));
     // SET, EVAL and their replies. Redlock sends five times as many, in parallel.
-    assert_eq!((one.round_trips(), many.round_trips(), checked.round_trips()), (100, 100, 0));
-    let messages = |cost: &Overhead| check::Amount::from(cost.messages).localize(Language::English);
-    assert_eq!((messages(&one), messages(&many), messages(&checked)), ("4".into(), "20".into(), "0".into()));
+    assert_eq!((single.round_trips(), redlock.round_trips(), optimistic.round_trips()), (100, 100, 0));
+    let messages = |overhead: &Overhead| check::Amount::from(overhead.messages).localize(Language::English);
+    assert_eq!((messages(&single), messages(&redlock), messages(&optimistic)), ("4".into(), "20".into(), "0".into()));
     // A client that polls every 200 ms can wait almost that long for a free lock.
-    assert!(one.handover.is_some_and(|span| span.0 > 150_000 && span.0 <= 204_000));
-    assert_eq!(checked.handover, None);
+    assert!(single.handover.is_some_and(|span| span.0 > 150_000 && span.0 <= 204_000));
+    assert_eq!(optimistic.handover, None);
 }
 
 #[test]
@@ -178,4 +178,3 @@ fn serialized_names_match_command_line_names() {
         assert_eq!(serde_json::json!(mode), mode.name());
     }
 }
-//@ kind spec, near suggestion, one single, many redlock, overhead_is_measured_without_faults.checked optimistic, cost overhead

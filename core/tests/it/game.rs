@@ -39,34 +39,34 @@ fn all_levels_but_the_last_are_solvable_within_the_budget() {
             assert_eq!(result, Answer::Holds);
             continue;
         }
-        let Answer::Violated(attack) = result else { panic!("{}: {result:?}", level.name) };
-        assert!(!attack.faults.is_empty(), "{}", level.name);
-        let hints = level.hints(&attack, &plan);
+        let Answer::Violated(counterexample) = result else { panic!("{}: {result:?}", level.name) };
+        assert!(!counterexample.faults.is_empty(), "{}", level.name);
+        let hints = level.hints(&counterexample, &plan);
         assert_eq!(hints.len(), 3, "{}: {hints:?}", level.name);
 
         // The faults in the last hint must parse and solve the level.
-        let faults = format_faults(&attack.faults, &plan.header);
+        let faults = format_faults(&counterexample.faults, &plan.header);
         let text = level.text().replace("until    =", &format!("fault = {faults}\nuntil ="));
         let attempt =
             Scenario::parse(level.name, &text).unwrap_or_else(|error| panic!("{}: {error}\n{text}", level.name));
         let attempt = level.attempt(&attempt).unwrap_or_else(|error| panic!("{}: {error}", level.name));
-        assert_eq!(attempt.faults as u32, attack.cost.faults(), "{}", level.name);
-        assert!(attempt.violates_goal || attack.cost.choices() > 0, "{}: {faults}", level.name);
+        assert_eq!(attempt.faults as u32, counterexample.cost.faults(), "{}", level.name);
+        assert!(attempt.violates_goal || counterexample.cost.choices() > 0, "{}: {faults}", level.name);
     }
 }
 
 #[test]
 fn an_attempt_over_the_budget_is_rejected() {
     let level = Level::find("token").expect("a level");
-    let with = |faults: &str| Scenario::parse("attempt", &(level.text() + faults)).expect("a scenario");
+    let with_faults = |faults: &str| Scenario::parse("attempt", &(level.text() + faults)).expect("a scenario");
     let pause = "\n[[fault]]\npause = \"A\"\nat = \"A.acquired\"\nfor = \"15s\"\n";
-    assert!(level.attempt(&with(pause)).expect("within the budget").violates_goal);
-    let twice = AttemptError::TooMany { class: FaultClass::Pause, used: 2, allowed: 1 };
-    assert_eq!(level.attempt(&with(&pause.repeat(2))), Err(twice));
-    let crash = level.attempt(&with("\n[[fault]]\ncrash = \"A\"\nat = \"A.acquired\"\n"));
-    assert!(matches!(crash, Err(AttemptError::TooMany { class: FaultClass::Crash, .. })));
+    assert!(level.attempt(&with_faults(pause)).expect("within the budget").violates_goal);
+    let twice = AttemptError::OverBudget { class: FaultClass::Pause, used: 2, allowed: 1 };
+    assert_eq!(level.attempt(&with_faults(&pause.repeat(2))), Err(twice));
+    let crash = level.attempt(&with_faults("\n[[fault]]\ncrash = \"A\"\nat = \"A.acquired\"\n"));
+    assert!(matches!(crash, Err(AttemptError::OverBudget { class: FaultClass::Crash, .. })));
     assert!(matches!(
-        level.attempt(&with("\n[[fault]]\nevict = \"lock\"\nat = \"A.acquired\"\n")),
+        level.attempt(&with_faults("\n[[fault]]\nevict = \"lock\"\nat = \"A.acquired\"\n")),
         Err(AttemptError::UnsupportedFault(_))
     ));
 }
@@ -77,4 +77,3 @@ fn level_names_are_unique() {
     assert_eq!(names.len(), LEVELS.len());
     assert!(library::all().iter().all(|scenario| !names.contains(scenario.name)));
 }
-//@ attack counterexample, with with_faults

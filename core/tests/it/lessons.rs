@@ -12,7 +12,7 @@ use locklab_core::teach::lesson::{COURSE, Demo, Lesson};
 
 use crate::support;
 
-fn folder(language: Language) -> PathBuf {
+fn lessons_dir(language: Language) -> PathBuf {
     let docs = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../docs");
     match language {
         Language::English => docs.join("lessons"),
@@ -26,7 +26,7 @@ fn read(path: &Path) -> String {
 }
 
 fn lesson(stem: &str, language: Language) -> Lesson {
-    let path = folder(language).join(stem).with_extension("md");
+    let path = lessons_dir(language).join(stem).with_extension("md");
     let text = read(&path);
     Lesson::parse(&text, language).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
@@ -42,7 +42,7 @@ fn run_demo(demo: &Demo) -> Run {
 #[test]
 fn the_course_lists_every_lesson_file() {
     for language in Language::ALL {
-        let files = fs::read_dir(folder(language)).expect("a folder of lessons").flatten();
+        let files = fs::read_dir(lessons_dir(language)).expect("a folder of lessons").flatten();
         let stems =
             files.map(|file| file.path()).filter(|path| path.extension().is_some_and(|extension| extension == "md"));
         let stems: BTreeSet<String> = stems
@@ -103,7 +103,7 @@ fn a_lesson_is_the_same_in_both_languages() {
 
 #[test]
 fn lesson_errors_include_the_line_number() {
-    let valid = read(&folder(Language::English).join("01-setnx.md"));
+    let valid = read(&lessons_dir(Language::English).join("01-setnx.md"));
     let error = |text: &str| Lesson::parse(text, Language::English).expect_err("invalid lesson").to_string();
     let errors = [
         error(""),
@@ -122,4 +122,3 @@ fn lesson_errors_include_the_line_number() {
         line 25: expected a console block with `locklab run SCENARIO --lock LOCK`"###]]
     .assert_eq(&errors.join("\n"));
 }
-//@ folder lessons_dir

@@ -26,7 +26,7 @@ fn reply(redis: &mut Redis, millis: i64, client: ClientId, line: &str) -> String
     }
 }
 
-fn stream(execution: &Execution) -> Vec<String> {
+fn replication_stream(execution: &Execution) -> Vec<String> {
     execution.effects.iter().map(ToString::to_string).collect()
 }
 
@@ -59,14 +59,14 @@ fn key_expires_one_millisecond_after_its_expiry_time() {
 #[test]
 fn replication_uses_absolute_expiries_and_omits_failed_writes() {
     let mut redis = Redis::default();
-    assert_eq!(stream(&run(&mut redis, 7, A, "SET lock A NX PX 100")), ["SET lock A PXAT 107"]);
-    assert_eq!(stream(&run(&mut redis, 8, B, "SET lock B NX PX 100")), [""; 0]);
-    assert_eq!(stream(&run(&mut redis, 9, A, "PEXPIRE lock 500")), ["PEXPIREAT lock 509"]);
-    assert_eq!(stream(&run(&mut redis, 9, A, "PEXPIRE lock 0")), ["DEL lock"]);
-    assert_eq!(stream(&run(&mut redis, 9, A, "HINCRBY hash f 1")), ["HINCRBY hash f 1"]);
+    assert_eq!(replication_stream(&run(&mut redis, 7, A, "SET lock A NX PX 100")), ["SET lock A PXAT 107"]);
+    assert_eq!(replication_stream(&run(&mut redis, 8, B, "SET lock B NX PX 100")), [""; 0]);
+    assert_eq!(replication_stream(&run(&mut redis, 9, A, "PEXPIRE lock 500")), ["PEXPIREAT lock 509"]);
+    assert_eq!(replication_stream(&run(&mut redis, 9, A, "PEXPIRE lock 0")), ["DEL lock"]);
+    assert_eq!(replication_stream(&run(&mut redis, 9, A, "HINCRBY hash f 1")), ["HINCRBY hash f 1"]);
     run(&mut redis, 10, A, "SET lock A PX 5");
     let expired = run(&mut redis, 16, B, "SET lock B NX PX 5");
-    assert_eq!(stream(&expired), ["DEL lock", "SET lock B PXAT 21"]);
+    assert_eq!(replication_stream(&expired), ["DEL lock", "SET lock B PXAT 21"]);
     assert!(matches!(expired.effects[0].change, Change::Delete { cause: DeleteCause::Expired, .. }));
     assert_eq!((expired.effects[0].by, expired.effects[1].by), (None, Some(B)));
 }
@@ -131,7 +131,7 @@ fn blocked_pops_are_served_in_arrival_order() {
     let pushed = run(&mut redis, 1, ClientId(2), "RPUSH signal go");
     let item = Reply::Array(vec![Reply::bulk("signal"), Reply::bulk("go")]);
     assert_eq!(pushed.deliveries, [(B, Delivery::Reply(item))]);
-    assert_eq!(stream(&pushed), ["RPUSH signal go", "LPOP signal"]);
+    assert_eq!(replication_stream(&pushed), ["RPUSH signal go", "LPOP signal"]);
     assert_eq!(redis.time_out(B), None);
     assert_eq!(redis.time_out(A), Some(Reply::NilArray));
     assert!(run(&mut redis, 2, ClientId(2), "RPUSH signal go").deliveries.is_empty());
@@ -239,4 +239,3 @@ fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     assert!(eval("local s = 'x' while true do s = s..s end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s..s..s..s..s..s..s end").contains("not enough memory"));
 }
-//@ stream replication_stream

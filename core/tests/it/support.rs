@@ -15,4 +15,3 @@ pub fn run(scenario: &Scenario, lock: &str) -> Run {
     sim::run(scenario, lock, Choices::scripted())
         .unwrap_or_else(|refused| panic!("{} with {}: {}", scenario.name, lock.name, refused.reason.english()))
 }
-//@ refused error

@@ -73,11 +73,14 @@ impl Page<'_> {
 
     /// Saves a screenshot to `target/screenshots/NAME.png` for manual review.
     pub async fn save_screenshot(&self, name: &str) -> anyhow::Result<PathBuf> {
-        let program = std::env::current_exe()?;
-        let folder =
-            program.ancestors().nth(3).context("the test binary is not in the target directory")?.join("screenshots");
-        fs::create_dir_all(&folder)?;
-        let file = folder.join(format!("{name}.png"));
+        let test_binary = std::env::current_exe()?;
+        let directory = test_binary
+            .ancestors()
+            .nth(3)
+            .context("the test binary is not in the target directory")?
+            .join("screenshots");
+        fs::create_dir_all(&directory)?;
+        let file = directory.join(format!("{name}.png"));
         fs::write(&file, self.screenshot_as_png().await?)?;
         Ok(file)
     }
@@ -110,4 +113,3 @@ async fn wait_for_render(driver: &WebDriver) -> anyhow::Result<()> {
     driver.query(By::Css("h1")).first().await.context("the page did not render")?;
     Ok(())
 }
-//@ folder directory, program test_binary

@@ -36,8 +36,8 @@ impl PageServer {
 
 fn locklab_binary() -> anyhow::Result<PathBuf> {
     let test = std::env::current_exe()?;
-    let folder = test.ancestors().nth(2).context("the test binary is not in the target directory")?;
-    Ok(folder.join(format!("locklab{}", std::env::consts::EXE_SUFFIX)))
+    let directory = test.ancestors().nth(2).context("the test binary is not in the target directory")?;
+    Ok(directory.join(format!("locklab{}", std::env::consts::EXE_SUFFIX)))
 }
 
 /// A minimal static file server that hosts the page under a subpath. It runs until the test process exits.
@@ -91,4 +91,3 @@ fn respond(mut stream: TcpStream, path: &str, dist: &Path) -> std::io::Result<()
     )?;
     stream.write_all(&body)
 }
-//@ folder directory

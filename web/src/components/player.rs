@@ -98,4 +98,3 @@ pub fn Player(properties: &PlayerProperties) -> Html {
         </div>
     }
 }
-//@ asked label

@@ -19,9 +19,9 @@ pub fn inline(source: &str) -> Html {
 /// Replaces the space between a number and its time unit with a non-breaking space.
 pub fn typeset(text: &str) -> String {
     let is_unit = |word: &str| UNITS.contains(&word.trim_end_matches(|last: char| last.is_ascii_punctuation()));
-    let mut parts = text.split(' ');
-    let first = parts.next().unwrap_or_default().to_owned();
-    parts.fold(first, |mut output, word| {
+    let mut words = text.split(' ');
+    let first = words.next().unwrap_or_default().to_owned();
+    words.fold(first, |mut output, word| {
         let keep_together = output.ends_with(|last: char| last.is_ascii_digit()) && is_unit(word);
         output.push(if keep_together { '\u{a0}' } else { ' ' });
         output + word
@@ -101,4 +101,3 @@ mod tests {
         assert_eq!(html, "<p><em>a</em> <code>b</code> &lt;i&gt;c</p><p>租约</p>2.");
     }
 }
-//@ parts words

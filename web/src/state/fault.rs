@@ -114,7 +114,7 @@ impl LoadedRun {
     pub fn fault_of(&self, element: Element) -> Option<FaultTiming> {
         let run = self.run().ok()?;
         // A bar may start one event after its fault, as the clock skew bar does.
-        let (at, tolerance) = match element {
+        let (point, tolerance) = match element {
             Element::Mark(index) => (run.scene.marks.get(index as usize)?.at, 0),
             Element::Bar(index) => {
                 let bar = run.scene.bars.get(index as usize)?;
@@ -131,11 +131,11 @@ impl LoadedRun {
             }
             Element::Exchange(_) | Element::Fold(_) => return None,
         };
-        let distance = |event: u32| at.event.abs_diff(event);
+        let distance = |event: u32| point.event.abs_diff(event);
         let near = self
             .fault_timings()
             .into_iter()
-            .filter(|(event, timing)| distance(*event) <= tolerance && timing.at == at.at);
+            .filter(|(event, timing)| distance(*event) <= tolerance && timing.at == point.at);
         near.min_by_key(|(event, _)| distance(*event)).map(|(_, timing)| timing)
     }
 
@@ -147,16 +147,16 @@ impl LoadedRun {
         let key = |name: &str| format!("fault.{number}.{name}");
         match edit {
             FaultEdit::MoveTo(at) => {
-                let moment =
+                let fault_time =
                     shift_trigger(&fault.at, timing.filter(|timing| timing.triggered).map(|timing| timing.at), at);
-                let value = scenario::format_fault_time(&moment, &run.history.header);
+                let value = scenario::format_fault_time(&fault_time, &run.history.header);
                 Some(Override { key: key("at"), value: format!("\"{value}\"") })
             }
             FaultEdit::ResizeTo(until) => {
                 let (name, _) = duration_field(&fault.kind)?;
                 // A zero-length bar could not be dragged again.
-                let length = until.since(timing?.at).max(Span::from_millis(1));
-                Some(Override { key: key(name), value: format!("\"{length}\"") })
+                let duration = until.since(timing?.at).max(Span::from_millis(1));
+                Some(Override { key: key(name), value: format!("\"{duration}\"") })
             }
         }
     }
@@ -165,12 +165,12 @@ impl LoadedRun {
     pub(super) fn with_fault(&self, kind: LaneFault, owner: LaneOwner, at: Time) -> Result<RunSource, Error> {
         let Some(name) = self.name_of(owner) else { return Ok(self.source.clone()) };
         let (at, duration) = (Span(at.0).to_string(), round_duration(Span(self.end().0 / 8)).to_string());
-        let keys = match kind {
+        let fields = match kind {
             LaneFault::Pause => vec![("pause", &*name), ("at", &at), ("for", &duration)],
             LaneFault::Crash => vec![("crash", &*name), ("at", &at)],
             LaneFault::ClockJump => vec![("clock", &*name), ("at", &at), ("step", "+5s")],
         };
-        self.with_edited_text(scenario::with_fault(&self.text, &keys))
+        self.with_edited_text(scenario::with_fault(&self.text, &fields))
     }
 
     /// Returns the run's source with a fault removed.
@@ -247,10 +247,10 @@ fn duration_field(kind: &FaultKind) -> Option<(&'static str, Span)> {
 }
 
 /// Shifts a trigger's offset so that it fires at `to`. Falls back to an absolute time if the offset would be negative.
-fn shift_trigger(moment: &FaultTime, from: Option<Time>, to: Time) -> FaultTime {
-    let trigger_time = from.and_then(|from| from.0.checked_sub(moment.delay.0));
+fn shift_trigger(fault_time: &FaultTime, from: Option<Time>, to: Time) -> FaultTime {
+    let trigger_time = from.and_then(|from| from.0.checked_sub(fault_time.delay.0));
     match trigger_time.and_then(|begin| to.0.checked_sub(begin)) {
-        Some(plus) => FaultTime { delay: Span(plus), ..moment.clone() },
+        Some(delay) => FaultTime { delay: Span(delay), ..fault_time.clone() },
         None => FaultTime { trigger: Trigger::Start, occurrence: 1, delay: Span(to.0) },
     }
 }
@@ -258,12 +258,11 @@ fn shift_trigger(moment: &FaultTime, from: Option<Time>, to: Time) -> FaultTime 
 /// Rounds down to 1, 2 or 5 times a power of ten, with a minimum of 1 ms.
 fn round_duration(span: Span) -> Span {
     let power = floor_power_of_ten(span).max(1);
-    let first = [5, 2, 1].into_iter().find(|first| first * power <= span.0).unwrap_or(1);
-    Span((first * power).max(1_000))
+    let digit = [5, 2, 1].into_iter().find(|digit| digit * power <= span.0).unwrap_or(1);
+    Span((digit * power).max(1_000))
 }
 
 /// Rounds down to a power of ten, in microseconds.
 pub(super) fn floor_power_of_ten(span: Span) -> u64 {
     span.0.checked_ilog10().map_or(1, |power| 10_u64.pow(power))
 }
-//@ moment fault_time, plus delay, begin trigger_time, length duration, fault_of.at point, round_duration.first digit, keys fields

@@ -135,9 +135,9 @@ impl State {
         // Prefer a milestone to a time: it can place a fault between two simultaneous steps.
         let milestone =
             sim::last_trigger(events).filter(|_| events.last().is_some_and(|event| event.at == self.cursor.at));
-        let moment =
+        let fault_time =
             milestone.map_or_else(start, |(trigger, occurrence)| FaultTime { trigger, occurrence, delay: Span::ZERO });
-        scenario::format_fault_time(&moment, &run.history.header)
+        scenario::format_fault_time(&fault_time, &run.history.header)
     }
 
     /// Returns the names of the machines that a fault of this class can target.
@@ -204,4 +204,3 @@ fn fault_fields<'k>(class: FaultClass, target: &'k str, at: &'k str) -> Vec<(&'s
     fields.push(("at", at));
     fields
 }
-//@ moment fault_time

@@ -38,10 +38,10 @@ fn next_token(text: &str) -> (TokenKind, usize) {
     if text.starts_with('{') {
         return (TokenKind::Value, text.find('}').map_or(text.len(), |end| end + 1));
     }
-    let is_capital = |char: char| char.is_ascii_uppercase() || char == '_';
-    let name = text.find(|char| !is_capital(char)).unwrap_or(text.len());
-    if name > 1 {
-        return (TokenKind::Key, name);
+    let is_uppercase = |char: char| char.is_ascii_uppercase() || char == '_';
+    let name_len = text.find(|char| !is_uppercase(char)).unwrap_or(text.len());
+    if name_len > 1 {
+        return (TokenKind::Key, name_len);
     }
     let end = text.char_indices().skip(1).find(|(_, char)| *char == '{' || char.is_ascii_uppercase());
     (TokenKind::Quoted, end.map_or(text.len(), |(at, _)| at))
@@ -82,4 +82,3 @@ mod tests {
         }
     }
 }
-//@ name name_len, is_capital is_uppercase

@@ -207,8 +207,8 @@ impl State {
         self.compared.clear();
         match stage {
             Stage::Question => self,
-            Stage::Answer | Stage::Run | Stage::Explanation => self.load(scene_spec(&content.lesson.reveal)),
-            Stage::Variation | Stage::KeyPoints => self.load(scene_spec(&content.lesson.variation)),
+            Stage::Answer | Stage::Run | Stage::Explanation => self.load(demo_source(&content.lesson.reveal)),
+            Stage::Variation | Stage::KeyPoints => self.load(demo_source(&content.lesson.variation)),
         }
     }
 
@@ -220,7 +220,7 @@ impl State {
 
 /// Checks each answer against the lesson's run.
 fn answer_key(lesson: &Lesson) -> Vec<bool> {
-    let loaded = scene_spec(&lesson.reveal).and_then(|source| LoadedRun::new(&source));
+    let loaded = demo_source(&lesson.reveal).and_then(|source| LoadedRun::new(&source));
     let run = loaded.as_ref().ok().and_then(|loaded| loaded.run().ok());
     let is_correct = |answer: &locklab_core::teach::lesson::Answer| {
         run.is_some_and(|run| answer.claim.is_true(&run.history, &run.report).unwrap_or(false))
@@ -228,8 +228,7 @@ fn answer_key(lesson: &Lesson) -> Vec<bool> {
     lesson.answers.iter().map(is_correct).collect()
 }
 
-fn scene_spec(scene: &Demo) -> Result<RunSource, Error> {
-    let spec = RunSpec::new(ScenarioSource::built_in(&scene.scenario)?);
-    Ok(RunSource::Simulated(spec).with_lock(&scene.lock))
+fn demo_source(demo: &Demo) -> Result<RunSource, Error> {
+    let spec = RunSpec::new(ScenarioSource::built_in(&demo.scenario)?);
+    Ok(RunSource::Simulated(spec).with_lock(&demo.lock))
 }
-//@ scene_spec demo_source, scene demo

@@ -43,7 +43,7 @@ impl MatrixState {
     /// Returns a row's cells, with `None` for those not yet evaluated.
     pub fn entries(&self, row: &Mechanism) -> Vec<Option<Rc<CompareCell>>> {
         let name = row.name();
-        FailureMode::ALL.iter().map(|against| self.entry(&(name.clone(), *against)).cloned()).collect()
+        FailureMode::ALL.iter().map(|failure_mode| self.entry(&(name.clone(), *failure_mode)).cloned()).collect()
     }
 
     /// Returns a cell if it has been evaluated.
@@ -59,7 +59,10 @@ impl MatrixState {
     /// Returns the cells that remain to be evaluated, visible rows first.
     pub fn missing(&self) -> Vec<CellKey> {
         let (visible, hidden): (Vec<_>, Vec<_>) = mechanisms().into_iter().partition(|row| self.matches(row));
-        let keys = visible.iter().chain(&hidden).flat_map(|row| FailureMode::ALL.map(|against| (row.name(), against)));
+        let keys = visible
+            .iter()
+            .chain(&hidden)
+            .flat_map(|row| FailureMode::ALL.map(|failure_mode| (row.name(), failure_mode)));
         keys.filter(|key| !self.entries.contains_key(key)).collect()
     }
 
@@ -95,4 +98,3 @@ impl State {
         self
     }
 }
-//@ against failure_mode

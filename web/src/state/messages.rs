@@ -14,27 +14,27 @@ use super::MAX_FILE_BYTES;
 pub fn changes(spec: &RunSpec, scenario: &Scenario) -> Text {
     let edited = library::find(&spec.scenario.name).filter(|_| !spec.scenario.is_built_in());
     let original = edited.and_then(|built_in| Scenario::parse(built_in.name, built_in.text).ok());
-    let mut parts = original.map(|original| text_edits(&original, scenario)).unwrap_or_default();
-    parts.extend(spec.overrides.iter().map(|change| Text::same(change.to_string())));
-    if parts.is_empty() && matches!(spec.choices, Some(ChoiceSpec::Recorded(_))) {
-        parts.push(tr!("the order of simultaneous events", "同时发生的事件的顺序"));
+    let mut clauses = original.map(|original| text_edits(&original, scenario)).unwrap_or_default();
+    clauses.extend(spec.overrides.iter().map(|change| Text::same(change.to_string())));
+    if clauses.is_empty() && matches!(spec.choices, Some(ChoiceSpec::Recorded(_))) {
+        clauses.push(tr!("the order of simultaneous events", "同时发生的事件的顺序"));
     }
-    tr!("Modified: {changes}", "已修改：{changes}", changes = Text::join_clauses(parts))
+    tr!("Modified: {changes}", "已修改：{changes}", changes = Text::join_clauses(clauses))
 }
 
 /// Lists the changed fault counts, or a generic note if there are none.
 fn text_edits(original: &Scenario, edited: &Scenario) -> Vec<Text> {
-    let mut parts = Vec::new();
+    let mut clauses = Vec::new();
     for (_, class) in FaultClass::ALL {
         let [before, after] = [original, edited]
             .map(|scenario| scenario.faults.iter().filter(|fault| fault_class(fault, true) == Some(class)).count());
         if before != after {
-            parts.push(Text::from_fn(|language| {
+            clauses.push(Text::from_fn(|language| {
                 format!("{} {before} → {after}", crate::messages::fault_class(class, language))
             }));
         }
     }
-    if parts.is_empty() { vec![tr!("scenario text", "场景文本")] } else { parts }
+    if clauses.is_empty() { vec![tr!("scenario text", "场景文本")] } else { clauses }
 }
 
 pub fn missing_unit(value: &str) -> Error {
@@ -86,4 +86,3 @@ pub fn file_too_large() -> Error {
 pub fn import_timed_out() -> Error {
     Error::new(tr!("checking timed out; use locklab check-history instead", "检查超时，请改用 locklab check-history"))
 }
-//@ parts clauses

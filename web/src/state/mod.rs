@@ -348,8 +348,8 @@ impl State {
     fn load_without_undo(self, source: Result<RunSource, Error>) -> State {
         match source.and_then(|source| LoadedRun::new(&source)) {
             Ok(loaded) => {
-                let is_same = self.loaded.source.name() == loaded.source.name();
-                let viewport = if is_same { self.viewport } else { Viewport::default() };
+                let is_same_scenario = self.loaded.source.name() == loaded.source.name();
+                let viewport = if is_same_scenario { self.viewport } else { Viewport::default() };
                 State { viewport, draft: None, ..self }.set_run(loaded)
             }
             Err(error) => State { error: Some(error), playing: false, ..self },
@@ -482,4 +482,3 @@ impl Reducible for State {
         Rc::new(self.apply(action))
     }
 }
-//@ is_same is_same_scenario

@@ -110,10 +110,10 @@ impl LoadedRun {
 
     fn fault_parameter(&self, number: usize, fault: &FaultKind) -> Option<Parameter> {
         match fault {
-            FaultKind::Pause { client, duration: Some(length), .. } => {
+            FaultKind::Pause { client, duration: Some(duration), .. } => {
                 let client = &*self.scenario.clients[usize::from(client.0)].name;
                 let name = tr!("{client} pause", "{client} 的暂停时长", client);
-                Some(duration_parameter(&format!("fault.{number}.for"), name, *length, 1))
+                Some(duration_parameter(&format!("fault.{number}.for"), name, *duration, 1))
             }
             FaultKind::ClockJump { machine, by } => {
                 let name = tr!("{name} clock jump", "{name} 的时钟跳变", name = self.machine_name(*machine)?);
@@ -227,4 +227,3 @@ fn parameter(key: &str, name: Text, value: ParameterValue, presets: impl Iterato
     stops.dedup();
     Parameter { key: key.to_owned(), name, value, stops }
 }
-//@ length duration

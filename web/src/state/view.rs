@@ -117,16 +117,16 @@ impl State {
 
     /// Opens a replay code and applies its `&` options. Invalid options are ignored.
     fn open_permalink(self, route: &str) -> State {
-        let (run, rest) = route.split_once('&').unwrap_or((route, ""));
+        let (replay_code, options) = route.split_once('&').unwrap_or((route, ""));
         let before = self.loaded.clone();
-        let is_shown = before.replay_code().as_deref() == Some(run);
-        let state = if is_shown { self.reset_playback() } else { self.open_replay_code(run) };
+        let is_shown = before.replay_code().as_deref() == Some(replay_code);
+        let state = if is_shown { self.reset_playback() } else { self.open_replay_code(replay_code) };
         if !is_shown && Rc::ptr_eq(&before, &state.loaded) {
             return state;
         }
         // The `with` option replaces the current comparison.
         let state = State { compared: Vec::new(), ..state };
-        rest.split('&').fold(state, |state, part| match part.split_once('=') {
+        options.split('&').fold(state, |state, option| match option.split_once('=') {
             Some(("step", step)) => match step.parse::<usize>() {
                 Ok(step) => state.move_cursor(Move::To(step.saturating_sub(1))),
                 Err(_) => state,
@@ -142,4 +142,3 @@ impl State {
         })
     }
 }
-//@ open_permalink.run replay_code, open_permalink.rest options, part option

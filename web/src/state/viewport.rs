@@ -104,8 +104,12 @@ impl Viewport {
 
     /// Returns the SVG zoom for a plot width in pixels, or `None` if the whole run is visible.
     pub fn zoom(self, plot_width: i64) -> Option<Zoom> {
-        let axis = u32::try_from(plot_width * FULL_LENGTH / self.length).ok()?;
-        (!self.is_full()).then(|| Zoom { axis, from: self.to_pixels(self.from, plot_width), margin: plot_width + 1 })
+        let axis_width = u32::try_from(plot_width * FULL_LENGTH / self.length).ok()?;
+        (!self.is_full()).then(|| Zoom {
+            axis_width,
+            offset: self.to_pixels(self.from, plot_width),
+            margin: plot_width + 1,
+        })
     }
 
     /// Converts track units to pixels.

@@ -30,10 +30,10 @@ pub(super) fn solve(index: usize) -> Result<Solution, JobError> {
     let mut search = level.search();
     while search.advance(1_000) == Progress::Running {}
     Ok(match search.answers().next() {
-        Some((_, Answer::Violated(attack))) => {
-            Solution::Breakable { faults: attack.faults.len(), hints: level.hints(&attack, search.plan()) }
-        }
+        Some((_, Answer::Violated(counterexample))) => Solution::Breakable {
+            faults: counterexample.faults.len(),
+            hints: level.hints(&counterexample, search.plan()),
+        },
         _ => Solution::Unbreakable { states: search.states() },
     })
 }
-//@ attack counterexample

@@ -42,10 +42,10 @@ fn leases_count_down_between_steps() {
     let track = state.loaded.run().expect("the lock is applicable").track.clone();
     let at = |seconds: u64| {
         let state = move_cursor(&state, Move::Scrub(track.x_of_time(Time(seconds * 1_000_000))));
-        let mut moment = state.loaded.run().expect("the lock is applicable").snapshots.after(state.cursor.events);
-        moment.at = state.cursor.at;
-        let record = moment.nodes[0].records["lock"].clone();
-        moment.remaining(&record).expect("the key has a TTL").micros()
+        let mut snapshot = state.loaded.run().expect("the lock is applicable").snapshots.after(state.cursor.events);
+        snapshot.at = state.cursor.at;
+        let record = snapshot.nodes[0].records["lock"].clone();
+        snapshot.remaining(&record).expect("the key has a TTL").micros()
     };
     assert!(at(4) > at(6) && at(6) > at(9));
     // From between two steps, going back returns to the start of the current step.
@@ -128,4 +128,3 @@ proptest! {
         }
     }
 }
-//@ moment snapshot

@@ -130,9 +130,9 @@ fn an_error_marks_its_line_and_keeps_the_last_valid_run() {
 
 #[test]
 fn defining_a_lock_in_the_editor_selects_it() {
-    let listing = "kind = \"mine\"\nlisting = '''\nacquire:\n    SETNX {key} {token} -> 1: next, 0: retry\nrelease:\n    DEL {key}\n'''";
+    let definition = "kind = \"mine\"\nlisting = '''\nacquire:\n    SETNX {key} {token} -> 1: next, 0: retry\nrelease:\n    DEL {key}\n'''";
     let text =
-        library::find("expiry/gc-pause").expect("built-in scenario").text.replace("kind = \"token-lua\"", listing);
+        library::find("expiry/gc-pause").expect("built-in scenario").text.replace("kind = \"token-lua\"", definition);
     let state = with_run("expiry/gc-pause", "token-lua")
         .apply(Action::EditText(text.replace("[expect.token-lua]", "[expect.mine]")));
     assert_eq!(state.draft.as_ref().and_then(|draft| draft.error.clone()), None);
@@ -174,8 +174,8 @@ fn an_invalid_draft_is_never_lost() {
     // Other edits are rejected with an error.
     let overridden = Action::Override(Override { key: "ttl".into(), value: "20s".into() });
     for action in [overridden, Action::RemoveFault(1)] {
-        let refused = invalid.apply(action);
-        assert!(refused.error.is_some() && refused.loaded == state.loaded && refused.draft == draft);
+        let rejected = invalid.apply(action);
+        assert!(rejected.error.is_some() && rejected.loaded == state.loaded && rejected.draft == draft);
     }
     // Replacing the draft can be undone.
     assert!(render(invalid.clone()).contains("class=\"restore\""));
@@ -191,10 +191,9 @@ fn an_invalid_draft_is_never_lost() {
 #[test]
 fn a_missing_unit_gets_a_hint() {
     let state = with_run("expiry/gc-pause", "token-lua");
-    let refused = state.apply(Action::Override(state.loaded.parameters()[0].override_with("7.2")));
-    let Some(Error::Invalid { hint: Some(hint), .. }) = &refused.error else { panic!("{:?}", refused.error) };
+    let rejected = state.apply(Action::Override(state.loaded.parameters()[0].override_with("7.2")));
+    let Some(Error::Invalid { hint: Some(hint), .. }) = &rejected.error else { panic!("{:?}", rejected.error) };
     assert_eq!((&*hint.english(), &*hint.chinese()), ("add a unit: 7.2s", "请加上单位：7.2s"));
     let nodes = Action::Override(Override { key: "servers.nodes".into(), value: "3".into() });
     assert_eq!(with_default_lock("redlock/uncontended").apply(nodes).error, None);
 }
-//@ listing definition, refused rejected

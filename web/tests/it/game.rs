@@ -16,8 +16,8 @@ fn level(name: &str) -> (usize, &'static Level, State) {
 
 /// Runs the level's search and applies the result.
 fn with_solution(index: usize, state: &State) -> State {
-    let reports = run_job(&Job::SolveLevel(index));
-    reports.into_iter().fold(state.clone(), |state, report| state.apply(Action::Game(GameAction::Worker(report))))
+    let messages = run_job(&Job::SolveLevel(index));
+    messages.into_iter().fold(state.clone(), |state, message| state.apply(Action::Game(GameAction::Worker(message))))
 }
 
 /// Moves the cursor to the first step whose description contains `text`.
@@ -59,7 +59,8 @@ fn attempts_over_budget_do_not_count() {
 fn the_search_provides_the_minimum_and_hints() {
     let (index, _, state) = level("token");
     let state = with_solution(index, &state);
-    let Some(Solution::Breakable { faults: 1, hints }) = state.game.solution().map(|par| (**par).clone()) else {
+    let Some(Solution::Breakable { faults: 1, hints }) = state.game.solution().map(|solution| (**solution).clone())
+    else {
         panic!("{:?}", state.game.solution())
     };
     assert!(!render(state.clone()).contains(&hints[0].english()));
@@ -97,4 +98,3 @@ fn every_level_opens_in_both_languages() {
         }
     }
 }
-//@ reports messages, report message, par solution

@@ -11,7 +11,7 @@ use crate::worker::run_job;
 use crate::{render, with_run};
 
 /// Returns a simulated history labelled as a live run.
-fn live() -> String {
+fn live_history() -> String {
     let state = with_run("expiry/gc-pause", "fenced");
     let mut history: History = (*state.loaded.run().expect("the lock is applicable").history).clone();
     history.header.environment = "redis 7.0.15, virtual clock".into();
@@ -21,22 +21,22 @@ fn live() -> String {
 /// Imports a file, including its validation by the worker.
 fn import_file(state: &State, name: &str, text: String) -> State {
     let import = state.apply(Action::Import(ImportAction::File { name: name.into(), text: text.clone() }));
-    let reports = run_job(&Job::ValidateHistory(text));
-    reports.into_iter().fold(import, |state, report| state.apply(Action::Import(ImportAction::Worker(report))))
+    let messages = run_job(&Job::ValidateHistory(text));
+    messages.into_iter().fold(import, |state, message| state.apply(Action::Import(ImportAction::Worker(message))))
 }
 
 #[test]
 fn an_imported_history_is_checked_and_read_only() {
     let before = with_run("basics/contended", "token-lua");
-    let state = import_file(&before, "live.jsonl", live());
+    let state = import_file(&before, "live.jsonl", live_history());
     assert_eq!((&state.error, state.view, &state.import), (&None, View::Run, &None));
     let run = state.loaded.run().expect("the lock is applicable");
     assert!(run.report.violated().count() > 0 && run.scene.bars.iter().any(|bar| bar.kind == BarKind::Paused));
     assert!(state.loaded.is_imported() && state.permalink().is_none());
     let html = render(state.clone());
     assert!(html.contains("redis 7.0.15") && html.contains("live.jsonl") && !html.contains("textarea"));
-    let struck = state.apply(Action::AddFault(LaneFault::Crash, LaneOwner::Client(ClientId(0)), Time(1)));
-    assert_eq!(struck.loaded, state.loaded);
+    let edited = state.apply(Action::AddFault(LaneFault::Crash, LaneOwner::Client(ClientId(0)), Time(1)));
+    assert_eq!(edited.loaded, state.loaded);
     assert!(state.apply(Action::Search(SearchAction::Start)).search_request().is_err(), "there is nothing to search");
     assert_eq!(state.apply(Action::Undo).loaded, before.loaded);
     assert_eq!(state.apply(Action::Navigate("file".into())).loaded, state.loaded);
@@ -45,7 +45,7 @@ fn an_imported_history_is_checked_and_read_only() {
 #[test]
 fn a_malformed_history_reports_the_line_in_both_languages() {
     let before = with_run("basics/contended", "token-lua");
-    let mut lines: Vec<String> = live().lines().map(str::to_owned).collect();
+    let mut lines: Vec<String> = live_history().lines().map(str::to_owned).collect();
     lines[4] = "{\"at\":".into();
     let state = import_file(&before, "half.jsonl", lines.join("\n"));
     assert_eq!(state.loaded, before.loaded);
@@ -60,7 +60,7 @@ fn invalid_slow_and_oversized_files_are_rejected() {
     for text in ["", "title = 1", "[]", "{\"version\":99}"] {
         assert!(matches!(&*run_job(&Job::ValidateHistory(text.into())), [Message::Failed(_)]), "{text}");
     }
-    let import = before.apply(Action::Import(ImportAction::File { name: "slow.jsonl".into(), text: live() }));
+    let import = before.apply(Action::Import(ImportAction::File { name: "slow.jsonl".into(), text: live_history() }));
     assert!(import.import.is_some() && render(import.clone()).contains("slow.jsonl"));
     let late = import.apply(Action::Import(ImportAction::TimedOut));
     assert!(late.import.is_none() && late.error.is_some());
@@ -75,7 +75,6 @@ fn scenario_files_are_validated_and_run() {
     let text = locklab_core::scenario::library::find("expiry/gc-pause").expect("built-in scenario").text;
     let state = before.apply(Action::Import(ImportAction::File { name: "mine.toml".into(), text: text.into() }));
     assert_eq!((state.error.clone(), state.loaded.source.name()), (None, "mine"));
-    let wrong = before.apply(Action::Import(ImportAction::File { name: "mine.toml".into(), text: "x = 1".into() }));
-    assert!(matches!(wrong.error, Some(Error::File(_))));
+    let invalid = before.apply(Action::Import(ImportAction::File { name: "mine.toml".into(), text: "x = 1".into() }));
+    assert!(matches!(invalid.error, Some(Error::File(_))));
 }
-//@ reports messages, report message, struck edited, live live_history, wrong invalid

@@ -14,8 +14,8 @@ fn update(state: &State, action: MatrixAction) -> State {
 /// Opens the matrix and computes the cell for `token-lua` with a pause.
 fn with_one_cell() -> State {
     let state = State::new(Language::English).apply(Action::Navigate("matrix".into()));
-    let reports = run_job(&Job::Compare(vec![("token-lua".into(), FailureMode::Pause)]));
-    reports.into_iter().fold(state, |state, report| update(&state, MatrixAction::Worker(report)))
+    let messages = run_job(&Job::Compare(vec![("token-lua".into(), FailureMode::Pause)]));
+    messages.into_iter().fold(state, |state, message| update(&state, MatrixAction::Worker(message)))
 }
 
 #[test]
@@ -60,13 +60,14 @@ fn cells_have_labels_and_details() {
     );
     let cell = ("token-lua".to_owned(), FailureMode::Pause);
     let open = update(&state, MatrixAction::ToggleDetails(Some(cell.clone())));
-    let run = open.matrix.entry(&cell).and_then(|entry| entry.replay_code.clone()).expect("a pause causes a violation");
+    let replay_code =
+        open.matrix.entry(&cell).and_then(|entry| entry.replay_code.clone()).expect("a pause causes a violation");
     let html = render(open.clone());
     assert!(
         html.contains("client A&#x27;s events") || html.contains("client A's events"),
         "the tested faults are described"
     );
-    assert!(html.contains(&format!("href=\"#{run}\"")) && html.contains("class=\"cause\""));
+    assert!(html.contains(&format!("href=\"#{replay_code}\"")) && html.contains("class=\"cause\""));
     assert_eq!(update(&open, MatrixAction::ToggleDetails(Some(cell))).matrix.open, None, "a second click closes it");
 }
 
@@ -75,4 +76,3 @@ fn the_matrix_is_localized() {
     let html = render(with_one_cell().apply(Action::SetLanguage(Language::Chinese)));
     assert!(html.contains("客户端暂停") && html.contains("次数据损坏") && !html.contains("client pauses"));
 }
-//@ reports messages, report message, run replay_code

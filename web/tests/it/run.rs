@@ -23,10 +23,10 @@ fn every_scenario_runs_with_its_featured_locks() {
 #[test]
 fn every_lock_can_be_selected() {
     let state = State::new(Language::English);
-    for kind in locks::all_specs() {
-        let state = state.apply(Action::SelectLock(kind.name.to_string()));
-        assert_eq!(state.error, None, "{}", kind.name);
-        assert_eq!(*state.loaded.lock, *kind.name);
+    for spec in locks::all_specs() {
+        let state = state.apply(Action::SelectLock(spec.name.to_string()));
+        assert_eq!(state.error, None, "{}", spec.name);
+        assert_eq!(*state.loaded.lock, *spec.name);
     }
 }
 
@@ -36,14 +36,14 @@ fn digests_match_the_simulator() {
         let parsed = Scenario::parse(scenario.name, scenario.text).expect("built-in scenario");
         let state = State::new(Language::English).apply(Action::SelectScenario(scenario.name));
         for lock in state.loaded.featured_locks() {
-            let kind = match &parsed.lock.definition {
-                Some(listing) if *parsed.lock.kind == *lock => {
-                    locks::LockSpec::from_definition(lock, listing).expect("built-in scenario")
+            let spec = match &parsed.lock.definition {
+                Some(definition) if *parsed.lock.kind == *lock => {
+                    locks::LockSpec::from_definition(lock, definition).expect("built-in scenario")
                 }
                 _ => locks::find(lock).expect("built-in lock").clone(),
             };
             let choices = parsed.seed.map_or_else(Choices::scripted, Choices::seeded);
-            let run = sim::run(&parsed, &kind, choices).expect("the lock is applicable");
+            let run = sim::run(&parsed, &spec, choices).expect("the lock is applicable");
             let shown = state.apply(Action::SelectLock(lock.to_owned()));
             let shown = shown.loaded.run().expect("the lock is applicable").digest.clone();
             assert_eq!(shown, run.history.digest().to_string(), "{} {lock}", scenario.name);
@@ -94,13 +94,13 @@ fn a_scenario_without_expectations_runs() {
 }
 
 /// Renders a run of a user-defined lock whose acquire script returns the Lua expression `script`.
-fn scripted(script: &str) -> String {
-    let listing = format!(
+fn render_with_acquire_script(script: &str) -> String {
+    let definition = format!(
         "acquire:\n    EVAL @take 1 {{key}} {{token}} {{ttl_ms}} -> OK: next, nil: retry\nrelease:\n    DEL {{key}}\n\
          script take:\n    return {script}\n"
     );
     let text = format!(
-        "title = \"x\"\n[lock]\nkind = \"mine\"\nttl = \"10s\"\nlisting = \"\"\"\n{listing}\"\"\"\n\
+        "title = \"x\"\n[lock]\nkind = \"mine\"\nttl = \"10s\"\nlisting = \"\"\"\n{definition}\"\"\"\n\
          [[client]]\nname = \"A\"\nwork = \"3s\"\nwait = \"2s\"\n[expect.mine]\nhappens = [\"A.finished\"]\n"
     );
     let source = RunSource::from_text("mine", &text);
@@ -110,13 +110,13 @@ fn scripted(script: &str) -> String {
 
 #[test]
 fn an_unsupported_command_gives_no_verdict() {
-    let html = scripted("redis.call('SET', KEYS[1], cjson.encode({ARGV[1]}), 'NX', 'PX', ARGV[2])");
+    let html = render_with_acquire_script("redis.call('SET', KEYS[1], cjson.encode({ARGV[1]}), 'NX', 'PX', ARGV[2])");
     assert!(html.contains("the simulator cannot execute EVAL") && !html.contains("class=\"outcome\""));
 }
 
 #[test]
 fn a_lock_that_is_never_acquired_is_not_tested() {
-    let html = scripted("false");
+    let html = render_with_acquire_script("false");
     assert!(html.contains("Not tested (no client acquired the lock)") && !html.contains("✓"));
 }
 
@@ -150,7 +150,7 @@ fn an_unknown_lock_shows_a_suggestion() {
 fn scenario_errors_include_the_line() {
     let source = RunSource::from_text("mine", "title = \"x\"\nquestoin = \"y\"\n");
     let Err(Error::File(errors)) = LoadedRun::new(&source) else { panic!("expected diagnostics") };
-    assert!(errors.diagnostics.iter().any(|problem| problem.line == 2));
+    assert!(errors.diagnostics.iter().any(|diagnostic| diagnostic.line == 2));
 }
 
 #[test]
@@ -163,7 +163,7 @@ fn compared_locks_share_an_axis() {
     let ends = [&state.loaded]
         .into_iter()
         .chain(&state.compared)
-        .map(|one| one.run().expect("the lock is applicable").scene.end);
+        .map(|loaded| loaded.run().expect("the lock is applicable").scene.end);
     assert_eq!(state.common_end(), ends.max());
     let html = render(state.clone());
     assert_eq!(html.matches("data-compared=").count(), 4);
@@ -219,4 +219,3 @@ fn html_in_a_title_is_escaped() {
     let html = render(State { loaded, ..State::new(Language::English) });
     assert!(!html.contains("<script") && !html.contains("<b>x"));
 }
-//@ kind spec, listing definition, problem diagnostic, one loaded, scripted render_with_acquire_script

@@ -20,17 +20,18 @@ fn the_route_preserves_the_cursor_and_compared_locks() {
 #[test]
 fn the_default_route_is_the_replay_code() {
     let state = with_run("expiry/gc-pause", "token-lua");
-    let run = state.loaded.replay_code().expect("the lock is applicable");
-    assert_eq!(state.route(), Some(run));
+    let replay_code = state.loaded.replay_code().expect("the lock is applicable");
+    assert_eq!(state.route(), Some(replay_code));
 }
 
 #[test]
 fn invalid_route_options_are_ignored() {
     let state = with_run("expiry/gc-pause", "fenced");
-    let run = state.route().expect("the run has a route");
-    for rest in ["&", "&at=soon", "&step=-1", "&step=99999999", "&with=", "&with=nolock,<b>,token-lua", "&what=ever"] {
-        let opened = State::new(Language::English).apply(Action::Navigate(format!("{run}{rest}")));
-        assert_eq!(opened.loaded.lock, "fenced", "{rest}");
+    let replay_code = state.route().expect("the run has a route");
+    for options in ["&", "&at=soon", "&step=-1", "&step=99999999", "&with=", "&with=nolock,<b>,token-lua", "&what=ever"]
+    {
+        let opened = State::new(Language::English).apply(Action::Navigate(format!("{replay_code}{options}")));
+        assert_eq!(opened.loaded.lock, "fenced", "{options}");
     }
 }
 
@@ -59,4 +60,3 @@ fn navigation_keeps_the_embedded_view() {
     let html = render(state);
     assert!(html.contains("<svg") && html.contains(&format!("./#{replay_code}")) && !html.contains("textarea"));
 }
-//@ run replay_code, rest options

@@ -101,17 +101,16 @@ fn actions() -> impl Strategy<Value = ViewportAction> {
 proptest! {
     #[test]
     fn the_viewport_is_always_in_bounds_and_rendered(actions in prop::collection::vec(actions(), 1..40)) {
-        let (mut viewport, mut drawn) = (Viewport::default(), Viewport::default());
+        let (mut viewport, mut rendered) = (Viewport::default(), Viewport::default());
         for action in actions {
             viewport = viewport.apply(action, FULL_LENGTH / 3);
             prop_assert!(viewport.from >= 0 && viewport.length > 0 && viewport.from + viewport.length <= FULL_LENGTH, "{viewport:?}");
-            let last = drawn;
-            drawn = viewport.render_range(last, Viewport::default());
-            prop_assert!(drawn.covers(viewport), "{drawn:?} does not show {viewport:?}");
-            let is_within = drawn.from >= drawn.length && drawn.from + 2 * drawn.length <= FULL_LENGTH;
-            let is_kept = drawn == last || drawn == viewport || drawn.length * 3 > FULL_LENGTH;
-            prop_assert!(is_kept || is_within, "{drawn:?} reaches beyond the track");
+            let last = rendered;
+            rendered = viewport.render_range(last, Viewport::default());
+            prop_assert!(rendered.covers(viewport), "{rendered:?} does not show {viewport:?}");
+            let is_within = rendered.from >= rendered.length && rendered.from + 2 * rendered.length <= FULL_LENGTH;
+            let is_kept = rendered == last || rendered == viewport || rendered.length * 3 > FULL_LENGTH;
+            prop_assert!(is_kept || is_within, "{rendered:?} reaches beyond the track");
         }
     }
 }
-//@ drawn rendered

@@ -81,14 +81,14 @@ pub fn measure() -> anyhow::Result<Vec<Cell>> {
     Ok(cells)
 }
 
-fn cell(clients: u32, faults: &'static str, nodes: u32, budget: f64) -> anyhow::Result<Cell> {
+fn cell(clients: u32, faults: &'static str, nodes: u32, time_limit: f64) -> anyhow::Result<Cell> {
     let (lock, text) = scenario(clients, nodes);
     let case = Case::new("bench/growth", &text, lock, faults, Property::NoForeignRelease)?;
     let stopwatch = Stopwatch::start();
     let mut search = case.search()?;
     let mut bytes = search.bytes();
     let mut is_complete = false;
-    while !is_complete && stopwatch.seconds() < budget && bytes < MEMORY_LIMIT {
+    while !is_complete && stopwatch.seconds() < time_limit && bytes < MEMORY_LIMIT {
         is_complete = search.advance(32) == Progress::Done;
         bytes = bytes.max(search.bytes());
     }
@@ -122,4 +122,3 @@ mod tests {
         Ok(())
     }
 }
-//@ budget time_limit

@@ -44,8 +44,8 @@ fn replace_blocks(text: &str, blocks: &[Block]) -> anyhow::Result<String> {
     let mut rest = text;
     let mut written = 0;
     while let Some((before, opened)) = rest.split_once(OPEN) {
-        let (name, inside) = opened.split_once(" -->\n").context("a block's first line does not end in ` -->`")?;
-        let (_, after) = inside.split_once(CLOSE).context("a block has no `<!-- end -->`")?;
+        let (name, body) = opened.split_once(" -->\n").context("a block's first line does not end in ` -->`")?;
+        let (_, after) = body.split_once(CLOSE).context("a block has no `<!-- end -->`")?;
         let block = blocks.iter().find(|(known, _)| *known == name);
         let (_, block) = block.with_context(|| format!("unknown block `{name}`"))?;
         let _ = write!(out, "{before}{OPEN}{name} -->\n{block}{CLOSE}");
@@ -60,7 +60,7 @@ fn search_blocks(results: &SearchResults, language: Language) -> Vec<Block> {
     let localize = |text: Text| text.in_language(language).to_owned();
     vec![
         ("machine", format!("{}\n", results.machine)),
-        ("search", searches(results, &localize)),
+        ("search", search_table(results, &localize)),
         ("counterexamples", counterexamples(results, &localize)),
         ("sample", sample(results, &localize)),
         ("growth", growth(&results.growth, &localize)),
@@ -75,7 +75,7 @@ fn simulator_table(results: &simulator::Results, language: Language) -> String {
     table(&headings, rows)
 }
 
-fn searches(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
+fn search_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
     let search = &results.search;
     let rows = [
         (tr!("Locklab's search", "Locklab 的搜索"), &search.locklab),
@@ -233,4 +233,3 @@ mod tests {
         assert_eq!(format_size(2_500_000_000), "2,500 MB");
     }
 }
-//@ searches search_table, inside body

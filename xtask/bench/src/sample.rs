@@ -26,24 +26,23 @@ pub struct Sample {
 
 /// Samples [`RUNS`] runs on `cores` threads.
 pub fn measure(cores: usize) -> anyhow::Result<Sample> {
-    let found = library::find("expiry/gc-pause").context("a built-in scenario")?;
-    let scenario = Scenario::parse(found.name, found.text).ok().context("invalid scenario")?;
+    let built_in = library::find("expiry/gc-pause").context("a built-in scenario")?;
+    let scenario = Scenario::parse(built_in.name, built_in.text).ok().context("invalid scenario")?;
     let lock = locks::find("token-lua").ok().context("unknown lock")?;
     let model = RiskModel::parse("model", MODEL, |log| Err(Text::same(log)))?;
     let stopwatch = Stopwatch::start();
-    let risk = Sampler::new(&scenario, lock, model, &[Property::MutualExclusion], 1);
-    let risk = risk.map_err(|error| anyhow!(error.reason.english().to_owned()))?;
+    let sampler = Sampler::new(&scenario, lock, model, &[Property::MutualExclusion], 1);
+    let sampler = sampler.map_err(|error| anyhow!(error.reason.english().to_owned()))?;
     let runs_per_core = RUNS.div_ceil(cores as u64);
     let completed: u64 = std::thread::scope(|scope| {
         let runs = |core: u64| (core * runs_per_core).min(RUNS)..((core + 1) * runs_per_core).min(RUNS);
-        let workers: Vec<_> = (0..cores as u64).map(|core| (runs(core), &risk)).collect();
+        let workers: Vec<_> = (0..cores as u64).map(|core| (runs(core), &sampler)).collect();
         let workers: Vec<_> = workers
             .into_iter()
-            .map(|(runs, risk)| scope.spawn(move || risk.sample(runs).runs.iter().sum::<u64>()))
+            .map(|(runs, sampler)| scope.spawn(move || sampler.sample(runs).runs.iter().sum::<u64>()))
             .collect();
         workers.into_iter().map(|worker| worker.join().expect("a run does not panic")).sum()
     });
     ensure!(completed == RUNS, "only {completed} of {RUNS} runs completed");
     Ok(Sample { runs: RUNS, cores, seconds: stopwatch.wall_seconds() })
 }
-//@ risk sampler, found built_in

@@ -27,10 +27,10 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("explain", &["check"]),
     ("view", &["explain"]),
     ("scenario", &["worker", "check", "config"]),
-    ("catalog", &["scenario"]),
+    ("catalog", &["compare"]),
     ("sim", &["scenario"]),
     ("explore", &["sim"]),
-    ("compare", &["explore"]),
+    ("compare", &["explore", "explain"]),
     ("teach", &["explore"]),
     ("api", &["compare", "replay", "view"]),
 ];

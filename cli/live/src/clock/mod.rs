@@ -36,7 +36,7 @@ pub fn epoch(plan: &Plan) -> i64 {
 
 /// Creates a server clock that follows real time with an adjustable offset.
 pub fn adjustable_clock(dir: &Path) -> Result<ServerClock, LiveError> {
-    let shim = install(dir)?;
+    let shim = install_shim(dir)?;
     let clock = shim.ok_or_else(shim_unavailable)?.clock("server", 0);
     let clock = clock.map_err(LiveError::temp_file(dir))?;
     clock.unfreeze();
@@ -44,7 +44,7 @@ pub fn adjustable_clock(dir: &Path) -> Result<ServerClock, LiveError> {
 }
 
 /// Writes the clock shim to a directory. Returns `None` on unsupported platforms.
-pub fn install(dir: &Path) -> Result<Option<Shim>, LiveError> {
+pub fn install_shim(dir: &Path) -> Result<Option<Shim>, LiveError> {
     Shim::install(dir).map_err(LiveError::temp_file(dir))
 }
 
@@ -61,6 +61,5 @@ fn may_go_back(plan: &Plan) -> bool {
     let steps_back =
         |kind: &FaultKind| matches!(kind, FaultKind::ClockJump { machine: Machine::Node(_), by } if *by < 0);
     plan.faults.iter().any(|fault| steps_back(&fault.kind))
-        || plan.initial_clock_offsets().iter().any(|(_, error)| *error < 0)
+        || plan.initial_clock_offsets().iter().any(|(_, offset)| *offset < 0)
 }
-//@ install install_shim, may_go_back.error offset

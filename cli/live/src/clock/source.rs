@@ -41,8 +41,8 @@ impl Start {
 
 /// Returns the current Unix time in microseconds.
 pub fn unix_micros() -> i64 {
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(since.as_micros()).unwrap_or(i64::MAX)
+    let since_epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    i64::try_from(since_epoch.as_micros()).unwrap_or(i64::MAX)
 }
 
 /// The largest lag behind schedule so far. Clones share the value, so it can be read after the run.
@@ -116,4 +116,3 @@ impl ClockSource {
         }
     }
 }
-//@ since since_epoch

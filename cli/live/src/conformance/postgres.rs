@@ -18,7 +18,7 @@ const DEADLOCK_TIMEOUT: Duration = Duration::from_millis(150);
 const BLOCKED_THRESHOLD: Duration = Duration::from_millis(15);
 const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Override with `LOCKLAB_DATABASE_CASES`. Seeds 0 to 248 pass. Seed 249 depends on physical row order, which is not
-/// modeled (see `docs/model.md`).
+/// modelled (see `docs/model.md`).
 const RANDOM_CASES: u64 = 64;
 const STATEMENTS: usize = 40;
 
@@ -48,7 +48,7 @@ struct Harness<'a> {
     model: Database,
     connections: BTreeMap<ClientId, Connection>,
     /// The statement of each blocked client.
-    waiting: BTreeMap<ClientId, String>,
+    blocked: BTreeMap<ClientId, String>,
     /// Whether the server's next step is nondeterministic, which ends the comparison.
     is_racy: bool,
     now: i64,
@@ -64,14 +64,14 @@ impl<'a> Harness<'a> {
                 ..Settings::default()
             }),
             connections: BTreeMap::new(),
-            waiting: BTreeMap::new(),
+            blocked: BTreeMap::new(),
             is_racy: false,
             now: 0,
             transcript: Vec::new(),
         };
         let mut operator = server.connect("postgres");
-        let clean = ["DROP TABLE IF EXISTS stock", "DROP TABLE IF EXISTS locks"];
-        for statement in clean.into_iter().chain(SETUP) {
+        let drop_tables = ["DROP TABLE IF EXISTS stock", "DROP TABLE IF EXISTS locks"];
+        for statement in drop_tables.into_iter().chain(SETUP) {
             operator.send(statement).unwrap();
             let reply = operator.receive(REPLY_TIMEOUT).unwrap().expect("no timeout");
             assert!(reply.error_code().is_none(), "{statement}: {reply}");
@@ -94,7 +94,7 @@ impl<'a> Harness<'a> {
                 self.fire_timers()?;
             } else if line.ends_with('!') {
                 self.disconnect(client)?;
-            } else if !self.waiting.contains_key(&client) {
+            } else if !self.blocked.contains_key(&client) {
                 // A blocked session cannot send statements.
                 self.execute(client, line)?;
             }
@@ -120,11 +120,11 @@ impl<'a> Harness<'a> {
                 if let Some(reply) = connection.receive(BLOCKED_THRESHOLD).map_err(|error| error.to_string())? {
                     return Err(self.mismatch(&format!("the model blocks, but PostgreSQL replies {reply}")));
                 }
-                self.waiting.insert(client, statement.to_owned());
+                self.blocked.insert(client, statement.to_owned());
             }
         }
         self.deliver(execution.deliveries)?;
-        if self.waiting.len() == 3 { self.fire_timers() } else { Ok(()) }
+        if self.blocked.len() == 3 { self.fire_timers() } else { Ok(()) }
     }
 
     /// Advances time until all timers have fired.
@@ -143,34 +143,34 @@ impl<'a> Harness<'a> {
         self.transcript.push(format!("{client:?} disconnects"));
         let deliveries = self.model.disconnect(self.clock(), client);
         drop(self.connections.remove(&client));
-        self.waiting.remove(&client);
+        self.blocked.remove(&client);
         // The server needs a moment to notice.
         std::thread::sleep(BLOCKED_THRESHOLD);
         self.deliver(deliveries)
     }
 
     fn deliver(&mut self, deliveries: Vec<Delivery>) -> Result<(), String> {
-        let races = self.waiting.len() > 1 && self.waiting.values().any(|statement| can_race(statement));
+        let races = self.blocked.len() > 1 && self.blocked.values().any(|statement| can_race(statement));
         if races && !deliveries.is_empty() {
             self.is_racy = true;
             return Ok(());
         }
         for Delivery { client, message, .. } in deliveries {
-            self.waiting.remove(&client);
+            self.blocked.remove(&client);
             self.expect_reply(client, &message)?;
         }
         Ok(())
     }
 
-    fn expect_reply(&mut self, client: ClientId, modeled: &Reply) -> Result<(), String> {
+    fn expect_reply(&mut self, client: ClientId, modelled: &Reply) -> Result<(), String> {
         let connection = self.connections.get_mut(&client).expect("the client is connected");
         let real = connection.receive(REPLY_TIMEOUT).map_err(|error| error.to_string())?;
         match real {
             // Compare only error codes, because messages can contain pids.
-            Some(real) if real.error_code() == modeled.error_code() && real.error_code().is_some() => Ok(()),
-            Some(real) if sorted(&real) == sorted(modeled) => Ok(()),
-            Some(real) => Err(self.mismatch(&format!("PostgreSQL {real}\n  model      {modeled}"))),
-            None => Err(self.mismatch(&format!("PostgreSQL blocks, but the model replies {modeled}"))),
+            Some(real) if real.error_code() == modelled.error_code() && real.error_code().is_some() => Ok(()),
+            Some(real) if sorted(&real) == sorted(modelled) => Ok(()),
+            Some(real) => Err(self.mismatch(&format!("PostgreSQL {real}\n  model      {modelled}"))),
+            None => Err(self.mismatch(&format!("PostgreSQL blocks, but the model replies {modelled}"))),
         }
     }
 
@@ -184,4 +184,3 @@ impl<'a> Harness<'a> {
 fn can_race(statement: &str) -> bool {
     statement.starts_with("INSERT") || !statement.contains("WHERE id = ")
 }
-//@ clean drop_tables, Harness.waiting blocked

@@ -28,10 +28,10 @@ fn env_number(variable: &str) -> Option<usize> {
 #[ignore = "needs Redis; run by cargo xtask test --all"]
 fn random_commands_match_redis() {
     let commands = env_number("LOCKLAB_REDIS_COMMANDS").unwrap_or(COMMANDS);
-    let first = env_number("LOCKLAB_REDIS_ROUND").unwrap_or(0);
+    let first_round = env_number("LOCKLAB_REDIS_ROUND").unwrap_or(0);
     let server = TestRedis::start();
     let mut differences = Vec::new();
-    for round in first..first + commands.div_ceil(ROUND) {
+    for round in first_round..first_round + commands.div_ceil(ROUND) {
         if let Some(difference) = run_round(&server, round) {
             differences.push(difference);
         }
@@ -61,42 +61,42 @@ fn run_round(server: &TestRedis, round: usize) -> Option<String> {
     let scripting =
         if round.is_multiple_of(2) { Scripting::new(budget) } else { Scripting::without_memoization(budget) };
     let mut model = Redis::new(settings, scripting);
-    let mut history: Vec<String> = Vec::new();
+    let mut transcript: Vec<String> = Vec::new();
     for _ in 0..ROUND {
         let client = random.below(2);
         let command = command(&mut random);
         let real = connections[client].call(&command, IO_TIMEOUT).expect("the server replies");
         let execution = model.execute(wall_clock(), Some(ClientId(client as u16)), &command);
-        let modeled = match execution.outcome {
+        let modelled = match execution.outcome {
             Outcome::Reply(reply) => reply,
             Outcome::Subscribed(replies) => replies[0].clone(),
             Outcome::Blocked(blocked) => panic!("{command} blocked: {blocked:?}"),
         };
-        history.push(format!("{client}> {command}"));
-        if !agree(&command, &real, &modeled) {
-            let tail = history.len().saturating_sub(12);
-            let before = history[tail..].join("\n  ");
-            return Some(format!("round {round}:\n  {before}\n    redis {real}\n    model {modeled}"));
+        transcript.push(format!("{client}> {command}"));
+        if !replies_match(&command, &real, &modelled) {
+            let tail = transcript.len().saturating_sub(12);
+            let recent = transcript[tail..].join("\n  ");
+            return Some(format!("round {round}:\n  {recent}\n    redis {real}\n    model {modelled}"));
         }
     }
     None
 }
 
 /// Compares replies, allowing for timing differences and unspecified order.
-fn agree(command: &Command, real: &Reply, modeled: &Reply) -> bool {
-    match (real, modeled) {
+fn replies_match(command: &Command, real: &Reply, modelled: &Reply) -> bool {
+    match (real, modelled) {
         // The two servers read their clocks at slightly different times.
-        (Reply::Integer(real), Reply::Integer(modeled)) if *real > 1_000_000 && real != modeled => {
+        (Reply::Integer(real), Reply::Integer(modelled)) if *real > 1_000_000 && real != modelled => {
             let text = command.to_string().to_uppercase();
             let reads_ttl = ["TTL", "EXPIRETIME"].iter().any(|name| text.contains(name)) || text == "EXEC";
-            reads_ttl && real.abs_diff(*modeled) < 5_000
+            reads_ttl && real.abs_diff(*modelled) < 5_000
         }
-        (Reply::Array(real), Reply::Array(modeled)) => {
-            real.len() == modeled.len()
-                && (real.iter().zip(modeled).all(|(real, modeled)| agree(command, real, modeled))
-                    || is_unordered(command) && sorted(real) == sorted(modeled))
+        (Reply::Array(real), Reply::Array(modelled)) => {
+            real.len() == modelled.len()
+                && (real.iter().zip(modelled).all(|(real, modelled)| replies_match(command, real, modelled))
+                    || is_unordered(command) && sorted(real) == sorted(modelled))
         }
-        _ => real == modeled,
+        _ => real == modelled,
     }
 }
 
@@ -111,4 +111,3 @@ fn sorted(items: &[Reply]) -> Vec<Reply> {
     items.sort();
     items
 }
-//@ history transcript, first first_round, before recent, agree replies_match

@@ -19,8 +19,8 @@ impl Random {
         (self.next() % bound as u64) as usize
     }
 
-    fn pick<'a>(&mut self, from: &[&'a str]) -> &'a str {
-        from[self.below(from.len())]
+    fn pick<'a>(&mut self, options: &[&'a str]) -> &'a str {
+        options[self.below(options.len())]
     }
 }
 
@@ -286,22 +286,22 @@ fn args(random: &mut Random) -> Vec<String> {
         // Run the command from Lua.
         2 => {
             let source = random.pick(&["return redis.call(unpack(ARGV))", "return redis.pcall(unpack(ARGV))"]);
-            let inner = simple(random);
+            let inner = plain_command(random);
             ["EVAL".into(), source.into(), "0".into()].into_iter().chain(inner).collect()
         }
-        _ => simple(random),
+        _ => plain_command(random),
     }
 }
 
 fn script(random: &mut Random) -> Vec<String> {
-    let (source, keys, arguments) = SCRIPTS[random.below(SCRIPTS.len())];
+    let (source, key_count, arguments) = SCRIPTS[random.below(SCRIPTS.len())];
     let verb = if random.below(8) == 0 { "EVAL_RO" } else { "EVAL" };
-    let args = [verb.to_string(), source.to_string(), keys.to_string()];
+    let args = [verb.to_string(), source.to_string(), key_count.to_string()];
     args.into_iter().chain(fill(random, arguments)).collect()
 }
 
 /// Fills in a template. One command in eight has an argument removed, added or replaced.
-fn simple(random: &mut Random) -> Vec<String> {
+fn plain_command(random: &mut Random) -> Vec<String> {
     let template = random.pick(TEMPLATES);
     let mut args = fill(random, template);
     match random.below(24) {
@@ -346,8 +346,8 @@ fn fill(random: &mut Random, template: &str) -> Vec<String> {
 
 /// Returns whether the command could set a TTL short enough to expire during the test.
 fn expires_soon(args: &[String]) -> bool {
-    const RELATIVE: &[&str] = &["PX", "EX", "EXPIRE", "PEXPIRE", "SETEX", "PSETEX"];
-    let sets = args.iter().any(|arg| RELATIVE.contains(&arg.to_uppercase().as_str()) || arg.contains("pexpire"));
-    sets && args.iter().skip(1).any(|arg| arg.parse::<i64>().is_ok_and(|number| (1..10_000_000).contains(&number)))
+    const RELATIVE_TTL_WORDS: &[&str] = &["PX", "EX", "EXPIRE", "PEXPIRE", "SETEX", "PSETEX"];
+    let sets_ttl =
+        args.iter().any(|arg| RELATIVE_TTL_WORDS.contains(&arg.to_uppercase().as_str()) || arg.contains("pexpire"));
+    sets_ttl && args.iter().skip(1).any(|arg| arg.parse::<i64>().is_ok_and(|number| (1..10_000_000).contains(&number)))
 }
-//@ simple plain_command, sets sets_ttl, RELATIVE RELATIVE_TTL_WORDS, script.keys key_count, from options

@@ -26,13 +26,13 @@ fn random_statements_match_sqlite() {
         for text in tables.chain(statements.collect::<Vec<_>>()) {
             transcript += &format!("{text}\n");
             let execution = model.execute(LocalTime::default(), Some(ClientId(0)), &Command::sql(&text));
-            let modeled = execution.reply().cloned().expect("a single session never blocks");
+            let modelled = execution.reply().cloned().expect("a single session never blocks");
             let real = execute_sql(&sqlite, &text);
-            let agree = match (real.error_code(), modeled.error_code()) {
-                (None, None) => sorted(&real) == sorted(&modeled),
-                (real, modeled) => real == modeled,
+            let agree = match (real.error_code(), modelled.error_code()) {
+                (None, None) => sorted(&real) == sorted(&modelled),
+                (real, modelled) => real == modelled,
             };
-            assert!(agree, "round {round}:\n{transcript}  SQLite {real}\n  model  {modeled}");
+            assert!(agree, "round {round}:\n{transcript}  SQLite {real}\n  model  {modelled}");
         }
     }
 }

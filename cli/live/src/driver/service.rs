@@ -52,7 +52,7 @@ pub trait LiveService: fmt::Debug {
     }
 
     /// Returns whether a disconnect can remove the record.
-    fn ends_with_connection(&self, _key: &str) -> bool {
+    fn is_removed_on_disconnect(&self, _key: &str) -> bool {
         true
     }
 
@@ -131,4 +131,3 @@ impl ServiceKind {
         })
     }
 }
-//@ ends_with_connection is_removed_on_disconnect

@@ -128,13 +128,15 @@ impl Backend for ServiceBackend {
     fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
         self.sync_clock(at);
         self.service.disconnect(client)?;
-        self.observe(at, Some(client), |service, key| service.ends_with_connection(key).then_some(KeyChange::Deleted))
+        self.observe(at, Some(client), |service, key| {
+            service.is_removed_on_disconnect(key).then_some(KeyChange::Deleted)
+        })
     }
 
     fn partition(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
         self.sync_clock(at);
         self.service.partition(client)?;
-        self.observe(at, Some(client), |service, key| service.ends_with_connection(key).then_some(KeyChange::Lost))
+        self.observe(at, Some(client), |service, key| service.is_removed_on_disconnect(key).then_some(KeyChange::Lost))
     }
 
     fn next_deadline(&mut self, at: NodeContext<'_>) -> Result<Option<Time>, LiveError> {

@@ -50,8 +50,8 @@ impl Stream {
     }
 
     /// Reads the next JSON value, which ends at a newline or EOF. Returns `None` on timeout.
-    pub fn next_value(&mut self, limit: Duration) -> io::Result<Option<Value>> {
-        let deadline = Instant::now() + limit;
+    pub fn next_value(&mut self, timeout: Duration) -> io::Result<Option<Value>> {
+        let deadline = Instant::now() + timeout;
         loop {
             let end = self.received.iter().position(|byte| *byte == b'\n');
             let end = end.or_else(|| self.at_eof.then_some(self.received.len()));
@@ -112,4 +112,3 @@ fn parse_response(body: Value) -> Response {
         None => Response::Success(body),
     }
 }
-//@ limit timeout

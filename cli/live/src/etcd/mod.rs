@@ -27,7 +27,7 @@ use crate::error::{LiveError, SystemOperation};
 use crate::process::ports::free_port;
 use crate::process::server::{ServerProcess, find_on_path};
 use gateway::{Response, Stream, call};
-use translate::{Entry, integer, number, to_base64};
+use translate::{Entry, integer, to_base64, u64_field};
 
 /// The maximum delay from a lease's expiry to the deletion of its keys.
 const EXPIRY_SLACK: Span = Span::from_millis(1_000);
@@ -64,7 +64,7 @@ impl EtcdProgram {
 pub struct Etcd {
     program: EtcdProgram,
     version: String,
-    data: PathBuf,
+    data_dir: PathBuf,
     address: SocketAddr,
     peer: SocketAddr,
     process: ServerProcess,
@@ -97,13 +97,13 @@ impl Etcd {
     /// Starts a server that keeps its data in the given directory.
     pub fn start(dir: &Path) -> Result<Etcd, LiveError> {
         let program = EtcdProgram::find()?;
-        let at = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+        let loopback = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let mut etcd = Etcd {
             version: program.version()?,
             program,
-            data: dir.join("data"),
-            address: at(free_port()?),
-            peer: at(free_port()?),
+            data_dir: dir.join("data"),
+            address: loopback(free_port()?),
+            peer: loopback(free_port()?),
             process: ServerProcess::new("etcd", dir.join("log")),
             leases: BTreeMap::new(),
             keys: BTreeMap::new(),
@@ -118,7 +118,7 @@ impl Etcd {
         let (address, peer) = (self.address, format!("http://{}", self.peer));
         let client = format!("http://{address}");
         let mut command = ProcessCommand::new(&self.program.path);
-        command.args(["--name", "locklab", "--log-level", "error", "--data-dir"]).arg(&self.data);
+        command.args(["--name", "locklab", "--log-level", "error", "--data-dir"]).arg(&self.data_dir);
         command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
         command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
         command.args(["--initial-cluster", &format!("locklab={peer}")]);
@@ -137,7 +137,7 @@ impl Etcd {
             Response::Success(body) => body,
             Response::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
         };
-        let (lease, seconds) = (number(&body, "ID"), number(&body, "TTL"));
+        let (lease, seconds) = (u64_field(&body, "ID"), u64_field(&body, "TTL"));
         let ttl = Span::from_secs(seconds);
         self.leases.insert(lease, Lease { ttl, expiry: Some((now + ttl, EXPIRY_SLACK)) });
         Ok(Reply::Array(vec![Reply::bulk(lease.to_string()), integer(seconds)]))
@@ -149,7 +149,7 @@ impl Etcd {
             Response::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
         };
         // The response for an expired lease has no TTL.
-        let seconds = body.get("result").map_or(0, |result| number(result, "TTL"));
+        let seconds = body.get("result").map_or(0, |result| u64_field(result, "TTL"));
         if seconds == 0 {
             return Ok(translate::error_reply(5, "requested lease not found"));
         }
@@ -159,7 +159,7 @@ impl Etcd {
         Ok(integer(seconds))
     }
 
-    fn single(&self, operation: Operation<'_>) -> Result<Reply, LiveError> {
+    fn execute_operation(&self, operation: Operation<'_>) -> Result<Reply, LiveError> {
         let (path, _, request) = translate::operation(operation);
         Ok(match self.call(path, &request)? {
             Response::Success(body) => translate::reply(operation, &body, revision(&body)),
@@ -170,7 +170,7 @@ impl Etcd {
     fn transact(
         &self,
         key: &str,
-        created: u64,
+        create_revision: u64,
         then: &[Operation<'_>],
         otherwise: &[Operation<'_>],
     ) -> Result<Reply, LiveError> {
@@ -179,7 +179,7 @@ impl Etcd {
             requests.map(|(_, name, request)| json!({ name: request })).collect()
         };
         let compare = json!({
-            "key": to_base64(key), "target": "CREATE", "result": "EQUAL", "create_revision": created.to_string(),
+            "key": to_base64(key), "target": "CREATE", "result": "EQUAL", "create_revision": create_revision.to_string(),
         });
         let request = json!({ "compare": [compare], "success": branch(then), "failure": branch(otherwise) });
         let body = match self.call("/v3/kv/txn", &request)? {
@@ -198,11 +198,13 @@ impl Etcd {
         Ok(Reply::Array(replies))
     }
 
-    fn watch(&mut self, client: ClientId, key: &str, since: u64) -> Result<Outcome, LiveError> {
+    fn watch(&mut self, client: ClientId, key: &str, start_revision: u64) -> Result<Outcome, LiveError> {
         let to_error = LiveError::connection(self.address);
-        let create = json!({ "key": to_base64(key), "start_revision": since.to_string(), "filters": ["NOPUT"] });
+        let create =
+            json!({ "key": to_base64(key), "start_revision": start_revision.to_string(), "filters": ["NOPUT"] });
         let stream = Stream::open(self.address, "/v3/watch", &json!({ "create_request": create }));
-        let mut watch = Watch { client, key: key.to_owned(), revision: since, stream: stream.map_err(to_error)? };
+        let mut watch =
+            Watch { client, key: key.to_owned(), revision: start_revision, stream: stream.map_err(to_error)? };
         // The first message confirms that the watch was created.
         watch.stream.next_value(IO_TIMEOUT).map_err(LiveError::connection(self.address))?;
         let exists = match self.call("/v3/kv/range", &json!({ "key": to_base64(key) }))? {
@@ -269,9 +271,9 @@ impl LiveService for Etcd {
                     Response::Failure(code, message) => translate::error_reply(code, &message),
                 }
             }
-            (Some(Request::Single(operation)), _) => self.single(operation)?,
-            (Some(Request::Transaction { key, created, then, otherwise }), _) => {
-                self.transact(key, created, &then, &otherwise)?
+            (Some(Request::Single(operation)), _) => self.execute_operation(operation)?,
+            (Some(Request::Transaction { key, create_revision, then, otherwise }), _) => {
+                self.transact(key, create_revision, &then, &otherwise)?
             }
         };
         Ok(Outcome::Reply(reply))
@@ -287,7 +289,7 @@ impl LiveService for Etcd {
         }
     }
 
-    fn ends_with_connection(&self, _key: &str) -> bool {
+    fn is_removed_on_disconnect(&self, _key: &str) -> bool {
         false
     }
 
@@ -323,10 +325,10 @@ impl LiveService for Etcd {
         let entries = body.get("kvs").and_then(Value::as_array).into_iter().flatten().map(Entry::from_json);
         self.keys = entries.map(|entry| (entry.key.clone(), entry)).collect();
         self.key_leases.extend(self.keys.values().map(|entry| (entry.key.clone(), entry.lease)));
-        let soon = now + POLL_INTERVAL + POLL_INTERVAL;
+        let min_expiry = now + POLL_INTERVAL + POLL_INTERVAL;
         let records = self.keys.iter().map(|(key, entry)| {
             let expiry = self.leases.get(&entry.lease).and_then(|lease| lease.expiry);
-            let expires_at = expiry.map(|(expiry, slack)| (expiry + slack).max(soon));
+            let expires_at = expiry.map(|(expiry, slack)| (expiry + slack).max(min_expiry));
             let value = RecordValue::Text(entry.value.clone());
             (key.clone(), Record { value, expires_at, created_by: None, generation: entry.create_revision })
         });
@@ -346,7 +348,7 @@ impl LiveService for Etcd {
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         if !data_kept {
             self.leases.clear();
-            fs::remove_dir_all(&self.data).map_err(LiveError::temp_file(&self.data))?;
+            fs::remove_dir_all(&self.data_dir).map_err(LiveError::temp_file(&self.data_dir))?;
         }
         self.launch()?;
         for lease in self.leases.values_mut() {
@@ -363,6 +365,5 @@ fn all_keys() -> Value {
 
 /// Returns the store revision from a response header.
 fn revision(body: &Value) -> u64 {
-    body.get("header").map_or(0, |header| number(header, "revision"))
+    body.get("header").map_or(0, |header| u64_field(header, "revision"))
 }
-//@ Etcd.data data_dir, Etcd.single execute_operation, start.at loopback, soon min_expiry, transact.created create_revision, watch.since start_revision

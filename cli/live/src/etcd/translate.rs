@@ -42,7 +42,7 @@ fn prefix_range(prefix: &str, order: &str, max_revision: Option<u64>) -> Value {
 pub fn reply(operation: Operation<'_>, body: &Value, revision: u64) -> Reply {
     match operation {
         Operation::Put { .. } => integer(revision),
-        Operation::Delete { .. } => integer(number(body, "deleted")),
+        Operation::Delete { .. } => integer(u64_field(body, "deleted")),
         Operation::Get { .. } | Operation::First { .. } | Operation::LastBefore { .. } => {
             body.pointer("/kvs/0").map(Entry::from_json).map_or(Reply::Nil, |entry| entry.to_reply())
         }
@@ -74,13 +74,13 @@ pub struct Entry {
 impl Entry {
     /// Parses an element of `kvs`. The gateway omits zero and empty fields.
     pub fn from_json(kv: &Value) -> Entry {
-        let (create_revision, mod_revision) = (number(kv, "create_revision"), number(kv, "mod_revision"));
+        let (create_revision, mod_revision) = (u64_field(kv, "create_revision"), u64_field(kv, "mod_revision"));
         Entry {
             key: string_field(kv, "key"),
             value: string_field(kv, "value"),
             create_revision,
             mod_revision,
-            lease: number(kv, "lease"),
+            lease: u64_field(kv, "lease"),
         }
     }
 
@@ -91,13 +91,13 @@ impl Entry {
 }
 
 /// Reads a 64-bit field, which the gateway encodes as a string. Defaults to 0.
-pub fn number(body: &Value, name: &str) -> u64 {
+pub fn u64_field(body: &Value, name: &str) -> u64 {
     let value = body.get(name);
     value.and_then(Value::as_str).and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
-pub fn integer(number: u64) -> Reply {
-    Reply::Integer(i64::try_from(number).unwrap_or(i64::MAX))
+pub fn integer(value: u64) -> Reply {
+    Reply::Integer(i64::try_from(value).unwrap_or(i64::MAX))
 }
 
 pub fn to_base64(bytes: impl AsRef<[u8]>) -> String {
@@ -108,4 +108,3 @@ fn string_field(kv: &Value, name: &str) -> String {
     let text = kv.get(name).and_then(Value::as_str).unwrap_or_default();
     String::from_utf8_lossy(&STANDARD.decode(text).unwrap_or_default()).into_owned()
 }
-//@ number u64_field, integer.number value

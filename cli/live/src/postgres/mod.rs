@@ -72,8 +72,8 @@ pub struct Postgres {
     control: Option<Connection>,
     sessions: BTreeMap<Option<ClientId>, Session>,
     /// Opened in advance, so that connecting does not delay the run.
-    spare: BTreeMap<Option<ClientId>, Connection>,
-    clients: usize,
+    spare_connections: BTreeMap<Option<ClientId>, Connection>,
+    client_count: usize,
     partitioned: Vec<PartitionedConnection>,
     /// Blocked backends whose client has disconnected. They exit once they are granted the lock.
     orphaned: BTreeSet<u32>,
@@ -88,27 +88,32 @@ impl Postgres {
         dir: &Path,
         settings: Settings,
         clock: Option<ServerClock>,
-        clients: usize,
+        client_count: usize,
     ) -> Result<Postgres, LiveError> {
         let server = PostgresServer::start(dir, settings, clock)?;
         let pooler = match settings.connection_mode {
             ConnectionMode::Direct => None,
-            ConnectionMode::Pooled { lifetime } => Some(Pooler::start(dir, server.endpoint(), lifetime, clients)?),
+            ConnectionMode::Pooled { lifetime } => Some(Pooler::start(dir, server.endpoint(), lifetime, client_count)?),
         };
-        Postgres::open(Deployment::Local(server), pooler, settings, clients)
+        Postgres::open(Deployment::Local(server), pooler, settings, client_count)
     }
 
     /// Creates the run's schema on an external server. Advisory lock names must start with `prefix`.
-    pub fn external(schema: Schema, prefix: &str, settings: Settings, clients: usize) -> Result<Postgres, LiveError> {
+    pub fn external(
+        schema: Schema,
+        prefix: &str,
+        settings: Settings,
+        client_count: usize,
+    ) -> Result<Postgres, LiveError> {
         schema.create()?;
-        Postgres::open(Deployment::External(schema, AllowList::new(prefix)), None, settings, clients)
+        Postgres::open(Deployment::External(schema, AllowList::new(prefix)), None, settings, client_count)
     }
 
     fn open(
         deployment: Deployment,
         pooler: Option<Pooler>,
         settings: Settings,
-        clients: usize,
+        client_count: usize,
     ) -> Result<Postgres, LiveError> {
         let mut server = Postgres {
             deployment,
@@ -118,8 +123,8 @@ impl Postgres {
             version: String::new(),
             control: None,
             sessions: BTreeMap::new(),
-            spare: BTreeMap::new(),
-            clients,
+            spare_connections: BTreeMap::new(),
+            client_count,
             partitioned: Vec::new(),
             orphaned: BTreeSet::new(),
             sessions_opened: 0,
@@ -133,17 +138,18 @@ impl Postgres {
     /// Opens the driver's and the clients' connections, and reads the server's settings.
     fn connect(&mut self) -> Result<(), LiveError> {
         self.control = Some(self.open_connection(self.endpoint())?);
-        let clients = (0..self.clients).filter_map(|id| u16::try_from(id).ok()).map(|id| Some(ClientId(id)));
+        let clients = (0..self.client_count).filter_map(|id| u16::try_from(id).ok()).map(|id| Some(ClientId(id)));
         let spare = clients.chain([None]).map(|client| Ok((client, self.connect_client(client)?)));
-        self.spare = spare.collect::<Result<_, LiveError>>()?;
+        self.spare_connections = spare.collect::<Result<_, LiveError>>()?;
         let mut read_setting = |setting: &str| -> Result<String, LiveError> {
             let rows = self.query(&format!("SELECT setting FROM pg_settings WHERE name = '{setting}'"))?;
             Ok(rows.first().and_then(|row| row.first()).and_then(Reply::text).unwrap_or_default())
         };
-        let (version, deadlock) = (read_setting("server_version")?, read_setting("deadlock_timeout")?);
+        let (version, deadlock_timeout) = (read_setting("server_version")?, read_setting("deadlock_timeout")?);
         self.version = version.split(' ').next().unwrap_or_default().to_owned();
         // An external server may use a different value.
-        self.settings.deadlock_timeout = deadlock.parse().map_or(self.settings.deadlock_timeout, Span::from_millis);
+        self.settings.deadlock_timeout =
+            deadlock_timeout.parse().map_or(self.settings.deadlock_timeout, Span::from_millis);
         // Warm the catalog caches before the clock starts.
         self.query("SELECT hashtext('')")?;
         self.records(Time::START).map(drop)
@@ -222,7 +228,7 @@ impl Postgres {
     fn session(&mut self, client: Option<ClientId>) -> Result<&mut Session, LiveError> {
         if !self.sessions.contains_key(&client) {
             self.sessions_opened += 1;
-            let connection = self.spare.remove(&client).map_or_else(|| self.connect_client(client), Ok)?;
+            let connection = self.spare_connections.remove(&client).map_or_else(|| self.connect_client(client), Ok)?;
             self.sessions.insert(client, Session::new(connection, self.sessions_opened));
         }
         self.sessions.get_mut(&client).ok_or_else(|| LiveError::Internal("missing session".into()))
@@ -409,8 +415,8 @@ impl LiveService for Postgres {
     }
 
     fn next_poll(&self, now: Time) -> Option<Time> {
-        let deadlock = Duration::from_micros(self.settings.deadlock_timeout.micros());
-        let session_deadlines = self.sessions.values().filter_map(|session| session.next_deadline(deadlock));
+        let deadlock_timeout = Duration::from_micros(self.settings.deadlock_timeout.micros());
+        let session_deadlines = self.sessions.values().filter_map(|session| session.next_deadline(deadlock_timeout));
         // When the pooler retires a session, its leaked advisory locks are released.
         let retirement =
             self.pooler.as_ref().filter(|_| self.observer.has_advisory_locks()).and_then(Pooler::next_retirement);
@@ -428,7 +434,7 @@ impl LiveService for Postgres {
     fn crash(&mut self) {
         self.control = None;
         self.sessions.clear();
-        self.spare.clear();
+        self.spare_connections.clear();
         self.partitioned.clear();
         self.orphaned.clear();
         self.deliveries.clear();
@@ -470,4 +476,3 @@ fn termination_error(connection: &mut Connection) -> Reply {
 fn connection_error() -> impl FnOnce(std::io::Error) -> LiveError {
     LiveError::connection("PostgreSQL")
 }
-//@ Postgres.clients client_count, start.clients client_count, external.clients client_count, open.clients client_count, deadlock deadlock_timeout, Postgres.spare spare_connections

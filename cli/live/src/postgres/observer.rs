@@ -40,9 +40,9 @@ pub struct Observer {
 struct TableSchema {
     name: Arc<str>,
     columns: Vec<Arc<str>>,
-    primary: usize,
+    primary_key: usize,
     /// The indices of `locked_by` and `lock_until` in a lease table.
-    lease: Option<(usize, usize)>,
+    lease_columns: Option<(usize, usize)>,
 }
 
 impl Observer {
@@ -54,14 +54,14 @@ impl Observer {
         self.tables.push(TableSchema {
             name: table.clone(),
             columns: columns.iter().map(|column| column.name.clone()).collect(),
-            primary: *primary,
-            lease: index_of("locked_by", Type::Text).zip(index_of("lock_until", Type::Timestamp)),
+            primary_key: *primary,
+            lease_columns: index_of("locked_by", Type::Text).zip(index_of("lock_until", Type::Timestamp)),
         });
     }
 
     /// Starts observing an advisory lock.
-    pub fn track_advisory_lock(&mut self, number: i64, name: &Arc<str>) {
-        self.advisory_names.insert(number, name.clone());
+    pub fn track_advisory_lock(&mut self, key: i64, name: &Arc<str>) {
+        self.advisory_names.insert(key, name.clone());
     }
 
     pub fn tables(&self) -> Vec<Arc<str>> {
@@ -127,7 +127,7 @@ impl Observer {
         let [xmin, xmax, remaining, values @ ..] = row else { return };
         let schema = &self.tables[table];
         let text = |index: usize| values.get(index).and_then(Reply::text);
-        let key = format!("{}/{}", schema.name, text(schema.primary).unwrap_or_default());
+        let key = format!("{}/{}", schema.name, text(schema.primary_key).unwrap_or_default());
         if let Some((transaction, holder)) = xmax.text().and_then(|xmax| open_transactions.get_key_value(&xmax)) {
             let name = format!("{key} FOR UPDATE");
             let generation = self.record_ids.id(&name, transaction);
@@ -140,20 +140,20 @@ impl Observer {
             .filter_map(|(name, value)| Some((name.to_string(), value.text()?)))
             .collect();
         let (mut expires_at, mut identity) = (None, String::new());
-        if let Some((locked_by, lock_until)) = schema.lease
+        if let Some((locked_by, lock_until)) = schema.lease_columns
             && let Some(until) = text(lock_until)
         {
             let remaining = remaining.integer().unwrap_or(0);
             if remaining <= 0 {
                 return;
             }
-            let fresh = now + Span(remaining.unsigned_abs()) + EXPIRY_SLACK;
-            let known = self
+            let measured = now + Span(remaining.unsigned_abs()) + EXPIRY_SLACK;
+            let cached = self
                 .expiries
                 .get(&key)
                 .filter(|(seen, expiry)| *seen == until && *expiry > now)
                 .map(|(_, expiry)| *expiry);
-            let expiry = known.unwrap_or(fresh);
+            let expiry = cached.unwrap_or(measured);
             self.expiries.insert(key.clone(), (until, expiry));
             let micros = i64::try_from(expiry.0).unwrap_or(i64::MAX);
             fields.insert(schema.columns[lock_until].to_string(), Datum::Timestamp(micros).to_string());
@@ -189,7 +189,7 @@ impl Observer {
 impl TableSchema {
     /// Builds a query for each row's writer (`xmin`), locker (`xmax`), remaining lease time and columns.
     fn query(&self, now: Time) -> String {
-        let remaining = match self.lease {
+        let remaining = match self.lease_columns {
             Some(_) => remaining_lease_sql(now),
             None => "NULL".to_owned(),
         };
@@ -230,4 +230,3 @@ fn holder(sessions: &Sessions, pid: i64) -> Holder {
 fn number(row: &[Reply], index: usize) -> Option<i64> {
     row.get(index).and_then(Reply::integer)
 }
-//@ known cached, fresh measured, TableSchema.primary primary_key, TableSchema.lease lease_columns, track_advisory_lock.number key

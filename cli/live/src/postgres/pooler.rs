@@ -66,7 +66,7 @@ impl PgBouncerProgram {
 pub struct Pooler {
     program: PgBouncerProgram,
     version: String,
-    configuration: PathBuf,
+    config_file: PathBuf,
     endpoint: PostgresEndpoint,
     /// PgBouncer's `server_lifetime`: the age at which it closes an idle server session.
     lifetime: Duration,
@@ -74,23 +74,29 @@ pub struct Pooler {
     /// The time first seen and the session number of each backend pid.
     sessions: BTreeMap<u32, (Instant, u32)>,
     /// The number of sessions seen so far.
-    opened: u32,
+    sessions_opened: u32,
 }
 
 impl Pooler {
     /// Starts a pooler for `server`, sized for the given number of clients.
-    pub fn start(dir: &Path, server: &PostgresEndpoint, lifetime: Span, clients: usize) -> Result<Pooler, LiveError> {
+    pub fn start(
+        dir: &Path,
+        server: &PostgresEndpoint,
+        lifetime: Span,
+        client_count: usize,
+    ) -> Result<Pooler, LiveError> {
         let program = PgBouncerProgram::find()?;
         let version = program.version()?;
-        let configuration = dir.join("pgbouncer.ini");
+        let config_file = dir.join("pgbouncer.ini");
         let port = free_port()?;
         let lifetime = Duration::from_micros(lifetime.micros());
-        write(&configuration, &render_config(server, port, lifetime, clients))
-            .map_err(LiveError::temp_file(&configuration))?;
+        write(&config_file, &render_config(server, port, lifetime, client_count))
+            .map_err(LiveError::temp_file(&config_file))?;
         let endpoint = PostgresEndpoint { display: "PgBouncer".into(), ..PostgresEndpoint::local(port) };
         let process = ServerProcess::new("PgBouncer", dir.join("pgbouncer.log"));
-        let (sessions, opened) = (BTreeMap::new(), 0);
-        let mut pooler = Pooler { program, version, configuration, endpoint, lifetime, process, sessions, opened };
+        let (sessions, sessions_opened) = (BTreeMap::new(), 0);
+        let mut pooler =
+            Pooler { program, version, config_file, endpoint, lifetime, process, sessions, sessions_opened };
         pooler.launch()?;
         Ok(pooler)
     }
@@ -99,7 +105,7 @@ impl Pooler {
     pub fn launch(&mut self) -> Result<(), LiveError> {
         self.sessions.clear();
         let mut command = unprivileged_command(&self.program.path);
-        command.arg("--quiet").arg(&self.configuration);
+        command.arg("--quiet").arg(&self.config_file);
         let operator = self.endpoint(None);
         self.process.launch(&mut command, |_| Connection::open(&operator).is_ok())
     }
@@ -127,8 +133,8 @@ impl Pooler {
                 continue;
             };
             let (_, number) = *self.sessions.entry(pid).or_insert_with(|| {
-                self.opened += 1;
-                (Instant::now(), self.opened)
+                self.sessions_opened += 1;
+                (Instant::now(), self.sessions_opened)
             });
             sessions.insert(pid, (client, number));
         }
@@ -153,7 +159,7 @@ pub fn active_backend_query(client: ClientId) -> String {
 }
 
 /// Renders `pgbouncer.ini`: no authentication, a pool that is never exhausted, and LIFO reuse of sessions.
-fn render_config(server: &PostgresEndpoint, port: u16, lifetime: Duration, clients: usize) -> String {
+fn render_config(server: &PostgresEndpoint, port: u16, lifetime: Duration, client_count: usize) -> String {
     let PostgresEndpoint { address, user, database, .. } = server;
     format!(
         "[databases]\n{database} = host={host} port={server_port} user={user}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
@@ -162,8 +168,8 @@ fn render_config(server: &PostgresEndpoint, port: u16, lifetime: Duration, clien
          server_idle_timeout = 0\nserver_check_delay = 86400\nlogfile =\npidfile =\n",
         host = address.ip(),
         server_port = address.port(),
-        pool = clients + 1,
-        max_clients = 2 * clients + 8,
+        pool = client_count + 1,
+        max_clients = 2 * client_count + 8,
         lifetime = lifetime.as_secs_f64(),
     )
 }
@@ -184,4 +190,3 @@ fn parse_application_name(name: &str) -> Option<Option<ClientId>> {
         None => (name == OPERATOR).then_some(None),
     }
 }
-//@ opened sessions_opened, configuration config_file, clients client_count

@@ -98,10 +98,10 @@ impl Schema {
     pub fn remove(&self) -> Result<(), LiveError> {
         let mut connection =
             self.connect(&PostgresEndpoint { application: "locklab".into(), ..self.endpoint.clone() })?;
-        let end_sessions =
+        let terminate_sessions =
             format!("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '{}'", self.name);
         let deadline = Instant::now() + IO_TIMEOUT;
-        while !connection.query(&end_sessions, IO_TIMEOUT).map_err(self.connection_error())?.is_empty()
+        while !connection.query(&terminate_sessions, IO_TIMEOUT).map_err(self.connection_error())?.is_empty()
             && Instant::now() < deadline
         {
             thread::sleep(Duration::from_millis(10));
@@ -114,4 +114,3 @@ impl Schema {
         LiveError::connection(&self.endpoint)
     }
 }
-//@ end_sessions terminate_sessions

@@ -39,7 +39,7 @@ impl Session {
     /// Records the new timeout if the statement is a `SET`.
     pub fn track_timeout(&mut self, statement: &Statement) {
         if let Statement::Set(setting, span) = statement {
-            self.timeouts.retain(|(known, _)| known != setting);
+            self.timeouts.retain(|(existing, _)| existing != setting);
             self.timeouts.push((*setting, Duration::from_micros(span.micros())));
         }
     }
@@ -50,14 +50,15 @@ impl Session {
     }
 
     /// Returns the earliest time at which the server may cancel the statement or terminate the session.
-    pub fn next_deadline(&self, deadlock: Duration) -> Option<Instant> {
+    pub fn next_deadline(&self, deadlock_timeout: Duration) -> Option<Instant> {
         let timeout = |wanted: Setting| {
             self.timeouts.iter().find(|(setting, span)| *setting == wanted && !span.is_zero()).map(|(_, span)| *span)
         };
         match self.blocked_since {
             Some(since) => {
                 // The deadlock check runs only once per wait.
-                let deadlock_check = Some(since + deadlock).filter(|check| *check + GRACE_PERIOD > Instant::now());
+                let deadlock_check =
+                    Some(since + deadlock_timeout).filter(|check| *check + GRACE_PERIOD > Instant::now());
                 let lock = timeout(Setting::LockTimeout).map(|span| since + span);
                 let statement = timeout(Setting::StatementTimeout).map(|span| since + span);
                 deadlock_check.into_iter().chain(lock).chain(statement).min()
@@ -69,4 +70,3 @@ impl Session {
         }
     }
 }
-//@ deadlock deadlock_timeout, known existing

@@ -10,8 +10,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use crate::error::{LiveError, SystemOperation};
 
-const FIRST: u32 = 10_000;
-const COUNT: u32 = 22_700;
+const FIRST_PORT: u32 = 10_000;
+const PORT_COUNT: u32 = 22_700;
 /// The distance between the first ports of consecutive process ids.
 const STRIDE: u32 = 64;
 
@@ -24,16 +24,15 @@ pub fn free_port() -> Result<u16, LiveError> {
 }
 
 fn next() -> Option<u16> {
-    let start = process::id().wrapping_mul(STRIDE) % COUNT;
+    let start = process::id().wrapping_mul(STRIDE) % PORT_COUNT;
     loop {
         let index = NEXT_INDEX.fetch_add(1, Ordering::Relaxed);
-        if index >= COUNT {
+        if index >= PORT_COUNT {
             return None;
         }
-        let port = u16::try_from(FIRST + (start + index) % COUNT).expect("the range ends below 65536");
+        let port = u16::try_from(FIRST_PORT + (start + index) % PORT_COUNT).expect("the range ends below 65536");
         if TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
             return Some(port);
         }
     }
 }
-//@ FIRST FIRST_PORT, COUNT PORT_COUNT

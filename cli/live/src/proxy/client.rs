@@ -39,8 +39,8 @@ impl LiveClient {
     }
 
     pub fn process(&mut self) -> Result<&mut RemoteClient, LiveError> {
-        let gone = || LiveError::Internal("the client process is not running".into());
-        self.process.as_mut().ok_or_else(gone)
+        let not_running = || LiveError::Internal("the client process is not running".into());
+        self.process.as_mut().ok_or_else(not_running)
     }
 
     fn take_pending(&mut self, request: RequestId) -> Result<(Option<usize>, ConnectionId), LiveError> {
@@ -140,4 +140,3 @@ fn parse_event(json: &str) -> Result<EventKind, LiveError> {
 fn invalid_event(json: &str) -> LiveError {
     LiveError::Internal(format!("invalid event from a client process: {json}"))
 }
-//@ gone not_running

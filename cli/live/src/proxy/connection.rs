@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use locklab_core::wire::{Command, Reply};
 
-use super::resp::{Decoder, encode, encode_reply};
+use super::resp::{Decoder, encode_command, encode_reply};
 use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::error::Timeout;
 
@@ -22,8 +22,8 @@ pub struct Connection {
 
 impl Connection {
     /// Connects to a server. Fails after `timeout`.
-    pub fn connect(address: SocketAddr, limit: Duration) -> io::Result<Connection> {
-        Connection::from_stream(TcpStream::connect_timeout(&address, limit)?)
+    pub fn connect(address: SocketAddr, timeout: Duration) -> io::Result<Connection> {
+        Connection::from_stream(TcpStream::connect_timeout(&address, timeout)?)
     }
 
     /// Wraps an established stream.
@@ -50,7 +50,7 @@ impl Connection {
 
     /// Sends a command.
     pub fn send(&mut self, command: &Command) -> io::Result<()> {
-        self.stream.write_all(&encode(command))
+        self.stream.write_all(&encode_command(command))
     }
 
     /// Sends a reply.
@@ -59,8 +59,8 @@ impl Connection {
     }
 
     /// Reads the next reply. Returns `None` on timeout.
-    pub fn receive(&mut self, limit: Duration) -> io::Result<Option<Reply>> {
-        self.read_frame(Deadline::after(limit), Decoder::reply)
+    pub fn receive(&mut self, timeout: Duration) -> io::Result<Option<Reply>> {
+        self.read_frame(Deadline::after(timeout), Decoder::reply)
     }
 
     /// Reads the next reply if it has fully arrived, without blocking.
@@ -72,17 +72,17 @@ impl Connection {
     }
 
     /// Reads the next command. Returns `None` on timeout.
-    pub fn receive_command(&mut self, limit: Duration) -> io::Result<Option<Command>> {
-        self.read_frame(Deadline::after(limit), Decoder::command)
+    pub fn receive_command(&mut self, timeout: Duration) -> io::Result<Option<Command>> {
+        self.read_frame(Deadline::after(timeout), Decoder::command)
     }
 
     /// Sends a command and returns its reply. Fails with `TimedOut` after `timeout`.
-    pub fn call(&mut self, command: &Command, limit: Duration) -> io::Result<Reply> {
-        self.call_by(command, Deadline::after(limit))
+    pub fn call(&mut self, command: &Command, timeout: Duration) -> io::Result<Reply> {
+        self.call_with_deadline(command, Deadline::after(timeout))
     }
 
     /// Like [`call`](Self::call), with an explicit deadline.
-    pub fn call_by(&mut self, command: &Command, deadline: Deadline) -> io::Result<Reply> {
+    pub fn call_with_deadline(&mut self, command: &Command, deadline: Deadline) -> io::Result<Reply> {
         self.send(command)?;
         self.read_frame(deadline, Decoder::reply)?
             .ok_or_else(|| Timeout::Reply { command: command.name().to_string(), limit: deadline.timeout() }.into())
@@ -169,4 +169,3 @@ mod tests {
         assert_eq!(reply.unwrap_err().kind(), ErrorKind::InvalidData);
     }
 }
-//@ limit timeout, call_by call_with_deadline

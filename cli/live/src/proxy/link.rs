@@ -71,9 +71,9 @@ impl Link {
     }
 
     /// Reads the server's next message. Returns `None` on timeout.
-    pub fn receive(&mut self, id: ConnectionId, limit: Duration) -> Result<Option<Reply>, LiveError> {
+    pub fn receive(&mut self, id: ConnectionId, timeout: Duration) -> Result<Option<Reply>, LiveError> {
         let (address, upstream) = self.upstream(id)?;
-        upstream.receive(limit).map_err(LiveError::connection(address))
+        upstream.receive(timeout).map_err(LiveError::connection(address))
     }
 
     /// Reads the server's next message without blocking.
@@ -84,16 +84,16 @@ impl Link {
 
     /// Sends a reply to the client, unless it has disconnected.
     pub fn deliver(&mut self, id: ConnectionId, reply: &Reply) {
-        let Some(entry) = self.connections.get_mut(&id) else { return };
-        if entry.downstream.as_mut().is_some_and(|downstream| downstream.send_reply(reply).is_err()) {
-            entry.downstream = None;
+        let Some(pair) = self.connections.get_mut(&id) else { return };
+        if pair.downstream.as_mut().is_some_and(|downstream| downstream.send_reply(reply).is_err()) {
+            pair.downstream = None;
         }
     }
 
     /// Closes the client side of a connection. Commands in flight can still reach the server.
     pub fn close_downstream(&mut self, id: ConnectionId) {
-        if let Some(entry) = self.connections.get_mut(&id) {
-            entry.downstream = None;
+        if let Some(pair) = self.connections.get_mut(&id) {
+            pair.downstream = None;
         }
     }
 
@@ -144,4 +144,3 @@ impl Link {
         Ok(())
     }
 }
-//@ limit timeout, entry pair

@@ -34,7 +34,7 @@ struct Shared {
 #[derive(Debug)]
 struct State {
     target: SocketAddr,
-    finished: bool,
+    is_closed: bool,
     /// Incremented on every disconnect, so that the old connection's threads exit.
     generation: u64,
     streams: Vec<TcpStream>,
@@ -49,12 +49,13 @@ impl Relay {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let address = listener.local_addr()?;
         let (streams, buffered) = (Vec::new(), VecDeque::new());
-        let state = State { target, finished: false, generation: 0, streams, gate: Gate::Open, buffered, forwarded: 0 };
+        let state =
+            State { target, is_closed: false, generation: 0, streams, gate: Gate::Open, buffered, forwarded: 0 };
         let shared = Arc::new(Shared { state: Mutex::new(state), changed: Condvar::new() });
         let acceptor = Arc::clone(&shared);
         thread::spawn(move || {
             for stream in listener.incoming() {
-                if acceptor.state().finished {
+                if acceptor.state().is_closed {
                     return;
                 }
                 // On failure, drop the connection. The replica reconnects.
@@ -89,7 +90,7 @@ impl Drop for Relay {
     fn drop(&mut self) {
         {
             let mut state = self.shared.state();
-            state.finished = true;
+            state.is_closed = true;
             state.disconnect();
         }
         self.shared.changed.notify_all();
@@ -141,16 +142,17 @@ fn connect_replica(shared: &Arc<Shared>, replica: TcpStream) -> io::Result<()> {
         state.streams = vec![replica.try_clone()?, master.try_clone()?];
         state.generation
     };
-    let (mut up_from, mut up_to, down_from, down_to) = (replica.try_clone()?, master.try_clone()?, master, replica);
+    let (mut from_replica, mut to_master, from_master, to_replica) =
+        (replica.try_clone()?, master.try_clone()?, master, replica);
     thread::spawn(move || {
         // Either side can disconnect at any time.
-        let _ = io::copy(&mut up_from, &mut up_to);
-        let _ = up_to.shutdown(Shutdown::Write);
+        let _ = io::copy(&mut from_replica, &mut to_master);
+        let _ = to_master.shutdown(Shutdown::Write);
     });
     let reader = Arc::clone(shared);
-    thread::spawn(move || read_from_master(&reader, generation, down_from));
+    thread::spawn(move || read_from_master(&reader, generation, from_master));
     let writer = Arc::clone(shared);
-    thread::spawn(move || write_to_replica(&writer, generation, down_to));
+    thread::spawn(move || write_to_replica(&writer, generation, to_replica));
     Ok(())
 }
 
@@ -221,7 +223,7 @@ mod tests {
     use crate::redis::server::{Persistence, RedisProgram, RedisServer, start_replication};
 
     /// A acquires the lock, the master crashes and the replica is promoted. Returns the reply to B's attempt.
-    fn second_owner_after_failover() -> Reply {
+    fn acquire_after_failover() -> Reply {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
         let start = |name| {
@@ -251,8 +253,7 @@ mod tests {
     #[ignore = "needs Redis; run by cargo xtask test --all"]
     fn failover_with_replication_lag_always_loses_the_lock() {
         for _ in 0..5 {
-            assert_eq!(second_owner_after_failover(), Reply::ok());
+            assert_eq!(acquire_after_failover(), Reply::ok());
         }
     }
 }
-//@ up_from from_replica, up_to to_master, down_from from_master, down_to to_replica, finished is_closed, second_owner_after_failover acquire_after_failover

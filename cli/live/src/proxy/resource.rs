@@ -99,10 +99,9 @@ mod tests {
         for request in [plain, full, opaque] {
             assert_eq!(decode_request(&encode_request(&request)), Some(request));
         }
-        let effect = VersionedValue { base: 1, version: 2, value: "A 锁".into() };
-        for outcome in [Outcome::Accepted(effect), Outcome::Rejected { conflict: "34".into() }, Outcome::SoldOut] {
+        let written = VersionedValue { base: 1, version: 2, value: "A 锁".into() };
+        for outcome in [Outcome::Accepted(written), Outcome::Rejected { conflict: "34".into() }, Outcome::SoldOut] {
             assert_eq!(decode_outcome(&encode_outcome(&outcome)), Some(outcome));
         }
     }
 }
-//@ effect written

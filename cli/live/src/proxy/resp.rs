@@ -17,7 +17,7 @@ const MAX_NUMBER_BYTES: usize = 24;
 const MAX_DEPTH: usize = 32;
 
 /// Encodes a command as an array of bulk strings.
-pub fn encode(command: &Command) -> Vec<u8> {
+pub fn encode_command(command: &Command) -> Vec<u8> {
     let mut bytes = format!("*{}\r\n", command.args().len()).into_bytes();
     for arg in command.args() {
         bytes.extend_from_slice(format!("${}\r\n", arg.len()).as_bytes());
@@ -60,7 +60,7 @@ pub struct Decoder {
     /// The offset of the next element in `bytes`.
     position: usize,
     /// The incomplete arrays, outermost first.
-    open: Vec<PartialArray>,
+    open_arrays: Vec<PartialArray>,
 }
 
 #[derive(Debug)]
@@ -100,11 +100,11 @@ impl Decoder {
             };
             let frame = match element {
                 Element::Value(reply) => self.push_value(reply),
-                Element::Array(_) if self.open.len() == MAX_DEPTH => {
+                Element::Array(_) if self.open_arrays.len() == MAX_DEPTH => {
                     return Err(malformed(ProtocolErrorKind::TooDeep, &self.bytes[self.position..]));
                 }
                 Element::Array(remaining) => {
-                    self.open.push(PartialArray { items: Vec::new(), remaining });
+                    self.open_arrays.push(PartialArray { items: Vec::new(), remaining });
                     None
                 }
             };
@@ -131,13 +131,13 @@ impl Decoder {
     /// Adds a value to the innermost open array and closes any arrays that it completes. Returns the frame once it is
     /// complete.
     fn push_value(&mut self, mut reply: Reply) -> Option<Reply> {
-        while let Some(array) = self.open.last_mut() {
+        while let Some(array) = self.open_arrays.last_mut() {
             array.items.push(reply);
             array.remaining -= 1;
             if array.remaining > 0 {
                 return None;
             }
-            reply = Reply::Array(self.open.pop().map(|array| array.items).unwrap_or_default());
+            reply = Reply::Array(self.open_arrays.pop().map(|array| array.items).unwrap_or_default());
         }
         Some(reply)
     }
@@ -225,7 +225,7 @@ mod tests {
     fn command_round_trips() {
         let command = Command::new(["SET", "lock", "", "line\r\nbreak"]);
         let mut decoder = Decoder::default();
-        decoder.feed(&encode(&command));
+        decoder.feed(&encode_command(&command));
         decoder.feed(b"*1\r\n");
         assert_eq!(decoder.command().unwrap(), Some(command));
         assert_eq!(decoder.command().unwrap(), None);
@@ -268,4 +268,3 @@ mod tests {
         assert!(start.elapsed() < Duration::from_secs(10), "{:?}", start.elapsed());
     }
 }
-//@ encode encode_command, Decoder.open open_arrays

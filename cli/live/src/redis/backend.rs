@@ -44,7 +44,7 @@ impl RedisBackend {
     }
 
     /// Mutably borrows a replica and its master.
-    fn pair(&mut self, replica: NodeId, master: NodeId) -> (&mut Node, &mut Node) {
+    fn replica_and_master(&mut self, replica: NodeId, master: NodeId) -> (&mut Node, &mut Node) {
         let (replica, master) = (usize::from(replica.0), usize::from(master.0));
         let [replica, master] =
             self.nodes.get_disjoint_mut([replica, master]).expect("a replica is not its own master");
@@ -126,7 +126,7 @@ impl RedisBackend {
     }
 
     /// Reads the reply to a forwarded command, or determines that the command has blocked.
-    fn read_outcome(
+    fn read_response(
         &mut self,
         node: NodeId,
         client: ClientId,
@@ -138,11 +138,11 @@ impl RedisBackend {
         if name.ends_with("SUBSCRIBE") {
             let confirmations = command.args().len().saturating_sub(1).max(1);
             let replies = (0..confirmations).map(|_| self.reply(client, link, connection)).collect::<Result<_, _>>()?;
-            self.client(client).subscribed.retain(|known| *known != (node, link, connection));
+            self.client(client).subscribed.retain(|subscription| *subscription != (node, link, connection));
             self.client(client).subscribed.push((node, link, connection));
             return Ok(Response::Reply(Reply::Array(replies)));
         }
-        let Some(wait) = parse_blocking(command) else {
+        let Some(blocking) = parse_blocking(command) else {
             return Ok(Response::Reply(self.reply(client, link, connection)?));
         };
         // After two round trips on another connection, any immediate reply has been written.
@@ -153,7 +153,7 @@ impl RedisBackend {
             return Ok(Response::Reply(reply));
         }
         self.client(client).blocked.push((node, link, connection));
-        Ok(match wait {
+        Ok(match blocking {
             Blocking::Replicas { count, timeout } => {
                 Response::Replicas { count, offset: self.node(node).offset()?, timeout }
             }
@@ -195,22 +195,22 @@ impl Backend for RedisBackend {
         let Call { at, client, command } = call;
         let node = at.node;
         self.sync_clock(at);
-        let replicated = self.replicas_of(node).next().is_some();
-        if replicated {
+        let has_replicas = self.replicas_of(node).next().is_some();
+        if has_replicas {
             let offset = self.node(node).offset()?;
-            self.replicas_of(node).for_each(|replica| replica.hold_beyond(offset));
+            self.replicas_of(node).for_each(|replica| replica.close_gate_at(offset));
         }
         let response = match client {
             None => Response::Reply(self.node(node).run(command)?),
             Some(client) => {
                 let (link, connection) = self.forward(node, client, command)?;
-                self.read_outcome(node, client, command, link, connection)?
+                self.read_response(node, client, command, link, connection)?
             }
         };
         let mut offset = 0;
-        if replicated {
+        if has_replicas {
             offset = self.node(node).offset()?;
-            self.replicas_of(node).for_each(|replica| replica.open_if_caught_up(offset));
+            self.replicas_of(node).for_each(|replica| replica.open_gate_if_caught_up(offset));
         }
         let changes = self.observe(at, client, KeyChange::Deleted)?;
         self.node(node).journal_changes(offset, &changes, client);
@@ -254,8 +254,8 @@ impl Backend for RedisBackend {
             thread::sleep(Duration::from_millis(1));
             changes.extend(self.observe(at, None, KeyChange::Expired)?);
         }
-        let replicated = self.replicas_of(at.node).next().is_some();
-        let offset = if replicated { self.node(at.node).offset()? } else { 0 };
+        let has_replicas = self.replicas_of(at.node).next().is_some();
+        let offset = if has_replicas { self.node(at.node).offset()? } else { 0 };
         self.node(at.node).journal_changes(offset, &changes, None);
         Ok(Executed { changes, offset, ..Executed::default() })
     }
@@ -272,13 +272,13 @@ impl Backend for RedisBackend {
         }
         self.sync_clock(at);
         let at = self.at_current_time(at);
-        let (replica, master) = self.pair(at.node, master);
+        let (replica, master) = self.replica_and_master(at.node, master);
         replica.apply(at, master, upto)
     }
 
     fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), LiveError> {
         self.sync_clock(at);
-        let (replica, master_node) = self.pair(at.node, master);
+        let (replica, master_node) = self.replica_and_master(at.node, master);
         replica.replicate_from(master, master_node)
     }
 
@@ -341,4 +341,3 @@ fn parse_blocking(command: &Command) -> Option<Blocking> {
         _ => None,
     }
 }
-//@ read_outcome read_response, read_outcome.wait blocking, known subscription, RedisBackend.pair replica_and_master, parse_blocking.length timeout, replicated has_replicas

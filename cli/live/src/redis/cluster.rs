@@ -14,7 +14,7 @@ use super::node::Node;
 use super::server::{Persistence, RedisProgram, RedisServer};
 use crate::clock::shim::{ServerClock, Shim};
 use crate::clock::source::{Clock, ClockSource};
-use crate::clock::{epoch, has_clock_faults, install, shim_unavailable};
+use crate::clock::{epoch, has_clock_faults, install_shim, shim_unavailable};
 use crate::error::LiveError;
 use crate::process::supervisor::{CleanupItem, Supervisor};
 
@@ -32,7 +32,7 @@ impl Cluster {
     pub fn launch(plan: &Plan, clock: Clock, supervisor: &mut Supervisor) -> Result<Cluster, LiveError> {
         let redis = RedisProgram::find()?;
         let dir = supervisor.create_temp_dir()?;
-        let shim = install(&dir)?;
+        let shim = install_shim(&dir)?;
         let clock_source = match clock {
             Clock::Virtual => ClockSource::Virtual { epoch: epoch(plan) },
             Clock::Wall { .. } => ClockSource::wall(),

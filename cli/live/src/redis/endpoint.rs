@@ -61,11 +61,11 @@ impl RedisEndpoint {
 
     /// Connects, authenticates and selects the database.
     pub(crate) fn connect(&self) -> Result<Connection, LiveError> {
-        self.connect_by(Deadline::after(IO_TIMEOUT))
+        self.connect_with_deadline(Deadline::after(IO_TIMEOUT))
     }
 
     /// Like [`connect`](Self::connect), with an explicit deadline.
-    pub(crate) fn connect_by(&self, deadline: Deadline) -> Result<Connection, LiveError> {
+    pub(crate) fn connect_with_deadline(&self, deadline: Deadline) -> Result<Connection, LiveError> {
         let mut connection =
             Connection::connect(self.address, deadline.remaining()).map_err(LiveError::connection(self))?;
         if let Some(password) = &self.password {
@@ -79,7 +79,7 @@ impl RedisEndpoint {
     }
 
     fn expect_ok(&self, connection: &mut Connection, command: &Command, deadline: Deadline) -> Result<(), LiveError> {
-        match connection.call_by(command, deadline).map_err(LiveError::connection(self))? {
+        match connection.call_with_deadline(command, deadline).map_err(LiveError::connection(self))? {
             Reply::Error(reply) => Err(LiveError::Refused { server: self.to_string(), reply }),
             _ => Ok(()),
         }
@@ -130,4 +130,3 @@ mod tests {
         assert!(hint.contains("use redis://") && hint.contains("ssh -L 16379:127.0.0.1:6379 HOST"), "{hint}");
     }
 }
-//@ connect_by connect_with_deadline

@@ -52,8 +52,8 @@ impl<T> External<T> {
 
 /// Generates a unique key prefix for one run.
 pub fn unique_prefix() -> String {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let mixed = since.as_nanos() ^ (u128::from(process::id()) << 40);
+    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let mixed = since_epoch.as_nanos() ^ (u128::from(process::id()) << 40);
     format!("locklab:{:012x}:", mixed & 0xffff_ffff_ffff)
 }
 
@@ -121,10 +121,11 @@ pub fn keys(simulated: &History, prefix: &str) -> Result<BTreeSet<String>, LiveE
 pub fn preflight(endpoint: &RedisEndpoint) -> Result<String, LiveError> {
     // One deadline covers all commands, so that a slow peer cannot multiply the timeout.
     let deadline = Deadline::after(IO_TIMEOUT);
-    let mut connection = endpoint.connect_by(deadline)?;
+    let mut connection = endpoint.connect_with_deadline(deadline)?;
     let refused = |reply: String| Err(LiveError::Refused { server: endpoint.to_string(), reply });
-    let mut call =
-        |args: &[&str]| connection.call_by(&Command::new(args), deadline).map_err(LiveError::connection(endpoint));
+    let mut call = |args: &[&str]| {
+        connection.call_with_deadline(&Command::new(args), deadline).map_err(LiveError::connection(endpoint))
+    };
     match call(&["PING"])? {
         Reply::Status(status) if status == "PONG" => {}
         Reply::Error(reply) => return refused(reply),
@@ -197,4 +198,3 @@ mod tests {
         assert_eq!(calls, 2);
     }
 }
-//@ since since_epoch

@@ -95,10 +95,10 @@ impl ScriptGuard {
                 args[1] = guarded.as_str().into();
             }
             // Scripts that this run did not load are unguarded, so force a `NOSCRIPT` error.
-            ("EVALSHA" | "EVALSHA_RO", Some(name)) => {
+            ("EVALSHA" | "EVALSHA_RO", Some(digest)) => {
                 let unknown = "0".repeat(40);
                 args[1] =
-                    self.digests.get(&name.to_string_lossy().to_lowercase()).map_or(&*unknown, String::as_str).into();
+                    self.digests.get(&digest.to_string_lossy().to_lowercase()).map_or(&*unknown, String::as_str).into();
             }
             _ => {}
         }
@@ -206,4 +206,3 @@ mod tests {
         }
     }
 }
-//@ rewrite.name digest

@@ -49,7 +49,7 @@ pub struct Node {
 /// A key change and the replication offset just after it.
 #[derive(Clone, Debug)]
 struct JournalEntry {
-    upto: u64,
+    end_offset: u64,
     key: Arc<str>,
     change: KeyChange,
     client: Option<ClientId>,
@@ -161,7 +161,7 @@ impl Node {
         removal: KeyChange,
     ) -> Result<Vec<RecordChange>, LiveError> {
         let endpoint = &self.endpoint;
-        let connection = self.connection.as_mut().ok_or_else(|| down(endpoint))?;
+        let connection = self.connection.as_mut().ok_or_else(|| server_down(endpoint))?;
         self.observer.observe(connection, at, client, removal).map_err(LiveError::connection(endpoint))
     }
 
@@ -189,9 +189,9 @@ impl Node {
     }
 
     /// Records the changes that the replication stream contains up to an offset.
-    pub fn journal_changes(&mut self, upto: u64, changes: &[RecordChange], client: Option<ClientId>) {
+    pub fn journal_changes(&mut self, end_offset: u64, changes: &[RecordChange], client: Option<ClientId>) {
         let entries = changes.iter().map(|RecordChange { key, change, .. }| JournalEntry {
-            upto,
+            end_offset,
             key: key.clone(),
             change: *change,
             client,
@@ -217,30 +217,35 @@ impl Node {
     }
 
     /// Closes the gate, so that the replica receives nothing beyond `offset`.
-    pub fn hold_beyond(&self, offset: u64) {
+    pub fn close_gate_at(&self, offset: u64) {
         if let Some(replication) = &self.replication {
-            replication.hold(replication.applied.min(offset));
+            replication.close_gate_at(replication.applied.min(offset));
         }
     }
 
     /// Applies the master's stream up to an offset and returns the resulting changes.
-    pub fn apply(&mut self, at: NodeContext<'_>, master: &mut Node, upto: u64) -> Result<Vec<RecordChange>, LiveError> {
+    pub fn apply(
+        &mut self,
+        at: NodeContext<'_>,
+        master: &mut Node,
+        offset: u64,
+    ) -> Result<Vec<RecordChange>, LiveError> {
         let latest = master.offset()?;
         let Some(replication) = &mut self.replication else { return Ok(Vec::new()) };
         let entries: Vec<JournalEntry> = master
             .journal
             .iter()
-            .filter(|entry| entry.upto > replication.applied && entry.upto <= upto)
+            .filter(|entry| entry.end_offset > replication.applied && entry.end_offset <= offset)
             .cloned()
             .collect();
-        replication.applied = upto;
+        replication.applied = offset;
         // Once the replica has caught up, the gate stays open so that `REPLCONF GETACK` gets through.
-        if upto >= latest {
+        if offset >= latest {
             replication.relay.set_gate(Gate::Open);
         } else {
-            replication.hold(upto);
+            replication.close_gate_at(offset);
         }
-        self.await_offset(upto)?;
+        self.await_offset(offset)?;
         for entry in entries {
             match entry.change {
                 KeyChange::Created => self.observer.record_creation(&entry.key, entry.client),
@@ -254,7 +259,7 @@ impl Node {
     }
 
     /// Reopens the gate if the replica is at `offset`, as it is after a read-only command.
-    pub fn open_if_caught_up(&self, offset: u64) {
+    pub fn open_gate_if_caught_up(&self, offset: u64) {
         if let Some(replication) = &self.replication
             && replication.applied >= offset
         {
@@ -297,10 +302,10 @@ impl Node {
     }
 
     fn stream_offset(&mut self) -> Result<i64, LiveError> {
-        let role = self.command(&["INFO", "replication"])?.text().unwrap_or_default();
-        let name = if role.contains("role:master") { "master_repl_offset:" } else { "slave_repl_offset:" };
+        let info = self.command(&["INFO", "replication"])?.text().unwrap_or_default();
+        let name = if info.contains("role:master") { "master_repl_offset:" } else { "slave_repl_offset:" };
         let offset =
-            role.lines().find_map(|line| line.strip_prefix(name)).and_then(|offset| offset.trim().parse().ok());
+            info.lines().find_map(|line| line.strip_prefix(name)).and_then(|offset| offset.trim().parse().ok());
         Ok(offset.unwrap_or(0))
     }
 
@@ -323,8 +328,8 @@ impl Node {
     /// Returns the number of replicas that have acknowledged `offset`.
     pub fn acknowledgements(&mut self, offset: u64) -> Result<usize, LiveError> {
         let target = signed(offset) + self.base_offset;
-        let role = self.command(&["INFO", "replication"])?.text().unwrap_or_default();
-        let replicas = role.lines().filter(|line| line.starts_with("slave") && line.contains("state=online"));
+        let info = self.command(&["INFO", "replication"])?.text().unwrap_or_default();
+        let replicas = info.lines().filter(|line| line.starts_with("slave") && line.contains("state=online"));
         let acked = replicas.filter_map(|line| line.split_once("offset=")?.1.split(',').next()?.parse::<i64>().ok());
         Ok(acked.filter(|acked| *acked >= target).count())
     }
@@ -334,13 +339,13 @@ impl Node {
     }
 
     fn connection(&mut self) -> Result<&mut Connection, LiveError> {
-        self.connection.as_mut().ok_or_else(|| down(&self.endpoint))
+        self.connection.as_mut().ok_or_else(|| server_down(&self.endpoint))
     }
 }
 
 impl ReplicationLink {
-    fn hold(&self, upto: u64) {
-        self.relay.set_gate(Gate::UpTo(u64::try_from(self.relay_base + signed(upto)).unwrap_or(0)));
+    fn close_gate_at(&self, offset: u64) {
+        self.relay.set_gate(Gate::UpTo(u64::try_from(self.relay_base + signed(offset)).unwrap_or(0)));
     }
 }
 
@@ -352,7 +357,6 @@ fn not_local(server: &RedisEndpoint) -> LiveError {
     LiveError::Internal(format!("cannot control the external server {server}"))
 }
 
-fn down(server: &RedisEndpoint) -> LiveError {
+fn server_down(server: &RedisEndpoint) -> LiveError {
     LiveError::Internal(format!("sent a command to {server} while it was down"))
 }
-//@ role info, JournalEntry.upto end_offset, journal_changes.upto end_offset, apply.upto offset, hold.upto offset, hold_beyond close_gate_at, ReplicationLink.hold close_gate_at, open_if_caught_up open_gate_if_caught_up, down server_down

@@ -70,8 +70,8 @@ struct KeyState {
 impl KeyState {
     /// Keeps the previous expiry if the new reading is within [`JITTER`] of it.
     fn ignore_jitter(&mut self, before: &KeyState) {
-        if let (Some(now), Some(then)) = (self.expires_at, before.expires_at)
-            && u128::from(now.abs_diff(then)) <= JITTER.as_millis()
+        if let (Some(current), Some(previous)) = (self.expires_at, before.expires_at)
+            && u128::from(current.abs_diff(previous)) <= JITTER.as_millis()
         {
             self.expires_at = before.expires_at;
         }
@@ -200,10 +200,10 @@ impl Observer {
         }
         // On the virtual clock, keys cannot expire between snapshots, and touching them would change the replication
         // stream.
-        let earlier: Vec<&str> =
+        let previous_keys: Vec<&str> =
             if self.is_wall_clock { self.keys.keys().map(String::as_str).collect() } else { Vec::new() };
-        let count = earlier.len().to_string();
-        let args = ["EVAL", SNAPSHOT_SCRIPT, &count].into_iter().chain(earlier).chain(keys);
+        let count = previous_keys.len().to_string();
+        let args = ["EVAL", SNAPSHOT_SCRIPT, &count].into_iter().chain(previous_keys).chain(keys);
         let reply = connection.call(&Command::new(args), IO_TIMEOUT)?;
         let unexpected = || io::Error::other(format!("unexpected reply to the snapshot script: {reply}"));
         let Reply::Array(parts) = &reply else { return Err(unexpected()) };
@@ -230,19 +230,19 @@ impl Observer {
             Scope::All => old != new,
             Scope::Prefix { .. } => old.value != new.value,
         };
-        let has_gone = |key: &str, old: &KeyState| snapshot.keys.get(key).is_none_or(|new| is_replaced(old, new));
+        let is_removed = |key: &str, old: &KeyState| snapshot.keys.get(key).is_none_or(|new| is_replaced(old, new));
         let candidates = self.keys.iter().filter_map(|(key, old)| Some((old.expires_at?, key, old)));
-        let mut gone: Vec<(i64, &String)> = candidates
-            .filter(|(expiry, key, old)| *expiry <= snapshot.now && has_gone(key, old))
+        let mut removed: Vec<(i64, &String)> = candidates
+            .filter(|(expiry, key, old)| *expiry <= snapshot.now && is_removed(key, old))
             .map(|(expiry, key, _)| (expiry, key))
             .collect();
-        gone.sort();
+        removed.sort();
         let count = match (self.expired_count, snapshot.expired_count) {
             // A restart resets the counter.
             (Some(before), Some(now)) => now.checked_sub(before).unwrap_or(now),
             _ => u64::MAX,
         };
-        gone.into_iter().take(usize::try_from(count).unwrap_or(usize::MAX)).map(|(_, key)| key.clone()).collect()
+        removed.into_iter().take(usize::try_from(count).unwrap_or(usize::MAX)).map(|(_, key)| key.clone()).collect()
     }
 
     /// Converts a key to a record, translating its expiry to simulation time.
@@ -410,4 +410,3 @@ mod tests {
         assert_eq!(harness.observe(), [entry("lock", KeyChange::Changed)]);
     }
 }
-//@ ignore_jitter.now current, ignore_jitter.then previous, earlier previous_keys, has_gone is_removed, gone removed

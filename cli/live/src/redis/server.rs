@@ -169,18 +169,18 @@ pub fn start_replication(replica: &RedisServer, address: SocketAddr, master: &Re
     };
     let port = address.port().to_string();
     call(&mut replica.connect()?, &["REPLICAOF", "127.0.0.1", &port])?;
-    let mut observer = replica.connect()?;
-    let mut source = master.connect()?;
+    let mut replica_connection = replica.connect()?;
+    let mut master_connection = master.connect()?;
     let deadline = Instant::now() + IO_TIMEOUT;
-    call(&mut source, &["SET", "locklab-warm", "1"])?;
-    while call(&mut observer, &["EXISTS", "locklab-warm"])? != Reply::Integer(1) {
+    call(&mut master_connection, &["SET", "locklab-warm", "1"])?;
+    while call(&mut replica_connection, &["EXISTS", "locklab-warm"])? != Reply::Integer(1) {
         if Instant::now() > deadline {
             return Err(LiveError::NotStarted { server: "redis-server", reason: "replica sync timed out".into() });
         }
         thread::sleep(Duration::from_micros(500));
     }
-    call(&mut source, &["DEL", "locklab-warm"])?;
-    call(&mut source, &["WAIT", "1", "1000"])?;
+    call(&mut master_connection, &["DEL", "locklab-warm"])?;
+    call(&mut master_connection, &["WAIT", "1", "1000"])?;
     Ok(())
 }
 
@@ -204,24 +204,23 @@ mod tests {
     fn data_survives_a_crash_only_with_aof() {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
-        for (persistence, lose, expected) in [
+        for (persistence, loses_data, expected) in [
             (Persistence::Disabled, false, Reply::Nil),
             (Persistence::AppendOnly, false, Reply::bulk("A")),
             (Persistence::AppendOnly, true, Reply::Nil),
         ] {
-            let data_dir = dir.path().join(format!("{persistence:?}-{lose}"));
+            let data_dir = dir.path().join(format!("{persistence:?}-{loses_data}"));
             let mut server = RedisServer::start(&program, data_dir, persistence, Vec::new(), None).unwrap();
             let call = |server: &RedisServer, args: &[&str]| {
                 server.connect().unwrap().call(&Command::new(args), IO_TIMEOUT).unwrap()
             };
             assert_eq!(call(&server, &["SET", "lock", "A"]), Reply::ok());
             server.crash();
-            if lose {
+            if loses_data {
                 server.delete_data().unwrap();
             }
             server.restart().unwrap();
-            assert_eq!(call(&server, &["GET", "lock"]), expected, "{persistence:?}, lost: {lose}");
+            assert_eq!(call(&server, &["GET", "lock"]), expected, "{persistence:?}, lost: {loses_data}");
         }
     }
 }
-//@ lose loses_data, start_replication.observer replica_connection, start_replication.source master_connection

@@ -7,18 +7,18 @@ use locklab_core::wire::Records;
 /// The holder and id of each record in the last snapshot.
 #[derive(Debug, Default)]
 pub struct RecordIds {
-    known: BTreeMap<String, (String, u64)>,
+    entries: BTreeMap<String, (String, u64)>,
     last_id: u64,
 }
 
 impl RecordIds {
     /// Returns the record's id. Assigns a new one if the key is new or its holder has changed.
     pub fn id(&mut self, key: &str, holder: &str) -> u64 {
-        match self.known.get(key) {
-            Some((known, id)) if known == holder => *id,
+        match self.entries.get(key) {
+            Some((previous_holder, id)) if previous_holder == holder => *id,
             _ => {
                 self.last_id += 1;
-                self.known.insert(key.to_owned(), (holder.to_owned(), self.last_id));
+                self.entries.insert(key.to_owned(), (holder.to_owned(), self.last_id));
                 self.last_id
             }
         }
@@ -26,7 +26,7 @@ impl RecordIds {
 
     /// Drops the ids of records that no longer exist.
     pub fn retain(&mut self, current: &Records) {
-        self.known.retain(|key, _| current.contains_key(key));
+        self.entries.retain(|key, _| current.contains_key(key));
     }
 }
 
@@ -45,4 +45,3 @@ mod tests {
         assert_ne!(ids.id("claims/lock", "B-1"), taken_over);
     }
 }
-//@ RecordIds.known entries, id.known previous_holder

@@ -34,12 +34,12 @@ pub struct Sqlite {
 
 impl Sqlite {
     /// Creates an empty database and opens a connection for each client.
-    pub fn start(dir: &Path, clients: usize) -> Result<Sqlite, LiveError> {
+    pub fn start(dir: &Path, client_count: usize) -> Result<Sqlite, LiveError> {
         let file = dir.join("locklab.sqlite");
         let mut server =
             Sqlite { file, connections: BTreeMap::new(), tables: Vec::new(), record_ids: RecordIds::default() };
         server.connection(None)?;
-        for client in (0..clients).filter_map(|id| u16::try_from(id).ok()) {
+        for client in (0..client_count).filter_map(|id| u16::try_from(id).ok()) {
             server.connection(Some(ClientId(client)))?;
         }
         Ok(server)
@@ -60,17 +60,17 @@ impl Sqlite {
         let connection = self.connection(None)?;
         let mut statement = connection.prepare(&format!("SELECT * FROM {table}")).map_err(sqlite_error)?;
         let names: Vec<String> = statement.column_names().map(str::to_owned).collect();
-        let mut found: Vec<BTreeMap<String, String>> = Vec::new();
+        let mut table_rows: Vec<BTreeMap<String, String>> = Vec::new();
         let mut rows = statement.query([]).map_err(sqlite_error)?;
         while let Some(row) = rows.next().map_err(sqlite_error)? {
             let texts = names.iter().enumerate().filter_map(|(index, name)| {
                 Some((name.clone(), row.get_ref(index).ok().and_then(|value| value_to_reply(value).text())?))
             });
-            found.push(texts.collect());
+            table_rows.push(texts.collect());
         }
         drop(rows);
         drop(statement);
-        for fields in found {
+        for fields in table_rows {
             let key = format!("{table}/{}", fields.get(primary).map_or("", String::as_str));
             let generation = self.record_ids.id(&key, "");
             let value = RecordValue::Fields(fields);
@@ -152,4 +152,3 @@ impl Drop for Sqlite {
 fn sqlite_error(error: rusqlite::Error) -> LiveError {
     LiveError::Internal(format!("SQLite: {error}"))
 }
-//@ clients client_count, found table_rows, texts fields

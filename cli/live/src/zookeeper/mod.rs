@@ -122,8 +122,9 @@ impl ZooKeeper {
         self.control.as_mut().expect("launch opens the control session")
     }
 
-    fn connect(&mut self, now: Time, client: Option<ClientId>, timeout: i32) -> Result<Reply, LiveError> {
-        let session = Session::open(self.address, timeout, IO_TIMEOUT).map_err(LiveError::connection(self.address))?;
+    fn connect(&mut self, now: Time, client: Option<ClientId>, timeout_ms: i32) -> Result<Reply, LiveError> {
+        let session =
+            Session::open(self.address, timeout_ms, IO_TIMEOUT).map_err(LiveError::connection(self.address))?;
         let id = session.id();
         let expiry = Some(now + session_timeout(&session));
         self.sessions.insert(id, ClientSession { client, session, expiry });
@@ -229,10 +230,10 @@ impl LiveService for ZooKeeper {
 
     fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
         let args = command.str_args().unwrap_or_default();
-        if let ["connect", timeout] = args[..]
-            && let Ok(timeout) = timeout.parse()
+        if let ["connect", timeout_ms] = args[..]
+            && let Ok(timeout_ms) = timeout_ms.parse()
         {
-            return self.connect(now, client, timeout).map(Outcome::Reply);
+            return self.connect(now, client, timeout_ms).map(Outcome::Reply);
         }
         let session_id = args.last().and_then(|last| last.strip_prefix('@')).and_then(|id| id.parse().ok());
         let args = if session_id.is_some() { &args[..args.len() - 1] } else { &args[..] };
@@ -260,7 +261,7 @@ impl LiveService for ZooKeeper {
         }
     }
 
-    fn ends_with_connection(&self, _key: &str) -> bool {
+    fn is_removed_on_disconnect(&self, _key: &str) -> bool {
         false
     }
 
@@ -307,10 +308,10 @@ impl LiveService for ZooKeeper {
         found.retain(|path, _| !self.parents.contains(path));
         self.znodes = found;
         self.owners.extend(self.znodes.iter().map(|(path, znode)| (path.clone(), znode.owner)));
-        let soon = now + POLL_INTERVAL + POLL_INTERVAL;
+        let min_expiry = now + POLL_INTERVAL + POLL_INTERVAL;
         let records = self.znodes.iter().map(|(path, znode)| {
             let expiry = self.sessions.get(&znode.owner).and_then(|entry| entry.expiry);
-            let expires_at = expiry.map(|expiry| (expiry + EXPIRY_SLACK).max(soon));
+            let expires_at = expiry.map(|expiry| (expiry + EXPIRY_SLACK).max(min_expiry));
             let value = RecordValue::Text(znode.data.clone());
             (path.clone(), Record { value, expires_at, created_by: None, generation: znode.czxid })
         });
@@ -367,7 +368,7 @@ impl RequestError {
 }
 
 fn session_timeout(session: &Session) -> Span {
-    Span::from_millis(u64::try_from(session.timeout()).unwrap_or(0))
+    Span::from_millis(u64::try_from(session.timeout_ms()).unwrap_or(0))
 }
 
 fn absolute_path(path: &str) -> String {
@@ -395,4 +396,3 @@ fn ignore_missing(error: RequestError) -> Result<Vec<String>, RequestError> {
 fn zxid_reply(czxid: u64) -> Reply {
     Reply::Integer(i64::try_from(czxid).unwrap_or(i64::MAX))
 }
-//@ refused error, soon min_expiry, timeout timeout_ms

@@ -27,7 +27,7 @@ impl ZooKeeperProgram {
         let home = env::var_os("ZOOKEEPER_HOME").map(|home| Path::new(&home).join("lib"));
         // In a class path, `*` matches every JAR in the directory.
         let home_jars = home.filter(|dir| dir.is_dir()).map(|dir| dir.join("*"));
-        let classes = home_jars.or_else(|| Some(PathBuf::from(DEBIAN_JAR)).filter(|archive| archive.is_file()));
+        let classes = home_jars.or_else(|| Some(PathBuf::from(DEBIAN_JAR)).filter(|jar| jar.is_file()));
         match (find_on_path("java"), classes) {
             (Some(java), Some(classes)) => Ok(ZooKeeperProgram { java, classes }),
             _ => Err(missing()),
@@ -37,10 +37,11 @@ impl ZooKeeperProgram {
     /// Returns the name and version, such as `ZooKeeper 3.8.0`.
     pub fn version(&self) -> String {
         let dir = self.classes.parent().unwrap_or(Path::new("/"));
-        let archives = glob::glob(&dir.join("zookeeper-[0-9]*.jar").display().to_string());
-        let names = archives.into_iter().flatten().flatten();
-        let number = names.filter_map(|path| path.file_stem()?.to_str()?.strip_prefix("zookeeper-").map(str::to_owned));
-        format!("ZooKeeper {}", number.max().unwrap_or_else(|| "(unknown version)".into()))
+        let jars = glob::glob(&dir.join("zookeeper-[0-9]*.jar").display().to_string());
+        let names = jars.into_iter().flatten().flatten();
+        let versions =
+            names.filter_map(|path| path.file_stem()?.to_str()?.strip_prefix("zookeeper-").map(str::to_owned));
+        format!("ZooKeeper {}", versions.max().unwrap_or_else(|| "(unknown version)".into()))
     }
 
     /// Java ignores the logger entry if the file does not exist.
@@ -52,7 +53,7 @@ impl ZooKeeperProgram {
     }
 
     /// Builds the command for a standalone server.
-    pub fn command(&self, configuration: &Path) -> Command {
+    pub fn command(&self, config_file: &Path) -> Command {
         let mut command = Command::new(&self.java);
         // Favor fast startup, skip fsync and write nothing to `/tmp/hsperfdata_*`.
         command.args(["-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]);
@@ -65,8 +66,7 @@ impl ZooKeeperProgram {
             .args(["-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp"])
             .arg(self.class_path())
             .arg("org.apache.zookeeper.server.quorum.QuorumPeerMain")
-            .arg(configuration);
+            .arg(config_file);
         command
     }
 }
-//@ number versions, archives jars, archive jar, configuration config_file

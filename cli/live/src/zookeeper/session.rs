@@ -32,7 +32,7 @@ pub struct Session {
     address: SocketAddr,
     id: i64,
     password: Vec<u8>,
-    timeout: i32,
+    timeout_ms: i32,
     stream: Option<TcpStream>,
     xid: i32,
     /// The paths of delete events that have not been consumed yet.
@@ -65,9 +65,9 @@ pub struct Znode {
 
 impl Session {
     /// Opens a session. The server can adjust the requested session timeout.
-    pub fn open(address: SocketAddr, timeout: i32, handshake_timeout: Duration) -> io::Result<Session> {
+    pub fn open(address: SocketAddr, timeout_ms: i32, handshake_timeout: Duration) -> io::Result<Session> {
         let password = vec![0; 16];
-        let mut session = Session { address, id: 0, password, timeout, stream: None, xid: 0, deleted: Vec::new() };
+        let mut session = Session { address, id: 0, password, timeout_ms, stream: None, xid: 0, deleted: Vec::new() };
         if !session.connect(handshake_timeout)? {
             return Err(io::Error::new(ErrorKind::ConnectionRefused, "ZooKeeper rejected the session"));
         }
@@ -79,8 +79,8 @@ impl Session {
     }
 
     /// Returns the negotiated session timeout in milliseconds.
-    pub fn timeout(&self) -> i32 {
-        self.timeout
+    pub fn timeout_ms(&self) -> i32 {
+        self.timeout_ms
     }
 
     /// Drops the connection without closing the session.
@@ -156,9 +156,9 @@ impl Session {
     }
 
     /// Sends a request, reconnecting if necessary, and returns the response body.
-    fn request(&mut self, kind: i32, body: Writer) -> Result<Vec<u8>, RequestError> {
+    fn request(&mut self, opcode: i32, body: Writer) -> Result<Vec<u8>, RequestError> {
         if self.stream.is_some() {
-            match self.exchange(kind, &body) {
+            match self.exchange(opcode, &body) {
                 // The server closes the connection of an expired session. Reconnecting reveals whether it expired.
                 Err(RequestError::Io(_)) => self.stream = None,
                 result => return result,
@@ -167,19 +167,19 @@ impl Session {
         if !self.connect(IO_TIMEOUT)? {
             return Err(RequestError::SessionExpired);
         }
-        self.exchange(kind, &body)
+        self.exchange(opcode, &body)
     }
 
-    fn exchange(&mut self, kind: i32, body: &Writer) -> Result<Vec<u8>, RequestError> {
+    fn exchange(&mut self, opcode: i32, body: &Writer) -> Result<Vec<u8>, RequestError> {
         let closed = || io::Error::from(ErrorKind::NotConnected);
-        let xid = if kind == PING {
+        let xid = if opcode == PING {
             PING_XID
         } else {
             self.xid += 1;
             self.xid
         };
         let stream = self.stream.as_mut().ok_or_else(closed)?;
-        stream.write_all(&Writer::default().int(xid).int(kind).append(body).frame())?;
+        stream.write_all(&Writer::default().int(xid).int(opcode).append(body).frame())?;
         loop {
             let stream = self.stream.as_mut().ok_or_else(closed)?;
             let message = receive(stream)?;
@@ -220,15 +220,15 @@ impl Session {
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(handshake_timeout))?;
         let (version, last_zxid) = (0, 0);
-        let hello = Writer::default().int(version).long(last_zxid).int(self.timeout).long(self.id);
-        stream.write_all(&hello.buffer(&self.password).bool(false).frame())?;
+        let handshake = Writer::default().int(version).long(last_zxid).int(self.timeout_ms).long(self.id);
+        stream.write_all(&handshake.buffer(&self.password).bool(false).frame())?;
         let response = receive(&mut stream)?;
         let mut response = Reader::new(&response);
-        let (_version, timeout, id) = (response.int()?, response.int()?, response.long()?);
-        if id == 0 || timeout <= 0 {
+        let (_version, timeout_ms, id) = (response.int()?, response.int()?, response.long()?);
+        if id == 0 || timeout_ms <= 0 {
             return Ok(false);
         }
-        (self.timeout, self.id, self.password) = (timeout, id, response.buffer()?.to_vec());
+        (self.timeout_ms, self.id, self.password) = (timeout_ms, id, response.buffer()?.to_vec());
         stream.set_read_timeout(Some(IO_TIMEOUT))?;
         self.stream = Some(stream);
         Ok(true)
@@ -244,8 +244,8 @@ impl From<io::Error> for RequestError {
 /// Parses a `Stat` structure.
 fn read_znode(data: String, stat: &mut Reader<'_>) -> io::Result<Znode> {
     let czxid = u64::try_from(stat.long()?).unwrap_or(0);
-    let (_mzxid, _created, _modified) = (stat.long()?, stat.long()?, stat.long()?);
-    let (_version, _children, _acl) = (stat.int()?, stat.int()?, stat.int()?);
+    let (_mzxid, _ctime, _mtime) = (stat.long()?, stat.long()?, stat.long()?);
+    let (_version, _cversion, _aversion) = (stat.int()?, stat.int()?, stat.int()?);
     Ok(Znode { data, czxid, owner: stat.long()? })
 }
 
@@ -258,4 +258,3 @@ fn receive(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
     stream.read_exact(&mut message)?;
     Ok(message)
 }
-//@ timeout timeout_ms, request.kind opcode, exchange.kind opcode, hello handshake, _created _ctime, _modified _mtime, _children _cversion, _acl _aversion

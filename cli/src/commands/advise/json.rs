@@ -38,7 +38,7 @@ fn evidence_json(evidence: &Evidence) -> Value {
         "against": evidence.cell.failure_mode.name(),
         "answer": evidence.result.verdict.name(),
         "runs": evidence.result.runs,
-        "broken": evidence.result.broken,
+        "broken": evidence.result.corrupted,
         "unavailable": evidence.result.unavailable,
         "overlapped": evidence.result.overlapped,
         "passes": evidence.passes(),

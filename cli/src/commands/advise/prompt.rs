@@ -14,7 +14,7 @@ use crate::output::terminal::BOLD;
 pub fn situation(args: &AdviseArgs, language: Language) -> Result<Situation, CliError> {
     let prompter = Prompter { language };
     // In a script that supplies all other options, `--work` defaults to unknown.
-    let asks_work = args.is_incomplete() || io::stdin().is_terminal();
+    let prompts_for_work = args.is_incomplete() || io::stdin().is_terminal();
     let task = match args.task {
         Some(task) => task,
         None => prompter.choose(Task::prompt(), "--task", Task::ALL, Task::name, Task::title)?,
@@ -29,7 +29,7 @@ pub fn situation(args: &AdviseArgs, language: Language) -> Result<Situation, Cli
     };
     let work = match args.work {
         Some(work) => work,
-        None if asks_work => prompter.work()?,
+        None if prompts_for_work => prompter.work()?,
         None => WorkDuration::Unknown,
     };
     let servers = match args.servers.as_slice() {
@@ -174,4 +174,3 @@ mod tests {
         assert_eq!((pick("0", Task::ALL, Task::name), pick("6", Task::ALL, Task::name)), (None, None));
     }
 }
-//@ asks_work prompts_for_work

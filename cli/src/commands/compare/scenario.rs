@@ -38,8 +38,8 @@ pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language:
         }
     }
     let first = runs.first().expect("a scenario has at least one lock");
-    let settings = overrides.iter().map(|Override { key, value }| format!("{key}={value}"));
-    let name = Text::list([first.scenario.clone()].into_iter().chain(settings));
+    let assignments = overrides.iter().map(|Override { key, value }| format!("{key}={value}"));
+    let name = Text::list([first.scenario.clone()].into_iter().chain(assignments));
     let heading = tr!("{title} ({name})", "{title}（{name}）", title = first.title, name);
     Ok(match format {
         CompareFormat::Text => render_text(&heading, &runs, language),
@@ -140,4 +140,3 @@ fn skip_reason(run: &RunResult) -> Option<&Text> {
         Outcome::Checked(_) => None,
     }
 }
-//@ settings assignments

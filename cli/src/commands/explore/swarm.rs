@@ -57,7 +57,7 @@ fn render(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64, langu
     let (style, mut headline) = if shrunk.is_empty() {
         (WARNING, tr!("Unknown: no violations in {runs} random runs", "无法判定：{runs} 次随机运行中未发现违例", runs))
     } else {
-        let names = Text::join_clauses(shrunk.iter().map(|(_, example)| example.property.violation()));
+        let names = Text::join_clauses(shrunk.iter().map(|(_, counterexample)| counterexample.property.violation()));
         (ERROR, tr!("Violations in {runs} random runs: {names}", "{runs} 次随机运行中发现违例：{names}", runs, names))
     };
     if let Some(reason) = report.stopped {
@@ -67,9 +67,9 @@ fn render(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64, langu
     styled(&mut doc, style, &headline);
     doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
     let seed = seed.to_string();
-    for (run, example) in shrunk {
+    for (run, counterexample) in shrunk {
         doc.line("");
-        doc.line(shrink::render(example, language).trim_end());
+        doc.line(shrink::render(counterexample, language).trim_end());
         styled(
             &mut doc,
             DIM,
@@ -80,9 +80,9 @@ fn render(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64, langu
 }
 
 fn json_entry(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)]) -> Value {
-    let counterexamples = shrunk.iter().map(|(run, example)| {
-        let code = example.result.replay_code();
-        json!({ "property": example.property, "run": run, "scenario": example.scenario, "replay_code": code })
+    let counterexamples = shrunk.iter().map(|(run, counterexample)| {
+        let code = counterexample.result.replay_code();
+        json!({ "property": counterexample.property, "run": run, "scenario": counterexample.scenario, "replay_code": code })
     });
     let mut entry = json!({
         "lock": report.lock,
@@ -95,4 +95,3 @@ fn json_entry(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)]) -> Value {
     }
     entry
 }
-//@ example counterexample

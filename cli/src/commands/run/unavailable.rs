@@ -80,8 +80,8 @@ mod tests {
         for (run, text) in [("a", "no Redis"), ("b", "no etcd"), ("c", "no Redis"), ("d", "no Redis")] {
             errors.record(run.to_owned(), server_error(text)).expect("server errors are recorded");
         }
-        let Some(CliError::Multiple(failures)) = errors.into_error(0) else { panic!("expected two errors") };
-        let messages: Vec<&str> = failures
+        let Some(CliError::Multiple(merged)) = errors.into_error(0) else { panic!("expected two errors") };
+        let messages: Vec<&str> = merged
             .iter()
             .map(|error| match error {
                 CliError::Server { message, .. } => message.english(),
@@ -110,4 +110,3 @@ mod tests {
         assert!(ServerErrors::default().into_error(0).is_none());
     }
 }
-//@ failures merged

@@ -33,15 +33,15 @@ pub(super) fn render(report: &CompareReport, language: Language) -> String {
         against: cell.against.name(),
         answer: cell.result.verdict.name(),
         runs: cell.result.runs,
-        broken: cell.result.broken,
+        broken: cell.result.corrupted,
         unavailable: cell.result.unavailable,
         overlapped: cell.result.overlapped,
         completed: cell.result.completed,
         longest_wait_ms: cell.result.longest_wait.as_millis(),
-        safe_up_to_ms: cell.result.threshold.map(|threshold| threshold.held.as_millis()),
+        safe_up_to_ms: cell.result.threshold.map(|threshold| threshold.safe.as_millis()),
         reason: match &cell.result.verdict {
             CellVerdict::NotApplicable { reason } => Some(reason.message().localize(language)),
-            CellVerdict::Held | CellVerdict::Broken | CellVerdict::Unavailable | CellVerdict::Unknown => None,
+            CellVerdict::Safe | CellVerdict::Corrupted | CellVerdict::Unavailable | CellVerdict::Unknown => None,
         },
         replay_code: cell.replay_code.as_deref(),
     }))

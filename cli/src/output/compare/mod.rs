@@ -121,7 +121,7 @@ impl View<'_> {
         table.push(messages::fault_heading().localize(self.language), headings);
         self.push_rows(
             &mut table,
-            |verdict, word| if *verdict == CellVerdict::Broken { format!("**{word}**") } else { word },
+            |verdict, label| if *verdict == CellVerdict::Corrupted { format!("**{label}**") } else { label },
         );
         let mut blocks: Vec<String> = table.split(MARKDOWN_WIDTH).iter().map(Table::markdown).collect();
         let notes = messages::stopped(self.report).into_iter().chain(self.notes());
@@ -129,4 +129,3 @@ impl View<'_> {
         blocks.join("\n")
     }
 }
-//@ word label

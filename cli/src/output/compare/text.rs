@@ -57,7 +57,7 @@ fn write_table(document: &mut Document, view: &View) {
     let bold = |text: &str| format!("{BOLD}{text}{BOLD:#}");
     table.push(bold(document.localize(&messages::fault_heading())), headings.iter().map(|(name, _)| bold(name)));
     table.push("", headings.iter().map(|(_, detail)| *detail));
-    view.push_rows(&mut table, |verdict, word| styled(verdict, &word));
+    view.push_rows(&mut table, |verdict, label| styled(verdict, &label));
     for block in table.split(terminal::width()) {
         document.line(&block.text());
     }
@@ -77,11 +77,10 @@ fn write_cell(document: &mut Document, row: &CompareRow, cell: &CompareCell) {
 
 fn styled(verdict: &CellVerdict, text: &str) -> String {
     let style: Style = match verdict {
-        CellVerdict::Held => SUCCESS,
-        CellVerdict::Broken => ERROR,
+        CellVerdict::Safe => SUCCESS,
+        CellVerdict::Corrupted => ERROR,
         CellVerdict::Unavailable => WARNING,
         CellVerdict::NotApplicable { .. } | CellVerdict::Unknown => DIM,
     };
     format!("{style}{text}{style:#}")
 }
-//@ word label

@@ -62,9 +62,9 @@ fn unknown_key_gets_a_suggestion() {
 
 #[test]
 fn invalid_durations_are_rejected() {
-    for number in ["0s", "-3s", "1e30s", "1000000000000000000000000000000s", "10"] {
-        let result = run_edited("ttl  = \"10s\"", &format!("ttl  = \"{number}\""));
-        assert_eq!(result.code, Some(2), "{number}: {}", result.stdout);
+    for duration in ["0s", "-3s", "1e30s", "1000000000000000000000000000000s", "10"] {
+        let result = run_edited("ttl  = \"10s\"", &format!("ttl  = \"{duration}\""));
+        assert_eq!(result.code, Some(2), "{duration}: {}", result.stdout);
         assert!(result.stderr.contains(" --> -:"), "{}", result.stderr);
         assert!(result.stderr.contains("= allowed: "), "{}", result.stderr);
     }
@@ -286,9 +286,9 @@ fn unwritable_stdout_is_reported() {
     for (language, prefix) in [("en", "error: cannot write to stdout: "), ("zh", "错误：无法写入 stdout：")] {
         let full = fs::OpenOptions::new().write(true).open("/dev/full").unwrap();
         let output = command(&["list", "--lang", language]).stdout(full).output().unwrap();
-        let result = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{result}");
-        assert!(result.starts_with(prefix), "{result}");
+        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert_eq!(output.status.code(), Some(2), "{stderr}");
+        assert!(stderr.starts_with(prefix), "{stderr}");
     }
 }
 
@@ -386,14 +386,14 @@ fn invalid_advise_option_lists_allowed_values() {
 
 #[test]
 fn unsupported_output_extension_is_rejected() {
-    for (args, known) in [
+    for (args, supported) in [
         (&["explore", GC_PAUSE, "-o", "x.svg"][..], "text, json"),
         (&["compare", "--locks", "none", "--against", "pause", "-o", "x.svg"], "text, html, json, csv, md"),
         (&["run", GC_PAUSE, "--lock", "none", "-o", "x.csv"], "text, json, junit, svg, html, history"),
     ] {
         let result = locklab(args);
         assert_eq!(result.code, Some(2), "{}", result.stderr);
-        assert!(result.stderr.contains(&format!("hint: supported formats: {known}; ")), "{}", result.stderr);
+        assert!(result.stderr.contains(&format!("hint: supported formats: {supported}; ")), "{}", result.stderr);
     }
 }
 
@@ -465,4 +465,3 @@ fn usage_errors_are_translated() {
         "#]],
     );
 }
-//@ unwritable_stdout_is_reported.result stderr, number duration, known supported

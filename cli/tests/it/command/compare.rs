@@ -31,8 +31,8 @@ fn small_comparisons_include_details_and_replay_codes() {
 fn all_formats_agree() {
     let document: Value = serde_json::from_str(&compare("json")).expect("it is JSON");
     let rows = document["rows"].as_array().expect("rows");
-    let answers: Vec<&str> = rows.iter().filter_map(|row| row["cells"][0]["answer"].as_str()).collect();
-    assert_eq!(answers, ["broken", "held"]);
+    let verdicts: Vec<&str> = rows.iter().filter_map(|row| row["cells"][0]["answer"].as_str()).collect();
+    assert_eq!(verdicts, ["broken", "held"]);
     let threshold = |row: usize| &rows[row]["cells"][0]["threshold"];
     let micros = |name: &str| threshold(0)[name].as_u64().expect("a duration");
     assert!(0 < micros("held_micros") && micros("held_micros") < micros("broken_micros"), "{}", threshold(0));
@@ -41,8 +41,8 @@ fn all_formats_agree() {
     let csv = compare("csv");
     let mut lines = csv.lines();
     let columns = lines.next().expect("headings").split(',').count();
-    for (line, answer) in lines.zip(&answers) {
-        assert_eq!((line.split(',').count(), line.split(',').nth(4)), (columns, Some(*answer)), "{line}");
+    for (line, verdict) in lines.zip(&verdicts) {
+        assert_eq!((line.split(',').count(), line.split(',').nth(4)), (columns, Some(*verdict)), "{line}");
     }
 
     let markdown = compare("md");
@@ -119,12 +119,12 @@ fn flags_and_prompts_give_the_same_advice() {
 fn end_of_input_names_the_missing_option() {
     let output = locklab_with(&["advise", "--stakes", "harm", "--lang", "en"], &[], b"update\n");
     assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""));
-    let end = output.stderr.find("error: ").expect("an error");
+    let error_start = output.stderr.find("error: ").expect("an error");
     expect![[r#"
         error: unexpected end of input: no value for --check
         hint: possible values for --check: nothing, condition, token
     "#]]
-    .assert_eq(&output.stderr[end..]);
+    .assert_eq(&output.stderr[error_start..]);
     assert_eq!(locklab(&["advise", "--task", "updtae"]).code, Some(2));
 }
 
@@ -153,4 +153,3 @@ fn overrides_apply_to_a_scenario_comparison() {
     let matrix = locklab(&["compare", "--set", "ttl=30s", "--lang", "en"]);
     assert_eq!(matrix.code, Some(2));
 }
-//@ all_formats_agree.answers verdicts, all_formats_agree.answer verdict, end error_start

@@ -41,9 +41,9 @@ fn second_parameter_gives_one_row_per_value() {
     let rows = document["rows"].as_array().expect("rows");
     let thresholds: Vec<(u64, u64)> = rows
         .iter()
-        .map(|line| {
-            let interval = &line["properties"][0]["intervals"][0];
-            (line["against"]["value"].as_u64().unwrap_or(0), interval["to"].as_u64().unwrap_or(0))
+        .map(|row| {
+            let interval = &row["properties"][0]["intervals"][0];
+            (row["against"]["value"].as_u64().unwrap_or(0), interval["to"].as_u64().unwrap_or(0))
         })
         .collect();
     // A longer TTL raises the threshold by the same amount, up to the end of the range.
@@ -52,8 +52,8 @@ fn second_parameter_gives_one_row_per_value() {
 
 #[test]
 fn svg_extension_selects_the_chart() {
-    let folder = tempfile::tempdir().expect("temporary directory");
-    let file = folder.path().join("envelope.svg");
+    let dir = tempfile::tempdir().expect("temporary directory");
+    let file = dir.path().join("envelope.svg");
     let output = envelope(&["-o", &file.display().to_string()]);
     assert_eq!((output.code, output.stdout.as_str()), (Some(0), ""), "{}", output.stderr);
     let svg = std::fs::read_to_string(file).expect("readable file");
@@ -88,4 +88,3 @@ fn time_limit_gives_unknown_intervals() {
     assert!(output.stdout.contains("no-overrun: unknown from 7.9s to 8.1s"), "{}", output.stdout);
     assert!(output.stdout.contains("\nChecked 0 points"), "{}", output.stdout);
 }
-//@ second_parameter_gives_one_row_per_value.line row, folder dir

@@ -24,9 +24,9 @@ fn counterexample_is_reproduced_by_its_replay_code_and_its_faults() {
     assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(0), ""));
     assert!(replayed.stdout.contains("concurrent holders [mutual-exclusion]"), "{}", replayed.stdout);
     let faults = output.stdout.lines().find_map(|line| line.trim().strip_prefix("fault = ")).expect("the faults");
-    let again =
+    let rerun =
         locklab(&[&["run", GC_PAUSE, "--lock", "token-lua", "--set", &format!("fault={faults}")][..], &SMALL].concat());
-    assert!(again.stdout.contains("concurrent holders [mutual-exclusion]"), "{}", again.stdout);
+    assert!(rerun.stdout.contains("concurrent holders [mutual-exclusion]"), "{}", rerun.stdout);
 }
 
 #[test]
@@ -92,9 +92,9 @@ fn duplicate_properties_are_merged_and_duplicate_faults_rejected() {
 fn compares_the_violations_of_several_locks() {
     let heading = "\nViolations by lock\n";
     let output = explore(&["--lock", "get-then-del", "--lock", "token-lua"]);
-    let (_, end) = output.stdout.split_once(heading).expect("a comparison of the locks");
-    assert!(end.contains("  all locks: ") && !end.contains("only token-lua"), "{end}");
-    assert!(end.contains("  only get-then-del: foreign release"), "{end}");
+    let (_, comparison) = output.stdout.split_once(heading).expect("a comparison of the locks");
+    assert!(comparison.contains("  all locks: ") && !comparison.contains("only token-lua"), "{comparison}");
+    assert!(comparison.contains("  only get-then-del: foreign release"), "{comparison}");
     assert!(!explore(&["--lock", "token-lua"]).stdout.contains(heading));
 }
 
@@ -124,10 +124,10 @@ fn interrupted_search_reports_partial_results() {
     std::thread::sleep(std::time::Duration::from_secs(2));
     kill_process(Pid::from_child(&child), Signal::INT).expect("a running process");
     let output = child.wait_with_output().expect("locklab ends");
-    let out = String::from_utf8(output.stdout).expect("UTF-8 output");
-    assert_eq!(output.status.code(), Some(1), "{out}");
-    assert!(out.starts_with("Unknown: interrupted"), "{out}");
-    assert!(out.contains("Unknown:   no-stale-write"), "{out}");
+    let stdout = String::from_utf8(output.stdout).expect("UTF-8 output");
+    assert_eq!(output.status.code(), Some(1), "{stdout}");
+    assert!(stdout.starts_with("Unknown: interrupted"), "{stdout}");
+    assert!(stdout.contains("Unknown:   no-stale-write"), "{stdout}");
 }
 
 /// A custom lock that releases with a non-atomic GET and DEL.
@@ -180,4 +180,3 @@ fn searches_a_custom_lock_definition() {
     assert_eq!(fixed.code, Some(0), "{}{}", fixed.stdout, fixed.stderr);
     assert!(fixed.stdout.starts_with("No violations"), "{}", fixed.stdout);
 }
-//@ end comparison, again rerun, out stdout

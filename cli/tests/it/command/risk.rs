@@ -7,10 +7,10 @@ const MODEL: &str = "title = \"a test\"\nsource = \"synthetic\"\n[pause]\nper_mi
                      percentiles = { p50 = \"1s\", p90 = \"9s\", max = \"20s\" }\n[load]\nacquisitions_per_second = 2\n";
 
 fn with_model(model: &str, extra: &[&str]) -> super::CommandOutput {
-    let folder = tempfile::tempdir().expect("temporary directory");
-    let file = folder.path().join("model.toml");
+    let dir = tempfile::tempdir().expect("temporary directory");
+    let file = dir.path().join("model.toml");
     std::fs::write(&file, model).expect("writable file");
-    std::fs::write(folder.path().join("gc.log"), "GC(1) Pause Full 12000.5ms\nGC(2) Pause Young 8ms\n")
+    std::fs::write(dir.path().join("gc.log"), "GC(1) Pause Full 12000.5ms\nGC(2) Pause Young 8ms\n")
         .expect("writable file");
     let model = file.display().to_string();
     locklab(&[&["risk", GC_PAUSE, "--set", "retry=2s", "--runs", "1000", "--model", &model][..], extra].concat())
@@ -78,4 +78,3 @@ fn rejects_invalid_models() {
     assert_eq!(output.code, Some(2));
     assert!(output.stderr.contains("文件或目录不存在"), "{}", output.stderr);
 }
-//@ folder dir

@@ -13,24 +13,27 @@ struct TestJob {
     arguments: Vec<String>,
     /// The expected exit code without sharding.
     code: i32,
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
 }
 
 impl TestJob {
     fn new(arguments: &[&str], code: i32) -> TestJob {
-        let folder = tempfile::tempdir().expect("temporary directory");
-        TestJob { arguments: arguments.iter().map(ToString::to_string).collect(), code, folder }
+        let dir = tempfile::tempdir().expect("temporary directory");
+        TestJob { arguments: arguments.iter().map(ToString::to_string).collect(), code, dir }
     }
 
     /// A small search that is split early enough to be sharded.
     fn explore() -> TestJob {
-        let lease = ["--set", "ttl=1s", "--set", "A.work=300ms", "--set", "B.work=200ms"];
-        TestJob::new(&[&["explore", GC_PAUSE, "--lock", "token-lua", "--split-after", "300"][..], &lease].concat(), 1)
+        let short_lease = ["--set", "ttl=1s", "--set", "A.work=300ms", "--set", "B.work=200ms"];
+        TestJob::new(
+            &[&["explore", GC_PAUSE, "--lock", "token-lua", "--split-after", "300"][..], &short_lease].concat(),
+            1,
+        )
     }
 
     fn risk() -> TestJob {
         let job = TestJob::new(&["risk", GC_PAUSE, "--set", "retry=2s", "--runs", "1003"], 0);
-        let model = job.folder.path().join("model.toml");
+        let model = job.dir.path().join("model.toml");
         std::fs::write(&model, MODEL).expect("writable file");
         let extra = ["--property", "no-stale-write", "--model", &model.display().to_string()].map(str::to_owned);
         TestJob { arguments: [job.arguments, extra.to_vec()].concat(), ..job }
@@ -77,7 +80,7 @@ impl TestJob {
     }
 
     fn file(&self, name: &str) -> String {
-        self.folder.path().join(name).display().to_string()
+        self.dir.path().join(name).display().to_string()
     }
 }
 
@@ -143,21 +146,21 @@ fn merged_compare_shards_match_the_unsharded_output() {
 #[test]
 fn killed_shard_is_reported_and_can_be_rerun() {
     for job in [TestJob::explore(), TestJob::risk(), TestJob::compare()] {
-        let folder = job.folder.path().join("shards");
+        let dir = job.dir.path().join("shards");
         let shard = |index: u32| {
-            let program = Path::new(env!("CARGO_BIN_EXE_locklab")).parent().expect("a parent directory");
-            let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
+            let bin_dir = Path::new(env!("CARGO_BIN_EXE_locklab")).parent().expect("a parent directory");
+            let path = format!("{}:{}", bin_dir.display(), std::env::var("PATH").unwrap_or_default());
             let mut slurm = std::process::Command::new("sh");
-            slurm.arg("docs/deploy/slurm.sh").arg(&folder).args(&job.arguments);
+            slurm.arg("docs/deploy/slurm.sh").arg(&dir).args(&job.arguments);
             slurm.current_dir(workspace()).env("PATH", path).env("SHARDS", "3");
             slurm.env("SLURM_ARRAY_TASK_ID", index.to_string());
             slurm
         };
-        let mut all: Vec<_> = (1..=3).map(|index| shard(index).spawn().expect("locklab starts")).collect();
-        all[1].kill().expect("a running process");
-        let codes: Vec<_> = all.iter_mut().map(|shard| shard.wait().expect("an exit status").code()).collect();
+        let mut children: Vec<_> = (1..=3).map(|index| shard(index).spawn().expect("locklab starts")).collect();
+        children[1].kill().expect("a running process");
+        let codes: Vec<_> = children.iter_mut().map(|shard| shard.wait().expect("an exit status").code()).collect();
         assert_eq!(codes, [Some(0), None, Some(0)]);
-        let file = |index: u32| -> PathBuf { folder.join(format!("{index}.json")) };
+        let file = |index: u32| -> PathBuf { dir.join(format!("{index}.json")) };
         let name = |index: u32| file(index).display().to_string();
         let incomplete = merge(&[], &[name(1), name(3)]);
         assert_eq!(incomplete.code, Some(2), "{}", incomplete.stdout);
@@ -225,21 +228,21 @@ fn rejects_invalid_shard_numbers_and_formats() {
 fn interrupted_commands_report_partial_results() {
     use rustix::process::{Pid, Signal, kill_process};
     let risk = TestJob::risk();
-    let mut sample: Vec<&str> = risk.arguments.iter().map(String::as_str).collect();
-    let runs = sample.iter().position(|argument| *argument == "1003").expect("the --runs value");
-    sample[runs] = "10000000000";
+    let mut risk_args: Vec<&str> = risk.arguments.iter().map(String::as_str).collect();
+    let runs = risk_args.iter().position(|argument| *argument == "1003").expect("the --runs value");
+    risk_args[runs] = "10000000000";
     let swarm = ["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write", "--swarm", "1000000000"];
     let envelope = ["envelope", "redlock/uncontended", "--vary", "pause", "--faults", "pause=2,crash=1"];
-    let many = TestJob::slow_shrink();
-    let shrink = ["shrink", &*many.arguments[1]];
-    let long: [(&[&str], &str); 5] = [
+    let shrink_job = TestJob::slow_shrink();
+    let shrink = ["shrink", &*shrink_job.arguments[1]];
+    let cases: [(&[&str], &str); 5] = [
         (&shrink, "a smaller counterexample may exist"),
-        (&sample, "Incomplete (interrupted): 10,000,000,000 runs were requested"),
+        (&risk_args, "Incomplete (interrupted): 10,000,000,000 runs were requested"),
         (&swarm, "random runs (interrupted)"),
         (&envelope, "Incomplete (interrupted): some points"),
         (&["compare", "--all"], "cells were skipped"),
     ];
-    let children = long.map(|(arguments, message)| {
+    let children = cases.map(|(arguments, message)| {
         let child = command(arguments).stdout(std::process::Stdio::piped()).spawn().expect("locklab starts");
         (child, message)
     });
@@ -250,9 +253,8 @@ fn interrupted_commands_report_partial_results() {
     }
     for (child, message) in children {
         let output = child.wait_with_output().expect("locklab ends");
-        let out = String::from_utf8(output.stdout).expect("UTF-8 output");
-        assert_eq!(output.status.code(), Some(1), "{out}");
-        assert!(out.contains(message), "{out}");
+        let stdout = String::from_utf8(output.stdout).expect("UTF-8 output");
+        assert_eq!(output.status.code(), Some(1), "{stdout}");
+        assert!(stdout.contains(message), "{stdout}");
     }
 }
-//@ folder dir, program bin_dir, all children, many shrink_job, sample risk_args, long cases, out stdout, lease short_lease

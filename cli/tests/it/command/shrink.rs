@@ -22,14 +22,14 @@ fn shrinking_reaches_the_threshold_and_is_idempotent() {
 
 #[test]
 fn shrinks_a_history_only_if_its_scenario_is_built_in() {
-    let folder = tempfile::tempdir().expect("temporary directory");
-    let file = folder.path().join("run.jsonl").display().to_string();
+    let dir = tempfile::tempdir().expect("temporary directory");
+    let file = dir.path().join("run.jsonl").display().to_string();
     let written = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "history", "-o", &file]);
     assert_eq!(written.code, Some(0), "{}", written.stderr);
     let output = locklab(&["shrink", &file, "--property", "no-overrun"]);
     assert!(output.code == Some(0) && is_minimal(&output), "{}{}", output.stdout, output.stderr);
     let text = std::fs::read_to_string(&file).expect("readable file");
-    let renamed = folder.path().join("run.txt").display().to_string();
+    let renamed = dir.path().join("run.txt").display().to_string();
     std::fs::write(&renamed, &text).expect("writable file");
     assert_eq!(
         locklab(&["shrink", &renamed, "--property", "no-overrun"]).stdout,
@@ -48,8 +48,8 @@ fn shrinks_a_history_only_if_its_scenario_is_built_in() {
 
 #[test]
 fn writes_a_scenario_that_passes() {
-    let folder = tempfile::tempdir().expect("temporary directory");
-    let file = folder.path().join("small.toml").display().to_string();
+    let dir = tempfile::tempdir().expect("temporary directory");
+    let file = dir.path().join("small.toml").display().to_string();
     let output = locklab(&["shrink", GC_PAUSE, "--property", "no-stale-write", "-o", &file]);
     assert_eq!((output.code, output.stdout.as_str()), (Some(0), ""), "{}", output.stderr);
     // The generated expectation lists all of the run's violations, so the run passes.
@@ -63,8 +63,8 @@ fn writes_a_scenario_that_passes() {
 fn order_dependent_violations_are_left_out_of_the_expectation() {
     let found =
         locklab(&["explore", "redlock/small-clock-jump", "--faults", "clock-step=1", "--property", "no-overrun"]);
-    let folder = tempfile::tempdir().expect("temporary directory");
-    let file = folder.path().join("small.toml").display().to_string();
+    let dir = tempfile::tempdir().expect("temporary directory");
+    let file = dir.path().join("small.toml").display().to_string();
     let code = replay_code(&found);
     let output = locklab(&["shrink", &code, "--property", "no-overrun", "-o", &file]);
     assert!(output.code == Some(0) && output.stderr.contains("cannot express the event order"), "{}", output.stderr);
@@ -104,4 +104,3 @@ fn swarm_is_deterministic_and_shrinks_its_counterexamples() {
         inconclusive.stdout
     );
 }
-//@ folder dir

@@ -6,7 +6,7 @@ use crate::explore::Bound;
 use crate::explore::envelope::{Axis, Outcome};
 use crate::i18n::{Language, Text};
 use crate::tr;
-use crate::view::chart::{Strip, StripChart, StripSegment, Tone, Unit};
+use crate::view::chart::{SegmentVerdict, Strip, StripChart, StripSegment, Unit};
 
 impl AxisValue {
     /// Formats the parameter and its value, such as "ttl 10s".
@@ -23,10 +23,10 @@ impl EnvelopeReport {
             let segments = result.intervals.iter().map(|interval| StripSegment {
                 from: interval.from,
                 to: interval.to,
-                tone: match interval.outcome {
-                    Outcome::Holds => Tone::Holds,
-                    Outcome::Violated => Tone::Violated,
-                    Outcome::Unknown => Tone::Unknown,
+                verdict: match interval.outcome {
+                    Outcome::Holds => SegmentVerdict::Holds,
+                    Outcome::Violated => SegmentVerdict::Violated,
+                    Outcome::Unknown => SegmentVerdict::Unknown,
                 },
             });
             Strip::new(

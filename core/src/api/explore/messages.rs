@@ -14,7 +14,8 @@ impl ExploreReport {
             (SearchVerdict::Holds, _) => return tr!("{title} within the search bounds", "搜索范围内{title}", title),
             (SearchVerdict::Violated, _) => {
                 let is_corrupted = self.conclusion == RunVerdict::DataCorrupted;
-                let causes = self.counterexamples().filter(|(_, example)| example.corrupts_data == is_corrupted);
+                let causes =
+                    self.counterexamples().filter(|(_, counterexample)| counterexample.corrupts_data == is_corrupted);
                 Text::join_clauses(causes.map(|(property, _)| property.violation()))
             }
             (SearchVerdict::Unknown, Some(reason)) => {
@@ -94,4 +95,3 @@ pub(super) fn ignored_override(key: &str) -> Error {
         "要查找最长的安全暂停时长，请使用 locklab envelope --vary pause"
     ))
 }
-//@ example counterexample

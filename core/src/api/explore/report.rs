@@ -121,7 +121,7 @@ impl ExploreReport {
 ///
 /// A harmless counterexample says nothing about other runs, so "data safe" requires a verdict on every data property.
 fn effect_on_data(results: &[PropertyResult], guard: Guard) -> RunVerdict {
-    if results.iter().flat_map(|result| &result.counterexample).any(|example| example.corrupts_data) {
+    if results.iter().flat_map(|result| &result.counterexample).any(|counterexample| counterexample.corrupts_data) {
         return RunVerdict::DataCorrupted;
     }
     let data_verdict = |property| match results.iter().find(|result| result.property == property) {
@@ -133,4 +133,3 @@ fn effect_on_data(results: &[PropertyResult], guard: Guard) -> RunVerdict {
     let is_safe = Property::DATA.into_iter().map(data_verdict).max() == Some(SearchVerdict::Holds);
     if is_safe { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
 }
-//@ example counterexample

@@ -54,8 +54,8 @@ impl ExploreRequest {
     /// # Errors
     /// Fails if there is such an override.
     pub fn reject_fault_overrides(&self) -> Result<(), Error> {
-        match self.spec.overrides.iter().find(|change| change.key.starts_with("fault.")) {
-            Some(change) => Err(messages::ignored_override(&change.key)),
+        match self.spec.overrides.iter().find(|setting| setting.key.starts_with("fault.")) {
+            Some(setting) => Err(messages::ignored_override(&setting.key)),
             None => Ok(()),
         }
     }
@@ -66,4 +66,3 @@ impl ExploreRequest {
         Ok((budget, properties::select(&self.properties, &Property::ALL)))
     }
 }
-//@ change setting

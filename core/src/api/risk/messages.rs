@@ -12,7 +12,7 @@ impl RiskReport {
     pub fn chart(&self, risk: &PropertyRisk, language: Language) -> Curve {
         let points = risk.ttl.iter().map(|&TtlPoint { micros, acquisition: estimate }| CurvePoint {
             at: micros,
-            height: estimate.probability.filter(|_| !estimate.is_imprecise()).map(log10_thousandths),
+            estimate: estimate.probability.filter(|_| !estimate.is_imprecise()).map(log10_thousandths),
             low: (estimate.low > 0.0).then(|| log10_thousandths(estimate.low)),
             high: log10_thousandths(estimate.upper_bound()),
             label: estimate.short_label(),

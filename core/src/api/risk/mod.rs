@@ -91,8 +91,8 @@ impl RiskJob {
         let main = sampler(&loaded).map_err(|error| Error::new(error.reason))?;
         // Skips TTLs that the lock does not support, such as fractions of a second.
         let with_ttl = |ttl: Span| {
-            let change = Override { key: "lock.ttl".into(), value: ttl.to_string() };
-            Some((ttl, sampler(&loaded.with_overrides([change], &lock).ok()?).ok()?))
+            let ttl_override = Override { key: "lock.ttl".into(), value: ttl.to_string() };
+            Some((ttl, sampler(&loaded.with_overrides([ttl_override], &lock).ok()?).ok()?))
         };
         let ttl = loaded.scenario.lock.ttl.0;
         let other_ttls = [ttl / 4, ttl / 2, ttl * 2, ttl * 4].into_iter().map(Span).filter_map(with_ttl).collect();
@@ -191,4 +191,3 @@ impl Job for RiskJob {
         Some((0..self.stage_count()).map(|stage| self.stage_runs(stage)).map(|runs| runs.end - runs.start).sum())
     }
 }
-//@ change ttl_override

@@ -108,7 +108,7 @@ impl LoadedScenario {
     /// Simulates a run and checks its history. An incompatible lock gives [`Outcome::NotApplicable`].
     ///
     /// # Errors
-    /// Fails if the lock sends a command that is not modeled.
+    /// Fails if the lock sends a command that is not modelled.
     pub fn run(&self, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, Error> {
         match PreparedRun::new(self, lock, choices) {
             Ok(prepared) => Ok(prepared.finish(prepared.simulate(sim::MAX_STEPS)?, Timing::Deterministic)),

@@ -26,7 +26,7 @@ use super::Error;
 /// Simulates a run and checks its history.
 ///
 /// # Errors
-/// Fails if the scenario, an override or the lock is invalid, or if the lock sends a command that is not modeled.
+/// Fails if the scenario, an override or the lock is invalid, or if the lock sends a command that is not modelled.
 pub fn run(spec: &RunSpec) -> Result<RunResult, Error> {
     let (loaded, lock) = spec.load()?;
     loaded.run(&lock, spec.resolve_choices(&loaded))

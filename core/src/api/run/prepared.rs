@@ -38,7 +38,7 @@ impl<'a> PreparedRun<'a> {
     /// Simulates the run, stopping after at most `max_steps` steps.
     ///
     /// # Errors
-    /// Fails if the lock sends a command that is not modeled.
+    /// Fails if the lock sends a command that is not modelled.
     pub fn simulate(&self, max_steps: u64) -> Result<History, NotApplicable> {
         Ok(sim::simulate(self.plan.clone(), self.choices.choices(), max_steps)?.history)
     }

@@ -30,7 +30,7 @@ impl Monitor {
 
     fn on_attempt(&mut self, state: &RunState, lock: LockId) {
         if state.faults.unreachable_since.is_some() && !state.is_occupied(lock) {
-            self.bound.mark_tested();
+            self.bound.mark_exercised();
             self.bound.begin(lock, state.now);
         }
     }

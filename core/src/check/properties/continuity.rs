@@ -21,7 +21,7 @@ use crate::wire::{ClientId, LockId};
 pub struct Monitor {
     applies: bool,
     lapses: Vec<Lapse>,
-    tested: bool,
+    exercised: bool,
     resurrections: u32,
     evidence: Evidence,
 }
@@ -41,7 +41,7 @@ impl Monitor {
         Monitor {
             applies: header.guarantees.exclusion,
             lapses: Vec::new(),
-            tested: false,
+            exercised: false,
             resurrections: 0,
             evidence: Evidence::default(),
         }
@@ -56,7 +56,7 @@ impl Monitor {
         let ended = state.lock(lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == grant));
         let Some(client) = ended.map(|lease| lease.holder) else { return };
         if state.section(client, lock).is_some() {
-            self.tested = true;
+            self.exercised = true;
             self.lapses.push(Lapse { client, lock, grant, at, granted_to_other: false });
         }
     }
@@ -95,7 +95,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.resurrections > 0, self.applies && self.tested)
+        status(self.applies && self.resurrections > 0, self.applies && self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -103,10 +103,9 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.resurrections > 0, self.tested).hash(hasher);
+        (self.resurrections > 0, self.exercised).hash(hasher);
         for lapse in &self.lapses {
             (lapse.client, lapse.lock, lapse.granted_to_other || state.now > lapse.at).hash(hasher);
         }
     }
 }
-//@ tested exercised

@@ -20,7 +20,7 @@ pub struct Monitor {
     /// The number of times each client has been overtaken in its current wait.
     overtaken: Vec<u32>,
     max_overtaken: u32,
-    tested: bool,
+    exercised: bool,
     evidence: Evidence,
 }
 
@@ -30,7 +30,7 @@ impl Monitor {
             bound: header.guarantees.max_overtakes,
             overtaken: vec![0; header.clients.len()],
             max_overtaken: 0,
-            tested: false,
+            exercised: false,
             evidence: Evidence::default(),
         }
     }
@@ -55,7 +55,7 @@ impl PropertyMonitor for Monitor {
             LockEvent::Acquired { .. } => {
                 let Some(winner) = before.client(*client).and_then(|client| client.waiting) else { return };
                 for (other, waiting) in before.waiters(*lock).filter(|(other, _)| other != client) {
-                    self.tested = true;
+                    self.exercised = true;
                     if waiting.since < winner.since {
                         let overtaken = &mut self.overtaken[usize::from(other.0)];
                         *overtaken += 1;
@@ -74,7 +74,7 @@ impl PropertyMonitor for Monitor {
 
     fn status(&self) -> Status {
         let violated = self.bound.is_some_and(|bound| self.max_overtaken > bound);
-        status(violated, self.bound.is_some() && self.tested)
+        status(violated, self.bound.is_some() && self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -83,7 +83,6 @@ impl PropertyMonitor for Monitor {
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         self.overtaken.hash(hasher);
-        (self.max_overtaken, self.tested).hash(hasher);
+        (self.max_overtaken, self.exercised).hash(hasher);
     }
 }
-//@ tested exercised

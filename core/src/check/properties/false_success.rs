@@ -17,14 +17,14 @@ use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     applies: bool,
-    tested: bool,
+    exercised: bool,
     count: u32,
     evidence: Evidence,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
-        Monitor { applies: header.guarantees.exclusion, tested: false, count: 0, evidence: Evidence::default() }
+        Monitor { applies: header.guarantees.exclusion, exercised: false, count: 0, evidence: Evidence::default() }
     }
 
     /// Returns the number of false successes.
@@ -41,17 +41,17 @@ impl PropertyMonitor for Monitor {
         if !matches!(lock_event, LockEvent::Acquired { .. } | LockEvent::Reentered { .. } | LockEvent::Renewed { .. }) {
             return;
         }
-        self.tested = true;
+        self.exercised = true;
         if before.valid_lease(*client, *lock).is_none() {
             self.count += 1;
             let violation = Violation::at(Property::NoFalseSuccess, event.at, before.event_count, vec![*client]);
-            let latest = before.lock(*lock).and_then(|lock| *lock.latest.get(usize::from(client.0))?);
+            let latest = before.lock(*lock).and_then(|lock| *lock.latest_by_client.get(usize::from(client.0))?);
             self.evidence.add(violation.with_lock(*lock).with_grant(latest));
         }
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.count > 0, self.applies && self.tested)
+        status(self.applies && self.count > 0, self.applies && self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -59,7 +59,6 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
-        (self.count > 0, self.tested).hash(hasher);
+        (self.count > 0, self.exercised).hash(hasher);
     }
 }
-//@ tested exercised

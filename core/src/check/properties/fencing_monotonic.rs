@@ -19,7 +19,7 @@ use crate::wire::{ClientId, LockId};
 pub struct Monitor {
     applies: bool,
     issued: Vec<IssuedToken>,
-    tested: bool,
+    exercised: bool,
     violated: bool,
     evidence: Evidence,
 }
@@ -35,7 +35,7 @@ struct IssuedToken {
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         let applies = header.guarantees.fencing || header.resource.guard == Guard::Fencing;
-        Monitor { applies, issued: Vec::new(), tested: false, violated: false, evidence: Evidence::default() }
+        Monitor { applies, issued: Vec::new(), exercised: false, violated: false, evidence: Evidence::default() }
     }
 }
 
@@ -47,11 +47,11 @@ impl PropertyMonitor for Monitor {
             return;
         };
         let Some(token) = token.clone().filter(|_| self.applies) else { return };
-        let latest = || before.lock(*lock).and_then(|lock| *lock.latest.get(usize::from(client.0))?);
+        let latest = || before.lock(*lock).and_then(|lock| *lock.latest_by_client.get(usize::from(client.0))?);
         let Some(grant) = before.valid_lease(*client, *lock).map(|lease| lease.grant).or_else(latest) else { return };
         let new = IssuedToken { lock: *lock, client: *client, grant, token };
         for old in self.issued.iter().filter(|old| old.lock == new.lock && old.grant != new.grant) {
-            self.tested = true;
+            self.exercised = true;
             let (earlier, later) = if old.grant < new.grant { (old, &new) } else { (&new, old) };
             if !increases(&earlier.token, &later.token) {
                 self.violated = true;
@@ -65,7 +65,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.violated, self.tested)
+        status(self.violated, self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -73,7 +73,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.violated, self.tested).hash(hasher);
+        (self.violated, self.exercised).hash(hasher);
         for issued in &self.issued {
             (issued.lock, issued.client, state.age(issued.lock, issued.grant), &issued.token).hash(hasher);
         }
@@ -86,4 +86,3 @@ fn increases(earlier: &Token, later: &Token) -> bool {
         (Token::Opaque(_), _) | (_, Token::Opaque(_)) => false,
     }
 }
-//@ tested exercised

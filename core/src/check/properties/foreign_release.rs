@@ -19,7 +19,7 @@ use crate::wire::{ClientId, LockId};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     applies: bool,
-    tested: bool,
+    exercised: bool,
     releases: u32,
     renewals: u32,
     evidence: Evidence,
@@ -29,7 +29,7 @@ impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
             applies: header.guarantees.exclusion,
-            tested: false,
+            exercised: false,
             releases: 0,
             renewals: 0,
             evidence: Evidence::default(),
@@ -56,7 +56,7 @@ impl Monitor {
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         if let EventKind::Executed { client: Some(_), phase: Phase::Release | Phase::Renew, .. } = event.kind {
-            self.tested = true;
+            self.exercised = true;
         }
         let EventKind::Grant { lock, event: change } = &event.kind else { return };
         let (GrantEvent::Ended { grant, reason: GrantEnd::Removed, by } | GrantEvent::ExpiryChanged { grant, by, .. }) =
@@ -72,7 +72,7 @@ impl PropertyMonitor for Monitor {
             Some(by) => by != lease.holder && is_unauthorized(before, *lock, lease, by, removed),
         };
         if foreign {
-            self.tested = true;
+            self.exercised = true;
             if removed {
                 self.releases += 1;
             } else {
@@ -83,7 +83,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.releases + self.renewals > 0, self.applies && self.tested)
+        status(self.applies && self.releases + self.renewals > 0, self.applies && self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -91,7 +91,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
-        (self.releases + self.renewals > 0, self.tested).hash(hasher);
+        (self.releases + self.renewals > 0, self.exercised).hash(hasher);
     }
 }
 
@@ -106,4 +106,3 @@ fn is_unauthorized(state: &RunState, lock: LockId, lease: &Lease, by: ClientId, 
         && state.valid_lease(by, lock).is_some_and(|own| own.mode == Mode::Shared);
     removed || !both_readers
 }
-//@ tested exercised

@@ -35,7 +35,7 @@ struct Cell {
 struct Update {
     base: u32,
     client: ClientId,
-    written: Option<WriteId>,
+    write_id: Option<WriteId>,
     at: Time,
     event: usize,
 }
@@ -102,11 +102,17 @@ impl PropertyMonitor for Monitor {
         let cell = self.cell(effect.cell);
         cell.attempts = (cell.attempts + 1).min(2);
         if let Outcome::Accepted(accepted) = &effect.outcome {
-            let written = effect.write_id();
-            let is_duplicate = |(_, update): &(u32, &Update)| written.is_some() && update.written == written;
+            let write_id = effect.write_id();
+            let is_duplicate = |(_, update): &(u32, &Update)| write_id.is_some() && update.write_id == write_id;
             let original = (1..).zip(&cell.updates).find(is_duplicate).map(|(version, _)| version);
             let base = original.unwrap_or(accepted.base).min(cell.version());
-            cell.updates.push(Update { base, client: effect.client, written, at: event.at, event: before.event_count });
+            cell.updates.push(Update {
+                base,
+                client: effect.client,
+                write_id,
+                at: event.at,
+                event: before.event_count,
+            });
         }
     }
 
@@ -129,4 +135,3 @@ impl PropertyMonitor for Monitor {
         }
     }
 }
-//@ written write_id

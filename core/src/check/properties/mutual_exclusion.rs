@@ -83,8 +83,8 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        let tested = self.locks.iter().any(|contention| contention.contended && contention.entered);
-        status(self.applies && self.overlap > Span::ZERO, self.applies && tested)
+        let exercised = self.locks.iter().any(|contention| contention.contended && contention.entered);
+        status(self.applies && self.overlap > Span::ZERO, self.applies && exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -105,4 +105,3 @@ fn conflicts(section: &CriticalSection, others: &[CriticalSection]) -> bool {
     let shared = |other: &CriticalSection| section.mode == Mode::Shared && other.mode == Mode::Shared;
     others.iter().any(|other| other.lock == section.lock && !shared(other))
 }
-//@ tested exercised

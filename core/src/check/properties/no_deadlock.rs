@@ -22,7 +22,7 @@ use crate::wire::{ClientId, LockId};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     applies: bool,
-    tested: bool,
+    exercised: bool,
     violated: bool,
     /// The intervals in which a client was waiting for an abandoned lock.
     blocked: Evidence,
@@ -33,7 +33,7 @@ impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         let applies = header.guarantees.exclusion;
         let (blocked, evidence) = (Evidence::default(), Evidence::default());
-        Monitor { applies, tested: false, violated: false, blocked, evidence }
+        Monitor { applies, exercised: false, violated: false, blocked, evidence }
     }
 
     fn record_violation(&mut self, violation: Violation) {
@@ -89,7 +89,7 @@ impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         match &event.kind {
             EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquiring, .. }, .. }
-            | EventKind::Client { event: ClientEvent::Entered { .. }, .. } => self.tested = true,
+            | EventKind::Client { event: ClientEvent::Entered { .. }, .. } => self.exercised = true,
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason: GrantEnd::Removed, by: None } } => {
                 let lease = before.lock(*lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == *grant));
                 if let Some(lease) = lease {
@@ -119,7 +119,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.violated, self.applies && self.tested)
+        status(self.applies && self.violated, self.applies && self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -127,7 +127,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
-        (self.violated, self.tested).hash(hasher);
+        (self.violated, self.exercised).hash(hasher);
     }
 }
 
@@ -170,4 +170,3 @@ fn find_cycle(state: &RunState, client: ClientId) -> Option<Vec<ClientId>> {
     }
     None
 }
-//@ tested exercised

@@ -20,14 +20,14 @@ pub struct Monitor {
     stock: Option<i64>,
     sold: Vec<(CellId, i64)>,
     /// The accepted writes, for detecting duplicates.
-    written: Vec<WriteId>,
+    accepted_writes: Vec<WriteId>,
     evidence: Evidence,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         let stock = (header.resource.kind == ResourceKind::Stock).then_some(header.resource.initial);
-        Monitor { stock, sold: Vec::new(), written: Vec::new(), evidence: Evidence::default() }
+        Monitor { stock, sold: Vec::new(), accepted_writes: Vec::new(), evidence: Evidence::default() }
     }
 
     /// Returns the number of items sold beyond the initial stock.
@@ -50,10 +50,10 @@ impl PropertyMonitor for Monitor {
                 self.sold.len() - 1
             }
         };
-        let written = effect.write_id();
-        let is_duplicate = written.is_some_and(|written| self.written.contains(&written));
+        let write_id = effect.write_id();
+        let is_duplicate = write_id.is_some_and(|write_id| self.accepted_writes.contains(&write_id));
         if matches!(effect.outcome, Outcome::Accepted(_)) && !is_duplicate {
-            self.written.extend(written);
+            self.accepted_writes.extend(write_id);
             self.sold[index].1 += 1;
             if self.sold[index].1 > stock {
                 let violation = Violation::at(Property::NoOversell, event.at, before.event_count, vec![effect.client]);
@@ -74,4 +74,3 @@ impl PropertyMonitor for Monitor {
         self.sold.hash(hasher);
     }
 }
-//@ Monitor.written accepted_writes, step.written write_id

@@ -43,7 +43,7 @@ impl Monitor {
                 self.bound.end(lock);
             }
             if state.faults.is_empty() && state.waiters(lock).next().is_some() {
-                self.bound.mark_tested();
+                self.bound.mark_exercised();
             }
         }
     }

@@ -20,7 +20,7 @@ use crate::wire::{ClientId, LockId};
 pub struct Monitor {
     applies: bool,
     cells: Vec<Accesses>,
-    tested: bool,
+    exercised: bool,
     stale_writes: u32,
     evidence: Evidence,
 }
@@ -42,7 +42,7 @@ impl Monitor {
         Monitor {
             applies: header.guarantees.exclusion,
             cells: Vec::new(),
-            tested: false,
+            exercised: false,
             stale_writes: 0,
             evidence: Evidence::default(),
         }
@@ -60,7 +60,7 @@ impl Monitor {
         let accesses = self.accesses(effect.cell, lock, grant);
         accesses.multiple_grants |= accesses.first != grant;
         accesses.has_write |= is_write;
-        let tested = accesses.multiple_grants && accesses.has_write;
+        let exercised = accesses.multiple_grants && accesses.has_write;
         let newest = accesses.newest;
         if matches!(effect.outcome, Outcome::Accepted(_)) {
             match newest {
@@ -75,7 +75,7 @@ impl Monitor {
                 _ => accesses.newest = Some((grant, effect.client)),
             }
         }
-        self.tested |= tested;
+        self.exercised |= exercised;
     }
 
     fn accesses(&mut self, cell: CellId, lock: LockId, grant: GrantId) -> &mut Accesses {
@@ -105,7 +105,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.stale_writes > 0, self.applies && self.tested)
+        status(self.applies && self.stale_writes > 0, self.applies && self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -113,7 +113,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.stale_writes > 0, self.tested).hash(hasher);
+        (self.stale_writes > 0, self.exercised).hash(hasher);
         for accesses in &self.cells {
             let newest = accesses.newest.map(|(grant, _)| state.age(accesses.lock, grant));
             (
@@ -128,4 +128,3 @@ impl PropertyMonitor for Monitor {
         }
     }
 }
-//@ tested exercised

@@ -82,22 +82,22 @@ fn lock_free(situation: &Situation) -> Vec<Mechanism> {
 
 /// Returns the locks that run on the available servers, in order of preference.
 fn available_locks(situation: &Situation) -> Vec<&'static LockSpec> {
-    let is_available = |kind: &&LockSpec| situation.servers.iter().any(|server| server.hosts(kind.requires));
-    let on_redis = REDIS_LOCKS.iter().filter_map(|name| locks::find(name).ok());
-    let other_locks = locks::all_specs().iter().filter(|kind| {
-        kind.category == LockCategory::Algorithm
-            && kind.guarantees.exclusion
-            && kind.requires != ServerRequirement::Redis
+    let is_available = |lock: &&LockSpec| situation.servers.iter().any(|server| server.satisfies(lock.requires));
+    let redis_locks = REDIS_LOCKS.iter().filter_map(|name| locks::find(name).ok());
+    let other_locks = locks::all_specs().iter().filter(|lock| {
+        lock.category == LockCategory::Algorithm
+            && lock.guarantees.exclusion
+            && lock.requires != ServerRequirement::Redis
     });
     let all: Vec<&LockSpec> = match situation.task {
         // For a scheduled job, a Kubernetes Lease needs no additional infrastructure.
         Task::Job => other_locks
             .clone()
-            .filter(|kind| kind.requires == ServerRequirement::Kubernetes)
-            .chain(on_redis)
-            .chain(other_locks.filter(|kind| kind.requires != ServerRequirement::Kubernetes))
+            .filter(|lock| lock.requires == ServerRequirement::Kubernetes)
+            .chain(redis_locks)
+            .chain(other_locks.filter(|lock| lock.requires != ServerRequirement::Kubernetes))
             .collect(),
-        _ => on_redis.chain(other_locks).collect(),
+        _ => redis_locks.chain(other_locks).collect(),
     };
     all.into_iter().filter(is_available).collect()
 }
@@ -115,4 +115,3 @@ fn with_guard(lock: &'static LockSpec, check: Check) -> Option<Mechanism> {
 fn mechanism(lock: &str, protection: Protection) -> Option<Mechanism> {
     locks::find(lock).ok().map(|lock| Mechanism { lock, protection })
 }
-//@ kind lock, on_redis redis_locks

@@ -63,12 +63,12 @@ impl Evidence {
 
     /// Returns the share of runs that corrupted data, in thousandths.
     fn corruption_rate(&self) -> u64 {
-        u64::from(self.result.broken) * 1_000 / u64::from(self.result.runs.max(1))
+        u64::from(self.result.corrupted) * 1_000 / u64::from(self.result.runs.max(1))
     }
 
     /// Returns whether the mechanism meets this requirement.
     pub fn passes(&self) -> bool {
-        let is_safe = matches!(self.result.verdict, CellVerdict::Held | CellVerdict::NotApplicable { .. });
+        let is_safe = matches!(self.result.verdict, CellVerdict::Safe | CellVerdict::NotApplicable { .. });
         is_safe && !(self.is_strict && self.result.overlapped > 0)
     }
 }
@@ -81,7 +81,7 @@ pub fn advise(situation: &Situation) -> Advice {
     for mechanism in candidates::candidates(situation) {
         match evaluate(mechanism, &requirements) {
             Ok(reasons) => accepted.push((mechanism, reasons)),
-            Err(reason) if accepted.is_empty() => rejected.push(*reason),
+            Err(evidence) if accepted.is_empty() => rejected.push(*evidence),
             Err(_) => {}
         }
         if accepted.len() > MAX_ALTERNATIVES {
@@ -90,9 +90,9 @@ pub fn advise(situation: &Situation) -> Advice {
     }
     if accepted.is_empty() {
         let all = evaluate_all(&rejected, &requirements);
-        let least = all.iter().map(|(_, reasons)| failure_score(reasons)).min();
+        let best_score = all.iter().map(|(_, reasons)| failure_score(reasons)).min();
         let (best, worse): (Vec<_>, Vec<_>) =
-            all.into_iter().partition(|(_, reasons)| Some(failure_score(reasons)) == least);
+            all.into_iter().partition(|(_, reasons)| Some(failure_score(reasons)) == best_score);
         rejected = worse.iter().map(|(_, others)| decisive_failure(others, &best[0].1)).collect();
         accepted = best;
     }
@@ -109,17 +109,17 @@ pub fn advise(situation: &Situation) -> Advice {
 
 /// Evaluates the requirements in order and stops at the first failure.
 fn evaluate(mechanism: Mechanism, requirements: &[Requirement]) -> Result<Vec<Evidence>, Box<Evidence>> {
-    let reason = |requirement: &Requirement| {
-        let reason = Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict);
-        if reason.passes() { Ok(reason) } else { Err(Box::new(reason)) }
+    let evidence = |requirement: &Requirement| {
+        let evidence = Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict);
+        if evidence.passes() { Ok(evidence) } else { Err(Box::new(evidence)) }
     };
-    requirements.iter().map(reason).collect()
+    requirements.iter().map(evidence).collect()
 }
 
 /// Evaluates every requirement for each rejected mechanism.
 fn evaluate_all(rejected: &[Evidence], requirements: &[Requirement]) -> Vec<(Mechanism, Vec<Evidence>)> {
-    let evaluate_one = |reason: &Evidence| {
-        let mechanism = reason.cell.mechanism;
+    let evaluate_one = |evidence: &Evidence| {
+        let mechanism = evidence.cell.mechanism;
         let reasons = requirements
             .iter()
             .map(|requirement| Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict));
@@ -130,13 +130,13 @@ fn evaluate_all(rejected: &[Evidence], requirements: &[Requirement]) -> Vec<(Mec
 
 /// Ranks a mechanism by its number of failed requirements, then by its share of corrupted runs. Lower is better.
 fn failure_score(reasons: &[Evidence]) -> (usize, u64) {
-    let bad = reasons.iter().filter(|reason| !reason.passes());
-    (bad.clone().count(), bad.map(Evidence::corruption_rate).sum())
+    let failures = reasons.iter().filter(|evidence| !evidence.passes());
+    (failures.clone().count(), failures.map(Evidence::corruption_rate).sum())
 }
 
 /// Returns the requirement on which a rejected mechanism compares worst with the recommended one.
-fn decisive_failure(others: &[Evidence], choice: &[Evidence]) -> Evidence {
-    let pairs = others.iter().zip(choice).filter(|(other, _)| !other.passes());
+fn decisive_failure(rejected: &[Evidence], recommended: &[Evidence]) -> Evidence {
+    let pairs = rejected.iter().zip(recommended).filter(|(other, _)| !other.passes());
     // `max_by_key` returns the last maximum, so reverse to prefer the first.
     let worst = pairs.rev().max_by_key(|(other, chosen)| {
         (chosen.passes(), other.corruption_rate().saturating_sub(chosen.corruption_rate()))
@@ -151,14 +151,13 @@ fn remaining_risks(
     requirements: &[Requirement],
     reasons: &[Evidence],
 ) -> Vec<Evidence> {
-    let required = reasons.iter().filter(|reason| !reason.passes()).cloned();
+    let required = reasons.iter().filter(|evidence| !evidence.passes()).cloned();
     let others = FailureMode::ALL
         .into_iter()
         .filter(|failure_mode| !requirements.iter().any(|requirement| requirement.failure_mode == *failure_mode));
     let others = others
         .filter(|failure_mode| *failure_mode != FailureMode::LongWork || candidates::may_outlast_a_lease(situation));
     let others =
-        others.map(|failure_mode| Evidence::new(choice, failure_mode, false)).filter(|reason| !reason.passes());
+        others.map(|failure_mode| Evidence::new(choice, failure_mode, false)).filter(|evidence| !evidence.passes());
     required.chain(others).collect()
 }
-//@ reason evidence, least best_score, bad failures, decisive_failure.others rejected, decisive_failure.choice recommended

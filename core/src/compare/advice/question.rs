@@ -128,8 +128,8 @@ question! {
 
 impl Server {
     /// Returns whether this server meets a lock's requirement.
-    pub(super) fn hosts(self, needs: ServerRequirement) -> bool {
-        let host = match needs {
+    pub(super) fn satisfies(self, requirement: ServerRequirement) -> bool {
+        let required = match requirement {
             ServerRequirement::Redis => Server::Redis,
             ServerRequirement::IndependentRedis { .. } => Server::Redlock,
             ServerRequirement::ZooKeeper => Server::ZooKeeper,
@@ -138,7 +138,6 @@ impl Server {
             ServerRequirement::Consul => Server::Consul,
             ServerRequirement::Database => Server::Database,
         };
-        self == host
+        self == required
     }
 }
-//@ hosts satisfies, needs requirement, host required

@@ -56,7 +56,7 @@ fn key_times(plan: &Plan) -> BTreeSet<Time> {
             EventKind::Client {
                 event: ClientEvent::Lock { event: LockEvent::Acquired { valid_for, .. }, .. }, ..
             } => {
-                key_times.extend(valid_for.map(|valid| at + valid));
+                key_times.extend(valid_for.map(|validity| at + validity));
             }
             EventKind::Client {
                 event: ClientEvent::Entered { .. } | ClientEvent::Left { .. } | ClientEvent::Step { .. },
@@ -74,4 +74,3 @@ fn subsample(values: BTreeSet<u64>) -> Vec<u64> {
     let stride = values.len().div_ceil(MAX_GAPS).max(1);
     values.into_iter().step_by(stride).collect()
 }
-//@ valid validity

@@ -100,7 +100,7 @@ impl Envelope {
     /// Returns the next points to search, in increasing order, or none if the envelope is complete.
     pub fn pending(&self) -> Vec<u64> {
         let unsearched: Vec<u64> =
-            self.points.iter().filter(|(_, known)| known.is_none()).map(|(value, _)| *value).collect();
+            self.points.iter().filter(|(_, outcomes)| outcomes.is_none()).map(|(value, _)| *value).collect();
         if unsearched.is_empty() { self.midpoints() } else { unsearched }
     }
 
@@ -122,8 +122,9 @@ impl Envelope {
     /// Returns the intervals of the property with this index. A gap that has not been bisected yet is unknown.
     pub fn intervals(&self, property: usize) -> Vec<Interval> {
         let mut intervals: Vec<Interval> = Vec::new();
-        for (value, known) in &self.points {
-            let outcome = known.as_ref().and_then(|known| known.get(property).copied()).unwrap_or(Outcome::Unknown);
+        for (value, outcomes) in &self.points {
+            let outcome =
+                outcomes.as_ref().and_then(|outcomes| outcomes.get(property).copied()).unwrap_or(Outcome::Unknown);
             match intervals.last_mut() {
                 Some(last) if last.outcome == outcome => {
                     last.to = *value;
@@ -219,4 +220,3 @@ mod tests {
         assert_eq!(envelope.completed_points(), 1);
     }
 }
-//@ known outcomes

@@ -64,7 +64,7 @@ pub struct RiskError {
 }
 
 /// 2^64 divided by the golden ratio. Its multiples form a low-discrepancy sequence.
-const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
+const GOLDEN_RATIO_STEP: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// Samples runs of a scenario under a risk model.
 ///
@@ -306,7 +306,7 @@ impl Sampler {
         if index.is_multiple_of(2) {
             return (round % self.strata.len() as u64) as usize;
         }
-        let mut position = (round.wrapping_mul(GOLDEN) >> 11) as f64 / (1_u64 << 53) as f64;
+        let mut position = (round.wrapping_mul(GOLDEN_RATIO_STEP) >> 11) as f64 / (1_u64 << 53) as f64;
         let contains_position = |stratum: &Stratum| {
             position -= stratum.weight;
             position < 0.0
@@ -380,4 +380,3 @@ fn measure_fault_free_run(plan: &Plan) -> (u64, Span) {
     let grants = events.iter().filter(is_grant).count();
     (grants as u64, events.last().map_or(Span::ZERO, |event| event.at.since(Time::START)))
 }
-//@ GOLDEN GOLDEN_RATIO_STEP

@@ -77,7 +77,7 @@ fn model(
         root.report_missing("[load]", "[load] acquisitions_per_second = 20", diagnostics);
     }
     let mut string_field =
-        |key: &str| root.string(key, diagnostics).map(|word| word.text.to_owned()).unwrap_or_default();
+        |key: &str| root.string(key, diagnostics).map(|string| string.text.to_owned()).unwrap_or_default();
     let (title, source) = (string_field("title"), string_field("source"));
     let pauses = pause.and_then(|pause| pauses(&pause, read_log, diagnostics));
     let latency = network.and_then(|network| percentiles(&network, MAX_LATENCY, diagnostics));
@@ -123,7 +123,7 @@ fn server_failure(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<(f64
 fn percentiles(fields: &Fields, max: Span, diagnostics: &mut Diagnostics) -> Option<Quantiles> {
     let example = "percentiles = { p50 = \"9ms\", p99 = \"120ms\", max = \"4s\" }";
     let value = fields.required("percentiles", example, diagnostics)?;
-    let before = diagnostics.count();
+    let previous_errors = diagnostics.count();
     let mut knots = Vec::new();
     for (name, value) in table(value, diagnostics)? {
         let span = span_value(value, Span::ZERO..=max, diagnostics);
@@ -147,13 +147,13 @@ fn percentiles(fields: &Fields, max: Span, diagnostics: &mut Diagnostics) -> Opt
         );
         diagnostics.add(pair[1].2.clone(), message);
     }
-    if diagnostics.count() == before && knots.last().is_none_or(|(quantile, ..)| *quantile < BILLION) {
+    if diagnostics.count() == previous_errors && knots.last().is_none_or(|(quantile, ..)| *quantile < BILLION) {
         diagnostics.add(value.span(), tr!("missing `max`", "缺少 `max`")).hint(tr!(
             "the risk depends on the tail, so specify the longest possible duration",
             "风险取决于分布的尾部，请指定可能的最长时长"
         ));
     }
-    if diagnostics.count() > before {
+    if diagnostics.count() > previous_errors {
         return None;
     }
     let mut knots: Vec<(u64, Span)> = knots.into_iter().map(|(quantile, span, _)| (quantile, span)).collect();
@@ -460,4 +460,3 @@ contended_percent = 50
         .assert_eq(&rendered);
     }
 }
-//@ word string, before previous_errors

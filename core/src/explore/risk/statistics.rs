@@ -72,9 +72,9 @@ pub fn wilson(violations: u64, runs: u64) -> (f64, f64) {
     }
     let (n, proportion) = (runs as f64, violations as f64 / runs as f64);
     let center = (proportion + Z * Z / (2.0 * n)) / (1.0 + Z * Z / n);
-    let half = Z / (1.0 + Z * Z / n) * (proportion * (1.0 - proportion) / n + Z * Z / (4.0 * n * n)).sqrt();
-    let low = if violations == 0 { 0.0 } else { (center - half).max(0.0) };
-    let high = if violations == runs { 1.0 } else { (center + half).min(1.0) };
+    let half_width = Z / (1.0 + Z * Z / n) * (proportion * (1.0 - proportion) / n + Z * Z / (4.0 * n * n)).sqrt();
+    let low = if violations == 0 { 0.0 } else { (center - half_width).max(0.0) };
+    let high = if violations == runs { 1.0 } else { (center + half_width).min(1.0) };
     (low, high)
 }
 
@@ -103,14 +103,14 @@ pub fn stratified(counts: &[StratumCount]) -> Estimate {
 
 /// Computes e^-x for x in `0..=700`, by range reduction and a Taylor series.
 pub fn exp_minus(x: f64) -> f64 {
-    let (mut halvings, mut small) = (0, x);
-    while small > 0.5 {
-        small /= 2.0;
+    let (mut halvings, mut reduced) = (0, x);
+    while reduced > 0.5 {
+        reduced /= 2.0;
         halvings += 1;
     }
     let (mut term, mut sum) = (1.0, 1.0);
     for order in 1..25 {
-        term *= small / f64::from(order);
+        term *= reduced / f64::from(order);
         sum += term;
     }
     (0..halvings).fold(1.0 / sum, |power, _| power * power)
@@ -217,4 +217,3 @@ mod tests {
         }
     }
 }
-//@ half half_width, small reduced

@@ -277,8 +277,8 @@ impl Search {
 
     /// Returns the current answers, in the order in which the properties were given.
     pub fn answers(&self) -> impl Iterator<Item = (Property, Answer)> + '_ {
-        let is_finished = self.frontier_len() == 0;
-        self.properties.iter().map(move |tracked| (tracked.property, tracked.answer(is_finished)))
+        let is_complete = self.frontier_len() == 0;
+        self.properties.iter().map(move |tracked| (tracked.property, tracked.answer(is_complete)))
     }
 
     /// Returns the fault model.
@@ -371,9 +371,9 @@ impl Search {
 
     /// Advances the world by one step and returns its branches of one kind as `(choice point, alternative)`.
     fn list_branches(&self, world: &mut CheckedWorld, position: Position, kind: BranchKind) -> Vec<(u32, u32)> {
-        let given = self.runs.choices(position);
-        step(world, &given);
-        let points = world.choices().choice_points().iter().zip(0..).skip(given.len());
+        let explicit = self.runs.choices(position);
+        step(world, &explicit);
+        let points = world.choices().choice_points().iter().zip(0..).skip(explicit.len());
         let points = points.filter(|(point, _)| BranchKind::for_choice(point) == kind);
         points.flat_map(|(point, index)| alternatives(*point).map(move |alternative| (index, alternative))).collect()
     }
@@ -437,7 +437,7 @@ impl Search {
         world: &mut CheckedWorld,
         mut progress: StepStatus,
         mut suffix: PathSuffix,
-        mut by_default: bool,
+        mut last_step_was_default: bool,
     ) {
         let mut fingerprinted_at = None;
         let mut has_snapshot = false;
@@ -464,7 +464,7 @@ impl Search {
                     self.frontier.add(&suffix);
                     let would_improve =
                         |tracked: &PropertyState| tracked.would_improve_at_end(world, self.frontier.layer());
-                    if by_default && self.properties.iter().any(would_improve) {
+                    if last_step_was_default && self.properties.iter().any(would_improve) {
                         match self.is_endless(world, fingerprint) {
                             // The run repeats forever, so end-of-run properties can be checked now.
                             Some(true) => self.check_end(world, EndReason::TimeLimit),
@@ -524,7 +524,7 @@ impl Search {
             if let Some((position, world)) = late_snapshot.take_if(|_| has_branch) {
                 self.replayer.save(position, world);
             }
-            by_default = true;
+            last_step_was_default = true;
         }
     }
 
@@ -571,11 +571,11 @@ impl Search {
     fn open_choice_points<'a>(
         &self,
         world: &'a CheckedWorld,
-        given: usize,
+        explicit: usize,
     ) -> impl Iterator<Item = &'a ChoicePoint> + use<'a> {
-        let any_order = self.reductions == Reductions::On && world.last_step_was_local();
-        let points = world.choices().choice_points().iter().skip(given);
-        points.filter(move |point| !(any_order && point.kind == ChoiceKind::Order))
+        let is_order_irrelevant = self.reductions == Reductions::On && world.last_step_was_local();
+        let points = world.choices().choice_points().iter().skip(explicit);
+        points.filter(move |point| !(is_order_irrelevant && point.kind == ChoiceKind::Order))
     }
 
     fn is_dominated(&self, state: StateHash, world: &CheckedWorld) -> bool {
@@ -598,4 +598,3 @@ fn alternatives(point: ChoicePoint) -> std::ops::Range<u32> {
         }
     }
 }
-//@ by_default last_step_was_default, given explicit, any_order is_order_irrelevant, answers.is_finished is_complete

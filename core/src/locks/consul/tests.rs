@@ -9,7 +9,7 @@ fn new_harness() -> Harness {
 }
 
 /// Builds a `kv get` reply.
-fn key(session: &str, lock_index: i64, modify_index: i64) -> Reply {
+fn entry_reply(session: &str, lock_index: i64, modify_index: i64) -> Reply {
     let indexes = [Reply::Integer(lock_index), Reply::Integer(modify_index)];
     Reply::Array([Reply::bulk("x"), Reply::bulk(session)].into_iter().chain(indexes).collect())
 }
@@ -18,7 +18,7 @@ fn key(session: &str, lock_index: i64, modify_index: i64) -> Reply {
 fn holding() -> Harness {
     let mut harness = new_harness();
     harness.acquire(None).reply_to("session create", Reply::bulk("7"));
-    harness.reply_to("kv put", Reply::Integer(1)).reply_to("kv get", key("7", 3, 9)).clear_log();
+    harness.reply_to("kv put", Reply::Integer(1)).reply_to("kv get", entry_reply("7", 3, 9)).clear_log();
     harness
 }
 
@@ -26,7 +26,7 @@ fn holding() -> Harness {
 fn a_session_acquires_the_key_and_the_lock_index_is_the_token() {
     let mut harness = new_harness();
     harness.acquire(None).reply_to("session create", Reply::bulk("7"));
-    harness.reply_to("kv put", Reply::Integer(1)).reply_to("kv get", key("7", 3, 9));
+    harness.reply_to("kv put", Reply::Integer(1)).reply_to("kv get", entry_reply("7", 3, 9));
     harness.release().reply_to("kv put -release", Reply::Integer(1)).reply_to("session destroy", Reply::ok());
     harness.assert_log(expect![[r#"
         0s Acquiring
@@ -45,9 +45,9 @@ fn a_session_acquires_the_key_and_the_lock_index_is_the_token() {
 fn waiter_watches_the_key_and_polls_during_the_lock_delay() {
     let mut harness = new_harness();
     harness.acquire(None).reply_to("session create", Reply::bulk("7"));
-    harness.reply_to("kv put", Reply::Integer(0)).reply_to("kv get lock", key("1", 1, 2)).clear_log();
-    harness.advance_to(1_000).reply_to("kv get -index=2", key("", 1, 3)).reply_to("kv put", Reply::Integer(0));
-    harness.reply_to("kv get lock", key("", 1, 3)).advance_to(6_000).reply_to("kv put", Reply::Integer(1));
+    harness.reply_to("kv put", Reply::Integer(0)).reply_to("kv get lock", entry_reply("1", 1, 2)).clear_log();
+    harness.advance_to(1_000).reply_to("kv get -index=2", entry_reply("", 1, 3)).reply_to("kv put", Reply::Integer(0));
+    harness.reply_to("kv get lock", entry_reply("", 1, 3)).advance_to(6_000).reply_to("kv put", Reply::Integer(1));
     harness.assert_log(expect![[r#"
         1s kv put -acquire=7 lock A-1
         1s kv get lock
@@ -60,8 +60,8 @@ fn waiter_watches_the_key_and_polls_during_the_lock_delay() {
 fn blocking_query_is_repeated_if_nothing_changed() {
     let mut harness = new_harness();
     harness.acquire(None).reply_to("session create", Reply::bulk("7"));
-    harness.reply_to("kv put", Reply::Integer(0)).reply_to("kv get lock", key("1", 1, 2)).clear_log();
-    harness.reply_to("kv get -index=2", key("1", 1, 2));
+    harness.reply_to("kv put", Reply::Integer(0)).reply_to("kv get lock", entry_reply("1", 1, 2)).clear_log();
+    harness.reply_to("kv get -index=2", entry_reply("1", 1, 2));
     assert_eq!(harness.log, "0s kv get -index=2 -wait=15s lock\n");
 }
 
@@ -103,7 +103,7 @@ fn session_expiry_loses_the_lock_and_fails_the_release() {
 fn waiter_replaces_an_expired_session() {
     let mut harness = new_harness();
     harness.acquire(None).reply_to("session create", Reply::bulk("7"));
-    harness.reply_to("kv put", Reply::Integer(0)).reply_to("kv get lock", key("1", 1, 2)).clear_log();
+    harness.reply_to("kv put", Reply::Integer(0)).reply_to("kv get lock", entry_reply("1", 1, 2)).clear_log();
     harness.advance_to(8_000).reply_to("session renew", error("404"));
     harness.assert_log(expect![[r#"
         7.5s session renew 7
@@ -143,4 +143,3 @@ fn operations_match_their_pseudocode_lines() {
         assert_source_line(PSEUDOCODE, operation, prefix);
     }
 }
-//@ key entry_reply

@@ -84,12 +84,12 @@ impl LineParser {
     }
 
     fn declare_variable(&mut self, raw: SourceLine, name: &str) -> Result<u8, DefinitionError> {
-        let bad = || raw.error(name, ErrorKind::InvalidName { found: name.to_owned() });
+        let invalid_name = || raw.error(name, ErrorKind::InvalidName { found: name.to_owned() });
         let taken = self.scope.variables.iter().any(|variable| variable == name);
         if taken || !is_name(name) || is_reserved(name) || self.parameter(name).is_some() {
-            return Err(bad());
+            return Err(invalid_name());
         }
-        let index = u8::try_from(self.scope.variables.len()).map_err(|_| bad())?;
+        let index = u8::try_from(self.scope.variables.len()).map_err(|_| invalid_name())?;
         self.scope.variables.push(name.to_owned());
         self.visible.push(index);
         Ok(index)
@@ -177,13 +177,13 @@ impl LineParser {
     }
 
     fn placeholders(&self) -> Vec<String> {
-        let fixed = ["key", "token", "client", "ttl_ms", "ttl_s", "now_ms", "until_ms"].map(str::to_owned);
+        let built_in = ["key", "token", "client", "ttl_ms", "ttl_s", "now_ms", "until_ms"].map(str::to_owned);
         let variables = self.visible.iter().map(|index| self.scope.variables[usize::from(*index)].clone());
         let parameters = self.scope.parameters.iter().map(|(name, value)| match value {
             Value::Span(_) => format!("{name}_ms"),
             _ => name.clone(),
         });
-        fixed.into_iter().chain(variables).chain(parameters).collect()
+        built_in.into_iter().chain(variables).chain(parameters).collect()
     }
 
     /// Returns a parameter's index and whether it is a duration.
@@ -225,13 +225,13 @@ impl LineParser {
             return Ok(Pattern::Integer(number));
         }
         if let Some(min) = found.strip_prefix(">=") {
-            let argument = self.argument(raw, &token(min.trim()))?;
-            let is_numeric = match argument.parts() {
+            let operand = self.argument(raw, &token(min.trim()))?;
+            let is_numeric = match operand.parts() {
                 [Part::Text(text)] => text.parse::<i64>().is_ok(),
                 [Part::Parameter(_, Unit::Plain) | Part::Variable(_) | Part::NowMillis | Part::UntilMillis] => true,
                 _ => false,
             };
-            return if is_numeric { Ok(Pattern::AtLeast(argument)) } else { Err(unknown()) };
+            return if is_numeric { Ok(Pattern::AtLeast(operand)) } else { Err(unknown()) };
         }
         if found.starts_with('"') {
             let inner = found.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).ok_or_else(unknown)?;
@@ -532,4 +532,3 @@ const UNSUPPORTED_COMMANDS: [&str; 21] = [
     "SUBSCRIBE",
     "XREAD",
 ];
-//@ bad invalid_name, placeholders.fixed built_in, pattern.argument operand

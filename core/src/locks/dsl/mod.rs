@@ -213,8 +213,8 @@ impl Definition {
 
     /// Returns whether the lock expires, that is, whether `acquire` or `renew` uses the TTL.
     pub fn has_lease(&self) -> bool {
-        let lease = |part: &Part| matches!(part, Part::TtlMillis | Part::TtlSeconds | Part::UntilMillis);
-        self.uses(Section::Acquire, lease) || self.uses(Section::Renew, lease)
+        let uses_ttl = |part: &Part| matches!(part, Part::TtlMillis | Part::TtlSeconds | Part::UntilMillis);
+        self.uses(Section::Acquire, uses_ttl) || self.uses(Section::Renew, uses_ttl)
     }
 
     /// Returns whether any command uses `{ttl_s}`.
@@ -254,7 +254,7 @@ impl Definition {
 
     /// Returns whether the lock is released by `COMMIT`.
     pub fn is_transaction_scoped(&self) -> bool {
-        self.uses(Section::Release, |part| matches!(part, Part::Text(argument) if **argument == *"COMMIT"))
+        self.uses(Section::Release, |part| matches!(part, Part::Text(text) if **text == *"COMMIT"))
     }
 
     /// Returns whether the lock issues fencing tokens, by assigning a reply to [`FENCE`].
@@ -280,4 +280,3 @@ fn section_index(section: Section) -> usize {
 
 #[cfg(test)]
 mod tests;
-//@ has_lease.lease uses_ttl, is_transaction_scoped.argument text

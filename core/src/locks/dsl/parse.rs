@@ -68,27 +68,30 @@ fn parse_with_recovery(text: &str, errors: &mut Vec<DefinitionError>) -> Option<
     }
     let mut declared = Declarations::default();
     for block in blocks(text, errors) {
-        let wrong = declared.add_section(block, errors).err();
-        errors.extend(wrong);
+        let section_error = declared.add_section(block, errors).err();
+        errors.extend(section_error);
     }
     // Report missing sections only if there are no other errors, since a header may just be misspelled.
-    let needed = [(Section::Acquire, "acquire"), (Section::Release, "release")];
+    let required = [(Section::Acquire, "acquire"), (Section::Release, "release")];
     let mut missing =
-        needed.into_iter().filter(|(section, _)| declared.commands[section_index(*section)].is_none()).peekable();
+        required.into_iter().filter(|(section, _)| declared.commands[section_index(*section)].is_none()).peekable();
     if errors.is_empty() && missing.peek().is_some() {
         errors.extend(missing.map(|(_, section)| start.error("", ErrorKind::MissingSection { section })));
         return None;
     }
     let Declarations { commands, parameters, scripts, renewal, renewal_mode, reentrant } = declared;
 
-    let known = scripts.iter().map(|(_, name, source)| (name.clone(), source.clone())).collect();
+    let script_sources = scripts.iter().map(|(_, name, source)| (name.clone(), source.clone())).collect();
     // If a declaration failed to parse, suppress errors about undefined names. A `renew` header declares none.
     let declares_no_name = |error: &DefinitionError| {
         matches!(error.kind, ErrorKind::InvalidInterval { .. } | ErrorKind::EmptyRenewSection)
     };
     let mut names_are_known = errors.iter().all(declares_no_name);
-    let mut parser =
-        LineParser::new(Scope { parameters: parameters.unwrap_or_default(), scripts: known, variables: Vec::new() });
+    let mut parser = LineParser::new(Scope {
+        parameters: parameters.unwrap_or_default(),
+        scripts: script_sources,
+        variables: Vec::new(),
+    });
     let mut sections = [LineRange::default(); 4];
     let mut lines = Vec::new();
     for section in [Section::Acquire, Section::Release, Section::Renew, Section::Check] {
@@ -146,17 +149,17 @@ impl<'a> Declarations<'a> {
     /// Adds a section. Its body is kept even if the renewal interval is invalid, so that more errors can be reported.
     fn add_section(&mut self, block: Block<'a>, errors: &mut Vec<DefinitionError>) -> Result<(), DefinitionError> {
         let (header, title) = (block.header, block.title);
-        let repeated = || header.error(title, ErrorKind::DuplicateSection { name: title.to_owned() });
+        let duplicate = || header.error(title, ErrorKind::DuplicateSection { name: title.to_owned() });
         match title.split_whitespace().collect::<Vec<_>>()[..] {
             ["parameters"] => {
                 if self.parameters.is_some() {
-                    return Err(repeated());
+                    return Err(duplicate());
                 }
                 self.parameters = Some(parse_parameters(&block.body, errors));
             }
             ["script", name] => {
                 if self.scripts.iter().any(|(_, taken, _)| taken == name) {
-                    return Err(repeated());
+                    return Err(duplicate());
                 }
                 let source = parse_script(&block, name);
                 self.scripts.push((block, name.to_owned(), source.clone().unwrap_or_default()));
@@ -165,14 +168,14 @@ impl<'a> Declarations<'a> {
             _ => {
                 let section = section(&block)?;
                 if self.commands[section_index(section)].is_some() {
-                    return Err(repeated());
+                    return Err(duplicate());
                 }
                 let renewal = (section == Section::Renew).then(|| parse_renew_header(&block));
                 let is_empty_renewal = renewal.is_some() && block.body.is_empty();
                 self.reentrant |= title == REENTRANT_RELEASE;
                 self.commands[section_index(section)] = Some(block);
-                if let Some((timing, renewal_mode)) = renewal.transpose()? {
-                    (self.renewal, self.renewal_mode) = (Some(timing), renewal_mode);
+                if let Some((interval, renewal_mode)) = renewal.transpose()? {
+                    (self.renewal, self.renewal_mode) = (Some(interval), renewal_mode);
                 }
                 if is_empty_renewal {
                     return Err(header.error(title, ErrorKind::EmptyRenewSection));
@@ -272,18 +275,18 @@ fn section(block: &Block) -> Result<Section, DefinitionError> {
 fn parse_renew_header(block: &Block) -> Result<(RenewalInterval, RenewalMode), DefinitionError> {
     let found = block.title.strip_prefix("renew").unwrap_or_default().trim();
     let invalid = || block.header.error(block.title, ErrorKind::InvalidInterval { found: found.to_owned() });
-    let every = found.strip_prefix("every ").ok_or_else(invalid)?.trim();
-    let (every, renewal_mode) =
-        match every.split_once(',').map(|(every, renewal_mode)| (every.trim_end(), renewal_mode.trim())) {
-            Some((every, "re-arming itself")) => (every, RenewalMode::ReArming),
-            Some((every, "while the lease lasts")) => (every, RenewalMode::UntilExpiry),
-            _ => (every, RenewalMode::UntilRelease),
+    let interval = found.strip_prefix("every ").ok_or_else(invalid)?.trim();
+    let (interval, renewal_mode) =
+        match interval.split_once(',').map(|(interval, renewal_mode)| (interval.trim_end(), renewal_mode.trim())) {
+            Some((interval, "re-arming itself")) => (interval, RenewalMode::ReArming),
+            Some((interval, "while the lease lasts")) => (interval, RenewalMode::UntilExpiry),
+            _ => (interval, RenewalMode::UntilRelease),
         };
-    if let Some(divisor) = every.strip_prefix("{ttl}/") {
+    if let Some(divisor) = interval.strip_prefix("{ttl}/") {
         let divisor = divisor.parse().ok().filter(|divisor| (2..=1_000).contains(divisor)).ok_or_else(invalid)?;
         return Ok((RenewalInterval::TtlDivisor(divisor), renewal_mode));
     }
-    let span: Span = every.parse().map_err(|_| invalid())?;
+    let span: Span = interval.parse().map_err(|_| invalid())?;
     if span < Span::from_millis(1) {
         return Err(invalid());
     }
@@ -304,8 +307,8 @@ fn parse_parameters(body: &[SourceLine], errors: &mut Vec<DefinitionError>) -> V
 
 fn parse_parameter(raw: SourceLine, others: &[(String, Value)]) -> Result<(String, Value), DefinitionError> {
     let line = raw.text.trim_start();
-    let bad_value = |found: &str| raw.error(line, ErrorKind::InvalidValue { found: found.to_owned() });
-    let (name, value) = line.split_once('=').ok_or_else(|| bad_value(line))?;
+    let invalid_value = |found: &str| raw.error(line, ErrorKind::InvalidValue { found: found.to_owned() });
+    let (name, value) = line.split_once('=').ok_or_else(|| invalid_value(line))?;
     let (name, value) = (name.trim_end(), value.trim());
     let taken = others.iter().any(|(other, _)| other == name);
     if taken || !is_name(name) || is_reserved(name) || others.len() >= usize::from(u8::MAX) {
@@ -348,4 +351,3 @@ pub(super) fn is_name(text: &str) -> bool {
 pub(super) fn is_reserved(name: &str) -> bool {
     ["key", "token", "client", "ttl", "ttl_ms", "ttl_s", "now", "now_ms", "until", "until_ms"].contains(&name)
 }
-//@ wrong section_error, needed required, known script_sources, repeated duplicate, timing interval, every interval, bad_value invalid_value

@@ -247,7 +247,7 @@ fn errors_show_the_position_and_valid_alternatives() {
 
 #[test]
 fn rejects_hard_coded_ttls_and_keys() {
-    let definition =
+    let diagnose =
         |command: &str| diagnostics(&format!("acquire:\n  {command} -> *: next  # as in our code\nrelease:\n"));
     expect![[r#"
         line 2, column 21: hard-coded TTL; replace 30000 with {ttl_ms}; hint: set the TTL in the scenario's [lock] table: ttl = "30000ms"
@@ -264,14 +264,14 @@ fn rejects_hard_coded_ttls_and_keys() {
             "SETEX {key} 30 x",
             "SET lock x PX {ttl_ms}",
         ]
-        .map(definition)
+        .map(diagnose)
         .join("\n"),
     );
 }
 
 #[test]
 fn only_duration_parameters_take_a_unit() {
-    let definition = |argument: &str| {
+    let diagnose = |argument: &str| {
         diagnostics(&format!(
             "parameters:\n  n = 2\n  limit = 100ms\nacquire:\n  WAIT {argument} -> >={{n}}: next\n  GET {{key}}\nrelease:\n"
         ))
@@ -280,17 +280,17 @@ fn only_duration_parameters_take_a_unit() {
         ok: 2 lines
         line 5, column 13: {limit} is a duration and needs a unit; use {limit_ms} or {limit_s}
         line 5, column 9: {n} is an integer and takes no unit; use {n}
-        line 5, column 9: unknown placeholder {m}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(definition).join("\n"));
+        line 5, column 9: unknown placeholder {m}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(diagnose).join("\n"));
 }
 
 #[test]
 fn variables_are_scoped_to_their_section() {
-    let in_order =
+    let in_scope =
         "acquire:\n  fence = INCR {key}:fence\n  SET {key} {fence}\nrelease:\n  old = GET {key}\n  ECHO {old}\n";
-    assert!(Definition::parse(in_order).is_ok_and(|definition| definition.issues_fencing_tokens()));
-    let elsewhere = "acquire:\nrelease:\n  old = GET {key}\ncheck:\n  ECHO {old}\n";
+    assert!(Definition::parse(in_scope).is_ok_and(|definition| definition.issues_fencing_tokens()));
+    let out_of_scope = "acquire:\nrelease:\n  old = GET {key}\ncheck:\n  ECHO {old}\n";
     expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}"]
-        .assert_eq(&diagnostics(elsewhere));
+        .assert_eq(&diagnostics(out_of_scope));
 }
 
 #[test]
@@ -318,8 +318,8 @@ fn deeply_nested_lua_is_rejected_without_crashing() {
 fn uniform_indentation_only_shifts_error_columns() {
     let indented: String = WELL_FORMED.lines().map(|line| format!("        {line}\n")).collect();
     let plain = Definition::parse(WELL_FORMED).expect("well formed");
-    let moved = Definition::parse(&indented).expect("well formed");
-    assert_eq!((&plain.lines, &plain.scripts), (&moved.lines, &moved.scripts));
+    let shifted = Definition::parse(&indented).expect("well formed");
+    assert_eq!((&plain.lines, &plain.scripts), (&shifted.lines, &shifted.scripts));
     let errors = Definition::parse(&indented.replace("SET {key}", "SETT {key}")).expect_err("a typo");
     assert_eq!((errors[0].line, errors[0].column), (2, 13));
 }
@@ -442,4 +442,3 @@ proptest! {
         }
     }
 }
-//@ rejects_hard_coded_ttls_and_keys.definition diagnose, only_duration_parameters_take_a_unit.definition diagnose, in_order in_scope, elsewhere out_of_scope, moved shifted

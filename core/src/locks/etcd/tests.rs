@@ -14,7 +14,7 @@ fn new_harness(flags: &[(&str, bool)]) -> Harness {
 }
 
 /// Builds the reply to an enqueue transaction from the revisions of the client's key and of the oldest key.
-fn put(revision: &str, first: &str) -> Reply {
+fn enqueue_reply(revision: &str, first: &str) -> Reply {
     let revision = Reply::Integer(revision.parse().expect("the revision is an integer"));
     Reply::Array(vec![Reply::Integer(1), revision, array(&["lock/1", "A-1", first, first])])
 }
@@ -23,14 +23,14 @@ fn put(revision: &str, first: &str) -> Reply {
 fn holding(flags: &[(&str, bool)]) -> Harness {
     let mut harness = new_harness(flags);
     harness.acquire(None).reply_to("lease grant", array(&["1", "10"]));
-    harness.reply_to("txn", put("5", "5")).clear_log();
+    harness.reply_to("txn", enqueue_reply("5", "5")).clear_log();
     harness
 }
 
 #[test]
 fn oldest_key_holds_the_lock_and_its_revision_is_the_token() {
     let mut harness = new_harness(&[]);
-    harness.acquire(None).reply_to("lease grant", array(&["7", "10"])).reply_to("txn", put("5", "5"));
+    harness.acquire(None).reply_to("lease grant", array(&["7", "10"])).reply_to("txn", enqueue_reply("5", "5"));
     harness.release().reply_to("del", Reply::Integer(1)).reply_to("lease revoke", Reply::ok());
     harness.assert_log(expect![[r#"
         0s Acquiring
@@ -47,7 +47,7 @@ fn oldest_key_holds_the_lock_and_its_revision_is_the_token() {
 #[test]
 fn waiter_watches_each_predecessor_then_rereads_its_key() {
     let mut harness = new_harness(&[]);
-    harness.acquire(None).reply_to("lease grant", array(&["7", "10"])).reply_to("txn", put("5", "3"));
+    harness.acquire(None).reply_to("lease grant", array(&["7", "10"])).reply_to("txn", enqueue_reply("5", "3"));
     harness.clear_log();
     harness.reply_to("get lock/ --last-before=5", array(&["lock/3", "C-1", "4", "4"]));
     harness.reply_to("watch lock/3", array(&["DELETE", "lock/3"]));
@@ -71,7 +71,7 @@ fn waiter_detects_its_expired_key_only_with_reread() {
     let result_after_wait = |reread| {
         let mut harness = new_harness(&[("reread", reread)]);
         harness.acquire(None).reply_to("lease grant", array(&["7", "10"]));
-        harness.reply_to("txn", put("5", "3")).reply_to("get", array(&["lock/2", "B-1", "3", "3"]));
+        harness.reply_to("txn", enqueue_reply("5", "3")).reply_to("get", array(&["lock/2", "B-1", "3", "3"]));
         harness.reply_to("watch", array(&["DELETE", "lock/2"])).reply_to("get", Reply::Nil);
         if reread {
             harness.reply_to("get lock/7", Reply::Nil);
@@ -85,7 +85,7 @@ fn waiter_detects_its_expired_key_only_with_reread() {
 #[test]
 fn waiter_renews_its_lease_every_third_of_the_ttl() {
     let mut harness = new_harness(&[]);
-    harness.acquire(None).reply_to("lease grant", array(&["7", "10"])).reply_to("txn", put("5", "3"));
+    harness.acquire(None).reply_to("lease grant", array(&["7", "10"])).reply_to("txn", enqueue_reply("5", "3"));
     harness.reply_to("get", array(&["lock/2", "B-1", "3", "3"])).clear_log();
     harness.advance_to(4_000).reply_to("lease keep-alive", Reply::Integer(10)).advance_to(7_000);
     harness.assert_log(expect![[r#"
@@ -127,7 +127,7 @@ fn retake_succeeds_only_if_the_lock_is_free() {
     let retake = |first: &str| {
         let mut harness = holding(&[("retake", true)]);
         harness.pause_until(66_000).reply_to("lease keep-alive", error("NotFound"));
-        harness.reply_to("lease grant", array(&["2", "10"])).reply_to("txn", put("9", first));
+        harness.reply_to("lease grant", array(&["2", "10"])).reply_to("txn", enqueue_reply("9", first));
         harness.log
     };
     expect![[r#"
@@ -162,25 +162,25 @@ fn nested_acquire_reuses_the_key_and_nested_release_deletes_it() {
 
 #[test]
 fn waiter_leaves_the_queue_at_its_deadline() {
-    let refused = |wait: u64| {
+    let last_log_lines = |wait: u64| {
         let mut harness = new_harness(&[]);
         harness
             .handle(Input::Acquire { wait: Some(Span::from_millis(wait)) })
             .reply_to("lease grant", array(&["7", "10"]));
-        harness.reply_to("txn", put("5", "3"));
+        harness.reply_to("txn", enqueue_reply("5", "3"));
         if wait > 0 {
             harness.reply_to("get", array(&["lock/2", "B-1", "3", "3"])).advance_to(2_000);
         }
         harness.log.lines().rev().take(2).map(|line| format!("{line}\n")).collect::<String>()
     };
-    assert_eq!(refused(0), "0s AcquireFailed { reason: Held }\n0s lease revoke 7\n");
-    assert_eq!(refused(500), "500ms AcquireFailed { reason: Held }\n500ms lease revoke 7\n");
+    assert_eq!(last_log_lines(0), "0s AcquireFailed { reason: Held }\n0s lease revoke 7\n");
+    assert_eq!(last_log_lines(500), "500ms AcquireFailed { reason: Held }\n500ms lease revoke 7\n");
 }
 
 #[test]
 fn disconnected_watch_is_retried() {
     let mut harness = new_harness(&[]);
-    harness.acquire(None).reply_to("lease grant", array(&["7", "10"])).reply_to("txn", put("5", "3"));
+    harness.acquire(None).reply_to("lease grant", array(&["7", "10"])).reply_to("txn", enqueue_reply("5", "3"));
     harness.reply_to("get", array(&["lock/2", "B-1", "3", "3"])).clear_log();
     harness.disconnect_request("watch").advance_to(1_000);
     let client_key = array(&["lock/7", "A-1", "5", "5"]);
@@ -219,4 +219,3 @@ fn operations_match_their_pseudocode_lines() {
         assert_source_line(PSEUDOCODE, operation, prefix);
     }
 }
-//@ put enqueue_reply, refused last_log_lines

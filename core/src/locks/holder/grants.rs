@@ -40,11 +40,11 @@ impl GrantTracker {
     }
 
     /// Ends the grants that have expired by `now`.
-    pub fn advance(&mut self, now: Time, out: &mut Vec<GrantEvent>) {
+    pub fn advance(&mut self, now: Time, events: &mut Vec<GrantEvent>) {
         self.active.retain(|(grant, ownership)| {
             let expired = ownership.expires_at.is_some_and(|expires_at| expires_at <= now);
             if expired {
-                out.push(GrantEvent::Ended { grant: *grant, reason: GrantEnd::Expired, by: None });
+                events.push(GrantEvent::Ended { grant: *grant, reason: GrantEnd::Expired, by: None });
             }
             !expired
         });
@@ -54,11 +54,11 @@ impl GrantTracker {
     /// then new grants.
     ///
     /// A grant continues if a failover moved its record to another node with the same holder.
-    pub fn observe(&mut self, now: Time, owners: &[Ownership], cause: ChangeCause, out: &mut Vec<GrantEvent>) {
-        self.advance(now, out);
-        let same =
+    pub fn observe(&mut self, now: Time, owners: &[Ownership], cause: ChangeCause, events: &mut Vec<GrantEvent>) {
+        self.advance(now, events);
+        let unchanged =
             self.active.len() == owners.len() && self.active.iter().zip(owners).all(|((_, old), new)| old == new);
-        if same {
+        if unchanged {
             return;
         }
         let by = match cause {
@@ -75,7 +75,7 @@ impl GrantTracker {
                     ChangeCause::Expired => GrantEnd::Expired,
                     ChangeCause::DataLoss => GrantEnd::Lost,
                 };
-                out.push(GrantEvent::Ended { grant: *grant, reason, by });
+                events.push(GrantEvent::Ended { grant: *grant, reason, by });
                 return false;
             };
             let new = unmatched.remove(position);
@@ -85,12 +85,12 @@ impl GrantTracker {
             *old = new;
             true
         });
-        out.append(&mut expiry_changes);
+        events.append(&mut expiry_changes);
         for ownership in unmatched {
             self.grant_count += 1;
             let grant = GrantId(self.grant_count);
             let Ownership { holder, mode, expires_at, .. } = ownership.clone();
-            out.push(GrantEvent::Granted { grant, holder, mode, expires_at });
+            events.push(GrantEvent::Granted { grant, holder, mode, expires_at });
             self.active.push((grant, ownership));
         }
     }
@@ -120,12 +120,12 @@ mod tests {
         Time::START + Span::from_secs(number)
     }
 
-    fn held(holder: ClientId, expires_at: u64, node: u8, created: u64) -> Ownership {
+    fn ownership(holder: ClientId, expires_at: u64, node: u8, generation: u64) -> Ownership {
         Ownership {
             holder,
             mode: Mode::Exclusive,
             expires_at: Some(second(expires_at)),
-            lease_id: (NodeId(node), created),
+            lease_id: (NodeId(node), generation),
         }
     }
 
@@ -147,9 +147,9 @@ mod tests {
     fn release_ends_a_grant_and_records_the_releasing_client() {
         let by = |client| ChangeCause::Command(Some(client));
         let log = event_log(&[
-            (0, &[held(A, 10, 0, 1)], by(A)),
-            (5, &[held(A, 15, 0, 1)], by(A)),
-            (6, &[held(A, 15, 0, 1)], by(B)),
+            (0, &[ownership(A, 10, 0, 1)], by(A)),
+            (5, &[ownership(A, 15, 0, 1)], by(A)),
+            (6, &[ownership(A, 15, 0, 1)], by(B)),
             (7, &[], by(B)),
         ]);
         expect![[r#"
@@ -163,7 +163,7 @@ mod tests {
     #[test]
     fn expiry_precedes_a_new_grant_at_the_same_instant() {
         let by = |client| ChangeCause::Command(Some(client));
-        let log = event_log(&[(0, &[held(A, 10, 0, 1)], by(A)), (10, &[held(B, 20, 0, 2)], by(B))]);
+        let log = event_log(&[(0, &[ownership(A, 10, 0, 1)], by(A)), (10, &[ownership(B, 20, 0, 2)], by(B))]);
         expect![[r#"
             0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
             10s Ended { grant: GrantId(1), reason: Expired, by: None }
@@ -174,12 +174,12 @@ mod tests {
 
     #[test]
     fn grant_survives_a_failover_only_if_replicated() {
-        let granted: (u64, &[Ownership], ChangeCause) = (0, &[held(A, 10, 0, 1)], ChangeCause::Command(Some(A)));
-        let carried = event_log(&[granted, (3, &[held(A, 10, 1, 1)], ChangeCause::DataLoss)]);
+        let granted: (u64, &[Ownership], ChangeCause) = (0, &[ownership(A, 10, 0, 1)], ChangeCause::Command(Some(A)));
+        let carried = event_log(&[granted, (3, &[ownership(A, 10, 1, 1)], ChangeCause::DataLoss)]);
         let lost = event_log(&[
             granted,
             (3, &[], ChangeCause::DataLoss),
-            (4, &[held(B, 14, 1, 1)], ChangeCause::Command(Some(B))),
+            (4, &[ownership(B, 14, 1, 1)], ChangeCause::Command(Some(B))),
         ]);
         expect![[r#"
             carried:
@@ -195,7 +195,7 @@ mod tests {
     #[test]
     fn recreating_the_key_starts_a_new_grant() {
         let by = ChangeCause::Command(Some(A));
-        let log = event_log(&[(0, &[held(A, 10, 0, 1)], by), (3, &[held(A, 13, 0, 2)], by)]);
+        let log = event_log(&[(0, &[ownership(A, 10, 0, 1)], by), (3, &[ownership(A, 13, 0, 2)], by)]);
         expect![[r#"
             0s Granted { grant: GrantId(1), holder: ClientId(0), mode: Exclusive, expires_at: Some(Time(10000000)) }
             3s Ended { grant: GrantId(1), reason: Removed, by: Some(ClientId(0)) }
@@ -208,7 +208,7 @@ mod tests {
     fn grant_ends_exactly_at_its_expiry_time() {
         let mut tracker = GrantTracker::default();
         let mut events = Vec::new();
-        tracker.observe(second(0), &[held(A, 10, 0, 1)], ChangeCause::Command(Some(A)), &mut events);
+        tracker.observe(second(0), &[ownership(A, 10, 0, 1)], ChangeCause::Command(Some(A)), &mut events);
         assert_eq!(tracker.next_expiry(), Some(second(10)));
         events.clear();
         tracker.advance(second(10) - Span(1), &mut events);
@@ -218,4 +218,3 @@ mod tests {
         assert_eq!(tracker.next_expiry(), None);
     }
 }
-//@ same unchanged, out events, held ownership, created generation

@@ -35,7 +35,7 @@ pub enum HashLayout {
 struct HashLease {
     expires_at: Option<Time>,
     /// The hash's node and generation.
-    identity: (NodeId, u64),
+    lease_id: (NodeId, u64),
 }
 
 /// Returns the clients that own at least `needed` of the hashes. Ownership ends when fewer than that remain.
@@ -43,33 +43,34 @@ pub(super) fn find_holders(
     now: Time,
     locations: &[HashLocation],
     needed: usize,
-    fields: HashLayout,
+    layout: HashLayout,
     nodes: &[NodeRecords],
     names: &[Arc<str>],
 ) -> Vec<Ownership> {
-    let mut held: LiteMap<(ClientId, Mode), Vec<HashLease>> = LiteMap::new();
+    let mut leases_by_owner: LiteMap<(ClientId, Mode), Vec<HashLease>> = LiteMap::new();
     for location in locations {
         let server = nodes.iter().find(|node| location.node.map_or(node.master, |wanted| wanted == node.node));
         let Some(NodeRecords { node, records, .. }) = server else { continue };
         let Some(hash) = unexpired(now, records, &location.key) else { continue };
         let RecordValue::Fields(owners) = &hash.value else { continue };
         for field in owners.keys() {
-            let Some((holder, mode, expires_at)) = owner(now, &location.key, hash, field, fields, records, names)
+            let Some((holder, mode, expires_at)) = owner(now, &location.key, hash, field, layout, records, names)
             else {
                 continue;
             };
             let lease_id = (*node, hash.generation);
-            held.entry((holder, mode)).or_default().push(HashLease { expires_at, identity: lease_id });
+            leases_by_owner.entry((holder, mode)).or_default().push(HashLease { expires_at, lease_id });
         }
     }
     let single = locations.len() == 1;
-    let holdings = held.into_iter().filter(|(_, leases)| leases.len() >= needed).map(|((holder, mode), mut leases)| {
-        // A lease that spans several hashes outlives changes to any one of them, so it gets a constant ID.
-        let lease_id = if single { leases[0].identity } else { (NodeId::default(), 0) };
-        leases.sort_by_key(|share| std::cmp::Reverse(share.expires_at.unwrap_or(Time::NEVER)));
-        Ownership { holder, mode, expires_at: leases[needed - 1].expires_at, lease_id }
-    });
-    holdings.collect()
+    let ownerships =
+        leases_by_owner.into_iter().filter(|(_, leases)| leases.len() >= needed).map(|((holder, mode), mut leases)| {
+            // A lease that spans several hashes outlives changes to any one of them, so it gets a constant ID.
+            let lease_id = if single { leases[0].lease_id } else { (NodeId::default(), 0) };
+            leases.sort_by_key(|lease| std::cmp::Reverse(lease.expires_at.unwrap_or(Time::NEVER)));
+            Ownership { holder, mode, expires_at: leases[needed - 1].expires_at, lease_id }
+        });
+    ownerships.collect()
 }
 
 /// Returns the client that `field` names, with its lock mode and expiry, or `None` if the field is not a holder.
@@ -78,11 +79,11 @@ fn owner(
     key: &str,
     hash: &Record,
     field: &str,
-    fields: HashLayout,
+    layout: HashLayout,
     records: &SharedRecords,
     names: &[Arc<str>],
 ) -> Option<(ClientId, Mode, Option<Time>)> {
-    let HashLayout::ReadersAndWriters { allow_plain } = fields else {
+    let HashLayout::ReadersAndWriters { allow_plain } = layout else {
         return Some((client(field, names)?, Mode::Exclusive, hash.expires_at));
     };
     if let Some(writer) = field.strip_suffix(":write") {
@@ -135,13 +136,13 @@ mod tests {
         }
     }
 
-    fn holders(fields: HashLayout, records: &[(&str, Record)]) -> Vec<(u16, Mode, u64)> {
+    fn holders(layout: HashLayout, records: &[(&str, Record)]) -> Vec<(u16, Mode, u64)> {
         let records: SharedRecords =
             records.iter().map(|(key, record)| ((*key).into(), Arc::new(record.clone()))).collect();
         let nodes = [NodeRecords { node: NodeId(0), master: true, records: &records }];
         let locations = [HashLocation { node: None, key: "lock".into() }];
         let names = ["A".into(), "B".into(), "B-2".into()];
-        let owners = find_holders(second(5), &locations, 1, fields, &nodes, &names);
+        let owners = find_holders(second(5), &locations, 1, layout, &nodes, &names);
         let expiry_secs = |ownership: &Ownership| ownership.expires_at.expect("every lease ends").0 / 1_000_000;
         owners.iter().map(|ownership| (ownership.holder.0, ownership.mode, expiry_secs(ownership))).collect()
     }
@@ -158,14 +159,14 @@ mod tests {
 
     #[test]
     fn read_lock_expires_with_its_timeout_key_or_the_hash() {
-        let both = HashLayout::ReadersAndWriters { allow_plain: false };
+        let layout = HashLayout::ReadersAndWriters { allow_plain: false };
         let readers = hash(&["mode", "A:1", "B:1"], 9);
-        let (mine, theirs) = ("{lock}:A:1:rwlock_timeout:1", "{lock}:B:1:rwlock_timeout:1");
-        let held = holders(both, &[("lock", readers.clone()), (mine, text(7)), (theirs, text(12))]);
+        let (timeout_a, timeout_b) = ("{lock}:A:1:rwlock_timeout:1", "{lock}:B:1:rwlock_timeout:1");
+        let held = holders(layout, &[("lock", readers.clone()), (timeout_a, text(7)), (timeout_b, text(12))]);
         assert_eq!(held, [(0, Mode::Shared, 7), (1, Mode::Shared, 9)]);
-        assert_eq!(holders(both, &[("lock", readers), (theirs, text(12))]), [(1, Mode::Shared, 9)]);
+        assert_eq!(holders(layout, &[("lock", readers), (timeout_b, text(12))]), [(1, Mode::Shared, 9)]);
         let writer = hash(&["mode", "A:1:write", "A:1"], 9);
-        let held = holders(both, &[("lock", writer), (mine, text(8))]);
+        let held = holders(layout, &[("lock", writer), (timeout_a, text(8))]);
         assert_eq!(held, [(0, Mode::Exclusive, 9), (0, Mode::Shared, 8)], "a downgrading writer holds both modes");
     }
 
@@ -196,4 +197,3 @@ mod tests {
         assert_eq!(find_holders(3), []);
     }
 }
-//@ HashLease.identity lease_id, find_holders.fields layout, owner.fields layout, holders.fields layout, holdings ownerships, share lease, find_holders.held leases_by_owner, both layout, mine timeout_a, theirs timeout_b

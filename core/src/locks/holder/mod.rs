@@ -225,13 +225,13 @@ mod tests {
     #[test]
     fn holder_is_the_token_owner_or_else_the_key_creator() {
         let holder = |value: &str| {
-            let created = Record {
+            let record = Record {
                 value: RecordValue::Text(value.into()),
                 expires_at: None,
                 created_by: Some(ClientId(0)),
                 generation: 1,
             };
-            let records = [("lock".into(), Arc::new(created))].into_iter().collect();
+            let records = [("lock".into(), Arc::new(record))].into_iter().collect();
             let node = NodeRecords { node: NodeId(0), master: true, records: &records };
             let rule = HolderRule::OwnerToken { key: "lock".into(), token: TokenFormat::Unique };
             rule.holders(Time::START, &[node], &["A".into(), "B".into()])[0].holder
@@ -245,13 +245,13 @@ mod tests {
         let mut tracker = GrantTracker::default();
         let mut observe = |millis: u64, value: &str, cause: ChangeCause| {
             let now = Time::START + Span::from_millis(millis);
-            let created = Record {
+            let record = Record {
                 value: RecordValue::Text(value.to_owned()),
                 expires_at: None,
                 created_by: Some(ClientId(0)),
                 generation: 1,
             };
-            let records = [("lock".into(), Arc::new(created))].into_iter().collect();
+            let records = [("lock".into(), Arc::new(record))].into_iter().collect();
             let node = NodeRecords { node: NodeId(0), master: true, records: &records };
             let mut owners = rule.holders(now, &[node], &[]);
             rule.attribute(&mut owners, cause, &tracker);
@@ -268,4 +268,3 @@ mod tests {
         assert_eq!(observe(200, "not a timestamp", by(0)), None);
     }
 }
-//@ created record

@@ -66,8 +66,8 @@ mod tests {
         let second = |number| Time::START + Span::from_secs(number);
         let records: Vec<SharedRecords> = nodes
             .iter()
-            .map(|board| {
-                board
+            .map(|stored| {
+                stored
                     .map(|(token, expiry_secs)| {
                         let (value, expires_at) = (RecordValue::Text(token.to_owned()), Some(second(expiry_secs)));
                         let record = Record { value, expires_at, created_by: Some(ClientId(1)), generation: 1 };
@@ -119,4 +119,3 @@ mod tests {
         assert_eq!(holder(TokenFormat::Fixed, &all("locked")), Some((1, 0, Some(9))), "falls back to the creator");
     }
 }
-//@ board stored

@@ -143,10 +143,10 @@ impl Protocol for Config {
         // Ignore renewal responses once a release has started.
         let is_leader = |client: &Kubernetes| client.protocol_state.term.is_some();
         let Some(hold) = client.hold.filter(|hold| !hold.lost && is_leader(client)) else { return };
-        let name = client.config.common.token(hold.number);
+        let identity = client.config.common.token(hold.number);
         let lease = response.ok().and_then(|reply| ObservedLease::parse(now, reply));
         match (operation, lease) {
-            (Operation::GetForRenew, Some(lease)) if lease.holder == name => {
+            (Operation::GetForRenew, Some(lease)) if lease.holder == identity => {
                 let command = client.config.replace(now, hold.number, &lease);
                 client.protocol_state.observed = Some(lease);
                 client.pending.send(now, Operation::Renew, command);
@@ -178,10 +178,10 @@ impl Protocol for Config {
     }
 
     fn on_release_response(client: &mut Kubernetes, now: LocalTime, operation: Operation, response: &Response) {
-        let name = client.hold.map(|hold| client.config.common.token(hold.number));
+        let identity = client.hold.map(|hold| client.config.common.token(hold.number));
         let lease = response.ok().and_then(|reply| ObservedLease::parse(now, reply));
         if let (Operation::GetForRelease, Some(lease)) = (operation, &lease)
-            && name.as_ref() == Some(&lease.holder)
+            && identity.as_ref() == Some(&lease.holder)
         {
             return client.pending.send(now, Operation::Release, client.config.release(now, lease));
         }
@@ -223,4 +223,3 @@ fn step_down(client: &mut Kubernetes) {
     client.pending.cancel_where(|operation| operation.phase() == Phase::Renew);
     client.mark_lost();
 }
-//@ name identity

@@ -12,12 +12,12 @@ fn new_harness(configure: impl FnOnce(&mut Params)) -> Harness {
     })
 }
 
-fn record(holder: &str, version: u64, renewed: &str) -> Reply {
+fn lease_reply(holder: &str, version: u64, renew_time: &str) -> Reply {
     let fields = [
         ("holderIdentity", holder),
         ("leaseDurationSeconds", "15"),
         ("leaseTransitions", "0"),
-        ("renewTime", renewed),
+        ("renewTime", renew_time),
         ("resourceVersion", &version.to_string()),
     ];
     Reply::Array(fields.into_iter().flat_map(|(name, value)| [Reply::bulk(name), Reply::bulk(value)]).collect())
@@ -26,7 +26,7 @@ fn record(holder: &str, version: u64, renewed: &str) -> Reply {
 /// Returns a harness whose client became the leader at time 0.
 fn leading(configure: impl FnOnce(&mut Params)) -> Harness {
     let mut harness = new_harness(configure);
-    harness.acquire(None).reply_to("get", Reply::Nil).reply_to("create", record("A-1", 1, "0s"));
+    harness.acquire(None).reply_to("get", Reply::Nil).reply_to("create", lease_reply("A-1", 1, "0s"));
     harness.clear_log();
     harness
 }
@@ -34,8 +34,8 @@ fn leading(configure: impl FnOnce(&mut Params)) -> Harness {
 #[test]
 fn first_candidate_creates_the_lease_and_clears_it_on_release() {
     let mut harness = new_harness(|_| {});
-    harness.acquire(None).reply_to("get", Reply::Nil).reply_to("create", record("A-1", 1, "0s"));
-    harness.release().reply_to("get", record("A-1", 1, "0s")).reply_to("replace", record("", 2, "0s"));
+    harness.acquire(None).reply_to("get", Reply::Nil).reply_to("create", lease_reply("A-1", 1, "0s"));
+    harness.release().reply_to("get", lease_reply("A-1", 1, "0s")).reply_to("replace", lease_reply("", 2, "0s"));
     harness.assert_log(expect![[r#"
         0s Acquiring
         0s get lease lock
@@ -51,9 +51,12 @@ fn first_candidate_creates_the_lease_and_clears_it_on_release() {
 #[test]
 fn candidate_takes_over_a_lease_unchanged_for_its_duration() {
     let mut harness = new_harness(|params| params.retry = Span::from_millis(7_500));
-    harness.acquire(None).reply_to("get", record("B-1", 4, "0s")).advance_to(7_500);
-    harness.reply_to("get", record("B-1", 5, "6s")).advance_to(15_000).reply_to("get", record("B-1", 5, "6s"));
-    harness.advance_to(22_500).clear_log().reply_to("get", record("B-1", 5, "6s"));
+    harness.acquire(None).reply_to("get", lease_reply("B-1", 4, "0s")).advance_to(7_500);
+    harness
+        .reply_to("get", lease_reply("B-1", 5, "6s"))
+        .advance_to(15_000)
+        .reply_to("get", lease_reply("B-1", 5, "6s"));
+    harness.advance_to(22_500).clear_log().reply_to("get", lease_reply("B-1", 5, "6s"));
     harness.assert_log(expect![[r#"
         22.5s replace lease lock resourceVersion=5 holderIdentity=A-1 leaseDurationSeconds=15 leaseTransitions=1 renewTime=22.5s
     "#]]);
@@ -64,9 +67,9 @@ fn clock_jump_only_affects_expiry_based_on_renew_time() {
     let takes_over = |expiry_basis: &str| {
         let mut harness =
             new_harness(|params| drop(params.extra.insert("judges".into(), Value::Keyword(expiry_basis.into()))));
-        harness.acquire(None).reply_to("get", record("B-1", 4, "0s"));
+        harness.acquire(None).reply_to("get", lease_reply("B-1", 4, "0s"));
         harness.wall_offset = 3_600_000_000;
-        harness.advance_to(2_000).reply_to("get", record("B-1", 4, "0s"));
+        harness.advance_to(2_000).reply_to("get", lease_reply("B-1", 4, "0s"));
         harness.log.contains("replace")
     };
     assert!(!takes_over("observed"));
@@ -79,15 +82,15 @@ fn shorter_assumed_duration_preempts_a_healthy_leader() {
         params.retry = Span::from_secs(10);
         params.extra.insert("assumes".into(), Value::Span(Span::from_secs(10)));
     });
-    harness.acquire(None).reply_to("get", record("B-1", 4, "0s")).advance_to(10_000);
-    harness.reply_to("get", record("B-1", 4, "0s"));
+    harness.acquire(None).reply_to("get", lease_reply("B-1", 4, "0s")).advance_to(10_000);
+    harness.reply_to("get", lease_reply("B-1", 4, "0s"));
     assert!(harness.log.contains("10s replace lease lock resourceVersion=4 holderIdentity=A-1"), "{}", harness.log);
 }
 
 #[test]
 fn candidate_retries_after_a_version_conflict() {
     let mut harness = new_harness(|params| params.jitter = Span::from_millis(2_400));
-    harness.acquire(None).reply_to("get", record("", 4, "0s")).clear_log();
+    harness.acquire(None).reply_to("get", lease_reply("", 4, "0s")).clear_log();
     harness.reply_to("replace", error("Conflict")).advance_to(3_000);
     harness.assert_log(expect![[r#"
         0s chooses Jitter of 2400001
@@ -100,13 +103,13 @@ fn leader_steps_down_at_the_renew_deadline() {
     let mut harness = leading(|_| {});
     harness
         .advance_to(2_000)
-        .reply_to("get", record("A-1", 1, "0s"))
-        .reply_to("replace", record("A-1", 2, "2s"))
+        .reply_to("get", lease_reply("A-1", 1, "0s"))
+        .reply_to("replace", lease_reply("A-1", 2, "2s"))
         .advance_to(4_000);
     harness
         .disconnect_request("get")
         .advance_to(6_000)
-        .reply_to("get", record("A-1", 2, "2s"))
+        .reply_to("get", lease_reply("A-1", 2, "2s"))
         .disconnect_request("replace")
         .advance_to(30_000);
     harness.assert_log(expect![[r#"
@@ -127,7 +130,7 @@ fn leader_steps_down_at_the_renew_deadline() {
 #[test]
 fn leader_steps_down_if_the_lease_has_another_holder() {
     let mut harness = leading(|_| {});
-    harness.advance_to(2_000).reply_to("get", record("B-1", 2, "1s")).release();
+    harness.advance_to(2_000).reply_to("get", lease_reply("B-1", 2, "1s")).release();
     harness.assert_log(expect![[r#"
         2s get lease lock
         2s Lost
@@ -146,7 +149,7 @@ fn release_sends_nothing_without_release_on_cancel() {
 #[test]
 fn restarted_leader_is_a_new_candidate() {
     let mut harness = leading(|_| {});
-    harness.restart().acquire(None).reply_to("get", record("A-1", 1, "0s")).advance_to(1_000);
+    harness.restart().acquire(None).reply_to("get", lease_reply("A-1", 1, "0s")).advance_to(1_000);
     assert_eq!(harness.log, "0s Acquiring\n0s get lease lock\n");
 }
 
@@ -166,4 +169,3 @@ fn operations_match_their_pseudocode_lines() {
         assert_source_line(PSEUDOCODE, operation, prefix);
     }
 }
-//@ record lease_reply, renewed renew_time

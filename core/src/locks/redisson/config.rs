@@ -143,13 +143,13 @@ pub(super) struct Config {
     /// Whether a nested unlock resets the TTL to the watchdog timeout, even with an explicit lease.
     pub unlock_sets_watchdog: bool,
     /// Whether the unlocking thread differs from the locking thread.
-    pub other_thread: bool,
+    pub unlocks_from_other_thread: bool,
     /// Whether writers use a plain `RLock` instead of the write lock.
-    pub plain: bool,
+    pub uses_plain_lock: bool,
     /// Whether the server caches the result of an unlock, which makes resending it idempotent.
     pub unlock_latch: bool,
     /// The number of replicas to pass to `WAIT`. Zero skips the command.
-    pub replicas: u32,
+    pub wait_replicas: u32,
     pub sync_timeout: Span,
     pub sync_delay: Span,
     /// Whether an attempt fails if no replica acknowledges it.
@@ -170,10 +170,10 @@ impl Config {
             watchdog_stops: if is_set_to("watchdog_stops", "free") { WatchdogStop::Free } else { WatchdogStop::Unlock },
             stale_registration: flag("stale_registration", false),
             unlock_sets_watchdog: is_set_to("unlock_sets", "watchdog"),
-            other_thread: is_set_to("unlock_thread", "another"),
-            plain: is_set_to("exclusive_as", "plain"),
+            unlocks_from_other_thread: is_set_to("unlock_thread", "another"),
+            uses_plain_lock: is_set_to("exclusive_as", "plain"),
             unlock_latch: flag("unlock_latch", false),
-            replicas: u32::try_from(replicas).unwrap_or(0),
+            wait_replicas: u32::try_from(replicas).unwrap_or(0),
             sync_timeout: params.span("sync_timeout").unwrap_or(SYNC_TIMEOUT),
             sync_delay: params.span("sync_delay").unwrap_or(SYNC_DELAY),
             sync_checked: flag("sync_checked", true),
@@ -222,7 +222,7 @@ impl Config {
         match self.flavor {
             Flavor::ReadWrite => match self.identity.mode {
                 Mode::Shared => 0,
-                Mode::Exclusive if self.plain => 2,
+                Mode::Exclusive if self.uses_plain_lock => 2,
                 Mode::Exclusive => 1,
             },
             _ => 0,
@@ -234,17 +234,17 @@ impl Config {
         if let Some(script) = self.flavor.parsed_source().script(argument) {
             return script.to_string();
         }
-        let (mut filled, mut rest) = (String::new(), argument);
+        let (mut rendered, mut rest) = (String::new(), argument);
         while let Some((before, after)) = rest.split_once('}') {
             let placeholder = before.rsplit_once('{').and_then(|(text, name)| Some((text, self.value(name, context)?)));
             match placeholder {
-                Some((text, value)) => filled.extend([text, &value]),
+                Some((text, value)) => rendered.extend([text, &value]),
                 // A literal brace, such as the Redis Cluster hash tag in `{{key}}`.
-                None => filled.extend([before, "}"]),
+                None => rendered.extend([before, "}"]),
             }
             rest = after;
         }
-        filled + rest
+        rendered + rest
     }
 
     /// Returns the value of a placeholder, or `None` if it is unknown.
@@ -259,7 +259,7 @@ impl Config {
             "unlock_ms" => lease(),
             "latch_ms" if self.unlock_latch => LATCH_MS,
             "latch_ms" => 0,
-            "replicas" => i64::from(self.replicas),
+            "replicas" => i64::from(self.wait_replicas),
             "sync_ms" => millis(self.sync_timeout),
             "waiter_ms" => millis(self.waiter_timeout),
             "now_ms" => context.now.wall.div_euclid(1_000),
@@ -296,4 +296,3 @@ pub(super) const WAITER_TIMEOUT: Span = Span::from_secs(300);
 pub(super) fn millis(span: Span) -> i64 {
     i64::try_from(span.as_millis()).unwrap_or(i64::MAX)
 }
-//@ Config.plain uses_plain_lock, Config.replicas wait_replicas, Config.other_thread unlocks_from_other_thread, filled rendered

@@ -61,7 +61,7 @@ pub struct Redisson {
 #[derive(Clone, Copy, Debug)]
 enum Response<'a> {
     Reply(&'a Reply),
-    TimedOut,
+    Timeout,
     Disconnected,
 }
 
@@ -146,14 +146,14 @@ impl Redisson {
                 None => self.fail_acquire(now, failure_reason(response)),
             },
             Response::Reply(Reply::Integer(remaining)) => self.on_contention(now, attempt, *remaining),
-            Response::TimedOut if self.config.resends => self.start_attempt(now, attempt),
+            Response::Timeout if self.config.resends => self.start_attempt(now, attempt),
             _ => self.fail_acquire(now, failure_reason(response)),
         }
     }
 
     /// Handles a grant from the master, waiting for replication if that is configured.
     fn on_granted(&mut self, now: LocalTime, attempt: Attempt, token: Option<u64>) {
-        if self.config.replicas == 0 {
+        if self.config.wait_replicas == 0 {
             return self.finish_acquire(now, attempt, token);
         }
         self.state = State::AwaitingReplicas(attempt, token, self.send(now, Operation::WaitForReplicas));
@@ -162,7 +162,7 @@ impl Redisson {
     fn on_wait_response(&mut self, now: LocalTime, mut attempt: Attempt, token: Option<u64>, response: Response) {
         let replicas = match response {
             Response::Reply(reply) => reply.integer().unwrap_or(0),
-            Response::TimedOut | Response::Disconnected => 0,
+            Response::Timeout | Response::Disconnected => 0,
         };
         // Redisson accepts a single acknowledgment, regardless of the number of replicas.
         if replicas > 0 || !self.config.sync_checked {
@@ -197,7 +197,7 @@ impl Redisson {
         let event = match self.holds {
             1 => LockEvent::Acquired {
                 token: token.map(Token::Fencing),
-                valid_for: Some(self.remaining(attempt.started_at, now)),
+                valid_for: Some(self.valid_for(attempt.started_at, now)),
             },
             count => LockEvent::Reentered { count },
         };
@@ -280,7 +280,7 @@ impl Redisson {
     }
 
     fn on_release_response(&mut self, now: LocalTime, response: Response) {
-        if self.config.resends && matches!(response, Response::TimedOut) {
+        if self.config.resends && matches!(response, Response::Timeout) {
             self.state = State::Releasing(self.send(now, Operation::Release));
             return;
         }
@@ -297,7 +297,7 @@ impl Redisson {
 
     /// Unregisters a hold from the watchdog, and stops the watchdog when none remain.
     fn unregister_hold(&mut self, response: Response) {
-        if self.config.other_thread {
+        if self.config.unlocks_from_other_thread {
             return;
         }
         self.registered = match (self.config.watchdog_stops, response) {
@@ -327,7 +327,7 @@ impl Redisson {
                 self.watchdog = next;
                 // Do not report a renewal that completes during a release.
                 if !matches!(self.state, State::Releasing(_)) {
-                    let valid_for = Some(self.remaining(fired_at, now));
+                    let valid_for = Some(self.valid_for(fired_at, now));
                     self.emit(LockEvent::Renewed { valid_for });
                 }
                 return;
@@ -350,7 +350,7 @@ impl Redisson {
     }
 
     fn on_response(&mut self, now: LocalTime, request: LockRequest, response: Response) {
-        if self.state.sent().is_some_and(|sent| sent.request == request) {
+        if self.state.pending_request().is_some_and(|sent| sent.request == request) {
             return self.on_foreground_response(now, response);
         }
         if let Watchdog::Running { sent, fired_at } = self.watchdog
@@ -393,9 +393,9 @@ impl Redisson {
         match self.state {
             State::Waiting(attempt, Some(until)) if until <= now.monotonic => self.wake(now, attempt),
             _ => {
-                if let Some(request) = self.timed_out(now, self.state.sent()) {
+                if let Some(request) = self.timed_out(now, self.state.pending_request()) {
                     self.outbox.cancel(request);
-                    self.on_foreground_response(now, Response::TimedOut);
+                    self.on_foreground_response(now, Response::Timeout);
                 }
             }
         }
@@ -404,7 +404,7 @@ impl Redisson {
             Watchdog::Running { sent, fired_at } => {
                 if let Some(request) = self.timed_out(now, Some(&sent)) {
                     self.outbox.cancel(request);
-                    self.on_renew_response(now, fired_at, Response::TimedOut);
+                    self.on_renew_response(now, fired_at, Response::Timeout);
                 }
             }
             Watchdog::Off | Watchdog::Due(_) | Watchdog::Stale => {}
@@ -412,7 +412,7 @@ impl Redisson {
     }
 
     fn send(&mut self, now: LocalTime, operation: Operation) -> PendingRequest {
-        let other_thread = operation == Operation::Release && self.config.other_thread;
+        let other_thread = operation == Operation::Release && self.config.unlocks_from_other_thread;
         let context = RequestContext { now, lease_ms: self.lease_ms, other_thread, release_number: self.releases };
         let (code, command) = self.config.command(operation, &context).expect("the pseudocode defines this operation");
         let request = self.outbox.send(self.config.node(), operation.phase(), code, command);
@@ -424,7 +424,7 @@ impl Redisson {
     }
 
     /// Returns the remaining lease time, conservatively measured from when the command was sent.
-    fn remaining(&self, started_at: i64, now: LocalTime) -> Span {
+    fn valid_for(&self, started_at: i64, now: LocalTime) -> Span {
         let lease = self.config.lease.unwrap_or(self.config.params.ttl);
         let lease = self.lease_ms.map_or(lease, |lease| Span::from_millis(u64::try_from(lease).unwrap_or(0)));
         lease - span_between(started_at, now.monotonic)
@@ -440,16 +440,16 @@ impl Redisson {
     }
 
     fn next_deadline(&self) -> Option<i64> {
-        let state = match &self.state {
+        let foreground = match &self.state {
             State::Waiting(_, until) => *until,
-            state => state.sent().and_then(|sent| self.timeout_at(sent)),
+            foreground => foreground.pending_request().and_then(|sent| self.timeout_at(sent)),
         };
         let watchdog = match &self.watchdog {
             Watchdog::Off | Watchdog::Stale => None,
             Watchdog::Due(at) => Some(*at),
             Watchdog::Running { sent, .. } => self.timeout_at(sent),
         };
-        state.into_iter().chain(watchdog).min()
+        foreground.into_iter().chain(watchdog).min()
     }
 }
 
@@ -484,11 +484,10 @@ impl Hash for Redisson {
 fn failure_reason(response: Response) -> LockFailure {
     match response {
         Response::Reply(reply) => LockFailure::Error(reply.error_code().unwrap_or(LockFailure::UNEXPECTED).into()),
-        Response::TimedOut => LockFailure::TimedOut,
+        Response::Timeout => LockFailure::TimedOut,
         Response::Disconnected => LockFailure::Disconnected,
     }
 }
 
 #[cfg(test)]
 mod tests;
-//@ Redisson.remaining valid_for, next_deadline.state foreground, Response.TimedOut Timeout

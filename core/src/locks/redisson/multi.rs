@@ -96,7 +96,7 @@ enum AfterRollback {
     /// Start another round.
     Retry,
     /// Fail because the deadline has passed.
-    Held,
+    DeadlinePassed,
     /// Fail because a request timed out.
     TimedOut,
 }
@@ -220,9 +220,9 @@ impl MultiLock {
     }
 
     fn acquire_child(&mut self, now: LocalTime, round: Round, child: usize) {
-        let taken = self.children.iter().filter(|child| child.acquired).count();
-        let possible = taken + self.children.len() - child;
-        if taken >= self.policy.needed && child == self.children.len() {
+        let acquired = self.children.iter().filter(|child| child.acquired).count();
+        let possible = acquired + self.children.len() - child;
+        if acquired >= self.policy.needed && child == self.children.len() {
             return self.apply_lease(now, round);
         }
         if possible < self.policy.needed {
@@ -274,7 +274,7 @@ impl MultiLock {
 
     fn fail_round(&mut self, now: LocalTime, round: Round) {
         let deadline_passed = round.deadline.is_some_and(|deadline| deadline <= now.monotonic);
-        self.roll_back(now, round, if deadline_passed { AfterRollback::Held } else { AfterRollback::Retry });
+        self.roll_back(now, round, if deadline_passed { AfterRollback::DeadlinePassed } else { AfterRollback::Retry });
     }
 
     fn roll_back(&mut self, now: LocalTime, round: Round, after: AfterRollback) {
@@ -291,7 +291,7 @@ impl MultiLock {
                 self.state = State::BackingOff { round, at };
                 return;
             }
-            AfterRollback::Retry | AfterRollback::Held => LockFailure::Held,
+            AfterRollback::Retry | AfterRollback::DeadlinePassed => LockFailure::Held,
             AfterRollback::TimedOut => LockFailure::TimedOut,
         };
         self.state = State::Idle;
@@ -525,4 +525,3 @@ impl Round {
         Round { deadline, until: until.saturating_sub(now), started_at: started_at.saturating_sub(now), lease_ms }
     }
 }
-//@ taken acquired, AfterRollback.Held DeadlinePassed

@@ -59,11 +59,11 @@ impl Source {
     pub fn line(&self, section: Section, command: &str, index: usize) -> Option<&Line> {
         let (name, script) = command.split_once(' ').map_or((command, None), |(name, script)| (name, Some(script)));
         let matches = |line: &&Line| {
-            let is_script = script.is_none_or(|script| line.args.get(1).is_some_and(|word| word == script));
-            line.code.section == section && line.args[0] == name && is_script
+            let script_matches = script.is_none_or(|script| line.args.get(1).is_some_and(|word| word == script));
+            line.code.section == section && line.args[0] == name && script_matches
         };
-        let all: Vec<&Line> = self.lines.iter().filter(matches).collect();
-        all.get(index).or(all.last()).copied()
+        let candidates: Vec<&Line> = self.lines.iter().filter(matches).collect();
+        candidates.get(index).or(candidates.last()).copied()
     }
 
     /// Returns the body of the script referenced as `@name`.
@@ -112,4 +112,3 @@ mod tests {
         assert_eq!(source.script("@c"), None);
     }
 }
-//@ is_script script_matches, all candidates

@@ -94,8 +94,8 @@ fn base_spec(
 ) -> LockSpec {
     let holder_rule: fn(&Params) -> HolderRule = match flavor {
         Flavor::ReadWrite => |params| {
-            let plain = params.keyword("exclusive_as") == Some("plain");
-            hash_on_master(params, HashLayout::ReadersAndWriters { allow_plain: plain })
+            let allow_plain = params.keyword("exclusive_as") == Some("plain");
+            hash_on_master(params, HashLayout::ReadersAndWriters { allow_plain })
         },
         _ => |params| hash_on_master(params, HashLayout::Owners),
     };
@@ -336,4 +336,3 @@ fn span(name: &str, default: Option<Span>, [en, zh]: [&str; 2]) -> Parameter {
     let range = Range::Span { min: Span::from_millis(1), max: MAX_TTL };
     Parameter { name: name.into(), range, default: default.map(Value::Span), summary: Text::new(en, zh) }
 }
-//@ plain allow_plain

@@ -66,7 +66,7 @@ impl State {
     }
 
     /// Returns the in-flight request, if any.
-    pub fn sent(&self) -> Option<&PendingRequest> {
+    pub fn pending_request(&self) -> Option<&PendingRequest> {
         match self {
             State::Idle | State::Waiting(..) => None,
             State::Acquiring(_, sent)
@@ -96,7 +96,7 @@ impl State {
                 attempt.hash_state(now, hasher);
             }
         }
-        if let Some(sent) = self.sent() {
+        if let Some(sent) = self.pending_request() {
             sent.hash_state(now, requests, hasher);
         }
     }
@@ -132,4 +132,3 @@ impl Watchdog {
         }
     }
 }
-//@ State.sent pending_request

@@ -30,7 +30,7 @@ impl Harness {
         self
     }
 
-    fn message(&mut self, channel: &str) -> &mut Harness {
+    fn publish(&mut self, channel: &str) -> &mut Harness {
         let message = Reply::Array(["message", channel, "free"].map(Reply::bulk).to_vec());
         self.handle(Input::Push { from: NodeId(0), message })
     }
@@ -45,14 +45,14 @@ fn subscribe_reply() -> Reply {
 #[test]
 fn pseudocode_defines_every_operation() {
     let common = [Operation::Acquire, Operation::Release, Operation::Renew, Operation::Check];
-    let messages = [Operation::Subscribe, Operation::Unsubscribe];
+    let pub_sub = [Operation::Subscribe, Operation::Unsubscribe];
     let specific = |flavor| match flavor {
         Flavor::Reentrant => vec![Operation::Subscribe, Operation::Unsubscribe, Operation::WaitForReplicas],
         Flavor::Fair => vec![Operation::Subscribe, Operation::Unsubscribe, Operation::LeaveQueue],
         Flavor::MultiLockChild | Flavor::RedLockChild => {
             vec![Operation::Subscribe, Operation::Unsubscribe, Operation::Expire]
         }
-        Flavor::ReadWrite | Flavor::Fenced => messages.to_vec(),
+        Flavor::ReadWrite | Flavor::Fenced => pub_sub.to_vec(),
         Flavor::Spin => Vec::new(),
     };
     let flavors = [
@@ -110,7 +110,7 @@ fn waiter_subscribes_retries_and_wakes_on_notification() {
     harness.acquire(None).replies(&[HELD, subscribe_reply(), HELD]);
     assert_eq!(harness.until, Some(5_000_000), "the wait is bounded by the returned TTL");
     harness.now = 2_000_000;
-    harness.message("another channel").message("redisson_lock__channel:{lock}").reply(Reply::Nil).assert_and_clear_log(
+    harness.publish("another channel").publish("redisson_lock__channel:{lock}").reply(Reply::Nil).assert_and_clear_log(
         expect![[r#"
         0s Acquiring
         0s to 0: EVAL 1 lock 30000 A:1
@@ -127,7 +127,7 @@ fn waiter_subscribes_retries_and_wakes_on_notification() {
 fn notification_during_a_request_is_not_lost() {
     let mut harness = new_harness("redisson", &[]);
     harness.acquire(None).replies(&[HELD, subscribe_reply()]);
-    harness.message("redisson_lock__channel:{lock}").reply(HELD);
+    harness.publish("redisson_lock__channel:{lock}").reply(HELD);
     assert_eq!(harness.in_flight.len(), 1, "the client must retry immediately");
 }
 
@@ -197,13 +197,17 @@ fn watchdog_stops_on_a_lost_lock_but_retries_after_a_timeout() {
     lost.acquire(None).reply(Reply::Nil).fire_next_timer().reply(Reply::Integer(0));
     assert_eq!(lost.until, None);
     assert!(lost.log.ends_with("RenewFailed { reason: NotHolder }\n"), "{}", lost.log);
-    let mut late = new_harness("redisson", &[]);
-    late.acquire(None).reply(Reply::Nil).fire_next_timer().fire_next_timer();
-    assert_eq!((late.now, late.until), (13_000_000, Some(20_000_000)), "times out after 3 s, retries at 20 s");
+    let mut timed_out = new_harness("redisson", &[]);
+    timed_out.acquire(None).reply(Reply::Nil).fire_next_timer().fire_next_timer();
+    assert_eq!(
+        (timed_out.now, timed_out.until),
+        (13_000_000, Some(20_000_000)),
+        "times out after 3 s, retries at 20 s"
+    );
     assert!(
-        late.log.contains("13s cancels ") && late.log.ends_with("13s RenewFailed { reason: TimedOut }\n"),
+        timed_out.log.contains("13s cancels ") && timed_out.log.ends_with("13s RenewFailed { reason: TimedOut }\n"),
         "{}",
-        late.log
+        timed_out.log
     );
 }
 
@@ -334,14 +338,14 @@ fn a_red_lock_needs_more_than_half_of_its_nodes() {
     }
     harness.replies(&[Reply::Nil, Reply::Nil, Reply::Nil]);
     assert!(harness.log.contains("Acquired"), "three of five: {}", harness.log);
-    let mut short = new_harness("redisson-red-lock", &[]);
-    short.acquire(None);
+    let mut minority = new_harness("redisson-red-lock", &[]);
+    minority.acquire(None);
     for _ in 0..3 {
-        let request = short.in_flight.remove(0).request;
-        short.handle(Input::Disconnected { request });
+        let request = minority.in_flight.remove(0).request;
+        minority.handle(Input::Disconnected { request });
     }
-    assert!(short.in_flight.is_empty() && !short.log.contains("Acquired"), "two of five: {}", short.log);
-    assert_eq!(short.until, Some(100_000), "a new round starts after the retry delay");
+    assert!(minority.in_flight.is_empty() && !minority.log.contains("Acquired"), "two of five: {}", minority.log);
+    assert_eq!(minority.until, Some(100_000), "a new round starts after the retry delay");
 }
 
 #[test]
@@ -378,4 +382,3 @@ fn restarted_client_has_a_new_owner_id() {
         0s to 0: EVAL 1 lock 30000 A-1:1
     "#]]);
 }
-//@ Harness.message publish, messages pub_sub, short minority, late timed_out

@@ -11,21 +11,21 @@ use crate::wire::{Command, NodeId, Reply};
 pub(super) const PSEUDOCODE: &str = include_str!("redlock.txt");
 
 /// Deletes the key if it contains the client's token.
-pub(super) const RELEASE: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then
+pub(super) const RELEASE_SCRIPT: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then
     return redis.call('DEL', KEYS[1])
 end
 return 0
 ";
 
 /// Resets the key's TTL if it contains the client's token.
-pub(super) const EXTEND: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then
+pub(super) const EXTEND_SCRIPT: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then
     return redis.call('PEXPIRE', KEYS[1], ARGV[2])
 end
 return 0
 ";
 
-/// Like [`EXTEND`], but also recreates a missing key, which revives an expired lock.
-pub(super) const RECREATE: &str = "local holder = redis.call('GET', KEYS[1])
+/// Like [`EXTEND_SCRIPT`], but also recreates a missing key, which revives an expired lock.
+pub(super) const RECREATE_SCRIPT: &str = "local holder = redis.call('GET', KEYS[1])
 if holder == ARGV[1] then
     return redis.call('PEXPIRE', KEYS[1], ARGV[2])
 elseif not holder then
@@ -188,19 +188,19 @@ impl Config {
         }
     }
 
-    pub fn nodes(&self) -> usize {
+    pub fn node_count(&self) -> usize {
         self.params.nodes.len()
     }
 
     /// Returns the size of a majority of the configured nodes.
     pub fn quorum(&self) -> usize {
-        self.nodes() / 2 + 1
+        self.node_count() / 2 + 1
     }
 
     /// Returns all nodes, rotated to start at index `first`.
     pub fn nodes_from(&self, first: usize) -> Vec<NodeId> {
         let mut nodes = self.params.nodes.clone();
-        nodes.rotate_left(first % self.nodes());
+        nodes.rotate_left(first % self.node_count());
         nodes
     }
 
@@ -216,10 +216,11 @@ impl Config {
 
     pub fn command(&self, operation: Operation, number: u32) -> Arc<Command> {
         let (key, token, ttl) = (&*self.params.key, &*self.token(number), &*self.params.ttl.as_millis().to_string());
-        let extend = if self.renewal.is_some_and(|renewal| renewal.recreates) { RECREATE } else { EXTEND };
+        let extend =
+            if self.renewal.is_some_and(|renewal| renewal.recreates) { RECREATE_SCRIPT } else { EXTEND_SCRIPT };
         Arc::new(match operation {
             Operation::Acquire => Command::new(["SET", key, token, "NX", "PX", ttl]),
-            Operation::Release => Command::new(["EVAL", RELEASE, "1", key, token]),
+            Operation::Release => Command::new(["EVAL", RELEASE_SCRIPT, "1", key, token]),
             Operation::Check => Command::new(["GET", key]),
             Operation::Renew => Command::new(["EVAL", extend, "1", key, token, ttl]),
         })
@@ -227,8 +228,8 @@ impl Config {
 
     /// Classifies a node's reply.
     pub fn vote(&self, operation: Operation, number: u32, reply: &Reply) -> Vote {
-        if let Some(source_line) = reply.error_code() {
-            return Vote::Unknown(LockFailure::Error(source_line.into()));
+        if let Some(code) = reply.error_code() {
+            return Vote::Unknown(LockFailure::Error(code.into()));
         }
         let succeeded = match (operation, reply) {
             (Operation::Acquire, Reply::Status(text)) => **text == *"OK",
@@ -244,4 +245,3 @@ impl Config {
 fn percent_of(ttl: Span, percent: i64) -> Span {
     Span(ttl.micros() / 100 * u64::try_from(percent).unwrap_or(0))
 }
-//@ vote.source_line code, Config.nodes node_count, RELEASE RELEASE_SCRIPT, EXTEND EXTEND_SCRIPT, RECREATE RECREATE_SCRIPT

@@ -94,7 +94,7 @@ impl Redlock {
         if !self.config.rotated {
             return self.start_acquire_round(now, attempt, 0);
         }
-        self.outbox.choose(ChoiceKind::NodeOrder, self.config.nodes() as u32);
+        self.outbox.choose(ChoiceKind::NodeOrder, self.config.node_count() as u32);
         self.state = State::ChoosingFirstNode(attempt);
     }
 
@@ -336,7 +336,7 @@ fn record_vote(
 ) {
     if let Some(node) = round.complete(request) {
         let vote = vote(config, round);
-        round.count(node, vote);
+        round.add_vote(node, vote);
     }
 }
 

@@ -72,13 +72,13 @@ impl QuorumRound {
             self.pending.iter().filter(|pending| has_timed_out(pending)).map(|pending| pending.request).collect();
         for request in &requests {
             if let Some(node) = self.complete(*request) {
-                self.count(node, Vote::Unknown(LockFailure::TimedOut));
+                self.add_vote(node, Vote::Unknown(LockFailure::TimedOut));
             }
         }
         requests
     }
 
-    pub fn count(&mut self, node: NodeId, vote: Vote) {
+    pub fn add_vote(&mut self, node: NodeId, vote: Vote) {
         match vote {
             Vote::For => self.granted.push(node),
             Vote::Against => self.against += 1,
@@ -92,7 +92,7 @@ impl QuorumRound {
     /// Returns whether the round needs no further responses.
     pub fn is_complete(&self, config: &Config) -> bool {
         let all_responded = self.pending.is_empty() && self.sent_count == self.nodes.len();
-        let possible = config.nodes() - self.against - self.unknown;
+        let possible = config.node_count() - self.against - self.unknown;
         all_responded || config.decides_early && (self.has_quorum(config) || possible < config.quorum())
     }
 
@@ -106,7 +106,7 @@ impl QuorumRound {
 
     /// Returns why the round has no quorum: too many nodes rejected the command, or too few replied.
     pub fn failure_reason(&self, config: &Config) -> LockFailure {
-        let possible = config.nodes() - self.against;
+        let possible = config.node_count() - self.against;
         match self.operation {
             _ if possible >= config.quorum() => LockFailure::NoQuorum,
             Operation::Acquire => LockFailure::Held,
@@ -116,8 +116,8 @@ impl QuorumRound {
 
     /// Returns the earliest deadline of any pending request.
     pub fn timeout_at(&self, timeout: Option<Span>) -> Option<i64> {
-        let sent = self.pending.iter().map(|pending| pending.sent_at).min()?;
-        timeout.map(|timeout| add_span(sent, timeout))
+        let earliest = self.pending.iter().map(|pending| pending.sent_at).min()?;
+        timeout.map(|timeout| add_span(earliest, timeout))
     }
 
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
@@ -141,4 +141,3 @@ impl QuorumRound {
         }
     }
 }
-//@ QuorumRound.count add_vote, sent earliest

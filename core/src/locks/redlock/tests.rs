@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use super::config::{Config, EXTEND, Operation, PSEUDOCODE, RECREATE, RELEASE};
+use super::config::{Config, EXTEND_SCRIPT, Operation, PSEUDOCODE, RECREATE_SCRIPT, RELEASE_SCRIPT};
 use super::*;
 use crate::locks::test_support::{Harness, client};
 use crate::locks::{Value, find};
@@ -172,11 +172,13 @@ fn backward_wall_clock_jump_inflates_validity() {
 
 #[test]
 fn release_without_a_quorum_reports_the_reason() {
-    let release = |freed: u8, rejected: u8| {
+    let release = |released: u8, rejected: u8| {
         let mut harness = new_harness(|_| {});
         harness.acquire(None).reply_from(0..5, &Reply::ok()).release();
-        harness.reply_from(0..freed, &Reply::Integer(1)).reply_from(freed..freed + rejected, &Reply::Integer(0));
-        harness.disconnect_from(freed + rejected..5);
+        harness
+            .reply_from(0..released, &Reply::Integer(1))
+            .reply_from(released..released + rejected, &Reply::Integer(0));
+        harness.disconnect_from(released + rejected..5);
         harness.log.lines().last().expect("the line exists").to_owned()
     };
     assert_eq!(release(3, 0), "0s Released");
@@ -258,7 +260,7 @@ fn operations_and_scripts_match_the_pseudocode() {
         let line = lines[usize::from(operation.source_line().line) - 1];
         assert!(line.contains(&format!("every node: {keyword} ")), "{operation:?}: {line}");
     }
-    for (name, script) in [("release", RELEASE), ("extend", EXTEND), ("recreate", RECREATE)] {
+    for (name, script) in [("release", RELEASE_SCRIPT), ("extend", EXTEND_SCRIPT), ("recreate", RECREATE_SCRIPT)] {
         let shown = PSEUDOCODE.split_once(&format!("script {name}:\n")).expect("the pseudocode contains the script").1;
         let shown = shown.split("\n\n").next().expect("the script has a body");
         let shown: String =
@@ -270,23 +272,23 @@ fn operations_and_scripts_match_the_pseudocode() {
 #[test]
 fn config_fallbacks_match_the_declared_defaults() {
     let spec = find("redlock").expect("the lock is built in");
-    let bare = spec.default_params("lock".into(), (0..5).map(NodeId).collect());
-    let mut full = bare.clone();
+    let implicit = spec.default_params("lock".into(), (0..5).map(NodeId).collect());
+    let mut explicit = implicit.clone();
     for parameter in &spec.parameters {
-        full.extra.extend(parameter.default.clone().map(|default| (parameter.name.clone(), default)));
+        explicit.extra.extend(parameter.default.clone().map(|default| (parameter.name.clone(), default)));
     }
-    let config = |params: &Params| Config { params: bare.clone(), ..Config::new(params, Identity::new("A")) };
-    assert_eq!(config(&full), config(&bare));
+    let config = |params: &Params| Config { params: implicit.clone(), ..Config::new(params, Identity::new("A")) };
+    assert_eq!(config(&explicit), config(&implicit));
 }
 
 #[test]
 fn round_can_complete_before_all_nodes_reply() {
-    for (replies, expected) in [(Reply::ok(), "Acquired"), (Reply::Nil, "AcquireFailed { reason: Held }")] {
+    for (reply, expected) in [(Reply::ok(), "Acquired"), (Reply::Nil, "AcquireFailed { reason: Held }")] {
         let mut harness = new_harness(set("decided_by", Value::Keyword("quorum".into())));
-        harness.acquire(Some(Span::ZERO)).reply_from([0, 1], &replies);
+        harness.acquire(Some(Span::ZERO)).reply_from([0, 1], &reply);
         assert!(!harness.log.contains(expected));
-        harness.reply_from([2], &replies);
-        if replies == Reply::Nil {
+        harness.reply_from([2], &reply);
+        if reply == Reply::Nil {
             // The other two nodes may have set the key, so the client releases on all nodes.
             harness.in_flight.retain(|sent| sent.request.0 >= 5);
             harness.reply_from([0, 1, 2], &Reply::Integer(0));
@@ -319,7 +321,7 @@ fn fatal_node_error_fails_the_attempt_without_cleanup() {
 
 #[test]
 fn clean_up_policy_selects_the_nodes_to_release() {
-    let freed = |keyword: &str| {
+    let released = |keyword: &str| {
         let mut harness = new_harness(set("clean_up", Value::Keyword(keyword.into())));
         harness
             .acquire(Some(Span::from_millis(150)))
@@ -333,10 +335,10 @@ fn clean_up_policy_selects_the_nodes_to_release() {
         (between, at_the_end)
     };
     let all = || vec![0, 1, 2, 3, 4];
-    assert_eq!(freed("everywhere"), (all(), all()));
-    assert_eq!(freed("granted"), (vec![0, 1], vec![]));
-    assert_eq!(freed("at-the-end"), (vec![], all()));
-    assert_eq!(freed("never"), (vec![], vec![]));
+    assert_eq!(released("everywhere"), (all(), all()));
+    assert_eq!(released("granted"), (vec![0, 1], vec![]));
+    assert_eq!(released("at-the-end"), (vec![], all()));
+    assert_eq!(released("never"), (vec![], vec![]));
 }
 
 #[test]
@@ -424,4 +426,3 @@ fn release_never_fails_if_replies_are_ignored() {
     harness.acquire(None).reply_from(0..5, &Reply::ok()).release().reply_from(0..5, &Reply::Integer(0));
     assert!(harness.log.ends_with("0s Released\n"), "{}", harness.log);
 }
-//@ replies reply, freed released, bare implicit, full explicit

@@ -1,6 +1,6 @@
 //! The built-in locks, in teaching order: later locks fix the flaws of earlier ones.
 
-use super::libraries::LIBRARIES;
+use super::libraries::PRESETS;
 use crate::history::Guarantees;
 use crate::locks::explanation::explanation;
 use crate::locks::{LockSpec, consul, etcd, kubernetes, redisson, redlock, zookeeper};
@@ -15,9 +15,9 @@ pub(super) fn build_specs() -> Vec<LockSpec> {
     specs.extend(redisson::specs());
     specs.extend([zookeeper::spec(), etcd::spec(), kubernetes::spec(), consul::spec()]);
     let databases: Vec<LockSpec> = DATABASE_LOCKS.iter().map(BuiltInLock::spec).collect();
-    for library in LIBRARIES {
-        let base = specs.iter().chain(&databases).find(|spec| *spec.name == *library.base);
-        specs.push(library.spec(base.expect("built-in presets are valid")));
+    for preset in PRESETS {
+        let base = specs.iter().chain(&databases).find(|spec| *spec.name == *preset.base);
+        specs.push(preset.spec(base.expect("built-in presets are valid")));
     }
     specs.extend(databases);
     specs
@@ -232,4 +232,3 @@ const DATABASE_LOCKS: &[BuiltInLock] = &[
         explanation: explanation!("lease-row"),
     },
 ];
-//@ library preset

@@ -10,7 +10,7 @@ macro_rules! definition {
 }
 
 /// All presets: single-server locks first, then Redlock implementations.
-pub(super) const LIBRARIES: &[Preset] = &[
+pub(super) const PRESETS: &[Preset] = &[
     Preset {
         name: "distlock",
         aliases: &["distlock-repaired"],
@@ -223,4 +223,3 @@ pub(super) const LIBRARIES: &[Preset] = &[
         explanation: explanation!("medallion"),
     },
 ];
-//@ LIBRARIES PRESETS

@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 pub use preset::{Preset, PresetOverride};
 
 use self::builtin::build_specs;
-use self::libraries::LIBRARIES;
+use self::libraries::PRESETS;
 use super::LockSpec;
 use crate::i18n::nearest;
 
@@ -45,7 +45,7 @@ pub fn find(name: &str) -> Result<&'static LockSpec, UnknownLock> {
 
 /// Returns the preset with this canonical name, if there is one.
 pub fn preset(name: &str) -> Option<&'static Preset> {
-    LIBRARIES.iter().find(|preset| preset.name == name)
+    PRESETS.iter().find(|preset| preset.name == name)
 }
 
 impl Preset {

@@ -90,18 +90,17 @@ fn parses_command_line_values() {
 
 #[test]
 fn presets_have_no_redundant_overrides() {
-    for preset in LIBRARIES {
+    for preset in PRESETS {
         let (spec, base) =
             (find(preset.name).expect("the preset is registered"), find(preset.base).expect("its base is registered"));
         assert_eq!(*base.name, *preset.base, "a preset must use the canonical name of its base");
-        for difference in preset.overrides() {
-            let parameter =
-                |spec: &LockSpec| spec.parameters.iter().find(|other| other.name == difference.name).cloned();
+        for setting in preset.overrides() {
+            let parameter = |spec: &LockSpec| spec.parameters.iter().find(|other| other.name == setting.name).cloned();
             assert!(
                 parameter(spec).is_none() || parameter(spec) != parameter(base),
                 "{} overrides {} with the default of {}",
                 preset.name,
-                difference.name,
+                setting.name,
                 preset.base
             );
         }
@@ -121,10 +120,9 @@ fn preset_pseudocode_lists_overrides_and_preserves_line_numbers() {
 fn presets_only_override_the_token_format_with_per_client() {
     assert_eq!(find("spring-registry").expect("the preset is built in").defaults.token, TokenFormat::PerClient);
     assert!(
-        LIBRARIES
+        PRESETS
             .iter()
             .flat_map(|preset| preset.settings)
             .all(|(name, value)| { *name != "token" || *value == "per-client" })
     );
 }
-//@ difference setting

@@ -225,12 +225,12 @@ impl<P: Protocol> ServiceClient<P> {
     }
 
     fn next_deadline(&self) -> Option<i64> {
-        let state = match &self.state {
+        let foreground = match &self.state {
             State::Acquiring(attempt) if self.pending.is_watching() => attempt.deadline,
             State::BackingOff(_, _, at) => Some(*at),
             _ => None,
         };
-        [self.pending.timeout_at(), state, P::renewal_deadline(self)].into_iter().flatten().min()
+        [self.pending.timeout_at(), foreground, P::renewal_deadline(self)].into_iter().flatten().min()
     }
 }
 
@@ -263,4 +263,3 @@ impl<P: Protocol> Hash for ServiceClient<P> {
         self.hash_state(LocalTime::default(), hasher);
     }
 }
-//@ next_deadline.state foreground

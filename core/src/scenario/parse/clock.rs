@@ -9,7 +9,7 @@ use crate::history::Machine;
 use crate::tr;
 
 /// The maximum drift in parts per million. It keeps every clock moving forward.
-const MAX_DRIFT: i64 = 500_000;
+const MAX_DRIFT_PPM: i64 = 500_000;
 
 /// Parses `[clocks]`: `A = "+3s"`, `redis = "200ppm"`, or both in one string. Returns `(machine, offset in
 /// microseconds, drift in ppm)` for each entry.
@@ -34,19 +34,19 @@ pub(super) fn clocks(table: &DeTable, names: &Names, diagnostics: &mut Diagnosti
 
 /// Parses a clock offset such as `-30s` into microseconds.
 pub(super) fn step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<i64> {
-    let by = signed_span(input.text);
-    if by.is_none() {
+    let offset = signed_span(input.text);
+    if offset.is_none() {
         let given = excerpt(input.text);
         diagnostics
             .add(input.at.clone(), tr!("invalid clock offset \"{given}\"", "时钟偏移 \"{given}\" 无效", given))
             .allowed(tr!("\"+30s\" or \"-30s\", at most 365d", "\"+30s\" 或 \"-30s\"，最多 365d"));
     }
-    by
+    offset
 }
 
 /// Parses a drift rate such as `200ppm` or `-0.5%` into parts per million.
 pub(super) fn drift(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<i64> {
-    let ppm = signed_ratio(input.text).filter(|ppm| ppm.abs() <= MAX_DRIFT);
+    let ppm = signed_ratio(input.text).filter(|ppm| ppm.abs() <= MAX_DRIFT_PPM);
     if ppm.is_none() {
         let given = excerpt(input.text);
         diagnostics
@@ -55,4 +55,3 @@ pub(super) fn drift(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option
     }
     ppm
 }
-//@ MAX_DRIFT MAX_DRIFT_PPM, by offset

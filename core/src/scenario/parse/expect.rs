@@ -41,7 +41,7 @@ pub(super) fn expectations(
     let mut expectations: Vec<Expectation> = Vec::new();
     let mut named_locks = Vec::new();
     if is_top_level && let Some(lock) = lock {
-        expectations.extend(parser.expectation(&lock.setting.kind, outer, value.span(), true, diagnostics));
+        expectations.extend(parser.expectation(&lock.settings.kind, outer, value.span(), true, diagnostics));
     }
     let mut named: Vec<_> = outer.iter().filter(|(key, _)| !KEYS.contains(&key.get_ref().as_ref())).collect();
     named.sort_by_key(|(key, _)| key.span().start);
@@ -51,20 +51,20 @@ pub(super) fn expectations(
             continue;
         }
         let input = SpannedStr { text: key.get_ref(), at: key.span() };
-        let scenario_lock = lock.filter(|lock| *lock.setting.kind == *input.text);
-        let Some(kind) = scenario_lock.map(|lock| lock.spec.clone()).or_else(|| built_in(&input, diagnostics)) else {
+        let scenario_lock = lock.filter(|lock| *lock.settings.kind == *input.text);
+        let Some(spec) = scenario_lock.map(|lock| lock.spec.clone()).or_else(|| built_in(&input, diagnostics)) else {
             continue;
         };
         let Some(inner) = table(inner, diagnostics) else { continue };
-        if expectations.iter().any(|expectation| expectation.lock == kind.name) {
-            let name = &kind.name;
+        if expectations.iter().any(|expectation| expectation.lock == spec.name) {
+            let name = &spec.name;
             diagnostics.add(input.at, tr!("duplicate expectation for `{name}`", "`{name}` 的预期重复", name)).hint(
                 tr!("a plain `[expect]` already applies to the lock in [lock]", "`[expect]` 指的就是 [lock] 里的锁"),
             );
             continue;
         }
-        expectations.extend(parser.expectation(&kind.name, inner, key.span(), false, diagnostics));
-        named_locks.push(kind);
+        expectations.extend(parser.expectation(&spec.name, inner, key.span(), false, diagnostics));
+        named_locks.push(spec);
     }
     if outer.is_empty() {
         diagnostics.add(value.span(), Text::new("`[expect]` is empty", "`[expect]` 为空")).hint(tr!(
@@ -142,12 +142,12 @@ impl Parser<'_> {
         let split = client.len();
         let client = SpannedStr { text: client, at: input.subrange(0..split, diagnostics) };
         let event_name = SpannedStr { text: event_name, at: input.subrange(split + 1..input.text.len(), diagnostics) };
-        let known = client.text == ANY_CLIENT || self.names.client(&client, diagnostics).is_some();
+        let is_known_client = client.text == ANY_CLIENT || self.names.client(&client, diagnostics).is_some();
         if !event_names().any(|(name, _)| name == event_name.text) {
             unknown_name(&event_name, ("event", "事件"), event_names().map(|(name, _)| name), diagnostics);
             return None;
         }
-        known.then(|| Arc::from(input.text))
+        is_known_client.then(|| Arc::from(input.text))
     }
 }
 
@@ -204,15 +204,15 @@ fn totals(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<(&'static str, 
             continue;
         };
         // The metric's default value determines its type.
-        let kind = Totals::default().by_name(total).ok();
-        totals.extend(kind.and_then(|kind| amount(value, &kind, diagnostics)).map(|amount| (total, amount)));
+        let default = Totals::default().by_name(total).ok();
+        totals.extend(default.and_then(|default| amount(value, &default, diagnostics)).map(|amount| (total, amount)));
     }
     totals
 }
 
 /// Parses an amount of the same type as `default`.
-fn amount(value: &Value, kind: &Amount, diagnostics: &mut Diagnostics) -> Option<Amount> {
-    match kind {
+fn amount(value: &Value, default: &Amount, diagnostics: &mut Diagnostics) -> Option<Amount> {
+    match default {
         Amount::Span(_) => Some(Amount::Span(span_value(value, Span::ZERO..=YEAR, diagnostics)?)),
         Amount::Count(_) => Some(Amount::Count(integer(value, 0..=i64::MAX, diagnostics)? as u64)),
         Amount::Intervals(_) => intervals(value, diagnostics).map(Amount::Intervals),
@@ -266,4 +266,3 @@ fn interval(value: &Value, diagnostics: &mut Diagnostics) -> Option<Interval> {
     };
     Some((Time::START + from, until))
 }
-//@ expectations.kind spec, totals.kind default, amount.kind default, event.known is_known_client

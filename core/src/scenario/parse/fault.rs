@@ -22,7 +22,7 @@ struct FaultSyntax {
     parse: fn(&Parser, &SpannedStr, &mut Diagnostics) -> Option<Vec<FaultKind>>,
 }
 
-const KINDS: [FaultSyntax; 13] = [
+const SYNTAXES: [FaultSyntax; 13] = [
     FaultSyntax { key: "pause", options: &["for", "stops"], parse: pause },
     FaultSyntax { key: "crash", options: &["restart_after", "data"], parse: crash },
     FaultSyntax { key: "failover", options: &["after"], parse: failover },
@@ -31,7 +31,7 @@ const KINDS: [FaultSyntax; 13] = [
     FaultSyntax { key: "lose", options: &["of"], parse: lose },
     FaultSyntax { key: "delay", options: &["of", "by"], parse: delay },
     FaultSyntax { key: "duplicate", options: &["of"], parse: duplicate },
-    FaultSyntax { key: "clock", options: &["step", "drift", "for"], parse: clock_error },
+    FaultSyntax { key: "clock", options: &["step", "drift", "for"], parse: clock_fault },
     FaultSyntax { key: "slow", options: &["by", "for"], parse: slow },
     FaultSyntax { key: "evict", options: &["on"], parse: evict },
     FaultSyntax { key: "flush_scripts", options: &[], parse: flush_scripts },
@@ -48,7 +48,7 @@ struct Parser<'a> {
 
 /// Returns the keys that identify the fault types.
 pub fn fault_keys() -> impl Iterator<Item = &'static str> {
-    KINDS.iter().map(|kind| kind.key)
+    SYNTAXES.iter().map(|syntax| syntax.key)
 }
 
 /// Parses one table. A partition from several machines expands to several faults.
@@ -60,7 +60,7 @@ pub(super) fn fault(
     diagnostics: &mut Diagnostics,
 ) -> Vec<Fault> {
     let matching: Vec<&FaultSyntax> =
-        KINDS.iter().filter(|syntax| table.keys().any(|key| key.get_ref() == syntax.key)).collect();
+        SYNTAXES.iter().filter(|syntax| table.keys().any(|key| key.get_ref() == syntax.key)).collect();
     let [syntax] = matching[..] else {
         report_invalid_type(table, at, &matching, diagnostics);
         return Vec::new();
@@ -87,7 +87,7 @@ pub(super) fn fault(
 fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax], diagnostics: &mut Diagnostics) {
     if let [_, second, ..] = kinds {
         let key = table.keys().find(|key| key.get_ref() == second.key).map_or(at, toml::Spanned::span);
-        let all: Vec<String> = kinds.iter().map(|kind| format!("`{}`", kind.key)).collect();
+        let all: Vec<String> = kinds.iter().map(|syntax| format!("`{}`", syntax.key)).collect();
         diagnostics
             .add(key, tr!("conflicting fault types: {kinds}", "故障类型冲突：{kinds}", kinds = Text::list(all)))
             .hint(tr!("use a separate [[fault]] for each", "每种各写一个 [[fault]]"));
@@ -95,7 +95,7 @@ fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax]
     }
     let unknown = table.keys().find(|key| {
         let key = key.get_ref();
-        key != "at" && !KINDS.iter().any(|kind| kind.options.contains(&key.as_ref()))
+        key != "at" && !SYNTAXES.iter().any(|syntax| syntax.options.contains(&key.as_ref()))
     });
     match unknown {
         Some(key) => {
@@ -244,7 +244,7 @@ fn duplicate(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics)
     message(parser, input, MessageFault::Duplicated, diagnostics)
 }
 
-fn clock_error(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+fn clock_fault(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let machine = parser.names.machine(input, diagnostics);
     let duration = parser.duration(diagnostics);
     let step = parser.fields.string("step", diagnostics);
@@ -308,4 +308,3 @@ fn operator(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) 
     let node = parser.target_node(diagnostics)?;
     Some(vec![FaultKind::Operator { node, command: Arc::new(command) }])
 }
-//@ KINDS SYNTAXES, fault_keys.kind syntax, report_invalid_type.kind syntax, clock_error clock_fault

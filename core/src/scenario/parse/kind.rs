@@ -43,7 +43,7 @@ pub(super) fn resolve(
 pub(super) fn built_in(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<LockSpec> {
     let found = locks::find(input.text);
     if found.is_err() {
-        let names = locks::all_specs().iter().map(|kind| &*kind.name);
+        let names = locks::all_specs().iter().map(|spec| &*spec.name);
         let diagnostic = unknown_name(input, ("lock", "锁"), names, diagnostics);
         diagnostic.hint.get_or_insert_with(|| {
             tr!(
@@ -62,64 +62,64 @@ pub(super) fn validate_parameters(
     selected: &[&str],
     diagnostics: &mut Diagnostics,
 ) {
-    let named = || [&lock.spec].into_iter().chain(others.iter().filter(|kind| kind.name != lock.spec.name));
+    let named = || [&lock.spec].into_iter().chain(others.iter().filter(|spec| spec.name != lock.spec.name));
     let lookup = |name: &&str| if **name == *lock.spec.name { Some(&lock.spec) } else { locks::find(name).ok() };
-    let mut kinds: Vec<&LockSpec> = selected.iter().filter_map(lookup).collect();
+    let mut specs: Vec<&LockSpec> = selected.iter().filter_map(lookup).collect();
     if selected.is_empty() {
-        kinds.extend(named());
+        specs.extend(named());
     }
-    for kind in &kinds {
+    for spec in &specs {
         let mut params = params(lock);
-        if let Err(error) = kind.check(&params) {
+        if let Err(error) = spec.check(&params) {
             let at = lock.ranges.get(&error.name).cloned().unwrap_or(0..0);
-            report_param_error(at, kind, &error, diagnostics);
+            report_param_error(at, spec, &error, diagnostics);
         }
         // `check` stops at the first error, so pass the parameters one at a time.
-        for (name, value) in lock.setting.extra.iter().filter(|(name, _)| kind.parameter(name).is_ok()) {
+        for (name, value) in lock.settings.extra.iter().filter(|(name, _)| spec.parameter(name).is_ok()) {
             params.extra = [(name.clone(), value.clone())].into();
-            if let Err(error) = kind.check(&params) {
-                report_param_error(lock.ranges.get(name).cloned().unwrap_or(0..0), kind, &error, diagnostics);
+            if let Err(error) = spec.check(&params) {
+                report_param_error(lock.ranges.get(name).cloned().unwrap_or(0..0), spec, &error, diagnostics);
             }
         }
     }
     // A parameter is unknown only if none of the named or selected locks accepts it.
-    for name in lock.setting.extra.keys() {
-        if named().chain(kinds.iter().copied()).all(|kind| kind.parameter(name).is_err()) {
-            let kind = kinds.first().copied().unwrap_or(&lock.spec);
-            unknown_parameter(lock.ranges.get(name).cloned().unwrap_or(0..0), name, kind, diagnostics);
+    for name in lock.settings.extra.keys() {
+        if named().chain(specs.iter().copied()).all(|spec| spec.parameter(name).is_err()) {
+            let spec = specs.first().copied().unwrap_or(&lock.spec);
+            unknown_parameter(lock.ranges.get(name).cloned().unwrap_or(0..0), name, spec, diagnostics);
         }
     }
 }
 
 fn params(lock: &ParsedLock) -> Params {
-    let setting = &lock.setting;
+    let settings = &lock.settings;
     Params {
-        key: setting.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
-        ttl: setting.ttl,
-        retry: setting.retry,
-        backoff: setting.backoff,
-        jitter: setting.jitter,
-        timeout: setting.timeout,
-        token: setting.token,
+        key: settings.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
+        ttl: settings.ttl,
+        retry: settings.retry,
+        backoff: settings.backoff,
+        jitter: settings.jitter,
+        timeout: settings.timeout,
+        token: settings.token,
         nodes: Vec::new(),
         extra: Default::default(),
     }
 }
 
-fn report_param_error(at: Range<usize>, kind: &LockSpec, error: &ParamError, diagnostics: &mut Diagnostics) {
-    let (name, message) = (&kind.name, error.message());
+fn report_param_error(at: Range<usize>, spec: &LockSpec, error: &ParamError, diagnostics: &mut Diagnostics) {
+    let (name, message) = (&spec.name, error.message());
     diagnostics.add(at, tr!("{message} (lock `{name}`)", "{message}（锁 `{name}`）", message, name)).hint =
         error.hint();
 }
 
-fn unknown_parameter(at: Range<usize>, name: &str, kind: &LockSpec, diagnostics: &mut Diagnostics) {
-    let lock_specific = kind.parameters.iter().map(|parameter| parameter.name.as_str());
+fn unknown_parameter(at: Range<usize>, name: &str, spec: &LockSpec, diagnostics: &mut Diagnostics) {
+    let lock_specific = spec.parameters.iter().map(|parameter| parameter.name.as_str());
     let given = excerpt(name);
-    let lock = &kind.name;
+    let lock = &spec.name;
     let diagnostic = diagnostics
         .add(at, tr!("the lock `{lock}` has no parameter `{given}`", "锁 `{lock}` 没有参数 `{given}`", lock, given));
     diagnostic.names(&given, super::lock::KEYS.into_iter().chain(lock_specific));
-    if let Some(other) = locks::all_specs().iter().find(|kind| kind.parameter(name).is_ok()) {
+    if let Some(other) = locks::all_specs().iter().find(|spec| spec.parameter(name).is_ok()) {
         diagnostic.hint(tr!(
             "this parameter belongs to `{other}`; set `kind` to use that lock",
             "锁 `{other}` 有这个参数：把 `kind` 改成它",
@@ -138,4 +138,3 @@ pub(in crate::scenario) fn token_range(definition: &str, line: u32, column: u32)
         rest[before..].find(|letter: char| letter.is_whitespace() || letter == ',').unwrap_or(rest.len() - before);
     at..at + length
 }
-//@ built_in.kind spec, validate_parameters.kind spec, report_param_error.kind spec, unknown_parameter.kind spec, kinds specs, setting settings

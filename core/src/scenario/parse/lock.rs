@@ -28,14 +28,14 @@ const MAX_TTL: Span = Span::from_secs(100 * 24 * 3_600);
 /// The maximum retry delay and timeout.
 const MAX_DELAY: Span = Span::from_secs(3_600);
 
-const TOKENS: [(&str, TokenFormat); 3] =
+const TOKEN_FORMATS: [(&str, TokenFormat); 3] =
     [("unique", TokenFormat::Unique), ("per-client", TokenFormat::PerClient), ("fixed", TokenFormat::Fixed)];
 
 const MAX_KEYS: usize = 15;
 
 /// The parsed `[lock]` table, with the context needed to parse the rest of the file.
 pub(super) struct ParsedLock {
-    pub(super) setting: LockSettings,
+    pub(super) settings: LockSettings,
     pub(super) spec: LockSpec,
     pub(super) key_scheme: KeyScheme,
     /// The default for a client's `wait`.
@@ -78,14 +78,14 @@ pub(super) fn lock(
     let backoff = fields.span("backoff", retry..=MAX_DELAY, diagnostics).unwrap_or(Span::ZERO);
     let jitter = fields.span("jitter", Span::ZERO..=MAX_DELAY, diagnostics).unwrap_or(defaults.jitter);
     let timeout = fields.span("timeout", MIN_DURATION..=MAX_DELAY, diagnostics).or(defaults.timeout);
-    let token = fields.one_of("token", &TOKENS, diagnostics).unwrap_or(defaults.token);
+    let token = fields.one_of("token", &TOKEN_FORMATS, diagnostics).unwrap_or(defaults.token);
     let wait = wait(fields, diagnostics);
     let mut extra = BTreeMap::new();
     for (key, value) in table.iter().filter(|(key, _)| !KEYS.contains(&key.get_ref().as_ref())) {
         extra.extend(extra_value(value, diagnostics).map(|value| (key.get_ref().to_string(), value)));
     }
     let spec = spec?;
-    let setting = LockSettings {
+    let settings = LockSettings {
         kind: spec.name.clone(),
         definition: definition.map(|definition| Arc::from(definition.text)),
         keys,
@@ -98,7 +98,7 @@ pub(super) fn lock(
         extra,
     };
     let ranges = table.keys().map(|key| (key.get_ref().to_string(), key.span())).collect();
-    Some(ParsedLock { setting, spec, key_scheme, wait, ranges })
+    Some(ParsedLock { settings, spec, key_scheme, wait, ranges })
 }
 
 /// Parses `wait`, the acquisition timeout. `"for-ever"` yields `None`.
@@ -171,4 +171,3 @@ fn extra_value(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<Value
         }
     }
 }
-//@ setting settings, TOKENS TOKEN_FORMATS

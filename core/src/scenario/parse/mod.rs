@@ -48,7 +48,7 @@ const KEYS: [&str; 16] = [
 
 /// Returns the keys of all tables except `[[fault]]`; for those, see [`fault_keys`].
 pub fn file_keys() -> impl Iterator<Item = &'static str> {
-    let parts: [&[&str]; 7] = [
+    let table_keys: [&[&str]; 7] = [
         &servers::KEYS,
         &lock::KEYS,
         &resource::KEYS,
@@ -57,7 +57,7 @@ pub fn file_keys() -> impl Iterator<Item = &'static str> {
         &network::LINK_KEYS,
         &expect::KEYS,
     ];
-    KEYS.into_iter().chain(parts.into_iter().flatten().copied())
+    KEYS.into_iter().chain(table_keys.into_iter().flatten().copied())
 }
 
 /// Describes valid names, in English and Chinese.
@@ -201,7 +201,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
         within,
         not_live,
         servers,
-        lock: lock?.setting,
+        lock: lock?.settings,
         resource,
         clients,
         network,
@@ -316,4 +316,3 @@ fn faults(
     }
     faults.into_iter().map(|(fault, _)| fault).collect()
 }
-//@ parts table_keys

@@ -20,7 +20,7 @@ pub const MAX_LATENCY: Span = Span::from_secs(3_600);
 pub(super) fn network(fields: Option<Fields>, names: &Names, diagnostics: &mut Diagnostics) -> NetworkSettings {
     let Some(fields) = fields else { return NetworkSettings::default() };
     let default = link(&fields, LinkSettings::default(), diagnostics);
-    let mut setting = NetworkSettings { default, links: Vec::new() };
+    let mut settings = NetworkSettings { default, links: Vec::new() };
     let links = fields.value("link").map(|value| tables(value, "network.link", diagnostics)).unwrap_or_default();
     for (table, at) in links {
         let fields = Fields::new(table, at, "[[network.link]]", &LINK_KEYS, diagnostics);
@@ -30,12 +30,12 @@ pub(super) fn network(fields: Option<Fields>, names: &Names, diagnostics: &mut D
             continue;
         };
         let Some((from, to)) = endpoints(&items, &fields, names, diagnostics) else { continue };
-        if setting.links.iter().any(|(one, other, _)| [(*one, *other), (*other, *one)].contains(&(from, to))) {
+        if settings.links.iter().any(|(one, other, _)| [(*one, *other), (*other, *one)].contains(&(from, to))) {
             diagnostics.add(fields.key_range("between"), tr!("duplicate link", "链路重复"));
         }
-        setting.links.push((from, to, link));
+        settings.links.push((from, to, link));
     }
-    setting
+    settings
 }
 
 fn link(fields: &Fields, default: LinkSettings, diagnostics: &mut Diagnostics) -> LinkSettings {
@@ -112,4 +112,3 @@ pub(super) fn validate_link(from: Machine, to: Machine, input: &SpannedStr, diag
     ));
     false
 }
-//@ setting settings

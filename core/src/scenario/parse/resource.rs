@@ -34,7 +34,7 @@ const MAX_CELLS: usize = 64;
 
 /// Parses the table. The default resource is a register.
 pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) -> ResourceSettings {
-    let mut setting = ResourceSettings {
+    let mut settings = ResourceSettings {
         kind: ResourceKind::Register,
         guard: None,
         initial: 0,
@@ -44,18 +44,18 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
     };
     if let Some(fields) = &fields {
         let kind = fields.one_of("kind", &KINDS, diagnostics);
-        setting.kind = kind.unwrap_or_default();
-        setting.guard = fields.one_of("guard", &GUARDS, diagnostics);
-        setting.home = fields.one_of("home", &HOMES, diagnostics).unwrap_or_default();
+        settings.kind = kind.unwrap_or_default();
+        settings.guard = fields.one_of("guard", &GUARDS, diagnostics);
+        settings.home = fields.one_of("home", &HOMES, diagnostics).unwrap_or_default();
         // Skip `initial` if `kind` is invalid, to avoid a follow-up error.
         if kind.is_some() || fields.value("kind").is_none() {
-            setting.initial = initial(setting.kind, fields, diagnostics);
+            settings.initial = initial(settings.kind, fields, diagnostics);
         }
-        setting.cells = cells(fields, diagnostics);
+        settings.cells = cells(fields, diagnostics);
         let range = Span::from_millis(1)..=Span::from_secs(3_600);
-        setting.resolution = fields.span("resolution", range, diagnostics).unwrap_or(setting.resolution);
-        validate_timestamp_guard(&setting, fields, diagnostics);
-        if setting.home == ResourceHome::Redis && setting.guard.is_some_and(|guard| guard != Guard::None) {
+        settings.resolution = fields.span("resolution", range, diagnostics).unwrap_or(settings.resolution);
+        validate_timestamp_guard(&settings, fields, diagnostics);
+        if settings.home == ResourceHome::Redis && settings.guard.is_some_and(|guard| guard != Guard::None) {
             diagnostics
                 .add(
                     fields.key_range("guard"),
@@ -66,9 +66,9 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
                     "去掉 `guard`；用步骤 `atomic` 在一段 Lua 脚本里检查并修改"
                 ));
         }
-        if setting.home == ResourceHome::Database
-            && setting.guard == Some(Guard::UniqueKey)
-            && setting.kind != ResourceKind::Job
+        if settings.home == ResourceHome::Database
+            && settings.guard == Some(Guard::UniqueKey)
+            && settings.kind != ResourceKind::Job
         {
             diagnostics
                 .add(
@@ -84,15 +84,15 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
                 ));
         }
     }
-    if setting.cells.is_empty() {
-        setting.cells.push(Arc::from(kind_name(setting.kind)));
+    if settings.cells.is_empty() {
+        settings.cells.push(Arc::from(kind_name(settings.kind)));
     }
-    setting
+    settings
 }
 
-fn validate_timestamp_guard(setting: &ResourceSettings, fields: &Fields, diagnostics: &mut Diagnostics) {
-    let uses_timestamps = setting.guard == Some(Guard::Timestamp);
-    if uses_timestamps && setting.home != ResourceHome::Database {
+fn validate_timestamp_guard(settings: &ResourceSettings, fields: &Fields, diagnostics: &mut Diagnostics) {
+    let uses_timestamps = settings.guard == Some(Guard::Timestamp);
+    if uses_timestamps && settings.home != ResourceHome::Database {
         diagnostics
             .add(
                 fields.key_range("guard"),
@@ -158,4 +158,3 @@ fn cells(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
     }
     cells
 }
-//@ setting settings

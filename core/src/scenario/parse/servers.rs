@@ -34,7 +34,7 @@ const MAX_REPLICAS: usize = 5;
 
 /// Parses the table. By default, the lock determines the topology.
 pub(super) fn servers(fields: Option<Fields>, diagnostics: &mut Diagnostics) -> ServerSettings {
-    let mut setting = ServerSettings {
+    let mut settings = ServerSettings {
         topology: None,
         persistence: Persistence::None,
         memory: Memory::Enough,
@@ -42,15 +42,15 @@ pub(super) fn servers(fields: Option<Fields>, diagnostics: &mut Diagnostics) -> 
         clocks: Vec::new(),
         delayed_restart: Span::ZERO,
     };
-    let Some(fields) = fields else { return setting };
-    setting.topology = topology(&fields, diagnostics);
+    let Some(fields) = fields else { return settings };
+    settings.topology = topology(&fields, diagnostics);
     let persistence = [("none", Persistence::None), ("always", Persistence::Always)];
-    setting.persistence = fields.one_of("persistence", &persistence, diagnostics).unwrap_or_default();
+    settings.persistence = fields.one_of("persistence", &persistence, diagnostics).unwrap_or_default();
     let memory = [("enough", Memory::Enough), ("full", Memory::Full)];
-    setting.memory = fields.one_of("memory", &memory, diagnostics).unwrap_or_default();
-    setting.delayed_restart = fields.span("delayed_restart", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
-    setting.database = database(&fields, setting.topology.as_ref(), diagnostics);
-    setting
+    settings.memory = fields.one_of("memory", &memory, diagnostics).unwrap_or_default();
+    settings.delayed_restart = fields.span("delayed_restart", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
+    settings.database = database(&fields, settings.topology.as_ref(), diagnostics);
+    settings
 }
 
 /// Parses the database options. `pool_lifetime` defaults to one hour, like PgBouncer's `server_lifetime`.
@@ -71,11 +71,11 @@ fn database(fields: &Fields, topology: Option<&Topology>, diagnostics: &mut Diag
 
 fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> {
     let redis = fields.string("redis", diagnostics);
-    let is = |way| redis.as_ref().is_some_and(|redis| redis.text == way);
-    if !is("replicated") {
+    let redis_is = |way| redis.as_ref().is_some_and(|redis| redis.text == way);
+    if !redis_is("replicated") {
         reject_keys(fields, &["replicas", "lag"], "redis = \"replicated\"", diagnostics);
     }
-    if !is("independent") {
+    if !redis_is("independent") {
         reject_keys(fields, &["nodes"], "redis = \"independent\"", diagnostics);
     }
     if let Some(service) = fields.string("service", diagnostics) {
@@ -164,4 +164,3 @@ fn reject_keys(fields: &Fields, keys: &[&str], required: &str, diagnostics: &mut
             .hint(tr!("it requires `{required}`", "需要设置 `{required}`", required = excerpt(required)));
     }
 }
-//@ setting settings, way name, topology.is redis_is

@@ -151,7 +151,7 @@ impl Parser<'_> {
     fn slot(&mut self, input: &SpannedStr, argument: Option<&str>, diagnostics: &mut Diagnostics) -> Option<u8> {
         let (argument, mode) = argument.map_or((None, None), split_mode);
         let mode = mode.unwrap_or(self.mode);
-        let keys = self.lock.filter(|lock| lock.key_scheme == KeyScheme::Named).map(|lock| &lock.setting.keys);
+        let keys = self.lock.filter(|lock| lock.key_scheme == KeyScheme::Named).map(|lock| &lock.settings.keys);
         match (keys, argument) {
             (None, None) => Some(self.intern_slot(None, mode)),
             // `[lock]` is invalid, which has already been reported.

@@ -62,7 +62,7 @@ struct Entry {
     /// The number of times the key has been acquired.
     lock_index: u64,
     modify_index: u64,
-    created: u64,
+    create_index: u64,
     created_by: Option<ClientId>,
 }
 
@@ -144,7 +144,7 @@ impl Consul {
             session: None,
             lock_index: 0,
             modify_index: index,
-            created: index,
+            create_index: index,
             created_by: client,
         };
         let entry = self.keys.entry(key.to_owned()).or_insert_with(new_entry);
@@ -261,12 +261,12 @@ impl Service for Consul {
                 ("ModifyIndex", entry.modify_index.to_string()),
             ];
             let fields = fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-            let (created_by, generation) = (entry.created_by, entry.created);
+            let (created_by, generation) = (entry.created_by, entry.create_index);
             (key.clone(), Record { value: RecordValue::Fields(fields), expires_at: None, created_by, generation })
         });
         let sessions = self.sessions.iter().map(|(id, ttl, session)| {
             let value = RecordValue::Text(format!("TTL {ttl}"));
-            let expires_at = self.sessions.expiry(id).map(|ends| clock.time_at_monotonic(now, ends));
+            let expires_at = self.sessions.expiry(id).map(|expiry| clock.time_at_monotonic(now, expiry));
             (format!("session/{id}"), Record { value, expires_at, created_by: session.created_by, generation: id })
         });
         keys.chain(sessions).collect()
@@ -276,7 +276,7 @@ impl Service for Consul {
         let Consul { keys, index, sessions, lock_delays, queries } = self;
         for (key, entry) in keys.iter() {
             // `created` only identifies the record to observers. No reply contains it.
-            let Entry { value, session, lock_index, modify_index, created: _, created_by } = entry;
+            let Entry { value, session, lock_index, modify_index, create_index: _, created_by } = entry;
             (key, value, session, created_by, lock_index).hash(hasher);
             modify_index.hash(hasher);
         }
@@ -290,4 +290,3 @@ impl Service for Consul {
         }
     }
 }
-//@ ends expiry, Entry.created create_index

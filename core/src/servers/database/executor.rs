@@ -38,7 +38,7 @@ impl<'a> Executor<'a> {
         if let Some(error) = self.database.terminated.remove(&peer) {
             return error.to_reply().into();
         }
-        let args: Vec<_> = command.args().iter().map(|word| String::from_utf8_lossy(word)).collect();
+        let args: Vec<_> = command.args().iter().map(|arg| String::from_utf8_lossy(arg)).collect();
         let session = self.session_for(peer);
         let started = match Statement::parse(&args.join(" ")) {
             Ok(statement) => self.start(session, Arc::new(statement)),
@@ -297,4 +297,3 @@ impl<'a> Executor<'a> {
         self.woken.extend(woken);
     }
 }
-//@ word arg

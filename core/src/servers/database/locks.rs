@@ -62,15 +62,15 @@ impl LockTable {
         scope: Scope,
         client: Option<ClientId>,
     ) -> bool {
-        if let Some(hold) = self.held.get_mut(target) {
-            let is_holder = hold.holder == session;
+        if let Some(lock) = self.held.get_mut(target) {
+            let is_holder = lock.holder == session;
             if is_holder {
-                hold.add(scope);
+                lock.add(scope);
             }
             return is_holder;
         }
         self.grant_count += 1;
-        let mut hold = HeldLock {
+        let mut lock = HeldLock {
             holder: session,
             depth: 0,
             transaction: false,
@@ -78,52 +78,52 @@ impl LockTable {
             sequence: self.grant_count,
             queue: VecDeque::new(),
         };
-        hold.add(scope);
-        self.held.insert(target.clone(), hold);
+        lock.add(scope);
+        self.held.insert(target.clone(), lock);
         true
     }
 
     /// Appends a session to the lock's wait queue.
     pub fn enqueue(&mut self, target: &LockTarget, session: SessionId, scope: Scope, client: Option<ClientId>) {
-        if let Some(hold) = self.held.get_mut(target) {
-            hold.queue.push_back(Waiter { session, scope, client });
+        if let Some(lock) = self.held.get_mut(target) {
+            lock.queue.push_back(Waiter { session, scope, client });
         }
     }
 
     /// Removes a session from all wait queues.
     pub fn dequeue(&mut self, session: SessionId) {
-        for hold in self.held.values_mut() {
-            hold.queue.retain(|waiter| waiter.session != session);
+        for lock in self.held.values_mut() {
+            lock.queue.retain(|waiter| waiter.session != session);
         }
     }
 
     /// Releases one session-level acquisition. Returns the sessions to wake, or `None` if `session` is not the holder.
     pub fn unlock(&mut self, target: &LockTarget, session: SessionId) -> Option<Vec<SessionId>> {
-        let hold = self.held.get_mut(target).filter(|hold| hold.holder == session && hold.depth > 0)?;
-        hold.depth -= 1;
+        let lock = self.held.get_mut(target).filter(|lock| lock.holder == session && lock.depth > 0)?;
+        lock.depth -= 1;
         Some(self.grant_to_waiters(|other, _| other == target))
     }
 
     /// Releases all transaction-level locks of a session. Returns the sessions to wake.
     pub fn end_transaction(&mut self, session: SessionId) -> Vec<SessionId> {
-        for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
-            hold.transaction = false;
+        for lock in self.held.values_mut().filter(|lock| lock.holder == session) {
+            lock.transaction = false;
         }
-        self.grant_to_waiters(|_, hold| hold.holder == session)
+        self.grant_to_waiters(|_, lock| lock.holder == session)
     }
 
     /// Releases all session-level locks of a session. Returns the sessions to wake.
     pub fn end_session(&mut self, session: SessionId) -> Vec<SessionId> {
-        for hold in self.held.values_mut().filter(|hold| hold.holder == session) {
-            hold.depth = 0;
+        for lock in self.held.values_mut().filter(|lock| lock.holder == session) {
+            lock.depth = 0;
         }
-        self.grant_to_waiters(|_, hold| hold.holder == session)
+        self.grant_to_waiters(|_, lock| lock.holder == session)
     }
 
     /// Releases a row lock that the statement turned out not to need. Returns the sessions to wake.
     pub fn release_row(&mut self, target: &LockTarget, session: SessionId) -> Vec<SessionId> {
-        if let Some(hold) = self.held.get_mut(target).filter(|hold| hold.holder == session) {
-            hold.transaction = false;
+        if let Some(lock) = self.held.get_mut(target).filter(|lock| lock.holder == session) {
+            lock.transaction = false;
         }
         self.grant_to_waiters(|other, _| other == target)
     }
@@ -132,14 +132,14 @@ impl LockTable {
     fn grant_to_waiters(&mut self, filter: impl Fn(&LockTarget, &HeldLock) -> bool) -> Vec<SessionId> {
         let mut woken = Vec::new();
         let grant_count = &mut self.grant_count;
-        self.held.retain(|target, hold| {
-            if hold.depth > 0 || hold.transaction || !filter(target, hold) {
+        self.held.retain(|target, lock| {
+            if lock.depth > 0 || lock.transaction || !filter(target, lock) {
                 return true;
             }
-            let Some(Waiter { session, scope, client }) = hold.queue.pop_front() else { return false };
+            let Some(Waiter { session, scope, client }) = lock.queue.pop_front() else { return false };
             *grant_count += 1;
-            (hold.holder, hold.client, hold.sequence) = (session, client, *grant_count);
-            hold.add(scope);
+            (lock.holder, lock.client, lock.sequence) = (session, client, *grant_count);
+            lock.add(scope);
             woken.push(session);
             true
         });
@@ -153,9 +153,9 @@ impl LockTable {
         let mut next = 0;
         while let Some(from) = reached.get(next).copied() {
             next += 1;
-            for hold in self.held.values() {
-                let Some(position) = hold.queue.iter().position(|waiter| waiter.session == from) else { continue };
-                let blockers = hold.queue.iter().take(position).map(|waiter| waiter.session).chain([hold.holder]);
+            for lock in self.held.values() {
+                let Some(position) = lock.queue.iter().position(|waiter| waiter.session == from) else { continue };
+                let blockers = lock.queue.iter().take(position).map(|waiter| waiter.session).chain([lock.holder]);
                 for blocker in blockers {
                     if blocker == session {
                         return true;
@@ -170,10 +170,10 @@ impl LockTable {
     }
 
     pub fn advisory_count(&self, session: SessionId) -> i64 {
-        let is_holder = |(target, hold): &(&LockTarget, &HeldLock)| {
-            hold.holder == session && matches!(target, LockTarget::Advisory(_))
+        let is_own_advisory_lock = |(target, lock): &(&LockTarget, &HeldLock)| {
+            lock.holder == session && matches!(target, LockTarget::Advisory(_))
         };
-        self.held.iter().filter(is_holder).count() as i64
+        self.held.iter().filter(is_own_advisory_lock).count() as i64
     }
 
     pub fn clear(&mut self) {
@@ -202,4 +202,3 @@ impl HeldLock {
         }
     }
 }
-//@ hold lock, advisory_count.is_holder is_own_advisory_lock

@@ -28,16 +28,16 @@ impl Database {
                 records.insert(format!("{}/{key}", table.name), row_record(table, row, values, expires_at));
             }
         }
-        for (target, hold) in self.locks.iter() {
+        for (target, lock) in self.locks.iter() {
             let (key, depth) = match target {
                 LockTarget::Row(table, key) => (format!("{table}/{key} FOR UPDATE"), None),
-                LockTarget::Advisory(key) => (format!("advisory/{key}"), Some(hold.depth)),
+                LockTarget::Advisory(key) => (format!("advisory/{key}"), Some(lock.depth)),
             };
-            let session = ("session".to_owned(), hold.holder.0.to_string());
+            let session = ("session".to_owned(), lock.holder.0.to_string());
             let depth = depth.map(|depth| ("depth".to_owned(), depth.to_string()));
             let fields = [session].into_iter().chain(depth).collect();
             let value = RecordValue::Fields(fields);
-            records.insert(key, Record { value, expires_at: None, created_by: hold.client, generation: hold.sequence });
+            records.insert(key, Record { value, expires_at: None, created_by: lock.client, generation: lock.sequence });
         }
         records
     }
@@ -50,4 +50,3 @@ fn row_record(table: &Table, row: &Row, values: &Values, expires_at: Option<Time
         non_null.map(|(column, value)| (column.name.to_string(), value.to_string())).collect();
     Record { value: RecordValue::Fields(fields), expires_at, created_by: row.created_by, generation: row.created }
 }
-//@ hold lock

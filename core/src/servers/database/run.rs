@@ -80,14 +80,14 @@ impl Executor<'_> {
             relation.column(column)?;
             check_names(relation, expression)?;
         }
-        let mut found = Vec::new();
+        let mut rows = Vec::new();
         for key in relation.rows.keys() {
             let Some(values) = relation.visible_row(key, session) else { continue };
             if self.eval_context(session, relation, Some(values)).matches(filter)? {
-                found.push(SnapshotRow { key: key.clone(), values: values.clone(), row_id: relation.row_id(key) });
+                rows.push(SnapshotRow { key: key.clone(), values: values.clone(), row_id: relation.row_id(key) });
             }
         }
-        Ok(found)
+        Ok(rows)
     }
 
     /// Executes a statement until it completes or blocks.
@@ -111,7 +111,7 @@ impl Executor<'_> {
             }
             Statement::Select { table, output, locking: None, .. } => {
                 let relation = self.table(table)?;
-                let projected = progress.snapshot.iter().map(|found| project(relation, output, &found.values));
+                let projected = progress.snapshot.iter().map(|row| project(relation, output, &row.values));
                 let rows = projected.collect::<Result<Vec<_>, _>>()?;
                 Ok(Step::Done(reply(output, progress.snapshot.len() as i64, &rows)))
             }
@@ -128,10 +128,10 @@ impl Executor<'_> {
 
     /// Locks and modifies the remaining rows of the snapshot, in order.
     fn scan(&mut self, session: SessionId, progress: &mut Progress, scan: &Scan<'_>) -> Result<Step, SqlError> {
-        while let Some(found) = progress.snapshot.get(progress.done).cloned() {
+        while let Some(row) = progress.snapshot.get(progress.done).cloned() {
             // PostgreSQL computes and validates the new row before it waits for the lock.
-            self.new_values(session, scan, &found.values)?;
-            match self.lock_row(session, scan, &found)? {
+            self.new_values(session, scan, &row.values)?;
+            match self.lock_row(session, scan, &row)? {
                 RowLock::Wait(target) => return Ok(Step::Wait(target)),
                 RowLock::Skipped => {}
                 RowLock::Locked(values) => {
@@ -141,7 +141,7 @@ impl Executor<'_> {
                     progress.count += 1;
                     match scan.change {
                         Change::Nothing => {}
-                        Change::Delete | Change::Set(_) => self.write_row(session, scan.table, &found.key, new_values),
+                        Change::Delete | Change::Set(_) => self.write_row(session, scan.table, &row.key, new_values),
                     }
                 }
             }
@@ -160,8 +160,8 @@ impl Executor<'_> {
     }
 
     /// Locks a row and re-evaluates the filter, because the row may have changed since the snapshot.
-    fn lock_row(&mut self, session: SessionId, scan: &Scan<'_>, found: &SnapshotRow) -> Result<RowLock, SqlError> {
-        let target = LockTarget::Row(scan.table.clone(), found.key.clone());
+    fn lock_row(&mut self, session: SessionId, scan: &Scan<'_>, row: &SnapshotRow) -> Result<RowLock, SqlError> {
+        let target = LockTarget::Row(scan.table.clone(), row.key.clone());
         if !self.try_lock(&target, session, LockScope::Transaction) {
             return match scan.locking {
                 Locking::SkipLocked => Ok(RowLock::Skipped),
@@ -171,8 +171,8 @@ impl Executor<'_> {
         }
         let relation = self.table(scan.table)?;
         // A row that was deleted and reinserted with the same key is a different row.
-        let exists = relation.row_id(&found.key) == found.row_id;
-        let Some(values) = relation.visible_row(&found.key, session).filter(|_| exists).cloned() else {
+        let exists = relation.row_id(&row.key) == row.row_id;
+        let Some(values) = relation.visible_row(&row.key, session).filter(|_| exists).cloned() else {
             let woken = self.database.locks.release_row(&target, session);
             self.woken.extend(woken);
             return Ok(RowLock::Skipped);
@@ -233,8 +233,8 @@ impl Executor<'_> {
         }
         let mut row = Vec::new();
         for column in &relation.columns {
-            let given = columns.iter().position(|name| *name == column.name);
-            let expression = given.map_or(&column.default, |index| &values[index]);
+            let position = columns.iter().position(|name| *name == column.name);
+            let expression = position.map_or(&column.default, |index| &values[index]);
             let value = context.eval(expression, Some(column.kind))?;
             row.push(column.kind.cast(value, &column.name)?);
         }
@@ -381,4 +381,3 @@ impl std::fmt::Display for AdvisoryKey {
         }
     }
 }
-//@ snapshot.found rows, found row, given position

@@ -68,7 +68,7 @@ impl Database {
 }
 
 impl Session {
-    fn hash_relative(&self, now: LocalTime, access: ConnectionMode, hasher: &mut impl Hasher) {
+    fn hash_relative(&self, now: LocalTime, mode: ConnectionMode, hasher: &mut impl Hasher) {
         let Session { opened, peer, timeouts, transaction, waiting, orphaned, partitioned_at } = self;
         (peer, timeouts, orphaned).hash(hasher);
         partitioned_at.map(|at| now.monotonic - at).hash(hasher);
@@ -84,7 +84,7 @@ impl Session {
             (now.monotonic - started).hash(hasher);
         }
         // Only a pooler acts on the age of a session.
-        if matches!(access, ConnectionMode::Pooled { .. }) {
+        if matches!(mode, ConnectionMode::Pooled { .. }) {
             (now.monotonic - opened).hash(hasher);
         }
     }
@@ -99,4 +99,3 @@ fn hash_values(values: Option<&Values>, now: LocalTime, hasher: &mut impl Hasher
         }
     }
 }
-//@ access mode

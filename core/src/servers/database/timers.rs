@@ -38,12 +38,12 @@ impl Database {
 
     fn timers(&self) -> impl Iterator<Item = (i64, SessionId, Timer)> {
         self.sessions.iter().flat_map(|(id, session)| {
-            let unused = self.idle.contains(id);
-            self.session_timers(session, unused).into_iter().flatten().map(|(at, timer)| (at, *id, timer))
+            let is_in_pool = self.idle.contains(id);
+            self.session_timers(session, is_in_pool).into_iter().flatten().map(|(at, timer)| (at, *id, timer))
         })
     }
 
-    fn session_timers(&self, session: &Session, unused: bool) -> [Option<(i64, Timer)>; 5] {
+    fn session_timers(&self, session: &Session, is_in_pool: bool) -> [Option<(i64, Timer)>; 5] {
         let Session { timeouts, waiting, .. } = session;
         let after = |from: i64, span: Span| from.saturating_add(span.micros() as i64);
         let is_enabled = |span: Span| span > Span::ZERO;
@@ -62,14 +62,14 @@ impl Database {
             .partitioned_at
             .filter(|_| !session.orphaned)
             .map(|at| (after(at, self.settings.keep_alive), Timer::KeepAlive));
-        let retirement = match self.settings.connection_mode {
-            ConnectionMode::Pooled { lifetime } if unused => {
+        let pool_lifetime = match self.settings.connection_mode {
+            ConnectionMode::Pooled { lifetime } if is_in_pool => {
                 Some((after(session.opened, lifetime), Timer::PoolLifetime))
             }
             ConnectionMode::Pooled { .. } | ConnectionMode::Direct => None,
         };
         // The lock and idle timeouts are never active together.
-        [deadlock, lock.or(idle), statement, keep_alive, retirement]
+        [deadlock, lock.or(idle), statement, keep_alive, pool_lifetime]
     }
 }
 
@@ -101,4 +101,3 @@ impl Executor<'_> {
         }
     }
 }
-//@ unused is_in_pool, retirement pool_lifetime

@@ -18,7 +18,7 @@
 //!
 //! # Limitations
 //!
-//! Consensus is not modeled: the cluster is either up or down, and all reads are linearizable. Leases expire exactly on
+//! Consensus is not modelled: the cluster is either up or down, and all reads are linearizable. Leases expire exactly on
 //! time, while a real leader checks twice per second and adds the election timeout after an election. Sources: the etcd
 //! documentation on API guarantees, leases and transactions; etcd issues 9888 and 11456.
 
@@ -81,8 +81,8 @@ impl Etcd {
                     self.store.apply(operation, client, revision)
                 }
             },
-            Request::Transaction { key, created, then, otherwise } => {
-                let succeeded = self.store.create_revision(key) == created;
+            Request::Transaction { key, create_revision, then, otherwise } => {
+                let succeeded = self.store.create_revision(key) == create_revision;
                 self.transact(client, succeeded, if succeeded { &then } else { &otherwise })
             }
         };

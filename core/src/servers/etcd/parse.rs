@@ -32,7 +32,7 @@ pub enum Request<'a> {
         /// The key to compare.
         key: &'a str,
         /// The expected create revision, or 0 if the key must not exist.
-        created: u64,
+        create_revision: u64,
         /// Runs if the comparison succeeds.
         then: Vec<Operation<'a>>,
         /// Runs if the comparison fails.
@@ -85,13 +85,13 @@ impl<'a> Request<'a> {
             ["lease", "revoke", lease] => Request::Revoke { lease: lease.parse().ok()? },
             ["watch", key, revision] => Request::Watch { key, revision: parse_flag(revision, "--rev=")? },
             ["txn", "if", condition, "then", ref rest @ ..] => {
-                let (key, created) = condition.strip_prefix("create(")?.split_once(")=")?;
+                let (key, create_revision) = condition.strip_prefix("create(")?.split_once(")=")?;
                 let (then, otherwise) = match rest.iter().position(|arg| *arg == "else") {
                     Some(index) => (&rest[..index], &rest[index + 1..]),
                     None => (rest, &[][..]),
                 };
                 let (then, otherwise) = (operations(then)?, operations(otherwise)?);
-                Request::Transaction { key, created: created.parse().ok()?, then, otherwise }
+                Request::Transaction { key, create_revision: create_revision.parse().ok()?, then, otherwise }
             }
             _ => match Operation::parse(args)? {
                 (operation, []) => Request::Single(operation),
@@ -133,4 +133,3 @@ fn operations<'a>(mut args: &[&'a str]) -> Option<Vec<Operation<'a>>> {
 fn parse_flag(arg: &str, name: &str) -> Option<u64> {
     arg.strip_prefix(name)?.parse().ok()
 }
-//@ created create_revision

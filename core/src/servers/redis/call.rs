@@ -133,8 +133,8 @@ impl<'a> Call<'a> {
 
     fn create(&mut self, index: usize, key: &Bytes, value: Value, expires_at: Option<i64>) -> Bytes {
         let key = key.clone();
-        self.redis.created += 1;
-        let entry = Entry { value, expires_at, created_by: self.caller, created: self.redis.created };
+        self.redis.keys_created += 1;
+        let entry = Entry { value, expires_at, created_by: self.caller, created: self.redis.keys_created };
         self.redis.keys.insert(index, key.clone(), entry);
         key
     }

@@ -12,10 +12,10 @@ use crate::wire::Reply;
 /// The NX, XX, GT and LT options of EXPIRE.
 #[derive(Default)]
 struct Conditions {
-    if_none: bool,
-    if_some: bool,
-    if_later: bool,
-    if_earlier: bool,
+    nx: bool,
+    xx: bool,
+    gt: bool,
+    lt: bool,
 }
 
 impl Conditions {
@@ -23,19 +23,19 @@ impl Conditions {
         let mut conditions = Conditions::default();
         for arg in args {
             let condition = match arg.to_ascii_uppercase().as_slice() {
-                b"NX" => &mut conditions.if_none,
-                b"XX" => &mut conditions.if_some,
-                b"GT" => &mut conditions.if_later,
-                b"LT" => &mut conditions.if_earlier,
+                b"NX" => &mut conditions.nx,
+                b"XX" => &mut conditions.xx,
+                b"GT" => &mut conditions.gt,
+                b"LT" => &mut conditions.lt,
                 _ => return Err(format!("ERR Unsupported option {}", String::from_utf8_lossy(arg)).into()),
             };
             *condition = true;
         }
-        let Conditions { if_none, if_some, if_later, if_earlier } = conditions;
-        if if_none && (if_some || if_later || if_earlier) {
+        let Conditions { nx, xx, gt, lt } = conditions;
+        if nx && (xx || gt || lt) {
             return Err("ERR NX and XX, GT or LT options at the same time are not compatible".into());
         }
-        if if_later && if_earlier {
+        if gt && lt {
             return Err("ERR GT and LT options at the same time are not compatible".into());
         }
         Ok(conditions)
@@ -43,10 +43,10 @@ impl Conditions {
 
     /// Returns whether `at` may replace the expiry `old`. A key without an expiry has an infinite TTL.
     fn allow(&self, old: Option<i64>, at: i64) -> bool {
-        !(self.if_none && old.is_some()
-            || self.if_some && old.is_none()
-            || self.if_later && old.is_none_or(|old| at <= old)
-            || self.if_earlier && old.is_some_and(|old| at >= old))
+        !(self.nx && old.is_some()
+            || self.xx && old.is_none()
+            || self.gt && old.is_none_or(|old| at <= old)
+            || self.lt && old.is_some_and(|old| at >= old))
     }
 }
 
@@ -100,4 +100,3 @@ impl Call<'_> {
         }
     }
 }
-//@ if_none nx, if_some xx, if_later gt, if_earlier lt

@@ -50,13 +50,13 @@ impl Call<'_> {
     /// Moves a key's value and expiry. RENAME overwrites the destination, while RENAMENX does not.
     pub(super) fn rename(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let Some(index) = self.lookup(&args[1]).occupied() else { return Err(CommandError::NO_SUCH_KEY) };
-        let only_if_free = verb == Verb::Renamenx;
+        let only_if_absent = verb == Verb::Renamenx;
         if args[1] == args[2] {
-            return Ok(if only_if_free { Reply::Integer(0) } else { Reply::ok() });
+            return Ok(if only_if_absent { Reply::Integer(0) } else { Reply::ok() });
         }
         let entry = self.redis.keys.entry(index).clone();
         if let Slot::Occupied(target) = self.lookup(&args[2]) {
-            if only_if_free {
+            if only_if_absent {
                 return Ok(Reply::Integer(0));
             }
             self.remove(target, DeleteCause::Command);
@@ -64,7 +64,7 @@ impl Call<'_> {
         let index = self.lookup(&args[1]).occupied().expect("the key was just read");
         self.remove(index, DeleteCause::Command);
         self.put(&args[2], entry.value, entry.expires_at, args);
-        Ok(if only_if_free { Reply::Integer(1) } else { Reply::ok() })
+        Ok(if only_if_absent { Reply::Integer(1) } else { Reply::ok() })
     }
 
     pub(super) fn copy(&mut self, args: Args<'_>) -> CommandResult {
@@ -156,7 +156,7 @@ pub(super) fn glob(pattern: &[u8], text: &[u8]) -> bool {
         [b'?', rest @ ..] => !text.is_empty() && glob(rest, &text[1..]),
         [b'[', rest @ ..] => {
             let Some((&first, others)) = text.split_first() else { return false };
-            let (matches, rest) = class(rest, first);
+            let (matches, rest) = match_class(rest, first);
             matches && glob(rest, others)
         }
         [b'\\', literal, rest @ ..] | [literal, rest @ ..] => {
@@ -166,7 +166,7 @@ pub(super) fn glob(pattern: &[u8], text: &[u8]) -> bool {
 }
 
 /// Matches a character class and returns the rest of the pattern. An unclosed class extends to the end.
-fn class(pattern: &[u8], byte: u8) -> (bool, &[u8]) {
+fn match_class(pattern: &[u8], byte: u8) -> (bool, &[u8]) {
     let (negated, mut rest) = match pattern {
         [b'^', rest @ ..] => (true, rest),
         rest => (false, rest),
@@ -213,4 +213,3 @@ mod tests {
         }
     }
 }
-//@ only_if_free only_if_absent, class match_class

@@ -116,11 +116,11 @@ impl Call<'_> {
             return Ok(Reply::Array(Vec::new()));
         }
         let list = Arc::make_mut(&mut items);
-        let taken: Vec<Reply> = (0..limit).filter_map(|_| end.pop(list)).map(|item| Reply::bulk(&*item)).collect();
+        let popped: Vec<Reply> = (0..limit).filter_map(|_| end.pop(list)).map(|item| Reply::bulk(&*item)).collect();
         self.store_list(&args[1], items, args);
         Ok(match count {
-            Some(_) => Reply::Array(taken),
-            None => taken.into_iter().next().expect("the list was not empty"),
+            Some(_) => Reply::Array(popped),
+            None => popped.into_iter().next().expect("the list was not empty"),
         })
     }
 
@@ -235,13 +235,13 @@ impl Call<'_> {
             return Ok(Reply::Nil);
         }
         let same = source == target;
-        let mut others = if same { Items::default() } else { self.list(target)? };
+        let mut target_items = if same { Items::default() } else { self.list(target)? };
         let item = from.pop(Arc::make_mut(&mut items)).expect("the list is not empty");
         if same {
             to.push(Arc::make_mut(&mut items), item.clone());
         } else {
-            to.push(Arc::make_mut(&mut others), item.clone());
-            self.store_list(target, others, args);
+            to.push(Arc::make_mut(&mut target_items), item.clone());
+            self.store_list(target, target_items, args);
         }
         self.store_list(source, items, args);
         Ok(Reply::bulk(&*item))
@@ -319,4 +319,3 @@ fn blocking_timeout(arg: &[u8]) -> Result<Option<Span>, CommandError> {
     }
     Ok((millis > 0.0).then(|| Span(millis as u64 * 1_000)))
 }
-//@ taken popped, others target_items

@@ -90,7 +90,7 @@ use session::{Caller, Sessions};
 pub struct Redis {
     keys: Keyspace,
     /// The number of keys created so far.
-    created: u64,
+    keys_created: u64,
     /// The replication offset, counted in effects.
     offset: u64,
     role: Role,
@@ -161,7 +161,7 @@ impl Redis {
     pub fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Redis {
             keys,
-            created: last_created,
+            keys_created: last_created,
             offset,
             role,
             replicas,
@@ -195,7 +195,7 @@ impl Hash for Redis {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let Redis {
             keys,
-            created,
+            keys_created,
             offset,
             role,
             replicas,
@@ -207,7 +207,7 @@ impl Hash for Redis {
             scripting: _,
         } = self;
         keys.hash(state);
-        created.hash(state);
+        keys_created.hash(state);
         offset.hash(state);
         role.hash(state);
         replicas.hash(state);
@@ -219,4 +219,3 @@ impl Hash for Redis {
         settings.hash(state);
     }
 }
-//@ Redis.created keys_created

@@ -114,7 +114,7 @@ impl Redis {
     pub fn load(&mut self, snapshot: &Snapshot) {
         self.keys = snapshot.keys.clone();
         self.offset = snapshot.offset;
-        self.created = self.created.max(self.keys.iter().map(|(_, entry)| entry.created).max().unwrap_or(0));
+        self.keys_created = self.keys_created.max(self.keys.iter().map(|(_, entry)| entry.created).max().unwrap_or(0));
         self.sessions.touch(None, false);
     }
 
@@ -150,8 +150,8 @@ impl Redis {
         match self.keys.find(key) {
             Slot::Occupied(index) => self.keys.entry_mut(index).value = value,
             Slot::Vacant(index) => {
-                self.created += 1;
-                let entry = Entry { value, expires_at: None, created_by, created: self.created };
+                self.keys_created += 1;
+                let entry = Entry { value, expires_at: None, created_by, created: self.keys_created };
                 self.keys.insert(index, key.clone(), entry);
             }
         }
@@ -208,8 +208,8 @@ impl Call<'_> {
         if timeout < 0 {
             return Err("ERR timeout is negative".into());
         }
-        let written = &self.redis.write_offsets;
-        let offset = written.iter().find(|(caller, _)| *caller == self.caller).map_or(0, |(_, offset)| *offset);
+        let write_offsets = &self.redis.write_offsets;
+        let offset = write_offsets.iter().find(|(caller, _)| *caller == self.caller).map_or(0, |(_, offset)| *offset);
         let acknowledged = self.redis.acknowledged(offset);
         let required = u64::try_from(replicas).unwrap_or(0);
         if acknowledged >= required || self.context != Context::Direct {
@@ -262,4 +262,3 @@ impl Call<'_> {
         }))
     }
 }
-//@ written write_offsets

@@ -196,15 +196,16 @@ impl<B: Backend, S: Sink> World<B, S> {
             return;
         }
         let is_observable = self.adversary.as_ref().is_some_and(|adversary| adversary.wall_clocks_observable);
-        let last = self.last_record_expiry(machine);
+        let last_expiry = self.last_record_expiry(machine);
         // If wall-clock values are not observable, a step can only affect the expiry of a server's records.
-        if !is_observable && last.is_none() {
+        if !is_observable && last_expiry.is_none() {
             return;
         }
         let fixed_size = self.fixed_size(FaultClass::ClockStep);
         let max_step = fixed_size.unwrap_or(self.plan.max_delay_and_clock_step()).0 as i64;
         // In that case, every step beyond the last expiry is equivalent to the maximum step.
-        let max = last.filter(|_| !is_observable).map_or(i64::MAX, |last| last.since(self.now).0 as i64);
+        let max =
+            last_expiry.filter(|_| !is_observable).map_or(i64::MAX, |last_expiry| last_expiry.since(self.now).0 as i64);
         let mut steps: SmallVec<[i64; 8]> = SmallVec::new();
         let mut add = |by: i64| {
             // Keep the steps unique and sorted by magnitude.
@@ -230,8 +231,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     pub(in crate::sim) fn lease_expiries(&self) -> impl Iterator<Item = Time> + '_ {
         let leases =
-            self.grants.iter().flat_map(|grants| grants.active().filter_map(|(_, holding)| holding.expires_at));
+            self.grants.iter().flat_map(|grants| grants.active().filter_map(|(_, ownership)| ownership.expires_at));
         leases.filter(|expiry| *expiry > self.now)
     }
 }
-//@ holding ownership, offer_clock_steps.last last_expiry

@@ -24,7 +24,7 @@ pub struct Attempt {
 pub enum AttemptError {
     /// More faults of a class than the level allows.
     #[error("{used} {} faults used, but only {allowed} allowed", class.name())]
-    TooMany {
+    OverBudget {
         /// The fault class.
         class: FaultClass,
         /// The number of faults in the attempt.
@@ -50,7 +50,7 @@ impl Level {
         for (class, used) in usage.iter() {
             let allowed = budget.count(class);
             if used > allowed {
-                return Err(AttemptError::TooMany { class, used, allowed });
+                return Err(AttemptError::OverBudget { class, used, allowed });
             }
         }
         let scenario = Scenario { faults: attempt.faults.clone(), ..self.scenario() };
@@ -59,4 +59,3 @@ impl Level {
         Ok(Attempt { faults: scenario.faults.len(), violates_goal, history: run.history })
     }
 }
-//@ TooMany OverBudget

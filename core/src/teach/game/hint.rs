@@ -13,10 +13,14 @@ pub type Hint = Text;
 
 impl Level {
     /// Returns hints in increasing detail, ending with the solution. `plan` must be the plan that was searched.
-    pub fn hints(&self, attack: &Counterexample, plan: &Plan) -> Vec<Hint> {
+    pub fn hints(&self, counterexample: &Counterexample, plan: &Plan) -> Vec<Hint> {
         let mut hints = Vec::new();
-        let classes: Vec<&str> =
-            attack.faults.iter().filter_map(|fault| fault_class(fault, false)).map(|class| class.name()).collect();
+        let classes: Vec<&str> = counterexample
+            .faults
+            .iter()
+            .filter_map(|fault| fault_class(fault, false))
+            .map(|class| class.name())
+            .collect();
         if classes.is_empty() {
             hints.push(tr!("No fault is needed.", "不需要注入故障。"));
         } else {
@@ -28,11 +32,11 @@ impl Level {
                 classes = Text::list(&classes)
             ));
         }
-        let targets: Vec<&str> = attack.faults.iter().filter_map(|fault| target(fault, plan)).collect();
+        let targets: Vec<&str> = counterexample.faults.iter().filter_map(|fault| target(fault, plan)).collect();
         if !targets.is_empty() {
             hints.push(tr!("Target {targets}.", "把故障注入到 {targets}。", targets = Text::list(&targets)));
         }
-        let toml = format_faults(&attack.faults, &plan.header);
+        let toml = format_faults(&counterexample.faults, &plan.header);
         hints.push(tr!("For example: fault = {toml}", "例如：fault = {toml}", toml));
         hints
     }
@@ -56,4 +60,3 @@ fn target<'p>(fault: &Fault, plan: &'p Plan) -> Option<&'p str> {
         Machine::Resource => Some("resource"),
     }
 }
-//@ attack counterexample

@@ -7,7 +7,7 @@ mod claim;
 mod parse;
 
 pub use claim::{Claim, ClaimError};
-pub use parse::{LessonError, Problem};
+pub use parse::{LessonError, LessonErrorKind};
 
 /// The file stems of the lessons, in course order.
 pub const COURSE: &[&str] = &[

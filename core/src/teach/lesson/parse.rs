@@ -12,21 +12,21 @@ pub struct LessonError {
     /// The 1-based line number.
     pub line: usize,
     /// The kind of error.
-    pub kind: Problem,
+    pub kind: LessonErrorKind,
 }
 
 /// The kinds of [`LessonError`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Problem {
+pub enum LessonErrorKind {
     /// The title is missing.
     #[error("expected a title: `# ...`")]
-    NoTitle,
+    MissingTitle,
     /// A heading is missing or in the wrong place.
     #[error("expected the heading \"## {0}\"")]
-    Heading(&'static str),
+    MissingHeading(&'static str),
     /// An answer has no claim.
     #[error("expected a claim after the answer, such as `<!-- broken no-stale-write -->`")]
-    NoClaim,
+    MissingClaim,
     /// A claim is invalid.
     #[error(transparent)]
     Claim(#[from] ClaimError),
@@ -35,7 +35,7 @@ pub enum Problem {
     TooFewAnswers,
     /// A run is missing.
     #[error("expected a console block with `locklab run SCENARIO --lock LOCK`")]
-    NoRun,
+    MissingRun,
 }
 
 /// The headings of a lesson, in order.
@@ -54,14 +54,14 @@ impl Lesson {
     pub fn parse(text: &str, language: Language) -> Result<Lesson, LessonError> {
         let blocks = blocks(text);
         let [title @ Block { tag: Tag::Heading { level: HeadingLevel::H1, .. }, .. }, body @ ..] = &blocks[..] else {
-            return Err(LessonError { line: 1, kind: Problem::NoTitle });
+            return Err(LessonError { line: 1, kind: LessonErrorKind::MissingTitle });
         };
         let mut rest = body;
         let [introduction, question, answers, reveal, variation, key_points] = headings(language).map(|heading| {
             let end = rest.iter().position(|block| matches!(block.tag, Tag::Heading { level: HeadingLevel::H2, .. }));
             let end_line = end.map_or(text.lines().count() + 1, |end| rest[end].line);
             let end = end.filter(|end| rest[*end].content() == heading);
-            let end = end.ok_or(LessonError { line: end_line, kind: Problem::Heading(heading) })?;
+            let end = end.ok_or(LessonError { line: end_line, kind: LessonErrorKind::MissingHeading(heading) })?;
             let section = Section { blocks: &rest[..end], end_line };
             rest = &rest[end + 1..];
             Ok(section)
@@ -130,13 +130,13 @@ impl Section<'_> {
         let answers = self.items().map(|item| {
             let error = |kind| LessonError { line: item.line, kind };
             let parts = item.content().strip_suffix("-->").and_then(|content| content.split_once("<!--"));
-            let (text, claim) = parts.ok_or_else(|| error(Problem::NoClaim))?;
+            let (text, claim) = parts.ok_or_else(|| error(LessonErrorKind::MissingClaim))?;
             let claim = Claim::parse(claim).map_err(|cause| error(cause.into()))?;
             Ok(Answer { text: text.trim().to_owned(), claim })
         });
         let answers: Vec<Answer> = answers.collect::<Result<_, _>>()?;
         if answers.len() < 2 {
-            return Err(LessonError { line: self.end_line, kind: Problem::TooFewAnswers });
+            return Err(LessonError { line: self.end_line, kind: LessonErrorKind::TooFewAnswers });
         }
         Ok(answers)
     }
@@ -144,8 +144,7 @@ impl Section<'_> {
     fn demo(&self) -> Result<Demo, LessonError> {
         let mut lines = self.blocks.iter().flat_map(|block| block.source.lines());
         let run = lines.find_map(|line| line.strip_prefix("locklab run ")?.split_once(" --lock "));
-        let (scenario, lock) = run.ok_or(LessonError { line: self.end_line, kind: Problem::NoRun })?;
+        let (scenario, lock) = run.ok_or(LessonError { line: self.end_line, kind: LessonErrorKind::MissingRun })?;
         Ok(Demo { scenario: scenario.trim().to_owned(), lock: lock.trim().to_owned(), text: prose(self.blocks) })
     }
 }
-//@ Problem LessonErrorKind, NoTitle MissingTitle, Problem.Heading MissingHeading, NoClaim MissingClaim, NoRun MissingRun

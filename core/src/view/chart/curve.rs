@@ -16,7 +16,7 @@ pub struct CurvePoint {
     /// The x value, in the curve's unit.
     pub at: u64,
     /// The estimate, or `None` if only an upper bound is known.
-    pub height: Option<i64>,
+    pub estimate: Option<i64>,
     /// The lower bound, or `None` if it is zero.
     pub low: Option<i64>,
     /// The upper bound.
@@ -40,7 +40,7 @@ pub struct Curve {
 
 impl Curve {
     fn y_range(&self) -> (i64, i64) {
-        let lowest = self.points.iter().flat_map(|point| [point.height, point.low, Some(point.high)]).flatten().min();
+        let lowest = self.points.iter().flat_map(|point| [point.estimate, point.low, Some(point.high)]).flatten().min();
         let highest = self.points.iter().map(|point| point.high).max();
         let low = lowest.unwrap_or(-1_000).div_euclid(1_000) * 1_000;
         (low, (highest.unwrap_or(0).div_euclid(1_000) + 1).saturating_mul(1_000).max(low + 1_000))
@@ -59,7 +59,7 @@ impl Curve {
             let mut bar = vec![' '; size as usize];
             let from = point.low.map_or(0, column);
             bar[from..=column(point.high)].fill('─');
-            match point.height {
+            match point.estimate {
                 Some(height) => bar[column(height)] = '●',
                 None => bar[column(point.high)] = '◁',
             }
@@ -103,14 +103,14 @@ impl Curve {
             out.text("text", &[("class", &"label"), ("x", &(LEFT - 8)), ("y", &(at + 4))], &format!("1e{decade}"));
         }
         let line: Vec<String> =
-            self.points.iter().filter_map(|point| Some(format!("{},{}", x(point.at), y(point.height?)))).collect();
+            self.points.iter().filter_map(|point| Some(format!("{},{}", x(point.at), y(point.estimate?)))).collect();
         out.leaf("polyline", &[("class", &"curve"), ("points", &line.join(" "))]);
         for point in &self.points {
             let at = x(point.at);
             let bottom = point.low.map_or(TOP + PLOT_HEIGHT, y);
             out.leaf("line", &[("class", &"band"), ("x1", &at), ("x2", &at), ("y1", &y(point.high)), ("y2", &bottom)]);
-            let (class, centre) = point.height.map_or(("bound", y(point.high)), |height| ("point", y(height)));
-            out.open("circle", &[("class", &class), ("cx", &at), ("cy", &centre), ("r", &4)]);
+            let (class, center) = point.estimate.map_or(("bound", y(point.high)), |height| ("point", y(height)));
+            out.open("circle", &[("class", &class), ("cx", &at), ("cy", &center), ("r", &4)]);
             out.text("title", &[], &format!("{}: {}", self.unit.format(point.at), point.label));
             out.close();
         }
@@ -131,7 +131,7 @@ mod tests {
     use super::*;
 
     fn curve() -> Curve {
-        let point = |at, height, low, high, label: &str| CurvePoint { at, height, low, high, label: label.into() };
+        let point = |at, estimate, low, high, label: &str| CurvePoint { at, estimate, low, high, label: label.into() };
         Curve {
             title: "risk".into(),
             axis: tr!("ttl", "租约时长"),
@@ -153,4 +153,3 @@ mod tests {
         assert!(svg.contains("class=\"bound\"") && svg.contains("1s: 1e-2"), "{svg}");
     }
 }
-//@ CurvePoint.height estimate, centre center, curve.height estimate

@@ -6,7 +6,7 @@ mod strips;
 
 pub use curve::{Curve, CurvePoint};
 pub use scale::Unit;
-pub use strips::{Strip, StripChart, StripSegment, Tone};
+pub use strips::{SegmentVerdict, Strip, StripChart, StripSegment};
 
 use crate::view::markup::Markup;
 use crate::view::svg::{STYLE, StyleSheet};

@@ -15,7 +15,7 @@ use crate::view::svg::StyleSheet;
 
 /// The verdict shown by a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tone {
+pub enum SegmentVerdict {
     /// The property holds.
     Holds,
     /// The property is violated.
@@ -32,7 +32,7 @@ pub struct StripSegment {
     /// The last value.
     pub to: u64,
     /// The verdict.
-    pub tone: Tone,
+    pub verdict: SegmentVerdict,
 }
 
 /// One row of a strip chart.
@@ -63,28 +63,28 @@ pub struct StripChart {
     pub strips: Vec<Strip>,
 }
 
-impl Tone {
+impl SegmentVerdict {
     fn symbol(self) -> char {
         match self {
-            Tone::Holds => '·',
-            Tone::Violated => '█',
-            Tone::Unknown => '?',
+            SegmentVerdict::Holds => '·',
+            SegmentVerdict::Violated => '█',
+            SegmentVerdict::Unknown => '?',
         }
     }
 
     fn class(self) -> &'static str {
         match self {
-            Tone::Holds => "held",
-            Tone::Violated => "broken",
-            Tone::Unknown => "unknown",
+            SegmentVerdict::Holds => "held",
+            SegmentVerdict::Violated => "broken",
+            SegmentVerdict::Unknown => "unknown",
         }
     }
 
     fn title(self) -> Text {
         match self {
-            Tone::Holds => tr!("holds", "成立"),
-            Tone::Violated => tr!("violated", "违反"),
-            Tone::Unknown => tr!("unknown", "无法判定"),
+            SegmentVerdict::Holds => tr!("holds", "成立"),
+            SegmentVerdict::Violated => tr!("violated", "违反"),
+            SegmentVerdict::Unknown => tr!("unknown", "无法判定"),
         }
     }
 }
@@ -107,14 +107,15 @@ impl Strip {
 impl StripChart {
     /// Renders the chart as text for a terminal that is `columns` wide.
     pub fn text(&self, language: Language, columns: usize) -> String {
-        let label = self.strips.iter().map(|strip| strip.label.width()).max().unwrap_or(0);
-        let scale = Scale { from: self.from, to: self.to, size: columns.saturating_sub(label + 3).max(10) as u64 };
+        let label_width = self.strips.iter().map(|strip| strip.label.width()).max().unwrap_or(0);
+        let scale =
+            Scale { from: self.from, to: self.to, size: columns.saturating_sub(label_width + 3).max(10) as u64 };
         let mut out = String::new();
         for (index, strip) in self.strips.iter().enumerate() {
             if let Some(heading) = self.heading(index) {
-                let _ = writeln!(out, "{}{}  {heading}", if index > 0 { "\n" } else { "" }, " ".repeat(label));
+                let _ = writeln!(out, "{}{}  {heading}", if index > 0 { "\n" } else { "" }, " ".repeat(label_width));
             }
-            let gap = " ".repeat(label - strip.label.width());
+            let gap = " ".repeat(label_width - strip.label.width());
             let cells: String = (0..scale.size).map(|column| self.symbol(strip, scale, column)).collect();
             let _ = writeln!(out, "{gap}{}  {cells}", strip.label);
         }
@@ -126,14 +127,14 @@ impl StripChart {
                 let _ = write!(ruler, "{}{text} ", " ".repeat(position - ruler.width()));
             }
         }
-        let _ = writeln!(out, "{}  {}", " ".repeat(label), ruler.trim_end());
+        let _ = writeln!(out, "{}  {}", " ".repeat(label_width), ruler.trim_end());
         let legend: Vec<String> = self
-            .tones()
+            .verdicts()
             .into_iter()
-            .map(|tone| format!("{} {}", tone.symbol(), tone.title().in_language(language)))
+            .map(|verdict| format!("{} {}", verdict.symbol(), verdict.title().in_language(language)))
             .collect();
         let key = tr!("{axis}: {legend}", "{axis}：{legend}", axis = self.axis, legend = legend.join("  "));
-        let _ = writeln!(out, "{}  {}", " ".repeat(label), key.in_language(language));
+        let _ = writeln!(out, "{}  {}", " ".repeat(label_width), key.in_language(language));
         out
     }
 
@@ -148,9 +149,10 @@ impl StripChart {
     fn symbol(&self, strip: &Strip, scale: Scale, column: u64) -> char {
         let touches =
             |segment: &&StripSegment| (scale.position(segment.from)..=scale.position(segment.to)).contains(&column);
-        let tones = || strip.segments.iter().filter(touches).map(|segment| segment.tone);
-        let worst =
-            [Tone::Violated, Tone::Unknown, Tone::Holds].into_iter().find(|tone| tones().any(|other| other == *tone));
+        let verdicts = || strip.segments.iter().filter(touches).map(|segment| segment.verdict);
+        let worst = [SegmentVerdict::Violated, SegmentVerdict::Unknown, SegmentVerdict::Holds]
+            .into_iter()
+            .find(|verdict| verdicts().any(|other| other == *verdict));
         // A column between two samples takes the earlier sample's verdict.
         let before = || {
             strip
@@ -158,15 +160,16 @@ impl StripChart {
                 .iter()
                 .rev()
                 .find(|segment| scale.position(segment.from) <= column)
-                .map(|segment| segment.tone)
+                .map(|segment| segment.verdict)
         };
-        worst.or_else(before).map_or(' ', Tone::symbol)
+        worst.or_else(before).map_or(' ', SegmentVerdict::symbol)
     }
 
-    fn tones(&self) -> Vec<Tone> {
-        let all = [Tone::Holds, Tone::Violated, Tone::Unknown];
-        let has =
-            |tone: &Tone| self.strips.iter().any(|strip| strip.segments.iter().any(|segment| segment.tone == *tone));
+    fn verdicts(&self) -> Vec<SegmentVerdict> {
+        let all = [SegmentVerdict::Holds, SegmentVerdict::Violated, SegmentVerdict::Unknown];
+        let has = |verdict: &SegmentVerdict| {
+            self.strips.iter().any(|strip| strip.segments.iter().any(|segment| segment.verdict == *verdict))
+        };
         all.into_iter().filter(has).collect()
     }
 
@@ -199,8 +202,8 @@ impl StripChart {
             out.leaf("line", &[("x1", &x), ("x2", &x), ("y1", &bottom), ("y2", &(bottom + 5))]);
             out.text("text", &[("x", &x), ("y", &(bottom + 18))], &self.unit.format(tick));
         }
-        let legend: Vec<&str> = self.tones().into_iter().map(Tone::class).collect();
-        let text = self.tones().into_iter().map(|tone| tone.title().in_language(language).to_owned());
+        let legend: Vec<&str> = self.verdicts().into_iter().map(SegmentVerdict::class).collect();
+        let text = self.verdicts().into_iter().map(|verdict| verdict.title().in_language(language).to_owned());
         out.text("text", &[("x", &(left + scale.size / 2)), ("y", &(bottom + 36))], self.axis.in_language(language));
         out.close();
         out.open("g", &[("class", &"chart legend")]);
@@ -227,7 +230,7 @@ impl StripChart {
             out.leaf(
                 "rect",
                 &[
-                    ("class", &segment.tone.class()),
+                    ("class", &segment.verdict.class()),
                     ("x", &x),
                     ("y", &(top + above)),
                     ("width", &size),
@@ -237,9 +240,9 @@ impl StripChart {
             // Label each threshold, unless it is too close to the previous label.
             if index > 0 && x >= last_label_x + 60 {
                 let text = self.unit.format(segment.from);
-                match (is_grouped, segment.tone) {
+                match (is_grouped, segment.verdict) {
                     (false, _) => out.text("text", &[("class", &"threshold"), ("x", &x), ("y", &(top + 5))], &text),
-                    (true, Tone::Violated) => {
+                    (true, SegmentVerdict::Violated) => {
                         out.text("text", &[("class", &"row-threshold"), ("x", &(x - 5)), ("y", &middle)], &text);
                     }
                     (true, _) => {}
@@ -255,7 +258,7 @@ mod tests {
     use super::*;
 
     fn strips() -> StripChart {
-        let segment = |from, to, tone| StripSegment { from, to, tone };
+        let segment = |from, to, verdict| StripSegment { from, to, verdict };
         StripChart {
             title: "a <lock>".into(),
             axis: tr!("a pause", "暂停"),
@@ -267,21 +270,25 @@ mod tests {
                     group: None,
                     label: "互斥".into(),
                     segments: vec![
-                        segment(0, 9_999_000, Tone::Holds),
-                        segment(10_000_000, 15_000_000, Tone::Violated),
-                        segment(15_001_000, 20_000_000, Tone::Unknown),
+                        segment(0, 9_999_000, SegmentVerdict::Holds),
+                        segment(10_000_000, 15_000_000, SegmentVerdict::Violated),
+                        segment(15_001_000, 20_000_000, SegmentVerdict::Unknown),
                     ],
                 },
-                Strip { group: None, label: "no-overrun".into(), segments: vec![segment(0, 20_000_000, Tone::Holds)] },
+                Strip {
+                    group: None,
+                    label: "no-overrun".into(),
+                    segments: vec![segment(0, 20_000_000, SegmentVerdict::Holds)],
+                },
             ],
         }
     }
 
     #[test]
     fn group_heading_appears_once_above_its_rows() {
-        let mut group = strips();
-        group.strips.iter_mut().for_each(|strip| strip.group = Some("no-overrun".into()));
-        for drawn in [group.text(Language::English, 60), group.svg(Language::English, 800, StyleSheet::External)] {
+        let mut chart = strips();
+        chart.strips.iter_mut().for_each(|strip| strip.group = Some("no-overrun".into()));
+        for drawn in [chart.text(Language::English, 60), chart.svg(Language::English, 800, StyleSheet::External)] {
             assert!(drawn.find("no-overrun") < drawn.find("互斥"), "{drawn}");
             assert_eq!(drawn.matches("no-overrun").count(), 2, "expected the heading and one row label: {drawn}");
         }
@@ -302,4 +309,3 @@ mod tests {
         assert!(svg.contains("暂停") && svg.ends_with("</svg>\n"));
     }
 }
-//@ Tone SegmentVerdict, tone verdict, tones verdicts, text.label label_width, group_heading_appears_once_above_its_rows.group chart

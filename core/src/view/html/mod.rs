@@ -94,10 +94,10 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
         let name = label(name);
         page.text("button", &[("id", &id), ("type", &"button"), ("aria-label", &name), ("title", &name)], symbol);
     }
-    let count = step_rows(scene).len().saturating_sub(1);
+    let last_step = step_rows(scene).len().saturating_sub(1);
     let name = label(tr!("Step", "步骤"));
     page.raw(&format!(
-        "<input id=\"step\" type=\"range\" min=\"0\" max=\"{count}\" value=\"0\" aria-label=\"{name}\">\n"
+        "<input id=\"step\" type=\"range\" min=\"0\" max=\"{last_step}\" value=\"0\" aria-label=\"{name}\">\n"
     ));
     page.text("output", &[("id", &"time")], "");
     page.close();
@@ -146,7 +146,7 @@ fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (
     let (wide, narrow) = (axis_of(scene, wide), axis_of(scene, narrow));
     let mut list = Vec::new();
     for row in step_rows(scene) {
-        let snapshot = snapshots.after(row.state as usize + 1);
+        let snapshot = snapshots.after(row.last_event as usize + 1);
         let state: Vec<String> =
             snapshot.lines(&history.header).iter().map(|line| line.state().in_language(language).to_owned()).collect();
         list.push(serde_json::json!({
@@ -215,4 +215,3 @@ mod tests {
         assert_eq!(page.matches("</script>").count(), 2);
     }
 }
-//@ controls.count last_step

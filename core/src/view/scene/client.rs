@@ -169,7 +169,7 @@ impl Builder<'_> {
             ),
             LockEvent::AcquireFailed { reason } => {
                 self.close(BarKey::Waiting(client, lock), point);
-                let reason = messages::refusal(reason);
+                let reason = messages::lock_failure(reason);
                 let description =
                     tr!("{name} fails to acquire the lock: {reason}", "{name} 获取锁失败：{reason}", name, reason);
                 self.add_mark(
@@ -214,7 +214,7 @@ impl Builder<'_> {
                 )
             }
             LockEvent::RenewFailed { reason } => {
-                let reason = messages::refusal(reason);
+                let reason = messages::lock_failure(reason);
                 let description = tr!("{name}'s renewal fails: {reason}", "{name} 续期失败：{reason}", name, reason);
                 self.add_mark(
                     owner,
@@ -231,7 +231,7 @@ impl Builder<'_> {
                 self.add_mark(
                     owner,
                     point,
-                    MarkKind::Vanished,
+                    MarkKind::Lost,
                     tone,
                     Prominence::High,
                     Text::new("lock lost", "锁丢失"),
@@ -257,7 +257,7 @@ impl Builder<'_> {
             }
             LockEvent::ReleaseFailed { reason } => {
                 let unknown = matches!(reason, LockFailure::TimedOut | LockFailure::Disconnected);
-                let reason = messages::refusal(reason);
+                let reason = messages::lock_failure(reason);
                 let description = match unknown {
                     true => tr!(
                         "{name}'s release has an unknown result: {reason}",

@@ -14,9 +14,9 @@ use crate::wire::{ClientId, Command, NodeId, RequestId};
 /// Indexes into [`Scene::exchanges`](super::Scene::exchanges).
 #[derive(Default)]
 pub(super) struct Exchanges {
-    index: BTreeMap<(ClientId, RequestId), u32>,
-    last_on: BTreeMap<NodeId, (Time, u32)>,
-    last_by: BTreeMap<ClientId, (Time, u32)>,
+    by_request: BTreeMap<(ClientId, RequestId), u32>,
+    last_by_node: BTreeMap<NodeId, (Time, u32)>,
+    last_by_client: BTreeMap<ClientId, (Time, u32)>,
     /// The number of exchanges at each client's last restart. Request ids are reused after a restart.
     restart_boundary: BTreeMap<ClientId, u32>,
 }
@@ -24,18 +24,18 @@ pub(super) struct Exchanges {
 impl Exchanges {
     /// Returns the last exchange that `node` executed, if that was at time `at`.
     pub(super) fn just_executed(&self, at: Time, node: NodeId) -> Option<u32> {
-        self.last_on.get(&node).filter(|(when, _)| *when == at).map(|(_, index)| *index)
+        self.last_by_node.get(&node).filter(|(when, _)| *when == at).map(|(_, index)| *index)
     }
 
     /// Returns the client's last executed exchange, if that was at time `at`.
     pub(super) fn just_executed_by(&self, at: Time, client: ClientId) -> Option<u32> {
-        self.last_by.get(&client).filter(|(when, _)| *when == at).map(|(_, index)| *index)
+        self.last_by_client.get(&client).filter(|(when, _)| *when == at).map(|(_, index)| *index)
     }
 
     fn executed(&mut self, at: Time, client: ClientId, node: Option<NodeId>, index: u32) {
-        self.last_by.insert(client, (at, index));
+        self.last_by_client.insert(client, (at, index));
         if let Some(node) = node {
-            self.last_on.insert(node, (at, index));
+            self.last_by_node.insert(node, (at, index));
         }
     }
 }
@@ -46,18 +46,18 @@ impl Builder<'_> {
         match kind {
             EventKind::Sent { client, node, request, phase, location, command } => {
                 let index = self.begin_command(point, *client, *node, *phase, *location, command);
-                self.exchanges.index.insert((*client, *request), index);
+                self.exchanges.by_request.insert((*client, *request), index);
                 Element::Exchange(index)
             }
             EventKind::Executed { client: None, node, command, .. } => {
                 let (node_name, command) = (self.names.node(*node), self.names.command(command, None));
                 let description =
                     tr!("{node_name} executes {command}", "{node_name} 执行 {command}", node_name, command);
-                self.exchanges.last_on.remove(node);
+                self.exchanges.last_by_node.remove(node);
                 self.add_note(LaneOwner::Node(*node), point, Prominence::Low, description)
             }
             EventKind::Executed { client: Some(client), node, request, phase, command, reply } => {
-                let existing = request.and_then(|request| self.exchanges.index.get(&(*client, request)).copied());
+                let existing = request.and_then(|request| self.exchanges.by_request.get(&(*client, request)).copied());
                 let index =
                     existing.unwrap_or_else(|| self.begin_command(point, *client, *node, *phase, None, command));
                 if self.targets_resource(index) {
@@ -100,7 +100,7 @@ impl Builder<'_> {
                 Element::Exchange(index)
             }
             EventKind::Received { client, request, node, reply, .. } => {
-                let Some(index) = self.exchanges.index.get(&(*client, *request)).copied() else {
+                let Some(index) = self.exchanges.by_request.get(&(*client, *request)).copied() else {
                     let (client_name, node_name) = (self.names.client(*client), self.names.node(*node));
                     let description = tr!(
                         "{client_name} receives a reply from {node_name}: {reply}",
@@ -160,13 +160,13 @@ impl Builder<'_> {
         cell: CellId,
     ) -> Element {
         let restart_boundary = self.exchanges.restart_boundary.get(&client).copied().unwrap_or(0);
-        let existing = self.exchanges.index.get(&(client, request)).copied();
+        let existing = self.exchanges.by_request.get(&(client, request)).copied();
         if let Some(index) = existing.filter(|index| *index >= restart_boundary) {
             self.redirect_to_resource(index, operation, cell);
             return Element::Exchange(index);
         }
         let index = self.begin_resource_request(point, client, operation, cell);
-        self.exchanges.index.insert((client, request), index);
+        self.exchanges.by_request.insert((client, request), index);
         Element::Exchange(index)
     }
 
@@ -176,7 +176,7 @@ impl Builder<'_> {
 
     /// Handles the resource's execution of a request.
     pub(super) fn on_effect(&mut self, point: Point, effect: &Effect) -> Element {
-        let existing = self.exchanges.index.get(&(effect.client, effect.request)).copied();
+        let existing = self.exchanges.by_request.get(&(effect.client, effect.request)).copied();
         let index = existing
             .unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.operation, effect.cell));
         self.exchanges.executed(point.at, effect.client, None, index);
@@ -229,7 +229,7 @@ impl Builder<'_> {
         if !received {
             return self.on_no_reply(point, client, request, LossReason::TimedOut);
         }
-        let Some(index) = self.exchanges.index.get(&(client, request)).copied() else {
+        let Some(index) = self.exchanges.by_request.get(&(client, request)).copied() else {
             let name = self.names.client(client);
             let description = tr!("{name} receives the resource's reply", "{name} 收到资源的回复", name);
             return self.add_note(LaneOwner::Client(client), point, Prominence::Low, description);
@@ -239,7 +239,7 @@ impl Builder<'_> {
     }
 
     fn on_no_reply(&mut self, point: Point, client: ClientId, request: RequestId, reason: LossReason) -> Element {
-        let Some(index) = self.exchanges.index.get(&(client, request)).copied() else {
+        let Some(index) = self.exchanges.by_request.get(&(client, request)).copied() else {
             let (name, reason) = (self.names.client(client), messages::loss(reason));
             return self.add_note(
                 LaneOwner::Client(client),
@@ -354,4 +354,3 @@ fn target(operation: Operation) -> ExchangeTarget {
         Operation::Write | Operation::Atomic | Operation::Call => ExchangeTarget::Write(None),
     }
 }
-//@ last_on last_by_node, last_by last_by_client, Exchanges.index by_request

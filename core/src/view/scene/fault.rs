@@ -113,7 +113,7 @@ impl Builder<'_> {
                     );
                 }
             }
-            FaultEvent::ClockJumped { .. } | FaultEvent::ClockDrifted { .. } => kind = MarkKind::ClockStep,
+            FaultEvent::ClockJumped { .. } | FaultEvent::ClockDrifted { .. } => kind = MarkKind::ClockFault,
             FaultEvent::Request { .. }
             | FaultEvent::Reply { .. }
             | FaultEvent::Evicted { .. }

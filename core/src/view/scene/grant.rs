@@ -66,9 +66,9 @@ impl Builder<'_> {
                 let holder = self.holders.get(&(lock, *grant)).copied();
                 let name = holder.map_or_else(String::new, |holder| self.names.client(holder));
                 let tone = holder.map_or(Tone::Plain, Tone::Client);
-                let drawn =
+                let bar_lane =
                     self.open.get(&BarKey::Lease(lock, *grant)).map(|index| self.scene.bars[*index as usize].lane);
-                let owner = drawn.map_or(owner, |lane| self.scene.lanes[usize::from(lane.0)].owner);
+                let owner = bar_lane.map_or(owner, |lane| self.scene.lanes[usize::from(lane.0)].owner);
                 self.close(BarKey::Lease(lock, *grant), point);
                 let other = by.map(|by| self.names.client(by));
                 let remover = self.remover(point, *by == holder, other.as_deref());
@@ -81,7 +81,7 @@ impl Builder<'_> {
                 }
                 let (kind, prominence, label) = match reason {
                     GrantEnd::Expired => (MarkKind::Expired, Prominence::High, Text::new("expired", "到期")),
-                    GrantEnd::Lost => (MarkKind::Vanished, Prominence::High, Text::new("lost", "丢失")),
+                    GrantEnd::Lost => (MarkKind::Lost, Prominence::High, Text::new("lost", "丢失")),
                     GrantEnd::Removed if *by == holder => (MarkKind::Removed, Prominence::Normal, Text::default()),
                     GrantEnd::Removed => match remover {
                         Remover::Successor(_) => {
@@ -124,7 +124,7 @@ impl Builder<'_> {
         let owner = LaneOwner::Node(node);
         let tone = creator.map_or(Tone::Plain, Tone::Client);
         let description = messages::key_changed(&self.names.node(node), key, change);
-        let caused = self.exchanges.just_executed(point.at, node);
+        let causing_exchange = self.exchanges.just_executed(point.at, node);
         let is_authoritative = self.lease_lane(LockId(0)) == owner;
         if let (Some(lock), false) = (lock, is_authoritative) {
             let bar_key = BarKey::Record(node, lock as u8);
@@ -144,7 +144,7 @@ impl Builder<'_> {
                 self.close(bar_key, point);
             }
         }
-        match caused {
+        match causing_exchange {
             Some(exchange) => Element::Exchange(exchange),
             None => {
                 let prominence = if lock.is_some() && !is_authoritative && change != KeyChange::Changed {
@@ -156,7 +156,7 @@ impl Builder<'_> {
                     KeyChange::Created | KeyChange::Changed => MarkKind::Note,
                     KeyChange::Deleted => MarkKind::Removed,
                     KeyChange::Expired => MarkKind::Expired,
-                    KeyChange::Evicted | KeyChange::Lost => MarkKind::Vanished,
+                    KeyChange::Evicted | KeyChange::Lost => MarkKind::Lost,
                 };
                 self.add_mark(owner, point, kind, tone, prominence, Text::default(), description)
             }
@@ -225,4 +225,3 @@ impl Builder<'_> {
         token.filter(|token| guarded || matches!(token, Token::Fencing(_))).map(messages::token)
     }
 }
-//@ drawn bar_lane, caused causing_exchange

@@ -42,7 +42,7 @@ impl Names<'_> {
     }
 
     /// Formats a command, replacing a script with its name and truncating long arguments.
-    pub fn command(self, command: &Command, code: Option<CodeLocation>) -> String {
+    pub fn command(self, command: &Command, location: Option<CodeLocation>) -> String {
         if command.is_sql() {
             return command.to_string();
         }
@@ -51,7 +51,7 @@ impl Names<'_> {
         for (index, arg) in command.args().iter().enumerate() {
             let is_script = index == 1 && matches!(name.as_str(), "EVAL" | "EVALSHA" | "EVAL_RO" | "EVALSHA_RO");
             args.push(match is_script {
-                true => self.script(code).unwrap_or_else(|| "<script>".into()),
+                true => self.script(location).unwrap_or_else(|| "<script>".into()),
                 false => shorten(&Command::new([arg]).to_string()),
             });
         }
@@ -59,21 +59,21 @@ impl Names<'_> {
     }
 
     /// Returns a short label, such as `SET NX` or `@release`.
-    pub fn command_label(self, command: &Command, code: Option<CodeLocation>) -> String {
+    pub fn command_label(self, command: &Command, location: Option<CodeLocation>) -> String {
         let name = command.name();
         let flag = |flag: &str| command.args().iter().skip(1).any(|arg| arg.eq_ignore_ascii_case(flag.as_bytes()));
         match name.as_str() {
             "SET" if flag("NX") => "SET NX".into(),
             "SELECT" if flag("FOR") => "SELECT FOR UPDATE".into(),
             "SELECT" if command.is_sql() => pg_function(command).unwrap_or(name),
-            "EVAL" | "EVALSHA" => self.script(code).unwrap_or(name),
+            "EVAL" | "EVALSHA" => self.script(location).unwrap_or(name),
             _ => shorten(&name),
         }
     }
 
     /// Returns the name of the script on a line of the lock definition, such as `@renew`.
-    fn script(self, code: Option<CodeLocation>) -> Option<String> {
-        let line = self.0.definition.lines().nth(usize::from(code?.line).checked_sub(1)?)?;
+    fn script(self, location: Option<CodeLocation>) -> Option<String> {
+        let line = self.0.definition.lines().nth(usize::from(location?.line).checked_sub(1)?)?;
         line.split_whitespace().find(|arg| arg.starts_with('@')).map(str::to_owned)
     }
 }
@@ -215,7 +215,7 @@ pub(super) fn effect_label(operation: Operation, outcome: &Outcome) -> Text {
     }
 }
 
-pub(super) fn refusal(reason: &LockFailure) -> Text {
+pub(super) fn lock_failure(reason: &LockFailure) -> Text {
     match reason {
         LockFailure::Held => Text::new("already held", "锁已被占用"),
         LockFailure::Expired => Text::new("lease already expired", "租约已过期"),
@@ -448,4 +448,3 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
         }
     }
 }
-//@ refusal lock_failure, command.code location, command_label.code location, script.code location

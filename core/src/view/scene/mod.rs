@@ -272,13 +272,13 @@ pub enum MarkKind {
     /// A key or lease is deleted.
     Removed,
     /// A key or lease is lost, for example in a failover.
-    Vanished,
+    Lost,
     /// A fault is injected.
     Fault,
     /// A fault ends.
     Recovery,
     /// A clock jumps or changes its drift rate.
-    ClockStep,
+    ClockFault,
     /// A server becomes the master.
     Promoted,
     /// The run ends.
@@ -409,4 +409,3 @@ pub struct Highlight {
     /// A one-sentence description.
     pub description: Text,
 }
-//@ Vanished Lost, ClockStep ClockFault

@@ -30,7 +30,7 @@ pub(super) struct Content {
     outcome: Option<Discriminant<Outcome>>,
     client_event: Option<Discriminant<ClientEvent>>,
     lock_event: Option<Discriminant<LockEvent>>,
-    refusal: Option<LockFailure>,
+    failure: Option<LockFailure>,
 }
 
 pub(super) struct Signatures<'s> {
@@ -109,7 +109,7 @@ impl Content {
                 | LockEvent::RenewFailed { reason }
                 | LockEvent::ReleaseFailed { reason } = event
                 {
-                    self.refusal = Some(reason.clone());
+                    self.failure = Some(reason.clone());
                 }
             }
             _ => {}
@@ -117,9 +117,9 @@ impl Content {
     }
 }
 
-fn name_and_key(names: Names<'_>, command: &Command, code: Option<CodeLocation>) -> (String, String) {
+fn name_and_key(names: Names<'_>, command: &Command, location: Option<CodeLocation>) -> (String, String) {
     let key_index = if command.name().starts_with("EVAL") { 3 } else { 1 };
-    (names.command_label(command, code), command.arg(key_index).unwrap_or_default().to_owned())
+    (names.command_label(command, location), command.arg(key_index).unwrap_or_default().to_owned())
 }
 
 /// Ignores TTLs and tokens in a reply, but keeps single-digit status codes such as 0 and 1.
@@ -130,4 +130,3 @@ fn reply_pattern(reply: &str) -> String {
 fn without_digits(value: &str) -> String {
     value.chars().filter(|char| !char.is_ascii_digit()).collect()
 }
-//@ refusal failure, code location

@@ -18,7 +18,7 @@ impl Renderer<'_> {
             Theme::Dark => "locklab dark",
         };
         let prefix = &self.options.prefix;
-        let (title, summary_id) = (format!("{prefix}title"), format!("{prefix}summary"));
+        let (title_id, summary_id) = (format!("{prefix}title"), format!("{prefix}summary"));
         self.out.open(
             "svg",
             &[
@@ -29,13 +29,13 @@ impl Renderer<'_> {
                 ("width", &width),
                 ("height", &height),
                 ("role", &"img"),
-                ("aria-labelledby", &format!("{title} {summary_id}")),
+                ("aria-labelledby", &format!("{title_id} {summary_id}")),
                 ("data-left", &self.layout.left),
                 ("data-width", &self.layout.width),
             ],
         );
         let scene_title = self.localize(&self.scene.title).to_owned();
-        self.out.text("title", &[("id", &title)], &format!("{scene_title} ({})", self.scene.lock));
+        self.out.text("title", &[("id", &title_id)], &format!("{scene_title} ({})", self.scene.lock));
         let description = self.summary();
         self.out.text("desc", &[("id", &summary_id)], &description);
         if self.options.style == StyleSheet::Embedded {
@@ -87,13 +87,13 @@ impl Renderer<'_> {
             let id = format!("{}lane-{}", self.options.prefix, bounds.lane.0);
             self.out.open("g", &[("id", &id), ("class", &class)]);
             self.out.text("title", &[], self.localize(&lane.description));
-            let (x, edge) = (left - 6, width + 14);
+            let (x, lane_width) = (left - 6, width + 14);
             self.out.leaf(
                 "rect",
                 &[
                     ("x", &x),
                     ("y", &bounds.top),
-                    ("width", &edge),
+                    ("width", &lane_width),
                     ("height", &(bounds.bottom - bounds.top)),
                     ("rx", &6),
                 ],
@@ -200,4 +200,3 @@ impl Renderer<'_> {
         self.layout.bounds(lane).map(|bounds| bounds.bars + BAR_HEIGHT)
     }
 }
-//@ lanes.edge lane_width, begin.title title_id

@@ -46,11 +46,8 @@ impl Renderer<'_> {
             let label = self.localize(&mark.label).to_owned();
             let above = Band { top: bounds.bars - 16, rows: 1 };
             let below = Band { top: bounds.bottom - 14, rows: 1 };
-            let band = if matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Vanished) {
-                below
-            } else {
-                above
-            };
+            let band =
+                if matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Lost) { below } else { above };
             self.place_label(band, &class, x, &label);
         }
         self.out.close();
@@ -75,10 +72,10 @@ impl Renderer<'_> {
             MarkKind::Renewed => path("line", format!("M{},{} l3,4 l6,-8", x - 4, y + 1)),
             MarkKind::Expired => path("line", format!("M{x},{top} V{bottom}")),
             MarkKind::Removed => path("line", format!("M{x},{top} V{bottom} {}", cross(x, y, 8))),
-            MarkKind::Vanished => path("line", format!("M{x},{top} l-3,6 l6,6 l-6,6 l3,6")),
+            MarkKind::Lost => path("line", format!("M{x},{top} l-3,6 l6,6 l-6,6 l3,6")),
             MarkKind::Fault => path("", format!("M{},{} l-6,8 h4 l-3,8 l9,-10 h-5 l4,-6 Z", x + 2, y - 8)),
             MarkKind::Recovery => self.out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &4)]),
-            MarkKind::ClockStep => {
+            MarkKind::ClockFault => {
                 path("line", format!("M{x},{} m-6,0 a6,6 0 1,0 12,0 a6,6 0 1,0 -12,0 M{x},{} v-4 M{x},{y} h3", y, y))
             }
             MarkKind::Promoted => path("", format!("M{},{} l4,-6 l3,5 l3,-5 l4,6 v4 h-14 Z", x - 7, y + 2)),
@@ -125,10 +122,10 @@ fn kind_name(kind: MarkKind) -> &'static str {
         MarkKind::Renewed => "renewed",
         MarkKind::Expired => "expired",
         MarkKind::Removed => "removed",
-        MarkKind::Vanished => "lost",
+        MarkKind::Lost => "lost",
         MarkKind::Fault => "fault",
         MarkKind::Recovery => "recovery",
-        MarkKind::ClockStep => "clock-fault",
+        MarkKind::ClockFault => "clock-fault",
         MarkKind::Promoted => "promoted",
         MarkKind::End => "end",
     }

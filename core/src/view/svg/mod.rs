@@ -180,7 +180,7 @@ impl<'s> Renderer<'s> {
             scene,
             options,
             event_range: (0, 0),
-            axis: axis.resized(options.zoom.map_or(width as u32, |zoom| zoom.axis)),
+            axis: axis.resized(options.zoom.map_or(width as u32, |zoom| zoom.axis_width)),
             layout: layout::layout(scene, options, &axis.resized(width as u32)),
             out: Markup::default(),
             labels: Labels::default(),

@@ -81,11 +81,11 @@ fn long_run_has_bounded_element_count() {
     let drawing = svg(&scene(&history, Vec::new()), &Options::default());
     let elements = assert_well_formed(&drawing);
     assert!(elements < 10_000, "{elements} elements");
-    let part = svg(
+    let zoomed = svg(
         &scene(&history, Vec::new()),
-        &Options { zoom: Some(Zoom { axis: 60_000, from: 30_000, margin: 1_000 }), ..Options::default() },
+        &Options { zoom: Some(Zoom { axis_width: 60_000, offset: 30_000, margin: 1_000 }), ..Options::default() },
     );
-    let elements = assert_well_formed(&part);
+    let elements = assert_well_formed(&zoomed);
     assert!(elements < 2_000, "{elements} elements in one screen of a deep zoom");
 }
 
@@ -182,4 +182,3 @@ proptest! {
         }
     }
 }
-//@ part zoomed

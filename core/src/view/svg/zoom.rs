@@ -7,9 +7,9 @@ use crate::view::Point;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Zoom {
     /// The width of the whole axis in pixels, at least the plot's width.
-    pub axis: u32,
+    pub axis_width: u32,
     /// The scroll offset in pixels.
-    pub from: i64,
+    pub offset: i64,
     /// Extra pixels rendered on each side, so that a page can pan before it renders again.
     pub margin: i64,
 }
@@ -19,7 +19,7 @@ const OVERDRAW: i64 = 16;
 
 impl Renderer<'_> {
     pub(super) fn scroll_offset(&self) -> i64 {
-        self.options.zoom.map_or(0, |zoom| zoom.from)
+        self.options.zoom.map_or(0, |zoom| zoom.offset)
     }
 
     /// Returns the first and last rendered x coordinates.
@@ -98,4 +98,3 @@ impl Renderer<'_> {
         }
     }
 }
-//@ Zoom.axis axis_width, Zoom.from offset

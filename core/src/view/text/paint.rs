@@ -111,7 +111,7 @@ impl Painter<'_> {
                 canvas.put(self.columns.time - time.width(), &time, Style::Plain);
             }
             self.gutter(&mut canvas, row, first, used);
-            let symbols = self.symbols(row.state, used);
+            let symbols = self.symbols(row.last_event, used);
             let arrow = row.arrow.as_ref().filter(|_| first);
             arrow.into_iter().for_each(|arrow| used.record_arrow(arrow.kind));
             self.lifelines(&mut canvas, &symbols, arrow, row.style);

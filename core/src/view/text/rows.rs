@@ -17,7 +17,7 @@ const SLOW_LATENCY: Span = Span::from_millis(50);
 pub(in crate::view) struct Row {
     pub at: Point,
     /// The lanes show their state after the event with this index.
-    pub state: u32,
+    pub last_event: u32,
     pub arrow: Option<Arrow>,
     pub description: Text,
     pub style: Style,
@@ -55,7 +55,7 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
         rows.push(plain(fold.from, fold.description.clone(), Style::Faint));
     }
     for mark in scene.marks.iter().filter(|mark| mark.prominence > Prominence::Low) {
-        rows.push(plain(mark.at, mark.description.clone(), mark_style(mark.tone)));
+        rows.push(plain(mark.at, mark.description.clone(), tone_style(mark.tone)));
     }
     // Hide work between folded resource requests.
     let is_folded = |bar: &Bar| {
@@ -66,7 +66,7 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
     for bar in scene.bars.iter().filter(|bar| !is_folded(bar)).filter(|bar| {
         bar.kind == BarKind::Work || (bar.kind == BarKind::ClockOffset && !has_clock_mark(scene, bar.from))
     }) {
-        rows.push(plain(bar.from, bar.description.clone(), mark_style(bar.tone)));
+        rows.push(plain(bar.from, bar.description.clone(), tone_style(bar.tone)));
     }
     for highlight in &scene.highlights {
         rows.push(plain(highlight.start(scene), highlight.description.clone(), Style::Violation));
@@ -82,10 +82,10 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
 }
 
 fn plain(at: Point, description: Text, style: Style) -> Row {
-    Row { at, state: at.event, arrow: None, description, style }
+    Row { at, last_event: at.event, arrow: None, description, style }
 }
 
-fn mark_style(tone: Tone) -> Style {
+fn tone_style(tone: Tone) -> Style {
     match tone {
         Tone::Plain => Style::Plain,
         Tone::Client(client) => Style::Client(client),
@@ -97,17 +97,17 @@ fn mark_style(tone: Tone) -> Style {
 
 /// Returns whether a clock fault at the same time already has a row.
 fn has_clock_mark(scene: &Scene, at: Point) -> bool {
-    scene.marks.iter().any(|mark| mark.kind == MarkKind::ClockStep && mark.at.at == at.at)
+    scene.marks.iter().any(|mark| mark.kind == MarkKind::ClockFault && mark.at.at == at.at)
 }
 
 /// Adds a row for an exchange, plus one for each slow leg.
 fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mut Vec<Row>) {
-    let style = mark_style(exchange.tone);
+    let style = tone_style(exchange.tone);
     let (client, server) = (exchange.client, exchange.server);
     let anchor = exchange.anchor();
     let row = |at: Point, kind, description| Row {
         at,
-        state: scene.last_immediate_effect(element, at),
+        last_event: scene.last_immediate_effect(element, at),
         arrow: Some(Arrow { client, server, kind }),
         description,
         style,
@@ -185,4 +185,3 @@ fn arrival(exchange: &Exchange) -> ArrowKind {
         ExchangeTarget::Write(_) => ArrowKind::Resource('●'),
     }
 }
-//@ Row.state last_event, mark_style tone_style

@@ -129,8 +129,8 @@ fn later_write_can_restore_lost_update() {
 fn atomic_updates_are_never_lost() {
     let mut run = HistoryBuilder::new();
     for (client, base) in [(A, 0), (B, 1), (C, 2)] {
-        let effected = VersionedValue { base, version: base + 1, value: "x".into() };
-        run.at(u64::from(base)).effect(client, Operation::Atomic, Outcome::Accepted(effected));
+        let result = VersionedValue { base, version: base + 1, value: "x".into() };
+        run.at(u64::from(base)).effect(client, Operation::Atomic, Outcome::Accepted(result));
     }
     assert_verdict(&run.finish(), Property::NoLostUpdate, Verdict::Holds);
 }
@@ -302,11 +302,11 @@ fn availability_requires_acquisition_during_outage() {
     run.at(0).fault(FaultEvent::Down { node: REDIS }).waits(A).at(1_000).granted(A, Some(9_000)).enters(A);
     run.at(2_000).releases(A, 1).at(90_000);
     assert_verdict(&run.end(EndReason::TimeLimit), Property::Available, Verdict::Holds);
-    let mut quiet = HistoryBuilder::new();
-    quiet.at(0).fault(FaultEvent::Down { node: REDIS }).waits(A).at(1_000);
-    assert_verdict(&quiet.clone().end(EndReason::TimeLimit), Property::Available, Verdict::Unknown);
-    quiet.lock(A, LockEvent::AcquireFailed { reason: LockFailure::NoQuorum }).at(2_000);
-    assert_violated(&quiet.finish(), Property::Available, 1);
+    let mut unserved = HistoryBuilder::new();
+    unserved.at(0).fault(FaultEvent::Down { node: REDIS }).waits(A).at(1_000);
+    assert_verdict(&unserved.clone().end(EndReason::TimeLimit), Property::Available, Verdict::Unknown);
+    unserved.lock(A, LockEvent::AcquireFailed { reason: LockFailure::NoQuorum }).at(2_000);
+    assert_violated(&unserved.finish(), Property::Available, 1);
 }
 
 #[test]
@@ -443,4 +443,3 @@ fn checker_ignores_absolute_time_and_keeps_violations() {
     assert_eq!(violated_at(8), []);
     assert!(violated_at(paused.events.len()).contains(&Property::MutualExclusion));
 }
-//@ effected result, quiet unserved

@@ -34,8 +34,8 @@ fn history(actions: &[Action]) -> History {
     for action in actions {
         now += action.after;
         leases.sort_by_key(|lease| lease.2);
-        while let Some(&(grant, _, ends)) = leases.first().filter(|lease| lease.2 <= now) {
-            run.at(ends).expires(grant);
+        while let Some(&(grant, _, expiry)) = leases.first().filter(|lease| lease.2 <= now) {
+            run.at(expiry).expires(grant);
             leases.remove(0);
         }
         run.at(now);
@@ -144,4 +144,3 @@ proptest! {
         }
     }
 }
-//@ ends expiry

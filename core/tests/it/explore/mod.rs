@@ -311,13 +311,13 @@ fn search_gc_pause(lock: &str, faults: &str, properties: &[Property]) -> Vec<(Pr
 /// Searches a built-in scenario with an optional override.
 fn search_built_in(
     name: &str,
-    change: &str,
+    setting: &str,
     lock: &str,
     faults: &str,
     properties: &[Property],
 ) -> Vec<(Property, Answer)> {
     let text = library::find(name).expect("built-in scenario").text;
-    let text = if change.is_empty() { text.to_owned() } else { scenario::set(text, change).expect("valid override") };
+    let text = if setting.is_empty() { text.to_owned() } else { scenario::set(text, setting).expect("valid override") };
     let scenario = Scenario::parse(name, &text).expect("valid input");
     let budget = parse_budget(faults).expect("valid budget");
     let lock = locks::find(lock).expect("built-in lock");
@@ -383,4 +383,3 @@ fn unfinished_search_answers_unknown() {
     assert_eq!(search.advance(10), Progress::Running);
     assert_eq!(search.answers().map(|(_, answer)| answer).collect::<Vec<_>>(), [Answer::Unknown]);
 }
-//@ change setting

@@ -113,13 +113,13 @@ fn compare(lock: &str, faults: &str, kinds: &[FaultKind]) {
 }
 
 fn pauses() -> Vec<FaultKind> {
-    let each = (0..2).flat_map(|client| (1..MAX_FAULT_TICKS).map(move |ticks| (ClientId(client), ticks)));
+    let cases = (0..2).flat_map(|client| (1..MAX_FAULT_TICKS).map(move |ticks| (ClientId(client), ticks)));
     let pause = |(client, ticks): (ClientId, u64)| FaultKind::Pause {
         client,
         task: false,
         duration: Some(Span(TICK.0 * ticks)),
     };
-    each.map(pause).collect()
+    cases.map(pause).collect()
 }
 
 #[test]
@@ -139,14 +139,14 @@ fn brute_force_agrees_on_crashes() {
 
 #[test]
 fn brute_force_agrees_on_message_delays() {
-    let legs = [
+    let targets = [
         (0, MessageDirection::Request),
         (0, MessageDirection::Reply),
         (1, MessageDirection::Request),
         (1, MessageDirection::Reply),
     ];
     let delays = (1..MAX_FAULT_TICKS)
-        .flat_map(|ticks| legs.map(|(client, direction)| (ClientId(client), direction, Span(TICK.0 * ticks))));
+        .flat_map(|ticks| targets.map(|(client, direction)| (ClientId(client), direction, Span(TICK.0 * ticks))));
     let delays = delays.map(|(client, direction, by)| FaultKind::Message {
         client,
         direction,
@@ -161,10 +161,10 @@ fn brute_force_agrees_on_message_delays() {
 #[test]
 fn brute_force_agrees_on_clock_jumps() {
     let machines = [Machine::Node(NodeId(0)), Machine::Client(ClientId(0))];
-    let steps = (1..=12).flat_map(|ticks| [ticks * 1_000, ticks * -1_000]);
-    let steps = steps.flat_map(|by| machines.map(|machine| FaultKind::ClockJump { machine, by }));
+    let jumps = (1..=12).flat_map(|ticks| [ticks * 1_000, ticks * -1_000]);
+    let jumps = jumps.flat_map(|by| machines.map(|machine| FaultKind::ClockJump { machine, by }));
     for lock in ["token-lua", "fenced"] {
-        compare(lock, "clock-step=1", &steps.clone().collect::<Vec<_>>());
+        compare(lock, "clock-step=1", &jumps.clone().collect::<Vec<_>>());
     }
 }
 
@@ -197,4 +197,3 @@ fn brute_force_agrees_on_fixed_duration_pauses() {
     }
     assert!(violated > 20, "{violated}");
 }
-//@ legs targets, steps jumps, each cases

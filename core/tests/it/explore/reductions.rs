@@ -8,7 +8,7 @@ use locklab_core::scenario::Scenario;
 use locklab_core::sim::FaultDurations;
 
 /// A scenario template with two clients and one Redis node. Placeholders start with `@`.
-const SINGLE: &str = r#"
+const SINGLE_NODE: &str = r#"
 title = "one node"
 [lock]
 kind = "@lock"
@@ -31,7 +31,7 @@ happens = ["A.acquired"]
 "#;
 
 /// A scenario template with two clients and three Redis nodes.
-const THREE: &str = r#"
+const THREE_NODES: &str = r#"
 title = "three nodes"
 [servers]
 redis = "independent"
@@ -69,13 +69,13 @@ fn run_search(text: &str, lock: &str, faults: &str, reductions: Reductions) -> (
     while search.advance(1_000) == Progress::Running {
         assert!(search.states() < MAX_STATES, "too large for a test: {faults} in {text}");
     }
-    let verdict = search.answers().map(|(property, answer)| match answer {
+    let verdicts = search.answers().map(|(property, answer)| match answer {
         Answer::Violated(counterexample) => (property, Verdict::Violated(counterexample.cost)),
         Answer::Holds => (property, Verdict::Holds),
         Answer::NotApplicable => (property, Verdict::NotApplicable),
         Answer::Unknown => (property, Verdict::Unknown),
     });
-    (search.states(), verdict.collect())
+    (search.states(), verdicts.collect())
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -113,7 +113,7 @@ fn reductions_change_no_answer_on_one_node() {
     ] {
         for starts in ["0ms", "2500us"] {
             for faults in faults {
-                let text = SINGLE.replace("@lock", lock).replace("@latency", latency).replace("@starts", starts);
+                let text = SINGLE_NODE.replace("@lock", lock).replace("@latency", latency).replace("@starts", starts);
                 let text = text.replace("@ttl", "6ms").replace("@retry", "3ms");
                 let [unreduced, reduced, violations] = compare(&text, lock, faults);
                 (full_states, reduced_states, violated) =
@@ -137,7 +137,7 @@ fn reductions_change_no_answer_with_frequent_polling() {
         ("redisson", "delay=1"),
         ("watchdog", "restart=1"),
     ] {
-        let text = SINGLE.replace("@lock", lock).replace("@latency", "300us").replace("@starts", "2500us");
+        let text = SINGLE_NODE.replace("@lock", lock).replace("@latency", "300us").replace("@starts", "2500us");
         let [unreduced, reduced, violations] =
             compare(&text.replace("@ttl", "15ms").replace("@retry", "1ms"), lock, faults);
         assert!(violations > 0, "{lock} with {faults}");
@@ -150,7 +150,7 @@ fn reductions_change_no_answer_with_frequent_polling() {
 #[test]
 fn reductions_change_no_answer_with_three_clients() {
     let third = "[[client]]\nname = \"C\"\nstarts = \"3100us\"\nwork = \"1ms\"\n[expect";
-    let text = SINGLE.replace("[expect", third).replace("@lock", "get-then-del").replace("@latency", "300us");
+    let text = SINGLE_NODE.replace("[expect", third).replace("@lock", "get-then-del").replace("@latency", "300us");
     let text = text.replace("@starts", "2500us").replace("@ttl", "8ms").replace("@retry", "1ms");
     let [full_states, reduced_states, violations] = compare(&text, "get-then-del", "pause=1");
     assert!(
@@ -166,7 +166,7 @@ fn reductions_change_no_answer_on_three_nodes() {
     let skewed_clock = "[clocks]\nnode-2 = \"+1s\"";
     for (sends, clocks) in [("", ""), (sequential, ""), ("", skewed_clock)] {
         for faults in ["none", "clock-step=1", "crash=1", "lost-request=1"] {
-            let text = THREE.replace("@sends", sends).replace("@clocks", clocks).replace("@starts", "0ms");
+            let text = THREE_NODES.replace("@sends", sends).replace("@clocks", clocks).replace("@starts", "0ms");
             let [unreduced, reduced, violations] = compare(&text, "redlock", faults);
             (full_states, reduced_states, violated) =
                 (full_states + unreduced, reduced_states + reduced, violated + violations);
@@ -177,4 +177,3 @@ fn reductions_change_no_answer_on_three_nodes() {
         "{reduced_states} of {full_states} states, {violated} violations"
     );
 }
-//@ run_search.verdict verdicts, SINGLE SINGLE_NODE, THREE THREE_NODES

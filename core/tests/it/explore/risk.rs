@@ -6,7 +6,7 @@ use locklab_core::locks;
 use locklab_core::scenario::Scenario;
 
 /// One client works for 3 s under a 10 s lease.
-const ALONE: &str = r#"
+const SINGLE_CLIENT: &str = r#"
 title = "alone"
 [lock]
 kind = "token-lua"
@@ -22,7 +22,7 @@ happens = ["A.acquired"]
 const LOAD: &str = "[load]\nacquisitions_per_second = 10\n";
 
 fn sampler(model: &str, seed: u64) -> Sampler {
-    let scenario = Scenario::parse("alone", ALONE).expect("valid input");
+    let scenario = Scenario::parse("alone", SINGLE_CLIENT).expect("valid input");
     let model = RiskModel::parse("model", &format!("{model}\n{LOAD}"), |_| unreachable!("the model has no log"))
         .expect("valid input");
     let lock = locks::find("token-lua").expect("built-in lock");
@@ -61,8 +61,8 @@ fn handles_many_pauses_per_run() {
 #[test]
 fn unobserved_violations_have_only_an_upper_bound() {
     let pauses = "[pause]\nper_minute = 0.001\npercentiles = { min = \"1s\", max = \"4s\" }";
-    let excluded = sampler(pauses, 1);
-    let estimate = excluded.per_run(&excluded.sample(0..3_000), 0);
+    let pauses_only = sampler(pauses, 1);
+    let estimate = pauses_only.per_run(&pauses_only.sample(0..3_000), 0);
     assert_eq!((estimate.probability, estimate.low, estimate.high), (None, 0.0, 0.0));
     // The search rules out a single pause of up to 4 s, but does not cover several pauses.
     assert!(estimate.unobserved > 0.0 && estimate.unobserved < 1e-11, "{estimate:?}");
@@ -91,4 +91,3 @@ fn sample_depends_on_the_seed_but_not_on_the_split() {
     assert!(whole.first_violation[0].is_some() && whole.unfinished == 0);
     assert_ne!(whole, self::sampler(model, 8).sample(0..600));
 }
-//@ ALONE SINGLE_CLIENT, excluded pauses_only

@@ -18,7 +18,7 @@ const DICTIONARY: &[&str] =
 fn samples() -> Vec<Vec<u8>> {
     let scenarios = library::all().iter().filter_map(|scenario| Scenario::parse(scenario.name, scenario.text).ok());
     let histories =
-        scenarios.flat_map(|scenario| locks::all_specs().iter().filter_map(move |kind| simulate(&scenario, kind)));
+        scenarios.flat_map(|scenario| locks::all_specs().iter().filter_map(move |lock| simulate(&scenario, lock)));
     histories.map(|history| history.to_jsonl().into_bytes()).filter(|lines| lines.len() < 20_000).take(50).collect()
 }
 
@@ -30,4 +30,3 @@ fn run(input: &[u8]) {
         check(&history);
     }
 }
-//@ kind lock

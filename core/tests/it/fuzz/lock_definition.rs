@@ -41,7 +41,7 @@ const DICTIONARY: &[&str] = &[
 ];
 
 fn samples() -> Vec<Vec<u8>> {
-    locks::all_specs().iter().map(|kind| kind.source.as_bytes().to_vec()).collect()
+    locks::all_specs().iter().map(|lock| lock.source.as_bytes().to_vec()).collect()
 }
 
 fn run(input: &[u8]) {
@@ -53,4 +53,3 @@ fn run(input: &[u8]) {
         error.hint().inspect(|hint| assert!(!hint.in_language(language).is_empty(), "empty hint"));
     }
 }
-//@ kind lock

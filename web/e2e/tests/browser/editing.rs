@@ -70,7 +70,7 @@ fn differences_are_marked_described_and_linked() -> anyhow::Result<()> {
 #[test]
 fn typed_values_are_applied_or_rejected() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        let write = async |text: &str| -> anyhow::Result<()> {
+        let type_value = async |text: &str| -> anyhow::Result<()> {
             let field = page.element("input[data-value='fault.1.for']").await?;
             field.send_keys("\u{e009}a").await?;
             Ok(page
@@ -79,7 +79,7 @@ fn typed_values_are_applied_or_rejected() -> anyhow::Result<()> {
                 .send_keys(format!("{text}\u{e007}"))
                 .await?)
         };
-        write("7.5s").await?;
+        type_value("7.5s").await?;
         page.query(By::Css("button.restore")).first().await?;
         assert!(
             page.element("input[data-key='fault.1.for']")
@@ -88,7 +88,7 @@ fn typed_values_are_applied_or_rejected() -> anyhow::Result<()> {
                 .await?
                 .is_some_and(|value| value == "7.5 s")
         );
-        write("soon").await?;
+        type_value("soon").await?;
         assert!(page.text_of(".notice[role=alert]").await?.contains("soon"));
         page.ensure_clean_console().await
     })
@@ -316,4 +316,3 @@ fn safe_data_is_distinguished_from_corrupted_data() -> anyhow::Result<()> {
         page.ensure_clean_console().await
     })
 }
-//@ write type_value

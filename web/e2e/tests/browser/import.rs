@@ -13,8 +13,8 @@ use serde_json::json;
 fn live_history(scenario: &str, lock: &str) -> (String, String) {
     let text = library::find(scenario).expect("built-in scenario").text;
     let parsed = Scenario::parse(scenario, text).expect("valid scenario");
-    let kind = locks::find(lock).expect("built-in lock");
-    let mut history = sim::run(&parsed, kind, Choices::scripted()).expect("the lock is applicable").history;
+    let spec = locks::find(lock).expect("built-in lock");
+    let mut history = sim::run(&parsed, spec, Choices::scripted()).expect("the lock is applicable").history;
     history.header.environment = "redis 7.0.15, wall clock".into();
     (history.to_jsonl(), history.digest().to_string())
 }
@@ -34,17 +34,17 @@ async fn drop_file(page: &Page<'_>, file: &Path) -> anyhow::Result<()> {
 
 #[test]
 fn valid_histories_open_and_invalid_ones_report_the_line() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let (lines, digest) = live_history("failover/before-replication", "token-lua");
-    let good = folder.path().join("live.jsonl");
-    fs::write(&good, &lines)?;
-    let broken = folder.path().join("broken.jsonl");
-    let mut half: Vec<&str> = lines.lines().take(9).collect();
-    half[6] = "{\"at\":1,\"kind\":{\"client\":{\"client\":9999}}}";
-    fs::write(&broken, half.join("\n"))?;
+    let valid = directory.path().join("live.jsonl");
+    fs::write(&valid, &lines)?;
+    let malformed = directory.path().join("broken.jsonl");
+    let mut malformed_lines: Vec<&str> = lines.lines().take(9).collect();
+    malformed_lines[6] = "{\"at\":1,\"kind\":{\"client\":{\"client\":9999}}}";
+    fs::write(&malformed, malformed_lines.join("\n"))?;
     visit(Appearance::default(), async |page| {
         let before = page.text_of("code.digest").await?;
-        select_file(page, &good).await?;
+        select_file(page, &valid).await?;
         page.query(By::Css("code.digest")).with_text(digest.clone()).first().await?;
         assert!(page.text_of(".environment").await?.contains("redis 7.0.15"));
         assert!(page.text_of(".outcome").await?.contains("Data corrupted"));
@@ -54,7 +54,7 @@ fn valid_histories_open_and_invalid_ones_report_the_line() -> anyhow::Result<()>
         );
         page.click(".control.next").await?;
         page.query(By::Css(".timeline .cursor.shown")).first().await?;
-        drop_file(page, &broken).await?;
+        drop_file(page, &malformed).await?;
         let notice = page.text_of(".notice").await?;
         assert!(notice.contains("broken.jsonl") && notice.contains("line 7"), "{notice}");
         page.click("button.language").await?;
@@ -62,9 +62,8 @@ fn valid_histories_open_and_invalid_ones_report_the_line() -> anyhow::Result<()>
         page.query(By::Css("code.digest")).with_text(digest.clone()).first().await?;
         page.click("button.undo-file").await?;
         page.query(By::Css("code.digest")).with_text(before).first().await?;
-        drop_file(page, &good).await?;
+        drop_file(page, &valid).await?;
         page.query(By::Css("code.digest")).with_text(digest).first().await?;
         page.ensure_clean_console().await
     })
 }
-//@ live_history.kind spec, half malformed_lines, good valid, broken malformed, folder directory

@@ -11,8 +11,8 @@ use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size
 fn digest(scenario: &str, lock: &str) -> String {
     let text = library::find(scenario).expect("built-in scenario").text;
     let parsed = Scenario::parse(scenario, text).expect("valid scenario");
-    let kind = locks::find(lock).expect("built-in lock");
-    sim::run(&parsed, kind, Choices::scripted()).expect("the lock is applicable").history.digest().to_string()
+    let spec = locks::find(lock).expect("built-in lock");
+    sim::run(&parsed, spec, Choices::scripted()).expect("the lock is applicable").history.digest().to_string()
 }
 
 /// Waits until the page shows a run with this digest.
@@ -113,9 +113,9 @@ fn the_slider_and_timeline_move_the_cursor() -> anyhow::Result<()> {
         let start = line.attr("style").await?;
         let highlighted = page.element(".timeline .glow").await?.attr("data-at").await?;
         // Drag on the timeline.
-        let stage = page.element(".timeline").await?;
+        let timeline = page.element(".timeline").await?;
         page.action_chain()
-            .move_to_element_center(&stage)
+            .move_to_element_center(&timeline)
             .click_and_hold()
             .move_by_offset(60, 0)
             .release()
@@ -172,8 +172,8 @@ fn playback_speed_is_adjustable() -> anyhow::Result<()> {
 
 #[test]
 fn a_long_error_fits_and_can_be_closed() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let file = folder.path().join(format!("{}.jsonl", "y".repeat(200)));
+    let directory = tempfile::tempdir()?;
+    let file = directory.path().join(format!("{}.jsonl", "y".repeat(200)));
     std::fs::write(&file, "{\"version\"")?;
     visit(Appearance { size: Size::Phone, ..Appearance::default() }, async |page| {
         page.browser().set_width(360).await?;
@@ -307,4 +307,3 @@ fn the_run_view_fits_a_narrow_phone() -> anyhow::Result<()> {
         Ok(())
     })
 }
-//@ kind spec, stage timeline, folder directory

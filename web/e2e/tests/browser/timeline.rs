@@ -88,10 +88,10 @@ fn dragging_pans_and_the_viewport_follows_the_cursor() -> anyhow::Result<()> {
             poll(document.querySelector('.timeline svg'));
         })";
         page.execute(wait_for_render, vec![]).await?;
-        let axis = page.element(".timeline svg").await?;
-        let rect = axis.rect().await?;
-        let legend = (rect.height / 2.0) as i64 - 20;
-        let chain = page.action_chain().move_to_element_with_offset(&axis, 0, legend).click_and_hold();
+        let svg = page.element(".timeline svg").await?;
+        let rect = svg.rect().await?;
+        let legend_y = (rect.height / 2.0) as i64 - 20;
+        let chain = page.action_chain().move_to_element_with_offset(&svg, 0, legend_y).click_and_hold();
         chain.move_by_offset(-150, 0).move_by_offset(-150, 0).release().perform().await?;
         let after: String = page.execute(visible_from, vec![]).await?.convert()?;
         assert_ne!(after, before, "the view has moved");
@@ -308,4 +308,3 @@ fn the_service_worker_registers_under_a_subpath() -> anyhow::Result<()> {
         Ok(())
     })
 }
-//@ axis svg, legend legend_y

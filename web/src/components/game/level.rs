@@ -31,8 +31,8 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
     // Scoring runs the scenario, so avoid repeating it on every render.
     let attempt = use_memo((level.name, loaded.clone()), |(_, loaded)| level.attempt(&loaded.scenario));
     // On a small screen, the result may be out of view.
-    use_effect_with(matches!(&*attempt, Ok(attempt) if attempt.violates_goal), |breaks| {
-        if *breaks {
+    use_effect_with(matches!(&*attempt, Ok(attempt) if attempt.violates_goal), |violates_goal| {
+        if *violates_goal {
             browser::dom::reveal_bottom(".fault-panel .verdict");
         }
     });
@@ -111,16 +111,16 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
 fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) -> Html {
     let LevelProperties { state, level, .. } = properties;
     let messages = messages(state.language);
-    let breaks = attempt.as_ref().is_ok_and(|attempt| attempt.violates_goal);
-    let status = match (attempt, state.game.solution().map(|par| &**par), state.game.declared_unbreakable) {
+    let violates_goal = attempt.as_ref().is_ok_and(|attempt| attempt.violates_goal);
+    let status = match (attempt, state.game.solution().map(|solution| &**solution), state.game.declared_unbreakable) {
         (Err(_), ..) => messages.over_budget,
         (Ok(_), Some(Solution::Unbreakable { .. }), true) => messages.unbreakable_correct,
-        (Ok(_), Some(Solution::Breakable { .. }), true) if !breaks => messages.unbreakable_incorrect,
-        (Ok(_), None, true) if !breaks => messages.still_searching,
+        (Ok(_), Some(Solution::Breakable { .. }), true) if !violates_goal => messages.unbreakable_incorrect,
+        (Ok(_), None, true) if !violates_goal => messages.still_searching,
         (Ok(attempt), ..) if attempt.violates_goal => messages.you_broke_it,
         _ => messages.not_broken_yet,
     };
-    let minimum = match state.game.solution().map(|par| &**par) {
+    let minimum = match state.game.solution().map(|solution| &**solution) {
         None => messages.still_searching.to_owned(),
         Some(Solution::Breakable { faults, .. }) => format!("{}: {faults}", messages.minimum_faults),
         // Do not reveal that the level is unbreakable.
@@ -132,7 +132,7 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
     let next = LEVELS.iter().position(|other| other.name == level.name).and_then(|index| LEVELS.get(index + 1));
     let is_solved = state.game.solved.contains_key(level.name);
     html! {
-        <div class={classes!("verdict", breaks.then_some("is-solved"))}>
+        <div class={classes!("verdict", violates_goal.then_some("is-solved"))}>
             <p class="outcome" role="status">{ status }</p>
             <p class="score">
                 <span class="muted">
@@ -171,7 +171,7 @@ fn fault_buttons(properties: &LevelProperties, class: FaultClass, remaining: u8)
 fn hint_button(properties: &LevelProperties) -> Html {
     let LevelProperties { state, dispatch, .. } = properties;
     let messages = messages(state.language);
-    let has_more = match state.game.solution().map(|par| &**par) {
+    let has_more = match state.game.solution().map(|solution| &**solution) {
         Some(Solution::Breakable { hints, .. }) => state.game.hints < hints.len(),
         _ => false,
     };
@@ -185,7 +185,7 @@ fn hint_button(properties: &LevelProperties) -> Html {
 
 fn hints(properties: &LevelProperties) -> Html {
     let state = &properties.state;
-    let Some(Solution::Breakable { hints, .. }) = state.game.solution().map(|par| &**par) else {
+    let Some(Solution::Breakable { hints, .. }) = state.game.solution().map(|solution| &**solution) else {
         return Html::default();
     };
     html! {
@@ -196,4 +196,3 @@ fn hints(properties: &LevelProperties) -> Html {
         </ul>
     }
 }
-//@ par solution, breaks violates_goal

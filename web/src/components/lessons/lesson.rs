@@ -114,10 +114,10 @@ fn lesson_run(properties: &LessonViewProperties) -> Html {
     let language = state.language;
     let (loaded, cursor) = (state.loaded.clone(), state.cursor.clone());
     let (selection, is_pinned) = state.tooltip();
-    let is_changed = state.lessons.stage >= Stage::Variation;
-    let section = if is_changed { &content.lesson.variation } else { &content.lesson.reveal };
+    let is_variation = state.lessons.stage >= Stage::Variation;
+    let section = if is_variation { &content.lesson.variation } else { &content.lesson.reveal };
     let stage_button = |stage: Stage, label: &'static str| {
-        let is_shown = is_changed == (stage == Stage::Variation);
+        let is_shown = is_variation == (stage == Stage::Variation);
         html! {
             <button type="button" aria-pressed={is_shown.to_string()} disabled={is_shown}
                 onclick={dispatch.reform(move |_| Action::Lesson(LessonAction::GoTo(stage)))}>
@@ -146,7 +146,7 @@ fn lesson_run(properties: &LessonViewProperties) -> Html {
             </section>
             <Explanation {language} {loaded} show_key_point=false />
             // Repeated here so that the user need not scroll back up.
-            if !is_changed {
+            if !is_variation {
                 <p>
                     <button type="button" class="primary continue"
                         onclick={dispatch.reform(|_| Action::Lesson(LessonAction::GoTo(Stage::Variation)))}>
@@ -157,4 +157,3 @@ fn lesson_run(properties: &LessonViewProperties) -> Html {
         </>
     }
 }
-//@ is_changed is_variation

@@ -91,7 +91,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                         <small>{ run_counts(result) }</small>
                     }
                     if let Some(threshold) = result.threshold {
-                        <small class="cell-threshold">{ format!("≤ {}", threshold.held.localize(*language)) }</small>
+                        <small class="cell-threshold">{ format!("≤ {}", threshold.safe.localize(*language)) }</small>
                     }
                 </span>
                 <span class="visually-hidden">{ format!("{}, {}: {}", labels[0], labels[1], labels[2]) }</span>
@@ -103,8 +103,8 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
 /// Returns the symbol for a result, with an asterisk if critical sections overlapped.
 fn symbol(result: &CellResult) -> String {
     let symbol = match result.verdict {
-        CellVerdict::Held => "✓",
-        CellVerdict::Broken => "✕",
+        CellVerdict::Safe => "✓",
+        CellVerdict::Corrupted => "✕",
         CellVerdict::Unavailable => "○",
         CellVerdict::Unknown => "?",
         CellVerdict::NotApplicable { .. } => "–",
@@ -115,7 +115,7 @@ fn symbol(result: &CellResult) -> String {
 /// Formats `failed/total`, or only the total if no run failed.
 fn run_counts(result: &CellResult) -> String {
     match result.verdict {
-        CellVerdict::Broken => format!("{}/{}", result.broken, result.runs),
+        CellVerdict::Corrupted => format!("{}/{}", result.corrupted, result.runs),
         CellVerdict::Unavailable => format!("{}/{}", result.unavailable, result.runs),
         _ => result.runs.to_string(),
     }

@@ -23,9 +23,9 @@ impl Suggestions {
         let mut completion = complete(text, at);
         completion.names.truncate(MAX_SUGGESTIONS);
         let before = text.get(..completion.replaces.start)?;
-        let line = before.rfind('\n').map_or(0, |newline| newline + 1);
+        let line_start = before.rfind('\n').map_or(0, |newline| newline + 1);
         // A Chinese character is as wide as two letters.
-        let column = before[line..].chars().map(|char| if char.is_ascii() { 1 } else { 2 }).sum();
+        let column = before[line_start..].chars().map(|char| if char.is_ascii() { 1 } else { 2 }).sum();
         let position = (before.matches('\n').count(), column);
         (!completion.names.is_empty()).then_some(Suggestions { completion, selected: 0, position })
     }
@@ -110,4 +110,3 @@ mod tests {
         assert_eq!(Suggestions::at(TEXT, 3), None, "no other key has this prefix");
     }
 }
-//@ at.line line_start

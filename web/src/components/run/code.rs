@@ -31,7 +31,7 @@ pub fn Code(properties: &CodeProperties) -> Html {
     let snapshot = run.snapshots.after(cursor.events);
     let clients_at_line = |number: usize| {
         let clients = snapshot.clients.iter().zip(&header.clients).enumerate();
-        clients.filter(move |(_, (client, _))| client.code.is_some_and(|code| usize::from(code.line) == number))
+        clients.filter(move |(_, (client, _))| client.location.is_some_and(|code| usize::from(code.line) == number))
     };
     html! {
         <section class="card code">

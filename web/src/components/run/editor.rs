@@ -159,6 +159,5 @@ fn diagnostic_line(line: &str) -> Html {
 }
 
 fn has_error(error: Option<&Error>, line: usize) -> bool {
-    matches!(error, Some(Error::File(errors)) if errors.diagnostics.iter().any(|problem| problem.line == line))
+    matches!(error, Some(Error::File(errors)) if errors.diagnostics.iter().any(|diagnostic| diagnostic.line == line))
 }
-//@ problem diagnostic

@@ -166,10 +166,10 @@ impl State {
 
     /// Advances time by one second. Timers and the lease keep running during a pause.
     fn tick(&mut self) {
-        self.lease = self.lease.and_then(|(holder, left)| (left > 1).then_some((holder, left - 1)));
+        self.lease = self.lease.and_then(|(holder, remaining)| (remaining > 1).then_some((holder, remaining - 1)));
         for client in &mut self.clients {
-            if let Phase::Waiting(left) | Phase::Working(left) = &mut client.phase {
-                *left = left.saturating_sub(1);
+            if let Phase::Waiting(remaining) | Phase::Working(remaining) = &mut client.phase {
+                *remaining = remaining.saturating_sub(1);
             }
         }
     }
@@ -180,26 +180,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_clients_can_work_at_once_only_where_one_is_paused() {
-        let reached = |faults| {
+    fn critical_sections_overlap_only_after_a_pause() {
+        let explore = |faults| {
             let model = TokenLua { faults };
             let mut seen = std::collections::BTreeSet::new();
-            let mut open = model.init_states();
+            let mut frontier = model.init_states();
             let mut overlap = false;
-            while let Some(state) = open.pop() {
+            while let Some(state) = frontier.pop() {
                 if !seen.insert(format!("{state:?}")) {
                     continue;
                 }
                 overlap |= state.overlap();
-                open.extend(model.next_states(&state));
+                frontier.extend(model.next_states(&state));
             }
             (seen.len() as u64, overlap)
         };
         for (faults, overlaps) in [((0, 1), false), ((1, 0), true)] {
-            let (states, overlap) = reached(faults);
+            let (states, overlap) = explore(faults);
             assert_eq!(overlap, overlaps);
             assert_eq!(TokenLua { faults }.search(), (states, true));
         }
     }
 }
-//@ two_clients_can_work_at_once_only_where_one_is_paused critical_sections_overlap_only_after_a_pause, open frontier, reached explore, left remaining

@@ -110,8 +110,8 @@ pub fn measure() -> anyhow::Result<Results> {
 }
 
 fn default_case() -> anyhow::Result<Case> {
-    let found = library::find("expiry/gc-pause").context("a built-in scenario")?;
-    Case::new(found.name, found.text, "token-lua", "pause=1,crash=1", Property::NoForeignRelease)
+    let built_in = library::find("expiry/gc-pause").context("a built-in scenario")?;
+    Case::new(built_in.name, built_in.text, "token-lua", "pause=1,crash=1", Property::NoForeignRelease)
 }
 
 fn measure_throughput(mut search: impl FnMut() -> anyhow::Result<(u64, bool)>) -> anyhow::Result<Throughput> {
@@ -143,4 +143,3 @@ mod tests {
         Ok(())
     }
 }
-//@ found built_in

@@ -119,10 +119,10 @@ impl Interpreter {
             attempt.acquisition.expires_at = self.wall_ms + self.program.params.ttl.as_millis().cast_signed();
         }
         let first = self.program.definition.section(Section::Acquire).start;
-        self.acquire_line(now, attempt, first);
+        self.run_acquire_line(now, attempt, first);
     }
 
-    fn acquire_line(&mut self, now: i64, attempt: Attempt, line: u16) {
+    fn run_acquire_line(&mut self, now: i64, attempt: Attempt, line: u16) {
         if line == self.program.definition.section(Section::Acquire).end {
             return self.finish_acquire(now, attempt);
         }
@@ -158,19 +158,19 @@ impl Interpreter {
         if let (Some(index), Response::Reply(reply), Outcome::Next | Outcome::Done | Outcome::Ignore) =
             (line.binding, response, outcome)
         {
-            let fence = self.program.definition.variables[usize::from(index)] == FENCE;
-            if fence && reply.integer().is_none_or(|number| number < 0) {
+            let is_fence = self.program.definition.variables[usize::from(index)] == FENCE;
+            if is_fence && reply.integer().is_none_or(|number| number < 0) {
                 (outcome, reason) = (Outcome::ReleaseThenRefused, LockFailure::Error(LockFailure::UNEXPECTED.into()));
             } else {
                 attempt.acquisition.save_reply(index, reply.clone());
             }
         }
         match outcome {
-            Outcome::Next | Outcome::Ignore => self.acquire_line(now, attempt, sent.line + 1),
+            Outcome::Next | Outcome::Ignore => self.run_acquire_line(now, attempt, sent.line + 1),
             Outcome::Done => self.finish_acquire(now, attempt),
             Outcome::Retry => self.schedule_retry(now, attempt, reason),
             Outcome::ReleaseThenRetry => self.roll_back(now, attempt, AfterRollback::Retry(reason)),
-            Outcome::ReleaseThenRefused => self.roll_back(now, attempt, AfterRollback::Refuse(reason)),
+            Outcome::ReleaseThenRefused => self.roll_back(now, attempt, AfterRollback::Fail(reason)),
             Outcome::Refused | Outcome::Lost | Outcome::Stop => self.emit(LockEvent::AcquireFailed { reason }),
         }
     }
@@ -195,10 +195,10 @@ impl Interpreter {
 
     fn roll_back(&mut self, now: i64, attempt: Attempt, after: AfterRollback) {
         let first = self.program.definition.section(Section::Release).start;
-        self.rollback_line(now, attempt, after, first);
+        self.run_rollback_line(now, attempt, after, first);
     }
 
-    fn rollback_line(&mut self, now: i64, attempt: Attempt, after: AfterRollback, line: u16) {
+    fn run_rollback_line(&mut self, now: i64, attempt: Attempt, after: AfterRollback, line: u16) {
         if line != self.program.definition.section(Section::Release).end {
             let sent = self.send(now, line, Phase::Release, &attempt.acquisition);
             self.state = State::RollingBack(attempt, after, sent);
@@ -206,7 +206,7 @@ impl Interpreter {
         }
         match after {
             AfterRollback::Retry(reason) => self.schedule_retry(now, attempt, reason),
-            AfterRollback::Refuse(reason) => self.emit(LockEvent::AcquireFailed { reason }),
+            AfterRollback::Fail(reason) => self.emit(LockEvent::AcquireFailed { reason }),
         }
     }
 
@@ -223,7 +223,7 @@ impl Interpreter {
             Outcome::Next | Outcome::Ignore => sent.line + 1,
             _ => self.program.definition.section(Section::Release).end,
         };
-        self.rollback_line(now, attempt, after, next);
+        self.run_rollback_line(now, attempt, after, next);
     }
 
     fn release(&mut self, now: i64) {
@@ -245,10 +245,10 @@ impl Interpreter {
         {
             self.holds.insert(0, Hold { released: true, ..hold });
         }
-        self.release_line(now, acquisition, first);
+        self.run_release_line(now, acquisition, first);
     }
 
-    fn release_line(&mut self, now: i64, acquisition: Acquisition, line: u16) {
+    fn run_release_line(&mut self, now: i64, acquisition: Acquisition, line: u16) {
         if line == self.program.definition.section(Section::Release).end {
             return self.emit(LockEvent::Released);
         }
@@ -268,7 +268,7 @@ impl Interpreter {
         match outcome {
             Outcome::Next | Outcome::Ignore => {
                 acquisition.save_response(line.binding, response);
-                self.release_line(now, acquisition, sent.line + 1);
+                self.run_release_line(now, acquisition, sent.line + 1);
             }
             Outcome::Done => self.emit(LockEvent::Released),
             _ => self.emit(LockEvent::ReleaseFailed { reason }),
@@ -278,10 +278,10 @@ impl Interpreter {
     fn check(&mut self, now: i64) {
         assert!(self.state.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
         let first = self.program.definition.section(Section::Check).start;
-        self.check_line(now, first);
+        self.run_check_line(now, first);
     }
 
-    fn check_line(&mut self, now: i64, line: u16) {
+    fn run_check_line(&mut self, now: i64, line: u16) {
         let section = self.program.definition.section(Section::Check);
         let Some(hold) = self.holds.last() else { return self.emit(LockEvent::OwnershipChecked { is_owner: false }) };
         if line == section.end {
@@ -303,7 +303,7 @@ impl Interpreter {
                 if let Some(hold) = self.holds.last_mut() {
                     hold.acquisition.save_response(binding, response);
                 }
-                self.check_line(now, sent.line + 1);
+                self.run_check_line(now, sent.line + 1);
             }
             Outcome::Done => self.emit(LockEvent::OwnershipChecked { is_owner: true }),
             outcome => {
@@ -321,14 +321,14 @@ impl Interpreter {
             return self.emit(LockEvent::RenewFailed { reason: LockFailure::Expired });
         }
         let first = self.program.definition.section(Section::Renew).start;
-        self.renew_line(now, hold, first, now, false);
+        self.run_renew_line(now, hold, first, now, false);
     }
 
-    fn renew_line(&mut self, now: i64, hold: usize, line: u16, fired_at: i64, ignored: bool) {
+    fn run_renew_line(&mut self, now: i64, hold: usize, line: u16, fired_at: i64, ignored: bool) {
         if line != self.program.definition.section(Section::Renew).end {
             let acquisition = self.holds[hold].acquisition.clone();
-            let sent = self.send(now, line, Phase::Renew, &acquisition);
-            self.holds[hold].renewal = Renewal::Running { sent, fired_at, ignored };
+            let pending_request = self.send(now, line, Phase::Renew, &acquisition);
+            self.holds[hold].renewal = Renewal::Running { pending_request, fired_at, ignored };
             return;
         }
         self.finish_renewal(now, hold, fired_at, ignored);
@@ -357,15 +357,21 @@ impl Interpreter {
 
     fn on_renew_response(&mut self, now: i64, hold: usize, response: Response) {
         let running = std::mem::replace(&mut self.holds[hold].renewal, Renewal::Off);
-        let Renewal::Running { sent, fired_at, ignored } = running else { return };
-        let line = &self.program.definition.lines[usize::from(sent.line)];
+        let Renewal::Running { pending_request, fired_at, ignored } = running else { return };
+        let line = &self.program.definition.lines[usize::from(pending_request.line)];
         let (outcome, reason) = self.outcome(line, response, &self.holds[hold].acquisition);
         let notify = !self.holds[hold].released;
         match outcome {
             Outcome::Next | Outcome::Ignore => {
                 let binding = line.binding;
                 self.holds[hold].acquisition.save_response(binding, response);
-                self.renew_line(now, hold, sent.line + 1, fired_at, ignored || outcome == Outcome::Ignore);
+                self.run_renew_line(
+                    now,
+                    hold,
+                    pending_request.line + 1,
+                    fired_at,
+                    ignored || outcome == Outcome::Ignore,
+                );
             }
             Outcome::Done => self.finish_renewal(now, hold, fired_at, ignored),
             // The hold was already released, so emit nothing. `handle` removes it now that its timer is off.
@@ -385,10 +391,10 @@ impl Interpreter {
     }
 
     fn on_response(&mut self, now: i64, request: LockRequest, response: Response) {
-        if self.state.sent().is_some_and(|sent| sent.request == request) {
+        if self.state.pending_request().is_some_and(|sent| sent.request == request) {
             return self.on_foreground_response(now, response);
         }
-        let is_waiting = |hold: &Hold| hold.renewal.sent().is_some_and(|sent| sent.request == request);
+        let is_waiting = |hold: &Hold| hold.renewal.pending_request().is_some_and(|sent| sent.request == request);
         if let Some(hold) = self.holds.iter().position(is_waiting) {
             self.on_renew_response(now, hold, response);
         }
@@ -412,8 +418,10 @@ impl Interpreter {
                 }
             }
             state => {
-                if let Some(sent) = state.sent().filter(|sent| self.has_timed_out(now, sent)) {
-                    self.outbox.cancel(sent.request);
+                if let Some(pending_request) =
+                    state.pending_request().filter(|pending_request| self.has_timed_out(now, pending_request))
+                {
+                    self.outbox.cancel(pending_request.request);
                     self.on_foreground_response(now, Response::Timeout);
                 }
             }
@@ -421,8 +429,8 @@ impl Interpreter {
         for hold in 0..self.holds.len() {
             match &self.holds[hold].renewal {
                 Renewal::Due(at) if *at <= now => self.renew(now, hold, *at),
-                Renewal::Running { sent, .. } if self.has_timed_out(now, sent) => {
-                    self.outbox.cancel(sent.request);
+                Renewal::Running { pending_request, .. } if self.has_timed_out(now, pending_request) => {
+                    self.outbox.cancel(pending_request.request);
                     self.on_renew_response(now, hold, Response::Timeout);
                 }
                 Renewal::Off | Renewal::Due(_) | Renewal::Running { .. } => {}
@@ -443,8 +451,8 @@ impl Interpreter {
 
     fn send(&mut self, now: i64, line: u16, phase: Phase, acquisition: &Acquisition) -> PendingRequest {
         let command = acquisition.command(line, &self.program, self.wall_ms);
-        let text = &self.program.definition.lines[usize::from(line)];
-        let code = CodeLocation { section: text.section, line: text.number };
+        let source_line = &self.program.definition.lines[usize::from(line)];
+        let code = CodeLocation { section: source_line.section, line: source_line.number };
         let request = self.outbox.send(self.program.node(), phase, code, command);
         PendingRequest { line, request, sent_at: now }
     }
@@ -463,8 +471,8 @@ impl Interpreter {
     }
 
     /// Returns the remaining lease time, conservatively measured from when the command was sent.
-    fn valid_for(&self, sent: i64, now: i64) -> Option<Span> {
-        self.program.lease.map(|lease| lease - span_between(sent, now))
+    fn valid_for(&self, sent_at: i64, now: i64) -> Option<Span> {
+        self.program.lease.map(|lease| lease - span_between(sent_at, now))
     }
 
     fn has_timed_out(&self, now: i64, sent: &PendingRequest) -> bool {
@@ -476,16 +484,16 @@ impl Interpreter {
     }
 
     fn next_deadline(&self) -> Option<i64> {
-        let state = match &self.state {
+        let foreground = match &self.state {
             State::BackingOff(_, at) => Some(*at),
-            state => state.sent().and_then(|sent| self.timeout_at(sent)),
+            foreground => foreground.pending_request().and_then(|pending_request| self.timeout_at(pending_request)),
         };
         let renewals = self.holds.iter().filter_map(|hold| match &hold.renewal {
             Renewal::Off => None,
             Renewal::Due(at) => Some(*at),
-            Renewal::Running { sent, .. } => self.timeout_at(sent),
+            Renewal::Running { pending_request, .. } => self.timeout_at(pending_request),
         });
-        state.into_iter().chain(renewals).min()
+        foreground.into_iter().chain(renewals).min()
     }
 }
 
@@ -525,4 +533,3 @@ impl Hash for Interpreter {
 mod option_tests;
 #[cfg(test)]
 mod tests;
-//@ send.text source_line, next_deadline.state foreground, valid_for.sent sent_at, on_acquire_response.fence is_fence, Interpreter.acquire_line run_acquire_line, Interpreter.rollback_line run_rollback_line, Interpreter.release_line run_release_line, Interpreter.check_line run_check_line, Interpreter.renew_line run_renew_line

@@ -17,7 +17,7 @@ pub(super) struct Program {
     /// The values of the declared parameters, after applying the scenario's overrides.
     values: Vec<Value>,
     /// Pre-rendered arguments by line. `None` marks an argument that varies between acquisitions.
-    constant: Vec<Vec<Option<Bytes>>>,
+    constant_args: Vec<Vec<Option<Bytes>>>,
     /// Whether the `acquire` section uses `{token}`.
     pub has_token: bool,
     /// The lease duration, if the lock expires.
@@ -44,7 +44,7 @@ pub(super) struct Bindings<'a> {
     pub number: u32,
     pub variables: Option<&'a [Reply]>,
     /// The client's wall clock in milliseconds.
-    pub now: i64,
+    pub now_ms: i64,
     /// The wall-clock expiry of the current attempt's lease, in milliseconds.
     pub expires_at: i64,
 }
@@ -56,34 +56,34 @@ impl Program {
     pub fn new(definition: Arc<Definition>, params: Params, identity: Identity) -> Program {
         let resolve = |(name, default): &(String, Value)| params.extra.get(name).unwrap_or(default).clone();
         let values = definition.parameters.iter().map(resolve).collect();
-        let has_token = definition.uses(Section::Acquire, |part| *part == Part::Token);
+        let has_token = definition.uses(Section::Acquire, |divisor| *divisor == Part::Token);
         let lease = definition.has_lease().then_some(params.ttl);
-        let renew_every = definition.renewal.map(|timing| match (params.span(super::RENEW_EVERY), timing) {
+        let renew_every = definition.renewal.map(|declared| match (params.span(super::RENEW_EVERY), declared) {
             (Some(interval), _) => interval,
             (_, RenewalInterval::Fixed(interval)) => interval,
-            (_, RenewalInterval::TtlDivisor(part)) => whole_millis(Span(params.ttl.micros() / u64::from(part))),
+            (_, RenewalInterval::TtlDivisor(divisor)) => whole_millis(Span(params.ttl.micros() / u64::from(divisor))),
         });
         let renew_every = renew_every.map(|interval| interval.max(Span(1)));
         let max_renewals = params.integer(super::MAX_RENEWALS).map(|max| u32::try_from(max).unwrap_or(u32::MAX));
         let reads_clock = definition.reads_clock();
-        let constant = Vec::new();
+        let constant_args = Vec::new();
         let mut program = Program {
             definition,
             identity,
             params,
             values,
-            constant,
+            constant_args,
             has_token,
             lease,
             renew_every,
             max_renewals,
             reads_clock,
         };
-        program.constant = program.definition.lines.iter().map(|line| program.constant(line)).collect();
+        program.constant_args = program.definition.lines.iter().map(|line| program.constant_args(line)).collect();
         program
     }
 
-    fn constant(&self, line: &Line) -> Vec<Option<Bytes>> {
+    fn constant_args(&self, line: &Line) -> Vec<Option<Bytes>> {
         let varies = |part: &Part| part.is_clock() || matches!(part, Part::Token | Part::Variable(_));
         let constant = |argument: &Template| {
             (!argument.parts().iter().any(varies)).then(|| Bytes::from(self.render(argument, Bindings::default())))
@@ -127,7 +127,7 @@ impl Program {
             (None, [Part::Token]) => token.clone(),
             (None, _) => self.render(argument, bindings).into(),
         };
-        self.definition.lines[line].args.iter().zip(&self.constant[line]).map(argument).collect()
+        self.definition.lines[line].args.iter().zip(&self.constant_args[line]).map(argument).collect()
     }
 
     /// Returns the outcome of a response, and the reason to report if that outcome is a failure.
@@ -163,26 +163,26 @@ impl Program {
                 (Pattern::Error(Some(code)), Reply::Error(_)) => reply.error_code() == Some(code),
                 (Pattern::Any, reply) => !matches!(reply, Reply::Error(_)),
                 (Pattern::Integer(expected), Reply::Integer(number)) => expected == number,
-                (Pattern::AtLeast(argument), Reply::Integer(_) | Reply::Bulk(_)) => {
+                (Pattern::AtLeast(operand), Reply::Integer(_) | Reply::Bulk(_)) => {
                     let number = |text: String| text.parse::<i64>().ok();
-                    let (reply, min) = (reply.text().and_then(number), number(self.render(argument, bindings)));
+                    let (reply, min) = (reply.text().and_then(number), number(self.render(operand, bindings)));
                     reply.zip(min).is_some_and(|(reply, min)| reply >= min)
                 }
                 (Pattern::Status(expected), Reply::Status(text)) => **expected == **text,
                 (Pattern::Nil, Reply::Nil | Reply::NilArray) => true,
-                (Pattern::Text(argument), reply) => {
-                    reply.text().is_some_and(|text| text == self.render(argument, bindings))
+                (Pattern::Text(operand), reply) => {
+                    reply.text().is_some_and(|text| text == self.render(operand, bindings))
                 }
                 _ => false,
             },
         }
     }
 
-    fn render(&self, argument: &Template, bindings: Bindings) -> String {
+    fn render(&self, template: &Template, bindings: Bindings) -> String {
         let mut text = String::new();
-        for part in argument.parts() {
+        for part in template.parts() {
             match part {
-                Part::Text(plain) => text.push_str(plain),
+                Part::Text(literal) => text.push_str(literal),
                 Part::Script(source) => text.push_str(source),
                 Part::ScriptHash(_, hash) => text.push_str(hash),
                 Part::Key => text.push_str(&self.params.key),
@@ -190,7 +190,7 @@ impl Program {
                 Part::Client => text.push_str(&self.identity.name),
                 Part::TtlMillis => text.push_str(&self.params.ttl.as_millis().to_string()),
                 Part::TtlSeconds => text.push_str(&whole_seconds(self.params.ttl).to_string()),
-                Part::NowMillis => text.push_str(&bindings.now.to_string()),
+                Part::NowMillis => text.push_str(&bindings.now_ms.to_string()),
                 Part::UntilMillis => text.push_str(&bindings.expires_at.to_string()),
                 Part::Variable(index) => {
                     let reply = bindings.variables.and_then(|variables| variables.get(usize::from(*index)));
@@ -236,4 +236,3 @@ fn whole_millis(span: Span) -> Span {
         millis => Span::from_millis(millis),
     }
 }
-//@ new.timing declared, new.part divisor, matches.argument operand, render.argument template, render.plain literal, Bindings.now now_ms, Program.constant constant_args, new.constant constant_args

@@ -44,7 +44,7 @@ pub(super) struct Attempt {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum AfterRollback {
     Retry(LockFailure),
-    Refuse(LockFailure),
+    Fail(LockFailure),
 }
 
 /// A request in flight.
@@ -78,7 +78,7 @@ pub(super) enum Renewal {
     /// Scheduled for the given time.
     Due(i64),
     /// A `renew` command is in flight. `ignored` is set once a line has had the outcome `ignore`.
-    Running { sent: PendingRequest, fired_at: i64, ignored: bool },
+    Running { pending_request: PendingRequest, fired_at: i64, ignored: bool },
 }
 
 /// The data of one acquisition. Its sequence number determines the owner token.
@@ -101,8 +101,8 @@ impl Acquisition {
         self.variables.as_deref().map(Vec::as_slice)
     }
 
-    pub fn bindings(&self, now: i64) -> Bindings<'_> {
-        Bindings { number: self.number, variables: self.variables(), now, expires_at: self.expires_at }
+    pub fn bindings(&self, now_ms: i64) -> Bindings<'_> {
+        Bindings { number: self.number, variables: self.variables(), now_ms, expires_at: self.expires_at }
     }
 
     pub fn save_reply(&mut self, index: u8, reply: Reply) {
@@ -121,11 +121,11 @@ impl Acquisition {
         }
     }
 
-    pub fn command(&self, line: u16, program: &Program, wall: i64) -> Arc<Command> {
+    pub fn command(&self, line: u16, program: &Program, now_ms: i64) -> Arc<Command> {
         let line = usize::from(line);
         match &self.commands[line] {
             Some(command) => command.clone(),
-            None => Arc::new(program.command(line, self.bindings(wall), &program.token(self.number).into())),
+            None => Arc::new(program.command(line, self.bindings(now_ms), &program.token(self.number).into())),
         }
     }
 }
@@ -158,7 +158,7 @@ impl State {
     }
 
     /// Returns the in-flight request, if any.
-    pub fn sent(&self) -> Option<&PendingRequest> {
+    pub fn pending_request(&self) -> Option<&PendingRequest> {
         match self {
             State::Idle | State::ChoosingJitter(..) | State::BackingOff(..) => None,
             State::Acquiring(_, sent)
@@ -231,8 +231,8 @@ impl Hold {
         match renewal {
             Renewal::Off => {}
             Renewal::Due(at) => (at - now).hash(hasher),
-            Renewal::Running { sent, fired_at, ignored } => {
-                sent.hash_state(now, requests, hasher);
+            Renewal::Running { pending_request, fired_at, ignored } => {
+                pending_request.hash_state(now, requests, hasher);
                 (fired_at - now).hash(hasher);
                 ignored.hash(hasher);
             }
@@ -242,11 +242,10 @@ impl Hold {
 
 impl Renewal {
     /// Returns the in-flight request, if any.
-    pub fn sent(&self) -> Option<&PendingRequest> {
+    pub fn pending_request(&self) -> Option<&PendingRequest> {
         match self {
             Renewal::Off | Renewal::Due(_) => None,
-            Renewal::Running { sent, .. } => Some(sent),
+            Renewal::Running { pending_request, .. } => Some(pending_request),
         }
     }
 }
-//@ AfterRollback.Refuse Fail, State.sent pending_request, Renewal.sent pending_request, bindings.now now_ms, command.wall now_ms

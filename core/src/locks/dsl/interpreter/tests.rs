@@ -29,9 +29,9 @@ fn format_request(output: &Output) -> String {
         unreachable!("{output:?} is not a request")
     };
     let line = code.map_or(0, |code| code.line);
-    let words = command.args().iter().map(|word| String::from_utf8_lossy(word));
-    let short = words.map(|word| if word.contains('\n') { "<script>".into() } else { word.into_owned() });
-    format!("#{} {phase:?} line {line}: {}", request.0, short.collect::<Vec<_>>().join(" "))
+    let args = command.args().iter().map(|arg| String::from_utf8_lossy(arg));
+    let abbreviated = args.map(|arg| if arg.contains('\n') { "<script>".into() } else { arg.into_owned() });
+    format!("#{} {phase:?} line {line}: {}", request.0, abbreviated.collect::<Vec<_>>().join(" "))
 }
 
 fn params(spec: &LockSpec) -> Params {
@@ -58,7 +58,7 @@ fn none_lock_sends_no_commands() {
 }
 
 #[test]
-fn v1_retries_until_setnx_succeeds() {
+fn setnx_del_retries_until_setnx_succeeds() {
     let mut harness = new_harness("setnx-del");
     harness
         .acquire(None)
@@ -80,7 +80,7 @@ fn v1_retries_until_setnx_succeeds() {
 }
 
 #[test]
-fn v2_sends_setnx_then_expire_in_seconds() {
+fn setnx_expire_sets_the_ttl_in_seconds() {
     let mut harness = new_harness("setnx-expire");
     harness.acquire(None).reply(int(1)).reply(int(1)).release().reply(int(0)).assert_log(expect![[r#"
         0s Acquiring
@@ -94,7 +94,7 @@ fn v2_sends_setnx_then_expire_in_seconds() {
 }
 
 #[test]
-fn v4_detects_a_lost_lock_on_release() {
+fn token_lua_detects_a_lost_lock_on_release() {
     let mut harness = new_harness("token-lua");
     harness.acquire(None).reply(ok()).advance_to(11_000).release().reply(int(0)).assert_log(expect![[r#"
         0s Acquiring
@@ -542,4 +542,3 @@ fn re_arming_timer_stops_on_a_release_between_renewals() {
     assert_eq!(harness.until, None);
     assert!(!harness.log.contains("Lost"), "{}", harness.log);
 }
-//@ words args, word arg, short abbreviated, v1_retries_until_setnx_succeeds setnx_del_retries_until_setnx_succeeds, v2_sends_setnx_then_expire_in_seconds setnx_expire_sets_the_ttl_in_seconds, v4_detects_a_lost_lock_on_release token_lua_detects_a_lost_lock_on_release

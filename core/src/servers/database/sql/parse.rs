@@ -292,17 +292,17 @@ impl<'a> Parser<'a> {
     }
 
     fn expression(&mut self) -> Result<Expression, SqlError> {
-        let mut sum = self.term()?;
+        let mut left = self.term()?;
         loop {
             let operator = match self.tokens.first() {
                 Some(Token::Punct("+")) => Operator::Plus,
                 Some(Token::Punct("-")) => Operator::Minus,
                 Some(Token::Punct("||")) => Operator::Concat,
-                _ => return Ok(sum),
+                _ => return Ok(left),
             };
             self.next()?;
             self.descend()?;
-            sum = Expression::Binary(Box::new(sum), operator, Box::new(self.term()?));
+            left = Expression::Binary(Box::new(left), operator, Box::new(self.term()?));
         }
     }
 
@@ -497,4 +497,3 @@ fn micros(digits: &str) -> Result<i64, SqlError> {
     let total = seconds.zip(fraction).and_then(|(seconds, fraction)| seconds.checked_add(fraction));
     total.filter(|total| *total < i64::MAX / 4).ok_or_else(|| SqlError::new("22008", "timestamp out of range"))
 }
-//@ sum left

@@ -117,7 +117,7 @@ fn run_in(
     let sandbox = lua.install_sandbox(limits).map_err(without_reason)?;
     let host = RefCell::new(host);
     let outcome = lua.scope(|scope| {
-        let functions = libraries::functions(lua)?;
+        let prelude_args = libraries::prelude_args(lua)?;
         let redis = libraries::redis(lua)?;
         redis.set(
             "call",
@@ -130,11 +130,11 @@ fn run_in(
             })?,
         )?;
         redis.set("pcall", scope.create_function(lua, |lua, args: Variadic<Value>| call(lua, &host, args))?)?;
-        functions.get::<_, Table>("libraries")?.set("redis", redis)?;
-        functions.set("source", lua.create_string(program.source)?)?;
-        functions.set("keys", string_array(lua, program.keys)?)?;
-        functions.set("arguments", string_array(lua, program.arguments)?)?;
-        let results: Variadic<Value> = prelude.call(functions)?;
+        prelude_args.get::<_, Table>("libraries")?.set("redis", redis)?;
+        prelude_args.set("source", lua.create_string(program.source)?)?;
+        prelude_args.set("keys", string_array(lua, program.keys)?)?;
+        prelude_args.set("arguments", string_array(lua, program.arguments)?)?;
+        let results: Variadic<Value> = prelude.call(prelude_args)?;
         parse_result(results.into_vec())
     });
     outcome.map_err(|error| (error, sandbox.tripped()))
@@ -211,4 +211,3 @@ fn error_message(error: &str, trip_reason: Option<TripReason>) -> String {
         None => format!("ERR {error}"),
     }
 }
-//@ functions prelude_args

@@ -15,7 +15,7 @@ const TRANSCENDENTAL: &[&str] =
 const NOT_MODELLED: &[&str] = &["bit", "cjson", "cmsgpack", "coroutine", "struct"];
 
 /// Builds the prelude's argument, with the `libraries` to add and the `math` overrides.
-pub(super) fn functions(lua: &Lua) -> omnilua::Result<Table> {
+pub(super) fn prelude_args(lua: &Lua) -> omnilua::Result<Table> {
     let libraries = lua.create_table()?;
     for name in NOT_MODELLED {
         let missing = lua.create_table()?;
@@ -130,4 +130,3 @@ fn add_random(lua: &Lua, math: &Table) -> omnilua::Result<()> {
     };
     math.set("randomseed", lua.create_function(seed)?)
 }
-//@ functions prelude_args

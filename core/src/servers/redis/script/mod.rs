@@ -138,11 +138,11 @@ impl Call<'_> {
         if by_digest && args[1].len() != 40 {
             return Err(CommandError::NO_SCRIPT);
         }
-        let keys = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
-        if keys > args.len() as i64 - 3 {
+        let key_count = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
+        if key_count > args.len() as i64 - 3 {
             return Err("ERR Number of keys can't be greater than number of args".into());
         }
-        let keys = usize::try_from(keys).map_err(|_| "ERR Number of keys can't be negative")?;
+        let key_count = usize::try_from(key_count).map_err(|_| "ERR Number of keys can't be negative")?;
         let (digest, source) = if by_digest {
             let digest = Bytes::from(args[1].to_ascii_lowercase());
             let source = self.redis.scripts.get(&digest).cloned().ok_or(CommandError::NO_SCRIPT)?;
@@ -156,7 +156,7 @@ impl Call<'_> {
             self.check_flags(&shebang, is_read_only)?;
         }
         let state = ScriptState::new(&shebang, is_read_only);
-        let run = Run { digest: &digest, body: shebang.body, args: &args[2..], keys, state };
+        let run = Run { digest: &digest, body: shebang.body, args: &args[2..], key_count, state };
         let reply = match self.run_script(run) {
             ScriptResult::Reply(reply) => reply,
             ScriptResult::Failed { error, line } => {
@@ -220,4 +220,3 @@ impl Call<'_> {
 fn compile_error(message: &str) -> CommandError {
     format!("ERR Error compiling script (new function): {message}").into()
 }
-//@ eval.keys key_count

@@ -45,7 +45,7 @@ pub(super) struct Run<'a> {
     pub(super) body: &'a [u8],
     /// The EVAL arguments from `numkeys` onwards.
     pub(super) args: Args<'a>,
-    pub(super) keys: usize,
+    pub(super) key_count: usize,
     pub(super) state: ScriptState,
 }
 
@@ -70,9 +70,9 @@ impl Call<'_> {
         let known = literals.entry(run.digest.clone()).or_insert_with(|| pattern::literals(run.body));
         let mut symbols = Symbols::new(known.as_deref());
         // `numkeys` determines how the other arguments are split, so it must stay concrete.
-        let keys = Term::Concrete(run.args[0].clone());
+        let key_count = Term::Concrete(run.args[0].clone());
         let terms: Vec<Term> =
-            std::iter::once(keys).chain(run.args[1..].iter().map(|arg| symbols.intern(arg))).collect();
+            std::iter::once(key_count).chain(run.args[1..].iter().map(|arg| symbols.intern(arg))).collect();
         let mut replies = Vec::with_capacity(2);
         let mut trace = memo.find(run.digest, &terms);
         while let Some(known) = trace {
@@ -102,8 +102,8 @@ impl Call<'_> {
         scripting: &Scripting,
         run: &mut Run<'_>,
         replies: Vec<Reply>,
-    ) -> (Vec<Command>, ScriptResult) {
-        let (keys, arguments) = run.args[1..].split_at(run.keys);
+    ) -> (Vec<ConcreteStep>, ScriptResult) {
+        let (keys, arguments) = run.args[1..].split_at(run.key_count);
         let program = Program { source: run.body, keys, arguments };
         let mut recorder =
             Recorder { call: self, state: &mut run.state, replies: replies.into_iter(), steps: Vec::new() };
@@ -156,14 +156,14 @@ impl Call<'_> {
 }
 
 /// One command of a run, and its reply.
-type Command = (Vec<Bytes>, Reply);
+type ConcreteStep = (Vec<Bytes>, Reply);
 
 /// Executes a script's commands and records them for memoization.
 struct Recorder<'a, 'b> {
     call: &'a mut Call<'b>,
     state: &'a mut ScriptState,
     replies: std::vec::IntoIter<Reply>,
-    steps: Vec<Command>,
+    steps: Vec<ConcreteStep>,
 }
 
 impl Host for Recorder<'_, '_> {
@@ -176,4 +176,3 @@ impl Host for Recorder<'_, '_> {
         reply
     }
 }
-//@ Command ConcreteStep, Run.keys key_count, run_memoized.keys key_count
