@@ -115,10 +115,10 @@ fn lesson_errors_include_the_line_number() {
     ];
     expect_test::expect![[r###"
         line 1: expected a title: `# ...`
-        line 10: expected the heading "## Predict"
-        line 12: expected a claim after the answer, such as `<!-- broken no-stale-write -->`
-        line 12: expected broken, holds, happens or never, found "perhaps"
-        line 14: unknown property "no-deadlok"; did you mean "no-deadlock"?
-        line 25: expected a console block with `locklab run SCENARIO --lock LOCK`"###]]
+        line 11: expected the heading "## Predict"
+        line 13: expected a claim after the answer, such as `<!-- broken no-stale-write -->`
+        line 13: expected broken, holds, happens or never, found "perhaps"
+        line 15: unknown property "no-deadlok"; did you mean "no-deadlock"?
+        line 26: expected a console block with `locklab run SCENARIO --lock LOCK`"###]]
     .assert_eq(&errors.join("\n"));
 }
