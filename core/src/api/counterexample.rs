@@ -84,3 +84,4 @@ impl AsRef<Cost> for Witness {
 pub(super) fn recorded_choices(choices: Vec<Choice>) -> ChoiceSpec {
     if choices.is_empty() { ChoiceSpec::Defaults } else { ChoiceSpec::Recorded(choices) }
 }
+//@ Witness StoredCounterexample

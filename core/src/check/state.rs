@@ -337,3 +337,4 @@ impl ClientState {
         self.past_holds.drain(..surplus);
     }
 }
+//@ RunState.age grant_age

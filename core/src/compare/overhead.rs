@@ -73,3 +73,4 @@ fn first_event(history: &History, target: ClientId, predicate: fn(&ClientEvent) 
         |kind: &EventKind| matches!(kind, EventKind::Client { client, event } if *client == target && predicate(event));
     history.events.iter().find(|event| is_match(&event.kind)).map(|event| event.at)
 }
+//@ Overhead.round_trips round_trips_in_hundredths

@@ -506,3 +506,4 @@ fn worker(spec: &LockSpec, params: &[Params], plan: Arc<worker::Plan>, incarnati
     let locks = locks.collect();
     Worker::new(plan, locks, holds)
 }
+//@ order_is_chosen reorders_events

@@ -291,3 +291,4 @@ mod tests {
         }
     }
 }
+//@ Readable Adaptive

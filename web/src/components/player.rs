@@ -98,3 +98,4 @@ pub fn Player(properties: &PlayerProperties) -> Html {
         </div>
     }
 }
+//@ asked selected_label

@@ -204,3 +204,4 @@ fn fault_fields<'k>(class: FaultClass, target: &'k str, at: &'k str) -> Vec<(&'s
     fields.push(("at", at));
     fields
 }
+//@ Game.hints hints_shown

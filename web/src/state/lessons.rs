@@ -232,3 +232,4 @@ fn demo_source(demo: &Demo) -> Result<RunSource, Error> {
     let spec = RunSpec::new(ScenarioSource::built_in(&demo.scenario)?);
     Ok(RunSource::Simulated(spec).with_lock(&demo.lock))
 }
+//@ LessonsState.notes shows_notes, LessonsState.large uses_large_text

@@ -430,3 +430,4 @@ fn check_clock_support(
     }
     Ok(())
 }
+//@ order_is_chosen reorders_events

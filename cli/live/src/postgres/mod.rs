@@ -476,3 +476,4 @@ fn termination_error(connection: &mut Connection) -> Reply {
 fn connection_error() -> impl FnOnce(std::io::Error) -> LiveError {
     LiveError::connection("PostgreSQL")
 }
+//@ retirement connection_expiry

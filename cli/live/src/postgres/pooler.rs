@@ -190,3 +190,4 @@ fn parse_application_name(name: &str) -> Option<Option<ClientId>> {
         None => (name == OPERATOR).then_some(None),
     }
 }
+//@ next_retirement next_connection_expiry

@@ -1,4 +1,4 @@
-//! Renders an envelope: the intervals, a chart, a counterexample for each threshold and the bounds.
+//! Renders a parameter sweep: the intervals, a chart, a counterexample for each threshold and the bounds.
 
 use locklab_core::api::envelope::{AxisValue, EnvelopeReport};
 use locklab_core::explore::envelope::Outcome;

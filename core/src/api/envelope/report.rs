@@ -1,4 +1,4 @@
-//! The result of an envelope.
+//! The result of a parameter sweep.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The inputs of an envelope, with their validation and defaults.
+//! The inputs of a parameter sweep, with their validation and defaults.
 
 use serde::{Deserialize, Serialize};
 
@@ -45,7 +45,7 @@ pub struct SecondAxis {
     pub rows: u64,
 }
 
-/// The faults that an envelope injects.
+/// The faults that a parameter sweep injects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EnvelopeFaults {
     /// One fault of the varied class or, if the axis is not a fault, the kinds and counts of the scenario's faults.

@@ -128,3 +128,4 @@ impl PropertyMonitor for Monitor {
         }
     }
 }
+//@ Accesses.first first_grant

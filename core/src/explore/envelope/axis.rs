@@ -1,4 +1,4 @@
-//! The parameters that an envelope can vary.
+//! The parameters that a parameter sweep can vary.
 
 use serde::{Deserialize, Serialize};
 use toml_edit::{DocumentMut, Item};

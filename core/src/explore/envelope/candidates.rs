@@ -1,4 +1,4 @@
-//! Predicts where thresholds may lie, so that an envelope does not miss intervals narrower than its grid.
+//! Predicts where thresholds may lie, so that a sweep does not miss intervals narrower than its grid.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

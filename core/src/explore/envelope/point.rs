@@ -1,4 +1,4 @@
-//! Configures the search at one point of an envelope.
+//! Configures the search at one point of a parameter sweep.
 
 use super::{Axis, AxisError};
 use crate::explore::FaultModel;

@@ -217,3 +217,4 @@ mod tests {
         }
     }
 }
+//@ StratumCount.excluded is_ruled_out

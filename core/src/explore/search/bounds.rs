@@ -51,7 +51,7 @@ pub enum Bound {
     LatencyExtremes,
     /// Only the ends of jitter ranges are tried.
     JitterExtremes,
-    /// An envelope fixes this parameter at each point.
+    /// A sweep fixes this parameter at each point.
     Varied(Axis),
     /// A client may give up before another client's lease can expire.
     ShortWait {

@@ -268,3 +268,4 @@ mod tests {
         assert_eq!(observe(200, "not a timestamp", by(0)), None);
     }
 }
+//@ NodeRecords.master serves_clients

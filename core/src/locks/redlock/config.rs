@@ -245,3 +245,4 @@ impl Config {
 fn percent_of(ttl: Span, percent: i64) -> Span {
     Span(ttl.micros() / 100 * u64::try_from(percent).unwrap_or(0))
 }
+//@ RenewalConfig.recreates recreates_missing_keys, Config.rotated starts_at_random_node

@@ -275,7 +275,7 @@ impl Service for Consul {
     fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Consul { keys, index, sessions, lock_delays, queries } = self;
         for (key, entry) in keys.iter() {
-            // `created` only identifies the record to observers. No reply contains it.
+            // `create_index` only identifies the record to observers. No reply contains it.
             let Entry { value, session, lock_index, modify_index, create_index: _, created_by } = entry;
             (key, value, session, created_by, lock_index).hash(hasher);
             modify_index.hash(hasher);

@@ -202,3 +202,4 @@ impl HeldLock {
         }
     }
 }
+//@ HeldLock.transaction is_transaction_scoped

@@ -118,3 +118,4 @@ impl Transaction {
         Transaction { kind, began, touched: BTreeSet::new(), idle_since: None }
     }
 }
+//@ Progress.done processed, Progress.count rows_affected, is_in_block is_in_transaction_block

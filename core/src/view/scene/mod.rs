@@ -409,3 +409,4 @@ pub struct Highlight {
     /// A one-sentence description.
     pub description: Text,
 }
+//@ Highlight.resource involves_resource, Point.at time

@@ -14,7 +14,7 @@ fn seconds(from: u64, until: u64) -> (Time, Time) {
 #[test]
 fn gc_pause_metrics() {
     let totals = check(&gc_pause().finish()).totals;
-    // Case BB-01 counts the overrun from 10,000 ms, but Redis keeps the key through that millisecond.
+    // The TTL ends at 10,000 ms, but Redis keeps the key through that millisecond.
     assert_eq!(totals.by_name("overlap"), Ok(Amount::Span(Span::from_millis(2_000))));
     assert_eq!(totals.by_name("overrun"), Ok(Amount::Span(Span::from_millis(6_999))));
     assert_eq!(totals.by_name("claimed_overlap"), Ok(Amount::Span(Span::ZERO)));

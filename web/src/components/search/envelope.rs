@@ -1,4 +1,4 @@
-//! The results of an envelope: a chart, its text alternative and a counterexample at each threshold.
+//! The results of a parameter sweep: a chart, its text alternative and a counterexample at each threshold.
 
 use std::rc::Rc;
 

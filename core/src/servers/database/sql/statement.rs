@@ -238,3 +238,4 @@ impl Operator {
         }
     }
 }
+//@ Output.Count RowsAffected, Output.CountRow CountStar, Expression.Clock ClockTimestamp
