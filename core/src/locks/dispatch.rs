@@ -35,9 +35,9 @@ macro_rules! clients {
             }
 
             /// Returns the request counter. Subtracting a request's ID from it gives the request's age.
-            pub fn requests(&self) -> u32 {
+            pub fn requests_sent(&self) -> u32 {
                 match self {
-                    $(Client::$name(client) => client.requests(),)+
+                    $(Client::$name(client) => client.requests_sent(),)+
                 }
             }
         }

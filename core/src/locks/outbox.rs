@@ -43,7 +43,7 @@ impl Outbox {
     }
 
     /// Returns the number of requests sent so far.
-    pub fn requests(&self) -> u32 {
+    pub fn requests_sent(&self) -> u32 {
         self.requests
     }
 

@@ -14,7 +14,7 @@ impl Worker<Client> {
     pub fn request_age(&self, request: RequestId) -> u32 {
         match split_request(request) {
             (RESOURCE_SLOT, id) => self.next_request.wrapping_sub(id.0),
-            (slot, id) => self.slots.get(slot).map_or(0, |slot| slot.client.requests().wrapping_sub(id.0)),
+            (slot, id) => self.slots.get(slot).map_or(0, |slot| slot.client.requests_sent().wrapping_sub(id.0)),
         }
     }
 

@@ -482,3 +482,4 @@ impl Reducible for State {
         Rc::new(self.apply(action))
     }
 }
+//@ Selection.index timeline_index

@@ -266,14 +266,14 @@ impl Backend for RedisBackend {
         self.node(at.node).records(at)
     }
 
-    fn replicate(&mut self, at: NodeContext<'_>, master: NodeId, upto: u64) -> Result<Vec<RecordChange>, LiveError> {
+    fn replicate(&mut self, at: NodeContext<'_>, master: NodeId, up_to: u64) -> Result<Vec<RecordChange>, LiveError> {
         if self.node(at.node).master() != Some(master) {
             self.full_sync(at, master)?;
         }
         self.sync_clock(at);
         let at = self.at_current_time(at);
         let (replica, master) = self.replica_and_master(at.node, master);
-        replica.apply(at, master, upto)
+        replica.apply(at, master, up_to)
     }
 
     fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), LiveError> {

@@ -64,23 +64,23 @@ impl ScriptGuard {
             commands.map(|(name, KeySpec(first, last, step))| format!("{name}={{{first},{last},{step}}},")).collect();
         let (open, close) = ERROR_DELIMITERS;
         let prelude = format!(
-            "local redis,loadstring,load,getfenv,setfenv,_G,debug=(function(real,prefix,known) \
+            "local redis,loadstring,load,getfenv,setfenv,_G,debug=(function(real,prefix,specs) \
              local upper,sub,max,tostring,error,setmetatable=string.upper,string.sub,math.max,tostring,error,\
              setmetatable \
-             local function stop(what,word) error('{open}'..what..' '..tostring(word)..'{close}',0) end \
+             local function reject(kind,item) error('{open}'..kind..' '..tostring(item)..'{close}',0) end \
              local function guarded(call) return function(name,...) \
-             local words,keys={{...}},known[upper(tostring(name))] \
-             if not keys then stop('command',name) end \
-             local last=keys[2] if last<0 then last=#words+1+last end \
-             for at=keys[1],last,max(keys[3],1) do \
-             if keys[3]>0 and sub(tostring(words[at]),1,#prefix)~=prefix then stop('key',words[at]) end end \
+             local args,keys={{...}},specs[upper(tostring(name))] \
+             if not keys then reject('command',name) end \
+             local last=keys[2] if last<0 then last=#args+1+last end \
+             for i=keys[1],last,max(keys[3],1) do \
+             if keys[3]>0 and sub(tostring(args[i]),1,#prefix)~=prefix then reject('key',args[i]) end end \
              return call(name,...) end end \
-             local own={{}} for name,value in pairs(real) do own[name]=value end \
-             own.call,own.pcall=guarded(real.call),guarded(real.pcall) \
-             local function barred(word) return function() stop('command',word) end end \
-             local function closed(word) return setmetatable({{}},{{__index=barred(word)}}) end \
-             return own,barred('loadstring'),barred('load'),barred('getfenv'),barred('setfenv'),closed('_G'),\
-             closed('debug') end)(redis,'{prefix}',{{{key_specs}}}) "
+             local proxy={{}} for name,value in pairs(real) do proxy[name]=value end \
+             proxy.call,proxy.pcall=guarded(real.call),guarded(real.pcall) \
+             local function deny(item) return function() reject('command',item) end end \
+             local function deny_table(item) return setmetatable({{}},{{__index=deny(item)}}) end \
+             return proxy,deny('loadstring'),deny('load'),deny('getfenv'),deny('setfenv'),deny_table('_G'),\
+             deny_table('debug') end)(redis,'{prefix}',{{{key_specs}}}) "
         );
         ScriptGuard { prelude, digests: BTreeMap::new() }
     }

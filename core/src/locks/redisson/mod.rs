@@ -107,8 +107,8 @@ impl Redisson {
             lease_ms,
             outbox,
         } = self;
-        state.hash_state(now.monotonic, outbox.requests(), hasher);
-        watchdog.hash_state(now.monotonic, outbox.requests(), hasher);
+        state.hash_state(now.monotonic, outbox.requests_sent(), hasher);
+        watchdog.hash_state(now.monotonic, outbox.requests_sent(), hasher);
         (holds, is_subscribed, notified, registered, lease_ms).hash(hasher);
         if config.unlock_latch {
             releases.hash(hasher);
@@ -117,8 +117,8 @@ impl Redisson {
     }
 
     /// Returns the number of requests sent so far.
-    pub fn requests(&self) -> u32 {
-        self.outbox.requests()
+    pub fn requests_sent(&self) -> u32 {
+        self.outbox.requests_sent()
     }
 
     /// Overrides the lease time of later requests. The watchdog does not renew such a lease.
@@ -475,7 +475,7 @@ impl LockClient for Redisson {
 
 impl Hash for Redisson {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.requests().hash(hasher);
+        self.requests_sent().hash(hasher);
         self.hash_state(LocalTime::default(), hasher);
     }
 }

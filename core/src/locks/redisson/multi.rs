@@ -187,8 +187,8 @@ impl MultiLock {
     }
 
     /// Returns an upper bound on the request IDs used so far.
-    pub fn requests(&self) -> u32 {
-        let max = self.children.iter().map(|child| child.client.requests()).chain([self.requests]).max();
+    pub fn requests_sent(&self) -> u32 {
+        let max = self.children.iter().map(|child| child.client.requests_sent()).chain([self.requests]).max();
         self.request_id(self.children.len(), max.unwrap_or(0)).0
     }
 

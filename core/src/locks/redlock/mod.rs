@@ -68,17 +68,17 @@ impl Redlock {
         let Redlock { config, acquisitions, state, holds, outbox } = self;
         let clock = config.clock(now);
         acquisitions.hash(hasher);
-        state.hash_state(now.monotonic, clock, outbox.requests(), hasher);
+        state.hash_state(now.monotonic, clock, outbox.requests_sent(), hasher);
         holds.len().hash(hasher);
         for hold in holds {
-            hold.hash_state(now.monotonic, clock, outbox.requests(), hasher);
+            hold.hash_state(now.monotonic, clock, outbox.requests_sent(), hasher);
         }
         outbox.hash_state(hasher);
     }
 
     /// Returns the number of requests sent so far.
-    pub fn requests(&self) -> u32 {
-        self.outbox.requests()
+    pub fn requests_sent(&self) -> u32 {
+        self.outbox.requests_sent()
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
@@ -366,7 +366,7 @@ impl LockClient for Redlock {
 
 impl Hash for Redlock {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.requests().hash(hasher);
+        self.requests_sent().hash(hasher);
         self.hash_state(LocalTime::default(), hasher);
     }
 }

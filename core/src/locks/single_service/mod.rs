@@ -76,8 +76,8 @@ impl<P: Protocol> ServiceClient<P> {
     }
 
     /// Returns the number of requests sent so far.
-    pub fn requests(&self) -> u32 {
-        self.pending.requests()
+    pub fn requests_sent(&self) -> u32 {
+        self.pending.requests_sent()
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
@@ -259,7 +259,7 @@ impl<P: Protocol> LockClient for ServiceClient<P> {
 
 impl<P: Protocol> Hash for ServiceClient<P> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.requests().hash(hasher);
+        self.requests_sent().hash(hasher);
         self.hash_state(LocalTime::default(), hasher);
     }
 }

@@ -122,8 +122,8 @@ impl<Op: ServiceOperation> PendingRequests<Op> {
     }
 
     /// Returns the number of requests sent so far.
-    pub fn requests(&self) -> u32 {
-        self.outbox.requests()
+    pub fn requests_sent(&self) -> u32 {
+        self.outbox.requests_sent()
     }
 
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
@@ -135,7 +135,7 @@ impl<Op: ServiceOperation> PendingRequests<Op> {
         } = self;
         for PendingRequest { request, operation, timeout_at } in pending {
             let remaining = timeout_at.map(|timeout_at| timeout_at - now.monotonic);
-            (outbox.requests() - request.0, operation, remaining).hash(hasher);
+            (outbox.requests_sent() - request.0, operation, remaining).hash(hasher);
         }
         hasher.write_u8(0xff);
         outbox.hash_state(hasher);

@@ -71,8 +71,8 @@ fn a_presentation_remote_works_in_a_small_window() -> anyhow::Result<()> {
             }
             let is_visible = async |selector: &str| -> anyhow::Result<bool> {
                 let script = format!(
-                    "return [...document.querySelectorAll('{selector}')].every((one) => {{
-                        const rect = one.getBoundingClientRect();
+                    "return [...document.querySelectorAll('{selector}')].every((element) => {{
+                        const rect = element.getBoundingClientRect();
                         return rect.top >= 0 && rect.bottom <= innerHeight + 1 }})"
                 );
                 Ok(page.execute(script, vec![]).await?.convert()?)

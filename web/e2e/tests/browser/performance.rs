@@ -84,7 +84,7 @@ const EDITS: &str = "return (async () => {
         await frame();
         samples.push(performance.now() - start);
     }
-    return samples.sort((one, other) => one - other);
+    return samples.sort((a, b) => a - b);
 })()";
 
 /// Replaces the editor's text.
@@ -105,7 +105,7 @@ fn frames(step: &str) -> String {
                 samples.push(now - last);
                 last = now;
             }}
-            return samples.sort((one, other) => one - other);
+            return samples.sort((a, b) => a - b);
         }})()"
     )
 }

@@ -266,7 +266,7 @@ fn the_embedded_view_shows_only_the_timeline() -> anyhow::Result<()> {
         page.query(By::Css("main.embed .timeline svg")).first().await?;
         assert!(page.find_all(By::Css(".masthead, textarea")).await?.is_empty());
         // The center of the 16 px thumb must align with the start of the plot.
-        let distance = "const [svg, slider] = ['.timeline svg', '.time-slider'].map((one) => document.querySelector(one)); \
+        let distance = "const [svg, slider] = ['.timeline svg', '.time-slider'].map((css) => document.querySelector(css)); \
             const left = (element) => element.getBoundingClientRect().left; \
             return Math.abs(left(slider) + 8 - left(svg) - Number(svg.dataset.left))";
         for size in [Size::Desktop, Size::Phone] {

@@ -80,17 +80,17 @@ impl Interpreter {
             outbox,
         } = self;
         acquisitions.hash(hasher);
-        state.hash_state(now.monotonic, outbox.requests(), hasher);
+        state.hash_state(now.monotonic, outbox.requests_sent(), hasher);
         holds.len().hash(hasher);
         for hold in holds {
-            hold.hash_state(now.monotonic, outbox.requests(), hasher);
+            hold.hash_state(now.monotonic, outbox.requests_sent(), hasher);
         }
         outbox.hash_state(hasher);
     }
 
     /// Returns the number of requests sent so far.
-    pub fn requests(&self) -> u32 {
-        self.outbox.requests()
+    pub fn requests_sent(&self) -> u32 {
+        self.outbox.requests_sent()
     }
 
     fn acquire(&mut self, now: i64, wait: Option<Span>) {
@@ -524,7 +524,7 @@ impl LockClient for Interpreter {
 
 impl Hash for Interpreter {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.requests().hash(hasher);
+        self.requests_sent().hash(hasher);
         self.hash_state(LocalTime::default(), hasher);
     }
 }
