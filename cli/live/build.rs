@@ -1,6 +1,7 @@
 //! Compiles the clock shim that live runs preload into servers.
 //!
 //! The shim needs Linux on x86-64 or aarch64. On other targets, live runs can only use the wall clock.
+//! A compile error is only a warning here, because simulation does not need the shim. A unit test fails instead.
 
 use std::env;
 use std::path::Path;
@@ -10,13 +11,14 @@ const SOURCE: &str = "src/clock/vclock.rs";
 
 fn main() {
     println!("cargo::rerun-if-changed={SOURCE}");
-    println!("cargo::rustc-check-cfg=cfg(virtual_clock)");
+    println!("cargo::rustc-check-cfg=cfg(virtual_clock, shim_supported)");
     let variable = |name: &str| env::var(name).unwrap_or_default();
     let supported = variable("CARGO_CFG_TARGET_OS") == "linux"
         && ["x86_64", "aarch64"].contains(&variable("CARGO_CFG_TARGET_ARCH").as_str());
     if !supported {
         return;
     }
+    println!("cargo::rustc-cfg=shim_supported");
     let library = Path::new(&variable("OUT_DIR")).join("libvclock.so");
     let mut compiler = Command::new(variable("RUSTC"));
     compiler.args(["--edition=2024", "--crate-type=cdylib", "--crate-name=vclock", "-Copt-level=2", "-Cpanic=abort"]);

@@ -17,7 +17,8 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    if let Some(code) = live::run_helper_process(env::args().skip(1)) {
+    let arguments = env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned());
+    if let Some(code) = live::run_helper_process(arguments) {
         return code;
     }
     let cli = match output::help::parse(input::language::detect()) {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use locklab_core::wire::{Command, Reply};
 
-use crate::clock::shim::Shim;
+use crate::clock::{install_shim, shim_unavailable};
 use crate::deadline::IO_TIMEOUT;
 use crate::error::LiveError;
 use crate::etcd::EtcdProgram;
@@ -52,9 +52,8 @@ pub fn probe() -> Capabilities {
 /// Checks that a key's TTL follows the virtual clock up to and past its expiry.
 fn try_virtual_clock(program: &RedisProgram) -> Result<(), LiveError> {
     let dir = tempfile::Builder::new().prefix("locklab-").tempdir().map_err(LiveError::temp_file(env::temp_dir()))?;
-    let shim = Shim::install(dir.path()).map_err(LiveError::temp_file(&dir))?;
-    let unavailable = || LiveError::Internal("the virtual clock needs Linux on x86-64 or aarch64".into());
-    let clock = shim.ok_or_else(unavailable)?.clock("probe", EPOCH).map_err(LiveError::temp_file(&dir))?;
+    let shim = install_shim(dir.path())?.ok_or_else(shim_unavailable)?;
+    let clock = shim.clock("probe", EPOCH).map_err(LiveError::temp_file(&dir))?;
     let server = RedisServer::start(program, dir.path().join("probe"), Persistence::Disabled, Vec::new(), Some(clock))?;
     let mut connection = server.connect()?;
     let mut call = |args: &[&str]| {

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::counterexample::recorded_choices;
-use super::{Checkpoint, Error, RunResult, RunSpec, ScenarioSource, Step, messages, run};
+use super::{Checkpoint, Error, Outcome, RunResult, RunSpec, ScenarioSource, Step, messages, run};
 use crate::check::Property;
 use crate::explore::shrink::{Case, CaseChoices, ShrinkError, Shrinker, with_expectation};
 use crate::replay::ChoiceSpec;
@@ -42,10 +42,14 @@ impl ShrinkReport {
 /// Shrinks a run on the current thread, calling `checkpoint` before each candidate.
 ///
 /// # Errors
-/// Fails if the spec is invalid or the run does not violate the property.
+/// Fails if the spec is invalid, the lock is not applicable, or the run does not violate the property.
 pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<ShrinkReport, Error> {
     let (loaded, lock) = request.spec.load()?;
-    let property = request.property.map_or_else(|| first_violation(&run(&request.spec)?), Ok)?;
+    let original = run(&request.spec)?;
+    if let Outcome::NotApplicable { reason, .. } = original.outcome {
+        return Err(Error::new(reason));
+    }
+    let property = request.property.map_or_else(|| first_violation(&original), Ok)?;
     let choices = match request.spec.resolve_choices(&loaded) {
         ChoiceSpec::Defaults => CaseChoices::Recorded(Vec::new()),
         ChoiceSpec::Seed(seed) => CaseChoices::Seed(seed),
@@ -55,7 +59,7 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
     let case = Case { text: loaded.text().to_owned(), choices };
     let mut shrinker = Shrinker::new(name, lock.clone(), property, &case).map_err(|error| match error {
         ShrinkError::NoViolation => messages::not_reproduced(&lock.name, property),
-        ShrinkError::InvalidScenario => messages::nothing_to_shrink(&lock.name),
+        ShrinkError::InvalidScenario => messages::cannot_shrink(&lock.name),
     })?;
     let mut is_minimal = false;
     while !is_minimal && checkpoint(Step::new(1)).is_none() {

@@ -178,6 +178,9 @@ impl Tally {
     }
 
     fn finish(self) -> CellResult {
+        if self.runs == 0 {
+            return CellResult::not_applicable(Inapplicable::NoEffect);
+        }
         let verdict = match (self.corrupted, self.unavailable) {
             (0, 0) => CellVerdict::Safe,
             (0, _) => CellVerdict::Unavailable,
@@ -195,5 +198,15 @@ impl Tally {
             threshold: None,
             witness: self.worst.map(|(_, witness)| witness),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cell_without_effective_runs_is_not_safe() {
+        assert_eq!(Tally::default().finish().verdict, CellVerdict::NotApplicable { reason: Inapplicable::NoEffect });
     }
 }

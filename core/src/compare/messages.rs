@@ -32,7 +32,7 @@ impl FailureMode {
             FailureMode::LongWork => tr!("work outlasts the lease", "工作时间超过租约"),
             FailureMode::Pause => tr!("client pauses (GC)", "客户端暂停（GC）"),
             FailureMode::PauseAfterCheck => tr!("pause between check and write", "检查与写入之间暂停"),
-            FailureMode::LateRequest => tr!("request is delayed", "请求延迟"),
+            FailureMode::LateRequest => tr!("write or lock command delayed", "写入或锁命令延迟"),
             FailureMode::LateRelease => tr!("release is delayed", "释放请求延迟"),
             FailureMode::LostReply => tr!("reply is lost", "回复丢失"),
             FailureMode::Partition => tr!("client is partitioned", "客户端网络分区"),
@@ -72,8 +72,8 @@ impl FailureMode {
                 "客户端确认自己仍持有锁，随后在写入之前暂停。"
             ),
             FailureMode::LateRequest => tr!(
-                "A request is delayed until its sender no longer holds the lock.",
-                "请求被延迟，到达时发送者已不再持有锁。"
+                "A write, a read or a lock command is delayed until its sender no longer holds the lock.",
+                "读写请求或锁命令被延迟，到达时发送者已不再持有锁。"
             ),
             FailureMode::LateRelease => tr!(
                 "A release is delayed until another client holds the lock, while a third client is waiting.",
@@ -196,6 +196,7 @@ impl Inapplicable {
             Inapplicable::NoInjectionPoint => {
                 tr!("the run has no event at which to inject this fault", "运行中没有可注入该故障的事件")
             }
+            Inapplicable::NoEffect => tr!("the fault took effect in none of the runs", "该故障在所有运行中均未生效"),
             Inapplicable::Incompatible(reason) => reason.clone(),
         }
     }
@@ -208,17 +209,13 @@ impl CellResult {
         match &self.verdict {
             CellVerdict::Safe if runs == 1 => tr!("ok in 1 run", "运行 1 次，结果正常"),
             CellVerdict::Safe => tr!("ok in all {runs} runs", "{runs} 次运行均正常", runs),
-            CellVerdict::Corrupted => tr!(
-                "data corrupted in {count} of {runs} runs",
-                "{runs} 次运行中有 {count} 次数据损坏",
-                count = self.corrupted,
-                runs
-            ),
+            CellVerdict::Corrupted => {
+                tr!("data corrupted in {share}", "{share}数据损坏", share = self.share(self.corrupted))
+            }
             CellVerdict::Unavailable => tr!(
-                "blocked in {count} of {runs} runs, but the data is safe",
-                "{runs} 次运行中有 {count} 次阻塞，但数据安全",
-                count = self.unavailable,
-                runs
+                "blocked in {share}, but the data is safe",
+                "{share}阻塞，但数据安全",
+                share = self.share(self.unavailable)
             ),
             CellVerdict::NotApplicable { reason } => {
                 tr!("not applicable: {cause}", "不适用：{cause}", cause = reason.message())
@@ -236,17 +233,15 @@ impl CellResult {
         lines.extend(self.threshold.map(|threshold| threshold.describe(failure_mode)));
         if self.overlapped > 0 {
             lines.push(tr!(
-                "Overlap: two clients were in the critical section together in {count} of {runs} runs",
-                "临界区重叠：{runs} 次运行中有 {count} 次，两个客户端同时处于临界区",
-                count = self.overlapped,
-                runs = self.runs
+                "Overlap: two clients were in the critical section together in {share}",
+                "临界区重叠：{share}，两个客户端同时处于临界区",
+                share = self.share(self.overlapped)
             ));
         }
         lines.push(tr!(
-            "Progress: the healthy client's work was completed in {count} of {runs} runs (longest wait: {wait})",
-            "活性：{runs} 次运行中有 {count} 次，无故障客户端的工作得以完成（最长等待 {wait}）",
-            count = self.completed,
-            runs = self.runs,
+            "Progress: the healthy client's work was completed in {share} (longest wait: {wait})",
+            "活性：{share}，无故障客户端的工作得以完成（最长等待 {wait}）",
+            share = self.share(self.completed),
             wait = self.longest_wait
         ));
         let Some(witness) = &self.witness else { return lines };
@@ -258,6 +253,15 @@ impl CellResult {
             lines.push(tr!("Violations in the example: {violations}", "示例中的违例：{violations}", violations));
         }
         lines
+    }
+
+    /// Formats `count` as a share of the cell's runs.
+    fn share(&self, count: u32) -> Text {
+        match self.runs {
+            1 if count == 1 => tr!("the only run", "唯一一次运行中"),
+            1 => tr!("no run", "1 次运行中有 0 次"),
+            runs => tr!("{count} of {runs} runs", "{runs} 次运行中有 {count} 次", count, runs),
+        }
     }
 }
 
@@ -342,5 +346,17 @@ pub(super) fn not_a_transaction(lock: &str) -> UnknownMechanism {
     UnknownMechanism {
         message: tr!("{lock} is not a transaction-scoped lock", "{lock} 不是事务级的锁", lock),
         hint: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_single_run_is_not_counted_in_the_plural() {
+        let result = CellResult { verdict: CellVerdict::Corrupted, runs: 1, corrupted: 1, ..CellResult::default() };
+        assert_eq!(result.summary().english(), "data corrupted in the only run");
+        assert_eq!(CellResult { runs: 3, ..result }.summary().english(), "data corrupted in 1 of 3 runs");
     }
 }

@@ -64,6 +64,8 @@ pub enum Inapplicable {
     NoOwnershipCheck,
     /// The baseline run has no event at which to inject the fault.
     NoInjectionPoint,
+    /// The fault was injected, but took effect in none of the runs.
+    NoEffect,
     /// The lock cannot run the workload at all.
     Incompatible(Text),
 }

@@ -145,9 +145,13 @@ pub fn describe(explainer: &Explainer, position: usize, at: Time, fault: &FaultE
                 )
             }
         }
+        FaultEvent::ClockDrifted { machine, ppm: 0 } => {
+            let machine = names::machine(header, *machine);
+            tr!("At {at}, {machine}'s clock stopped drifting.", "{at}时，{machine} 的时钟停止漂移。", at, machine)
+        }
         FaultEvent::ClockDrifted { machine, ppm } => {
             let (machine, rate) = (names::machine(header, *machine), ppm.unsigned_abs());
-            if *ppm >= 0 {
+            if *ppm > 0 {
                 tr!(
                     "From {at}, {machine}'s clock ran fast by {rate} ppm.",
                     "从 {at}起，{machine} 的时钟偏快，误差为百万分之 {rate}。",

@@ -251,14 +251,13 @@ fn simpler_values(key: &str, item: &Item, property: Property) -> Vec<Option<Valu
             fewer.retain(|steps| property != Property::ExactlyOnce || steps.iter().any(has_effect));
             fewer.into_iter().map(|steps| Some(Value::Array(steps))).collect()
         }
-        ("work" | "for" | "after" | "restart_after" | "by", Some(text)) => {
-            shorter(text).into_iter().map(Some).collect()
-        }
+        ("work" | "for" | "after" | "by", Some(text)) => shorter(text).into_iter().map(Some).collect(),
+        ("restart_after", Some(text)) => [None].into_iter().chain(shorter(text).into_iter().map(Some)).collect(),
         ("step", Some(text)) => {
             let (sign, span) = text.split_at(text.len() - text.trim_start_matches(['+', '-']).len());
             shorter_durations(span).into_iter().map(|span| Some(format!("{sign}{span}").into())).collect()
         }
-        ("starts" | "runs" | "every" | "wait" | "amount" | "stops" | "restart_after" | "mode", _) => vec![None],
+        ("starts" | "runs" | "every" | "wait" | "amount" | "stops" | "mode", _) => vec![None],
         (key, _) if key.starts_with("when_") => vec![None],
         _ => Vec::new(),
     }
@@ -381,5 +380,11 @@ mod tests {
             Shrinker::new(entry.name, lock, Property::NoStaleWrite, &case).err(),
             Some(ShrinkError::NoViolation)
         );
+    }
+
+    #[test]
+    fn a_restart_is_removed_or_else_shortened() {
+        let values = simpler_values("restart_after", &toml_edit::value("2s"), Property::NoDeadlock);
+        assert!(matches!(values[..], [None, Some(_), ..]), "{values:?}");
     }
 }

@@ -1,6 +1,6 @@
 //! Applies `--set KEY=VALUE` overrides to a scenario's source.
 
-use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, Value};
+use toml_edit::{DocumentMut, Item, Table, TableLike, Value};
 
 use crate::i18n::{Language, Text, did_you_mean, nearest};
 use crate::tr;
@@ -72,7 +72,7 @@ fn clear_ineffective_faults(document: &mut DocumentMut) {
 }
 
 /// Resolves a dotted key to its table and its last segment.
-fn resolve<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d mut Table, &'k str), SetError> {
+fn resolve<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d mut dyn TableLike, &'k str), SetError> {
     let Some((first, rest)) = key.split_once('.') else {
         if TOP_LEVEL_KEYS.contains(&key) || key == "fault" {
             return Ok((document.as_table_mut(), key));
@@ -88,8 +88,7 @@ fn resolve<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d m
     }
     let names = client_names(document);
     if let Some(index) = names.iter().position(|name| name == first) {
-        let clients = document.get_mut("client").and_then(Item::as_array_of_tables_mut);
-        let client = clients.and_then(|clients| clients.get_mut(index)).expect("the index comes from the same array");
+        let client = table_at(document, "client", index).ok_or_else(|| unknown_key(key, []))?;
         return Ok((client, rest));
     }
     if first == "expect" {
@@ -117,22 +116,22 @@ fn suggest_client_key(document: &DocumentMut, first: &str, rest: &str) -> Option
 }
 
 /// Returns the top-level table `name`, creating it if necessary.
-fn table_entry<'d>(document: &'d mut Table, name: &str, key: &str) -> Result<&'d mut Table, SetError> {
-    document.entry(name).or_insert(Item::Table(Table::new())).as_table_mut().ok_or_else(|| unknown_key(key, []))
+fn table_entry<'d>(document: &'d mut Table, name: &str, key: &str) -> Result<&'d mut dyn TableLike, SetError> {
+    document.entry(name).or_insert(Item::Table(Table::new())).as_table_like_mut().ok_or_else(|| unknown_key(key, []))
 }
 
 fn client_names(document: &DocumentMut) -> Vec<String> {
-    let clients = document.get("client").and_then(Item::as_array_of_tables).into_iter().flat_map(ArrayOfTables::iter);
-    clients.map(|client| client.get("name").and_then(Item::as_str).unwrap_or("").to_owned()).collect()
+    elements(document, "client")
+        .map(|client| client.get("name").and_then(Item::as_str).unwrap_or("").to_owned())
+        .collect()
 }
 
-fn fault<'d>(document: &'d mut DocumentMut, key: &str, number: &str) -> Result<&'d mut Table, SetError> {
-    let faults = document.get_mut("fault").and_then(Item::as_array_of_tables_mut);
-    let count = faults.as_ref().map_or(0, |faults| faults.len());
-    let index = number.parse::<usize>().ok().filter(|number| (1..=count).contains(number));
-    match (faults, index) {
-        (Some(faults), Some(number)) => Ok(faults.get_mut(number - 1).expect("the index is in range")),
-        _ => Err(SetError {
+fn fault<'d>(document: &'d mut DocumentMut, key: &str, number: &str) -> Result<&'d mut dyn TableLike, SetError> {
+    let count = elements(document, "fault").count();
+    let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
+    match index.and_then(|index| table_at(document, "fault", index)) {
+        Some(fault) => Ok(fault),
+        None => Err(SetError {
             message: tr!("unknown fault number \"{number}\"", "没有编号为 \"{number}\" 的故障", number),
             hint: Some(match count {
                 0 => Text::new("this scenario has no faults", "这个场景没有故障"),
@@ -145,6 +144,15 @@ fn fault<'d>(document: &'d mut DocumentMut, key: &str, number: &str) -> Result<&
             }),
         }),
     }
+}
+
+/// Iterates over an array that is written either as `[[name]]` tables or inline.
+fn elements<'d>(document: &'d DocumentMut, name: &str) -> impl Iterator<Item = &'d Item> {
+    (0_usize..).map_while(move |index| document.get(name)?.get(index))
+}
+
+fn table_at<'d>(document: &'d mut DocumentMut, name: &str, index: usize) -> Option<&'d mut dyn TableLike> {
+    document.get_mut(name)?.get_mut(index)?.as_table_like_mut()
 }
 
 /// Parses a TOML value, falling back to an unquoted string.
@@ -167,5 +175,21 @@ fn key_error(key: &str, suggestion: Option<&str>) -> SetError {
                 "键可以写成 ttl、lock.ttl、A.work（客户端 A）或 fault.1.for"
             ),
         }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn overrides_apply_to_inline_tables() {
+        for (text, setting) in [
+            (r#"fault = [{ for = "5s" }, { for = "1s" }]"#, "fault.2.for=2s"),
+            (r#"client = [{ name = "A", work = "1s" }]"#, "A.work=2s"),
+            (r#"lock = { ttl = "1s" }"#, "ttl=2s"),
+        ] {
+            assert_eq!(set(text, setting).expect("the key exists").trim_end(), text.replace("1s", "2s"));
+        }
     }
 }

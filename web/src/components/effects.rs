@@ -109,9 +109,10 @@ fn use_lessons(state: &State, dispatch: &Callback<Action>) {
         for &lesson in missing {
             let (dispatch, language) = (dispatch.clone(), *language);
             spawn_local(async move {
-                if let Some(text) = files::fetch_text(&lesson_url(lesson, language)).await {
-                    dispatch.emit(Action::Lesson(LessonAction::Fetched { lesson, language, text }));
-                }
+                dispatch.emit(Action::Lesson(match files::fetch_text(&lesson_url(lesson, language)).await {
+                    Some(text) => LessonAction::Fetched { lesson, language, text },
+                    None => LessonAction::FetchFailed { lesson, language },
+                }));
             });
         }
     });

@@ -26,6 +26,7 @@ pub struct LessonsState {
     /// Whether to use large text, for a projector.
     pub large: bool,
     content: BTreeMap<(usize, Language), Rc<LessonContent>>,
+    errors: BTreeMap<(usize, Language), Error>,
 }
 
 /// A stage of a lesson. Each stage reveals more of it.
@@ -73,6 +74,13 @@ pub enum LessonAction {
         /// The Markdown source.
         text: String,
     },
+    /// A lesson file could not be fetched.
+    FetchFailed {
+        /// Index in [`COURSE`].
+        lesson: usize,
+        /// The language of the file.
+        language: Language,
+    },
     /// Selects an answer.
     SelectAnswer(usize),
     /// Advances to the next stage, or from the last stage to the next lesson.
@@ -91,6 +99,11 @@ impl LessonsState {
     /// Returns the open lesson, if it has been loaded.
     pub fn current(&self, language: Language) -> Option<&Rc<LessonContent>> {
         self.content.get(&(self.lesson?, language))
+    }
+
+    /// Returns the error from the last failed attempt to load the open lesson.
+    pub fn error(&self, language: Language) -> Option<&Error> {
+        self.errors.get(&(self.lesson?, language))
     }
 
     /// Returns the lesson at the given index, if it has been loaded.
@@ -146,8 +159,14 @@ impl State {
                             .content
                             .insert((lesson, language), Rc::new(LessonContent { lesson: parsed, correct }));
                     }
-                    Err(error) => self.error = Some(messages::invalid_lesson(&error.to_string())),
+                    Err(error) => {
+                        self.lessons.errors.insert((lesson, language), messages::invalid_lesson(&error.to_string()));
+                    }
                 }
+                self
+            }
+            LessonAction::FetchFailed { lesson, language } => {
+                self.lessons.errors.insert((lesson, language), messages::lesson_unavailable());
                 self
             }
             LessonAction::SelectAnswer(answer) if self.lessons.stage == Stage::Question => {

@@ -63,6 +63,11 @@ pub fn nothing_to_search() -> Error {
     Error::new(tr!("an imported history cannot be searched; select a scenario", "无法搜索导入的历史记录，请先选择场景"))
 }
 
+pub fn lesson_unavailable() -> Error {
+    Error::new(tr!("failed to download the lesson", "无法下载课程"))
+        .hint(tr!("check your connection and reload the page", "请检查网络连接并刷新页面"))
+}
+
 pub fn invalid_lesson(reason: &str) -> Error {
     Error::new(tr!("failed to parse the lesson: {reason}", "无法解析课程：{reason}", reason))
 }

@@ -9,7 +9,7 @@ use locklab_core::explore::scenario_budget;
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::{FaultBudget, FaultClass};
 
-use super::{JobStatus, State, View, messages};
+use super::{AnalysisAction, AnalysisKind, JobStatus, State, View, messages};
 use crate::worker::{Job, Message, Progress};
 
 /// The settings and status of a search.
@@ -25,7 +25,7 @@ pub struct SearchState {
     pub status: JobStatus<ExploreReport>,
 }
 
-/// An action in the search form. Changing a setting cancels the search and clears its result.
+/// An action in the search form. Changing a setting cancels and clears the search and the analyses that use it.
 #[derive(Clone, Debug, PartialEq)]
 pub enum SearchAction {
     /// Sets the maximum number of faults of one class.
@@ -75,16 +75,20 @@ impl State {
         if self.search().status.is_running() { self.search_request().ok().map(Job::Explore) } else { None }
     }
 
-    pub(super) fn apply_search_action(self, action: SearchAction) -> State {
+    pub(super) fn apply_search_action(mut self, action: SearchAction) -> State {
         let mut search = self.search();
         match action {
             SearchAction::SetBudget(class, count) => {
                 search.faults = search.faults.with(class, count);
                 search.status = JobStatus::Idle;
+                // Risk takes its faults from the model, so its result is still valid.
+                self = self.apply_analysis_action(AnalysisAction::Cancel(AnalysisKind::Envelope));
             }
             SearchAction::SetProperty(property) => {
                 search.property = property;
                 search.status = JobStatus::Idle;
+                self = self.apply_analysis_action(AnalysisAction::Cancel(AnalysisKind::Envelope));
+                self = self.apply_analysis_action(AnalysisAction::Cancel(AnalysisKind::Risk));
             }
             SearchAction::Start => search.status = JobStatus::Running(Progress::default()),
             SearchAction::Cancel => search.status = JobStatus::Idle,

@@ -1,8 +1,9 @@
+use locklab_core::i18n::Localize;
 use locklab_core::replay::Override;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::{BarKind, Element, LaneOwner};
 use locklab_core::wire::{ClientId, NodeId};
-use locklab_web::{Action, FaultEdit, FaultTiming, LaneFault, Selection, State, Target};
+use locklab_web::{Action, FaultEdit, FaultTiming, LaneFault, Selection, State, TRACK_LENGTH, Target};
 
 use crate::{render, with_run};
 
@@ -131,4 +132,13 @@ fn editing_after_undo_creates_a_branch() {
     assert_eq!(branch.apply(Action::SwitchBranch).loaded, other.loaded);
     let first = (0..9).fold(other, |state, _| state.apply(Action::Undo));
     assert_eq!(first.undo_tree.undo_options(), (false, true, false), "undo stops at the root");
+}
+
+#[test]
+fn the_lane_menu_uses_the_linear_axis_of_a_comparison() {
+    let state = with_run("expiry/gc-pause", "token-lua").apply(Action::ToggleComparison("fenced".into()));
+    let end = state.common_end().expect("two runs are compared");
+    let middle = state.loaded.snap(Time(end.0 / 2)).localize(state.language);
+    let selection = Selection { index: 0, target: Target::Lane(A), x: i64::from(TRACK_LENGTH / 2), y: 0 };
+    assert!(render(state.apply(Action::Pin(Some(selection)))).contains(&format!("class=\"timestamp\">{middle}<")));
 }

@@ -88,10 +88,14 @@ fn an_unknown_lesson_opens_the_list() {
 }
 
 #[test]
-fn a_malformed_lesson_shows_an_error() {
-    let language = Language::English;
-    let state = State::new(language).apply(Action::Navigate(format!("lessons/{}", COURSE[0])));
-    let state =
-        state.apply(Action::Lesson(LessonAction::Fetched { lesson: 0, language, text: "<b>no</b>".to_owned() }));
-    assert!(state.error.is_some());
+fn a_lesson_that_fails_to_load_shows_the_error() {
+    let (lesson, language) = (0, Language::English);
+    let state = State::new(language).apply(Action::Navigate(format!("lessons/{}", COURSE[lesson])));
+    for (action, expected) in [
+        (LessonAction::FetchFailed { lesson, language }, "failed to download"),
+        (LessonAction::Fetched { lesson, language, text: "<html>".into() }, "failed to parse"),
+    ] {
+        let html = render(state.apply(Action::Lesson(action)));
+        assert!(html.contains(expected) && !html.contains("Loading…"), "{html}");
+    }
 }

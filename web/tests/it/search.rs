@@ -108,3 +108,14 @@ fn envelope_and_risk_are_independent() {
     let analysis = analyze(&state, AnalysisAction::SetModel("[load]".into())).analysis();
     assert!(matches!((analysis.envelope, analysis.risk), (JobStatus::Done(_), JobStatus::Idle)));
 }
+
+#[test]
+fn changing_a_setting_clears_the_analyses_that_use_it() {
+    let state = with_run("expiry/gc-pause", "token-lua")
+        .apply(Action::Analysis(AnalysisAction::Start(AnalysisKind::Envelope)))
+        .apply(Action::Analysis(AnalysisAction::Start(AnalysisKind::Risk)));
+    let analysis = update(&state, SearchAction::SetBudget(FaultClass::Pause, 2)).analysis();
+    assert!(matches!((analysis.envelope, analysis.risk), (JobStatus::Idle, JobStatus::Running(_))));
+    let analysis = update(&state, SearchAction::SetProperty(Some(Property::NoOverrun))).analysis();
+    assert_eq!((analysis.envelope, analysis.risk), (JobStatus::Idle, JobStatus::Idle));
+}

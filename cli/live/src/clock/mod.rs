@@ -43,16 +43,28 @@ pub fn adjustable_clock(dir: &Path) -> Result<ServerClock, LiveError> {
     Ok(clock)
 }
 
-/// Writes the clock shim to a directory. Returns `None` on unsupported platforms.
+/// Writes the clock shim to a directory. Returns `None` if this build has no shim.
 pub fn install_shim(dir: &Path) -> Result<Option<Shim>, LiveError> {
     Shim::install(dir).map_err(LiveError::temp_file(dir))
 }
 
-/// Returns the error for a run that needs the shim on an unsupported platform.
+/// Returns the error for a run that needs the shim when this build has none.
 pub fn shim_unavailable() -> LiveError {
+    let cause = if cfg!(shim_supported) {
+        tr!(
+            "the clock shim failed to compile when Locklab was built (see the build warning)",
+            "构建 Locklab 时，时钟控制库编译失败（见构建警告）"
+        )
+    } else {
+        tr!(
+            "server clock control requires Linux on x86-64 or aarch64",
+            "控制服务器时钟需要 x86-64 或 aarch64 上的 Linux"
+        )
+    };
     LiveError::NotApplicable(tr!(
-        "server clock control requires Linux on x86-64 or aarch64; without clock faults, you can use --clock wall",
-        "控制服务器时钟需要 x86-64 或 aarch64 上的 Linux；没有时钟故障的场景可使用 --clock wall"
+        "{cause}; without clock faults, you can use --clock wall",
+        "{cause}；没有时钟故障的场景可使用 --clock wall",
+        cause
     ))
 }
 

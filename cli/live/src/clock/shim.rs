@@ -33,7 +33,7 @@ pub struct Shim {
 }
 
 impl Shim {
-    /// Writes the library to a directory. Returns `None` on unsupported platforms.
+    /// Writes the library to a directory. Returns `None` if this build has no shim.
     pub fn install(dir: &Path) -> io::Result<Option<Shim>> {
         let Some(bytes) = LIBRARY else { return Ok(None) };
         let library = dir.join("libvclock.so");
@@ -103,5 +103,17 @@ impl ServerClock {
         unsafe {
             &*self.page.as_ptr().cast::<AtomicI64>().add(index)
         }
+    }
+}
+
+#[cfg(all(test, shim_supported))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_shim_is_built_on_supported_targets() -> io::Result<()> {
+        let dir = tempfile::tempdir()?;
+        assert!(Shim::install(dir.path())?.is_some(), "vclock.rs failed to compile; see the build script's warning");
+        Ok(())
     }
 }

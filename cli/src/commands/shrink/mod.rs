@@ -10,7 +10,7 @@ use locklab_core::replay::ChoiceSpec;
 use locklab_core::tr;
 
 use crate::error::{CliError, Exit};
-use crate::input::{history, replay};
+use crate::input::{history, lock_file, replay};
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
 use crate::jobs::request::run_spec;
@@ -45,18 +45,32 @@ fn request(args: &ShrinkArgs, language: Language) -> Result<ShrinkRequest, CliEr
     let choices = args.seed.map(ChoiceSpec::Seed);
     let input = args.run.to_string_lossy();
     if input.starts_with("L1-") {
+        if args.lock.is_some() || args.seed.is_some() || !args.overrides.is_empty() {
+            return Err(options_with_replay_code());
+        }
         return Ok(ShrinkRequest { spec: replay::load(&input, language)?.0, property });
     }
     if history::is_history(&args.run) {
         let recorded = RunResult::from_history(history::read(&args.run)?);
-        let scenario = recorded_scenario(&recorded)?;
+        let (scenario, lock) = lock_file::embed_one(recorded_scenario(&recorded)?, args.lock.as_ref())?;
         let violated = first_violation(&recorded)?;
         let overrides = api::parse_overrides(&args.overrides)?;
-        let spec = RunSpec { scenario, lock: Some(recorded.lock), overrides, choices };
+        let spec = RunSpec { scenario, lock: lock.or(Some(recorded.lock)), overrides, choices };
         return Ok(ShrinkRequest { spec, property: property.or(Some(violated)) });
     }
     let spec = run_spec(&args.run, args.lock.as_ref(), &args.overrides)?;
     Ok(ShrinkRequest { spec: RunSpec { choices, ..spec }, property })
+}
+
+fn options_with_replay_code() -> CliError {
+    CliError::input(tr!(
+        "--lock, --set and --seed cannot be used with a replay code",
+        "--lock、--set 和 --seed 不能与重放码同时使用"
+    ))
+    .hint(tr!(
+        "the code already specifies them; to change them, pass the scenario instead",
+        "重放码已包含这些设置；如需修改，请改为传入场景"
+    ))
 }
 
 fn recorded_scenario(recorded: &RunResult) -> Result<ScenarioSource, api::Error> {

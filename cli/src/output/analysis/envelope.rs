@@ -37,8 +37,9 @@ pub fn write(
 
 fn render(report: &EnvelopeReport, language: Language) -> String {
     let mut doc = Document::new(language);
-    doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
     intervals(&mut doc, report);
+    doc.line("");
+    doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
     doc.line("");
     doc.line(report.chart(language).text(language, terminal::width()).trim_end());
     for note in report.notes() {

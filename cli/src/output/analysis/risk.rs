@@ -2,7 +2,7 @@
 
 use locklab_core::api::risk::{PropertyRisk, RiskReport};
 use locklab_core::explore::risk::format_number;
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 use locklab_core::view::svg::StyleSheet;
 use unicode_width::UnicodeWidthStr;
@@ -31,6 +31,10 @@ pub fn write(report: &RiskReport, format: ChartFormat, output: Output, language:
 
 fn render(report: &RiskReport, language: Language) -> String {
     let mut doc = Document::new(language);
+    let (observed, unobserved): (Vec<_>, Vec<_>) =
+        report.properties.iter().partition(|risk| risk.acquisition.probability.is_some());
+    observed.into_iter().chain(unobserved).for_each(|risk| estimates(&mut doc, risk));
+    doc.line("");
     doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
     if !report.model.is_empty() {
         styled(&mut doc, DIM, &tr!("Model: {model}", "模型：{model}", model = report.model));
@@ -38,8 +42,6 @@ fn render(report: &RiskReport, language: Language) -> String {
     if !report.source.is_empty() {
         styled(&mut doc, DIM, &tr!("Data source: {source}", "数据来源：{source}", source = report.source));
     }
-    doc.line("");
-    report.properties.iter().for_each(|risk| estimates(&mut doc, risk));
     if let Some(advice) = precision_advice(report) {
         doc.line("");
         doc.paragraph(&advice);
@@ -111,7 +113,7 @@ fn strata(doc: &mut Document, report: &RiskReport) {
         tr!("Share of risk", "风险占比"),
     ]];
     for stratum in &report.strata {
-        let (probability, samples) = (Text::same(format_number(stratum.weight)), Text::same(stratum.runs.to_string()));
+        let (probability, samples) = (Text::same(format_number(stratum.weight)), format_count(stratum.runs));
         rows.push([stratum.title.clone(), probability, samples, report.contribution(stratum)]);
     }
     let widths = [0, 1, 2].map(|column| rows.iter().map(|row| doc.localize(&row[column]).width()).max().unwrap_or(0));
@@ -125,7 +127,7 @@ fn convergence(doc: &mut Document, risk: &PropertyRisk) {
     let name = risk.property.violation();
     doc.heading(&tr!("Convergence by number of runs: {name}", "估计值随运行次数的收敛：{name}", name));
     for point in &risk.convergence {
-        doc.item(&format!("  {:>9}  ", point.runs), &point.acquisition.description());
+        doc.item(&format!("  {:>9}  ", doc.localize(&format_count(point.runs))), &point.acquisition.description());
     }
 }
 
@@ -137,4 +139,8 @@ fn counterexamples(doc: &mut Document, report: &RiskReport) {
         doc.item("  ", &Text::join_clauses(names));
         doc.code(&format!("locklab replay {code}"));
     }
+}
+
+fn format_count(count: u64) -> Text {
+    Text::from_fn(|language| count.localize(language))
 }

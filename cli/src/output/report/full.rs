@@ -2,7 +2,7 @@
 
 use anstyle::Style;
 use locklab_core::api::{CheckedRun, Outcome, RunResult, Timing};
-use locklab_core::check::{Property, Verdict};
+use locklab_core::check::{Property, RunVerdict, Verdict};
 use locklab_core::history::Environment;
 use locklab_core::i18n::{Localize, Text};
 use locklab_core::replay::Override;
@@ -45,8 +45,8 @@ pub fn cause_and_timeline(doc: &mut Document, run: &CheckedRun) {
 
 fn headline(doc: &mut Document, result: &RunResult) {
     let (mut text, style) = messages::headline(result);
-    if let Some(data) = result.checked().and_then(|run| run.report.data_summary(&run.history)) {
-        text = tr!("{text}: {data}", "{text}：{data}", text, data);
+    if let Some(details) = result.checked().and_then(headline_details) {
+        text = tr!("{text}: {details}", "{text}：{details}", text, details);
     }
     let (suffix, suffix_style) = match result.as_expected() {
         Some(true) => (tr!(" (as expected)", "（符合预期）"), DIM),
@@ -55,6 +55,19 @@ fn headline(doc: &mut Document, result: &RunResult) {
     };
     let (text, suffix) = (doc.localize(&text), doc.localize(&suffix));
     doc.line(&format!("{style}{text}{style:#}{suffix_style}{suffix}{suffix_style:#}"));
+}
+
+/// Returns the damage to the data or, if there is none, the violations and what protected the data.
+fn headline_details(run: &CheckedRun) -> Option<Text> {
+    let data = run.report.data_summary(&run.history);
+    if !matches!(run.report.run_verdict, RunVerdict::DataSafe | RunVerdict::LockViolated) {
+        return data;
+    }
+    let names = run.report.violation_names();
+    Some(match data {
+        Some(data) => tr!("{names}; {data}", "{names}；{data}", names, data),
+        None => names,
+    })
 }
 
 fn setup(doc: &mut Document, run: &CheckedRun) {

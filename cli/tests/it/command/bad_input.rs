@@ -465,3 +465,15 @@ fn usage_errors_are_translated() {
         "#]],
     );
 }
+
+#[cfg(unix)]
+#[test]
+fn non_utf8_argument_is_an_input_error() {
+    use std::ffi::OsStr;
+    use std::os::unix::ffi::OsStrExt;
+
+    for args in [&[][..], &["run"], &["replay"]] {
+        let output = command(args).arg(OsStr::from_bytes(b"\xff")).output().expect("locklab starts");
+        assert_eq!(output.status.code(), Some(2), "{args:?}");
+    }
+}

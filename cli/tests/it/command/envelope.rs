@@ -25,7 +25,7 @@ fn reports_the_threshold_to_the_millisecond_with_a_replay_code() {
     let output = envelope(&[]);
     assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""), "{}", output.stdout);
     let intervals = "no-overrun: holds from 7.9s to 8.001s, violated from 8.002s to 8.1s";
-    assert!(output.stdout.contains(intervals), "{}", output.stdout);
+    assert!(output.stdout.starts_with(&format!("Verdicts by pause duration\n  {intervals}")), "{}", output.stdout);
     let code =
         output.stdout.lines().find_map(|line| line.trim().strip_prefix("locklab replay ")).expect("a replay code");
     let replayed = locklab(&["replay", code]);

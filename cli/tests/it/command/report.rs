@@ -62,10 +62,7 @@ fn stale_write_based_on_the_latest_value_does_not_corrupt_data() {
         ["run", GC_PAUSE, "--lock", "token-lua", "--set", "resource.guard=version", "--set", "A.when_rejected=retry"];
     let result = locklab(&args).stdout;
     let unwrapped = result.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(
-        unwrapped.contains("data safe: 1 write rejected, 1 stale write accepted but based on the latest value"),
-        "{result}"
-    );
+    assert!(unwrapped.contains("; 1 write rejected, 1 stale write accepted but based on the latest value"), "{result}");
     assert!(unwrapped.contains("Violation: stale write [no-stale-write]"), "{result}");
 }
 
@@ -199,7 +196,8 @@ fn lang_flag_overrides_the_environment() {
 #[test]
 fn report_leads_with_one_of_three_conclusions() {
     let report = |extra: &[&str]| locklab(&[&["run", GC_PAUSE], extra].concat()).stdout;
-    assert!(report(&["--lock", "fenced"]).starts_with("Lock property violated, data safe: 1 stale write rejected"));
+    let data_safe = "Lock property violated, data safe: concurrent holders, lease overrun; 1 stale write rejected";
+    assert!(report(&["--lock", "fenced"]).starts_with(data_safe));
     assert!(report(&["--set", "ttl=60s"]).starts_with("No violations\n"));
     let text = report(&[]);
     let sections = ["Data corrupted", "\nViolation:", "\nCause\n", "\nTimeline\n", "\nMetrics\n", "\nKey point\n"];
@@ -230,4 +228,18 @@ fn without_expectations_any_violation_fails_the_run() {
         assert_eq!(report["runs"][0]["passed"], code == 0);
         assert_eq!(report["runs"][0]["expected"], Value::Null);
     }
+}
+
+#[test]
+fn headline_names_the_violations() {
+    let report = locklab(&["run", "crash/holder-dies"]).stdout;
+    assert!(report.starts_with("Lock property violated: deadlock, stalled waiter"), "{report}");
+}
+
+#[test]
+fn end_of_a_drift_is_explained_as_a_recovery() {
+    let fault = r#"fault=[{ clock = "redis", drift = "+500000ppm", at = "1s", for = "4s" }]"#;
+    let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--set", "A.work=9s", "--set", fault]);
+    assert!(output.stdout.contains("At 5s, redis's clock stopped drifting."), "{}{}", output.stdout, output.stderr);
+    assert!(!output.stdout.contains(" 0 ppm"), "{}", output.stdout);
 }

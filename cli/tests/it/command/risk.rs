@@ -41,6 +41,7 @@ fn estimate_is_independent_of_threads_and_has_a_replayable_counterexample() {
 #[test]
 fn reports_the_sources_of_risk_and_its_decrease_with_the_ttl() {
     let output = with_model(MODEL, &["--property", "no-stale-write"]);
+    assert!(output.stdout.starts_with("Risk of stale write"), "{}", output.stdout);
     assert!(
         output.stdout.contains("one pause of 9 s to 20 s") && output.stdout.contains("ruled out by exhaustive search"),
         "{}",

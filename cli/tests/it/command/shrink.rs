@@ -28,6 +28,8 @@ fn shrinks_a_history_only_if_its_scenario_is_built_in() {
     assert_eq!(written.code, Some(0), "{}", written.stderr);
     let output = locklab(&["shrink", &file, "--property", "no-overrun"]);
     assert!(output.code == Some(0) && is_minimal(&output), "{}{}", output.stdout, output.stderr);
+    let fenced = locklab(&["shrink", &file, "--lock", "fenced", "--property", "no-stale-write"]);
+    assert!(fenced.stderr.contains("lock fenced does not violate"), "{}", fenced.stderr);
     let text = std::fs::read_to_string(&file).expect("readable file");
     let renamed = dir.path().join("run.txt").display().to_string();
     std::fs::write(&renamed, &text).expect("writable file");
@@ -103,4 +105,23 @@ fn swarm_is_deterministic_and_shrinks_its_counterexamples() {
         "{}",
         inconclusive.stdout
     );
+}
+
+#[test]
+fn rejects_options_that_a_replay_code_already_specifies() {
+    let code = replay_code(&locklab(&["run", GC_PAUSE, "--lock", "token-lua"]));
+    for option in ["--lock=fenced", "--set=ttl=5s", "--seed=1"] {
+        let output = locklab(&["shrink", &code, option]);
+        assert_eq!(output.code, Some(2), "{option}");
+        assert!(output.stderr.contains("cannot be used with a replay code"), "{}", output.stderr);
+    }
+}
+
+#[test]
+fn explains_why_an_incompatible_lock_cannot_be_shrunk() {
+    for extra in [&[][..], &["--property", "no-overrun"]] {
+        let output = locklab(&[&["shrink", "database/transaction-lost", "--lock", "token-lua"], extra].concat());
+        assert_eq!(output.code, Some(2));
+        assert!(output.stderr.contains("a service that this lock does not use"), "{}", output.stderr);
+    }
 }

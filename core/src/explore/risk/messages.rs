@@ -1,7 +1,7 @@
 //! User-visible text for estimates, strata and sampler errors.
 
 use super::{Estimate, FaultSource, RiskError, StratumKind};
-use crate::i18n::Text;
+use crate::i18n::{Language, Localize, Text};
 use crate::time::Span;
 use crate::tr;
 
@@ -86,14 +86,17 @@ pub(super) fn too_many_faults(max: u64, window: Span) -> RiskError {
     }
 }
 
-/// Formats a number with about three significant digits.
+/// Formats a number with about three significant digits: `1,410,000`, `14.1` or, below 0.01, `1.41e-6`.
 pub fn format_number(value: f64) -> String {
     match value {
         0.0 => "0".to_owned(),
-        1e-3..1.0 => format!("{value:.4}"),
+        0.01..1.0 => format!("{value:.4}"),
         1.0..10.0 => format!("{value:.2}"),
         10.0..100.0 => format!("{value:.1}"),
-        100.0..1e6 => format!("{value:.0}"),
+        100.0..1e18 => {
+            let unit = 10_u64.pow((value as u64).ilog10() - 2);
+            ((value / unit as f64).round() as u64 * unit).localize(Language::English)
+        }
         _ => format!("{value:.2e}"),
     }
 }
@@ -110,5 +113,10 @@ mod tests {
         assert_eq!(describe(0.0), "0.0200 (95% CI: 0.0100 to 0.0400)");
         assert!(describe(0.03).starts_with("0.0200 (95% CI: 0.0100 to 0.0400), plus at most 0.0300"));
         assert_eq!(describe(600.0), "between 0.0100 and 600 (too few runs; observed 0.0200)");
+    }
+
+    #[test]
+    fn large_numbers_are_rounded_and_grouped() {
+        assert_eq!([999.6, 141_100.0, 1.41e6].map(format_number), ["1,000", "141,000", "1,410,000"]);
     }
 }

@@ -62,7 +62,7 @@ pub fn file_keys() -> impl Iterator<Item = &'static str> {
 
 /// Describes valid names, in English and Chinese.
 const NAME_RULE: (&str, &str) =
-    ("1 to 24 letters, digits, - and _, beginning with a letter", "1 到 24 个英文字母、数字、- 或 _，以字母开头");
+    ("1 to 24 ASCII letters, digits, - and _, beginning with a letter", "1 到 24 个英文字母、数字、- 或 _，以字母开头");
 
 pub(super) fn is_valid_name(text: &str) -> bool {
     text.len() <= 24

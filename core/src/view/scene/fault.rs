@@ -194,7 +194,9 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
         FaultEvent::ClockJumped { by, .. } => {
             tr!("clock {by}", "时钟 {by}", by = messages::clock_offset(*by))
         }
+        FaultEvent::ClockDrifted { ppm: 0, .. } => Text::new("drift ends", "漂移结束"),
         FaultEvent::ClockDrifted { ppm, .. } => tr!("drift {ppm} ppm", "漂移 {ppm} ppm", ppm = ppm.to_string()),
+        FaultEvent::Slowed { node, by: Span::ZERO } => tr!("{node} recovers", "{node} 恢复", node = names.node(*node)),
         FaultEvent::Slowed { node, .. } => {
             let node = names.node(*node);
             tr!("{node} slow", "{node} 变慢", node)
@@ -217,4 +219,19 @@ pub(super) fn assign_rows(scene: &mut Scene) {
         bar.row = row as u8;
     }
     scene.lanes[0].rows = free_from.len().max(1) as u8;
+}
+
+#[cfg(test)]
+mod tests {
+use super::*;
+use crate::history::NodeRole;
+use crate::view::test_support::HistoryBuilder;
+use crate::wire::NodeId;
+
+#[test]
+fn the_end_of_a_slowdown_is_labelled_as_a_recovery() {
+let header = HistoryBuilder::new(&["A"], &[("redis", NodeRole::Master)]).history.header;
+let label = fault_label(Names(&header), &FaultEvent::Slowed { node: NodeId(0), by: Span::ZERO });
+assert_eq!(label.english(), "redis recovers");
+}
 }

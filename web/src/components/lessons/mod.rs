@@ -9,6 +9,7 @@ use yew::{Callback, Html, classes, html};
 use self::lesson::LessonView;
 use self::list::list;
 use self::notes::notes;
+use super::run::error_message;
 use crate::messages::messages;
 use crate::state::{Action, State};
 
@@ -21,7 +22,10 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     html! {
         <main key="lesson" class={classes!("lessons", lessons.large.then_some("large"))}>
             { match lessons.current(state.language) {
-                None => html! { <p class="muted" role="status">{ messages.loading }</p> },
+                None => match lessons.error(state.language) {
+                    Some(error) => html! { <div role="alert">{ error_message(error, state.language) }</div> },
+                    None => html! { <p class="muted" role="status">{ messages.loading }</p> },
+                },
                 Some(content) if lessons.notes => notes(state.language, lesson, content, lessons.stage),
                 Some(content) => html! {
                     <LessonView state={state.clone()} {lesson} content={content.clone()} dispatch={dispatch.clone()} />

@@ -110,11 +110,7 @@ impl Scale {
 
     /// Converts pixels to a time within the run.
     pub fn time_at(&self, x: i64, run: &Run) -> Time {
-        let position = self.position_at(x).clamp(0, i64::from(TRACK_LENGTH));
-        match self.until {
-            Some(until) => Time((u128::from(until.0) * position as u128 / u128::from(TRACK_LENGTH)) as u64),
-            None => run.track.time_at(position),
-        }
+        time_at_position(self.position_at(x), self.until, run)
     }
 
     /// Converts pixels to a time. Past the end of the axis each pixel adds 1% of the run's duration, so that a fault
@@ -161,4 +157,13 @@ impl Scale {
 /// Returns the cursor's track position on the displayed axis.
 pub fn cursor_position(cursor: &Cursor, until: Option<Time>) -> i64 {
     until.map_or(cursor.x, |until| cursor.linear_position(until))
+}
+
+/// Converts a track position to a time on the displayed axis, which is linear up to `until` when runs are compared.
+pub fn time_at_position(position: i64, until: Option<Time>, run: &Run) -> Time {
+    let position = position.clamp(0, i64::from(TRACK_LENGTH));
+    match until {
+        Some(until) => Time((u128::from(until.0) * position as u128 / u128::from(TRACK_LENGTH)) as u64),
+        None => run.track.time_at(position),
+    }
 }

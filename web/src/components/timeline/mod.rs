@@ -90,7 +90,7 @@ pub fn Timeline(properties: &TimelineProperties) -> Html {
             <Markup drawing={drawing.clone()} />
             <svg class="cursor-overlay" aria-hidden="true"></svg>
             if let Some(selection) = selection {
-                <Tooltip language={*language} loaded={loaded.clone()} {selection}
+                <Tooltip language={*language} loaded={loaded.clone()} {selection} until={*until}
                     x={rendered.left + viewport.to_pixels(selection.x - viewport.from, rendered.plot_width)}
                     is_pinned={properties.is_pinned} dispatch={properties.dispatch.clone()} />
             }

@@ -7,6 +7,7 @@ use locklab_core::time::Time;
 use locklab_core::view::{Element, Exchange, LaneOwner, Scene};
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_node_ref};
 
+use super::drawing::time_at_position;
 use super::fault::fault_controls;
 use crate::browser;
 use crate::messages::messages;
@@ -19,13 +20,15 @@ pub struct TooltipProperties {
     pub selection: Selection,
     /// The anchor position, in pixels from the timeline's left edge.
     pub x: i64,
+    /// The end of the shared time axis when runs are compared.
+    pub until: Option<Time>,
     pub is_pinned: bool,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn Tooltip(properties: &TooltipProperties) -> Html {
-    let TooltipProperties { language, loaded, selection, x, is_pinned, dispatch } = properties;
+    let TooltipProperties { language, loaded, selection, x, is_pinned, dispatch, .. } = properties;
     let card = use_node_ref();
     use_effect_with((*selection, *x, *is_pinned, *language, loaded.clone()), {
         let card = card.clone();
@@ -89,8 +92,8 @@ fn element_details(properties: &TooltipProperties, run: &Run, element: Element) 
 
 /// Renders the buttons that add a fault to a lane at the clicked time.
 fn lane_menu(properties: &TooltipProperties, run: &Run, owner: LaneOwner) -> Html {
-    let TooltipProperties { language, loaded, selection, dispatch, .. } = properties;
-    let at = loaded.snap(run.track.time_at(selection.x));
+    let TooltipProperties { language, loaded, selection, until, dispatch, .. } = properties;
+    let at = loaded.snap(time_at_position(selection.x, *until, run));
     let lane = run.scene.lanes.iter().find(|lane| lane.owner == owner);
     html! {
         <>
