@@ -94,9 +94,7 @@ impl Baseline {
     fn prepare(workload: Workload, overrides: Overrides, lock: &LockSpec) -> Result<Baseline, NotApplicable> {
         let scenario = workload.scenario(&overrides);
         let plan = Plan::new(&scenario, lock)?;
-        let shared = Arc::new(plan.clone());
-        let Ok(run) = sim::run_with(shared.clone(), Model::new(shared), Choices::scripted());
-        sim::check_supported(&run.history.events)?;
+        let (run, _) = sim::simulate_once(Arc::new(plan.clone()), Choices::scripted(), sim::MAX_STEPS)?;
         Ok(Baseline { workload, overrides, plan, history: run.history })
     }
 

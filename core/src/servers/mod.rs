@@ -12,14 +12,9 @@ pub mod redis;
 mod service;
 #[cfg(test)]
 mod test_support;
+mod unsupported;
 mod watch;
 pub mod zookeeper;
 
 pub use service::{Delivery, Execution, Outcome, Service};
-
-/// Returns whether an error reply marks a feature that the real server has but its model lacks.
-///
-/// The marker is part of the reply text because it has to pass through Lua scripts. It is never localized.
-pub fn is_unsupported_error(error: &str) -> bool {
-    error.contains(" not modelled")
-}
+pub use unsupported::Unsupported;

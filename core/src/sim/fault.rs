@@ -53,8 +53,11 @@ impl<B: Backend, S: Sink> World<B, S> {
             FaultKind::Failover { to, after } => self.fail_over(*to, *after)?,
             FaultKind::Promote { to } => return self.promote(*to),
             FaultKind::Partition { from, to, duration } => {
+                if self.is_partitioned(*from, *to) {
+                    return Ok(false);
+                }
                 self.schedule_recovery(*duration, Recovery::Heal(*from, *to));
-                return self.partition(*from, *to);
+                self.partition(*from, *to)?;
             }
             FaultKind::Message { client, direction, fault } => {
                 let state = self.client(*client);
@@ -69,11 +72,11 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.set_clock(machine, |clock, _| clock.step(by))?;
             }
             FaultKind::ClockDrift { machine, ppm, duration } => {
-                self.schedule_recovery(*duration, Recovery::EndDrift(*machine));
+                self.replace_recovery(*duration, Recovery::EndDrift(*machine));
                 self.drift(*machine, *ppm)?;
             }
             FaultKind::Slow { node, by, duration } => {
-                self.schedule_recovery(*duration, Recovery::EndSlowdown(*node));
+                self.replace_recovery(*duration, Recovery::EndSlowdown(*node));
                 self.slow(*node, *by);
             }
             FaultKind::Evict { node, key } => {
@@ -132,6 +135,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         if let Some(duration) = duration {
             self.queue.push(self.now + duration, Rank::FAULT, Pending::Recovery(recovery));
         }
+    }
+
+    /// Schedules the end of a fault that overrides an earlier one, whose own end must no longer apply.
+    fn replace_recovery(&mut self, duration: Option<Span>, recovery: Recovery) {
+        self.queue.retain(|pending| !matches!(pending, Pending::Recovery(earlier) if *earlier == recovery));
+        self.schedule_recovery(duration, recovery);
     }
 
     /// Kills the master and schedules the promotion of a replica, unless the adversary chooses that time. Unreplicated

@@ -32,8 +32,8 @@ pub use backend::{Backend, Call, Delivery, Executed, NodeContext, RecordChange, 
 pub use lock_spec::{InvalidLock, resolve_lock};
 pub use model::Model;
 pub use plan::{ClientPlan, NotApplicable, Plan};
+pub(crate) use run::simulate_once;
 pub use run::{MAX_STEPS, Run, idle_limit, is_significant, run, run_with, simulate};
 pub use sink::{NullSink, Recorder, Sink};
 pub use trigger::{last_trigger, occurrences};
-pub(crate) use unsupported::check_supported;
 pub use world::{Progress, World};

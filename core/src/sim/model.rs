@@ -13,6 +13,7 @@ use super::{Backend, NodeContext};
 use crate::history::{KeyChange, Outcome};
 use crate::locks::Client;
 use crate::resource::{Resource, ResourceRequest};
+use crate::servers::Unsupported;
 use crate::servers::redis::{self, Effect, Persisted, Redis};
 use crate::time::{LocalTime, Time};
 use crate::wire::{ClientId, NodeId, Records, Reply, RequestId};
@@ -31,6 +32,8 @@ pub struct Model {
     stream: Vec<Effect>,
     stream_start: u64,
     resource: Arc<Resource>,
+    /// The first command that a server could not execute.
+    pub(super) unsupported: Option<Arc<Unsupported>>,
 }
 
 impl Model {
@@ -40,8 +43,16 @@ impl Model {
         let resource = &plan.header.resource;
         let resource = Arc::new(Resource::new(resource.kind, resource.guard, resource.initial, resource.cells.len()));
         let workers = plan.clients.iter().map(|client| client.initial_worker.clone()).collect();
-        let mut model =
-            Model { workers, servers, master: NodeId(0), stream: Vec::new(), stream_start: 0, resource, plan };
+        let mut model = Model {
+            workers,
+            servers,
+            master: NodeId(0),
+            stream: Vec::new(),
+            stream_start: 0,
+            resource,
+            unsupported: None,
+            plan,
+        };
         model.attach_replicas();
         model
     }
@@ -84,9 +95,15 @@ impl Model {
 
     /// Hashes a server's state. For the master, this includes the effects that a replica has yet to apply.
     pub(super) fn hash_server<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
-        // Workers and the resource are hashed by `hash_worker` and `hash_resource`.
-        let Model { plan, workers: _, servers, master, stream, stream_start, resource: _ } = self;
+        // Workers and the resource are hashed by `hash_worker` and `hash_resource`. An unsupported command ends
+        // the search.
+        let Model { plan, workers: _, servers, master, stream, stream_start, resource: _, unsupported: _ } = self;
         servers[usize::from(at.node.0)].hash_state(at, hasher);
+        if plan.reads_script_cache
+            && let Service::Redis(redis) = self.server(at.node)
+        {
+            redis.hash_script_cache(hasher);
+        }
         if plan.is_replicated && at.node == *master {
             let others = servers.iter().enumerate().filter(|(index, _)| *index != usize::from(at.node.0));
             let min_offset = others.map(|(_, server)| server.offset()).min().unwrap_or(u64::MAX);
@@ -140,11 +157,18 @@ impl Backend for Model {
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, Infallible> {
         let Call { at, client, command } = call;
         let server = self.server_mut(at.node);
-        let Some(redis) = server.redis() else { return Ok(server.apply(at, Action::Execute(client, command))) };
+        let Some(redis) = server.redis() else {
+            let executed = server.apply(at, Action::Execute(client, command));
+            if let (None, Response::Reply(reply)) = (&self.unsupported, &executed.response) {
+                self.unsupported = Unsupported::from_reply(command, reply).map(Arc::new);
+            }
+            return Ok(executed);
+        };
         let execution = redis.execute(at.local(), client, command);
         let changes = if execution.effects.is_empty() { Vec::new() } else { changes(redis, at, &execution) };
         let offset = redis.offset();
-        let redis::Execution { outcome, effects, deliveries } = execution;
+        let redis::Execution { outcome, effects, deliveries, unsupported } = execution;
+        self.unsupported = self.unsupported.take().or(unsupported);
         self.append_to_stream(at.node, effects);
         let response = match outcome {
             redis::Outcome::Reply(reply) => Response::Reply(reply),
@@ -220,8 +244,12 @@ impl Backend for Model {
         for effect in &effects {
             replica.apply(at.local(), effect);
         }
-        let execution =
-            redis::Execution { outcome: redis::Outcome::Reply(Reply::ok()), effects, deliveries: Vec::new() };
+        let execution = redis::Execution {
+            outcome: redis::Outcome::Reply(Reply::ok()),
+            effects,
+            deliveries: Vec::new(),
+            unsupported: None,
+        };
         Ok(changes(replica, at, &execution))
     }
 

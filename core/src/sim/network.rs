@@ -198,18 +198,15 @@ impl<B: Backend, S: Sink> World<B, S> {
             && self.partitions.iter().any(|partition| *partition == (from, to) || *partition == (to, from))
     }
 
-    /// Partitions two machines. Returns `false` if they were already partitioned.
-    pub(super) fn partition(&mut self, from: Machine, to: Machine) -> Result<bool, B::Error> {
-        if self.is_partitioned(from, to) {
-            return Ok(false);
-        }
+    /// Partitions two connected machines.
+    pub(super) fn partition(&mut self, from: Machine, to: Machine) -> Result<(), B::Error> {
         self.emit(|| EventKind::Fault(FaultEvent::Partitioned { from, to }));
         self.partitions.push((from, to));
         match (from, to) {
             (Machine::Client(client), peer) | (peer, Machine::Client(client)) => self.break_connection(client, peer)?,
             _ => {}
         }
-        Ok(true)
+        Ok(())
     }
 
     /// Heals a partition and lets replicas catch up.

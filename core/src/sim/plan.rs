@@ -54,6 +54,8 @@ pub struct Plan {
     pub redis_settings: redis::Settings,
     /// The Lua runtime. All runs of the plan share its memoized results.
     pub scripting: redis::Scripting,
+    /// Whether a command may depend on which scripts are cached. If not, a search can ignore the difference.
+    pub reads_script_cache: bool,
     /// Whether a restarted server keeps its data by default.
     pub data_kept: bool,
     /// How long a restarted server rejects clients (Redlock's delayed restart).
@@ -158,6 +160,7 @@ impl Plan {
             is_replicated: !replica_lags.is_empty(),
             redis_settings: redis::Settings { memory, ..redis::Settings::default() },
             scripting: redis::Scripting::default(),
+            reads_script_cache: reads_script_cache(scenario, spec),
             data_kept: scenario.servers.is_durable(Some(&topology)),
             delayed_restart: scenario.servers.delayed_restart,
             resource_observer,
@@ -364,6 +367,17 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
         }
     }
     Ok(())
+}
+
+/// Returns whether the lock or an injected command mentions EVALSHA or SCRIPT EXISTS.
+fn reads_script_cache(scenario: &Scenario, spec: &LockSpec) -> bool {
+    let reads = |text: &str| {
+        let text = text.to_ascii_uppercase().replace([' ', '\t', '"'], "");
+        text.contains("EVALSHA") || text.contains("SCRIPTEXISTS")
+    };
+    let mut faults = scenario.faults.iter().map(|fault| &fault.kind);
+    reads(&spec.source)
+        || faults.any(|kind| matches!(kind, FaultKind::Operator { command, .. } if reads(&command.to_string())))
 }
 
 /// Returns whether the lock's source mentions `command`.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Backend, Model, NotApplicable, Plan, Recorder, World, check_supported};
+use super::{Backend, Model, NotApplicable, Plan, Recorder, World};
 use crate::choices::{Choice, Choices};
 use crate::history::{ClientEvent, EndReason, EventKind, GrantEnd, GrantEvent, History, LockEvent};
 use crate::locks::LockSpec;
@@ -42,18 +42,10 @@ pub fn run(scenario: &Scenario, lock: &LockSpec, choices: Choices) -> Result<Run
 ///
 /// Returns [`NotApplicable`] if a client sends a command that the server model does not support.
 pub fn simulate(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<Run, NotApplicable> {
-    let execute = |plan: Arc<Plan>| {
-        let Ok(result) = execute(plan.clone(), Model::new(plan), choices.clone(), max_steps);
-        result
-    };
-    let (run, is_busy) = execute(plan.clone());
+    let (run, is_busy) = simulate_once(plan.clone(), choices.clone(), max_steps)?;
     let is_endless = run.end == EndReason::EventLimit && plan.until.is_none() && !is_busy;
-    let run = match is_endless.then(|| idle_cutoff(&run.history)).flatten() {
-        Some(until) => execute(Arc::new(Plan { until: Some(until), ..Plan::clone(&plan) })).0,
-        None => run,
-    };
-    check_supported(&run.history.events)?;
-    Ok(run)
+    let Some(until) = is_endless.then(|| idle_cutoff(&run.history)).flatten() else { return Ok(run) };
+    Ok(simulate_once(Arc::new(Plan { until: Some(until), ..Plan::clone(&plan) }), choices, max_steps)?.0)
 }
 
 /// Runs a plan on any backend for at most [`MAX_STEPS`] steps.
@@ -62,17 +54,24 @@ pub fn simulate(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<Run
 ///
 /// Propagates backend errors.
 pub fn run_with<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices) -> Result<Run, B::Error> {
-    Ok(execute(plan, backend, choices, MAX_STEPS)?.0)
+    let mut world = World::new(plan, backend, Recorder::default(), choices)?;
+    let end = world.run_to_end(MAX_STEPS)?;
+    Ok(into_run(world, end))
 }
 
 /// Returns the run and whether any client was still working at its end.
-fn execute<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices, max_steps: u64) -> Result<(Run, bool), B::Error> {
-    let header = plan.header.clone();
-    let mut world = World::new(plan, backend, Recorder::default(), choices)?;
-    let end = world.run_to_end(max_steps)?;
-    let recorded = world.choices().recorded().to_vec();
+pub(crate) fn simulate_once(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<(Run, bool), NotApplicable> {
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
+    let Ok(end) = world.run_to_end(max_steps);
+    world.check_supported()?;
     let is_busy = world.busy_until().next().is_some();
-    Ok((Run { history: History { header, events: world.into_sink().events }, choices: recorded, end }, is_busy))
+    Ok((into_run(world, end), is_busy))
+}
+
+fn into_run<B: Backend>(world: World<B, Recorder>, end: EndReason) -> Run {
+    let header = world.plan.header.clone();
+    let choices = world.choices().recorded().to_vec();
+    Run { history: History { header, events: world.into_sink().events }, choices, end }
 }
 
 /// Returns the time of the last significant event plus the idle limit, rounded up to a second, if the run got that far.

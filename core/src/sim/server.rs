@@ -383,7 +383,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     fn block(&mut self, node: NodeId, blocked: Blocked, timeout: Option<Span>) {
-        if let Some(timeout) = timeout {
+        /// About 9,000 years. A longer timeout never fires, because its deadline could overflow the clock.
+        const MAX_TIMEOUT: Span = Span(1 << 58);
+        if let Some(timeout) = timeout.filter(|timeout| *timeout <= MAX_TIMEOUT) {
             // Servers compare whole milliseconds and time out only once the timeout is exceeded.
             let state = self.node(node);
             let clock = state.clock;

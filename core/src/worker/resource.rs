@@ -191,10 +191,23 @@ fn operation(step: Step) -> Operation {
 fn redis_outcome(step: Step, reply: &Reply) -> Outcome {
     match (step, reply) {
         (_, Reply::Error(text)) => Outcome::Rejected { conflict: Arc::from(text.as_str()) },
-        (Step::Atomic, Reply::Nil) => Outcome::SoldOut,
+        // A write without a preceding read also runs the atomic script.
+        (Step::Atomic | Step::Write, Reply::Nil) => Outcome::SoldOut,
         _ => {
             let value = reply.text().unwrap_or_default();
             Outcome::Accepted(VersionedValue { base: 0, version: 0, value: Arc::from(value) })
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nil_means_sold_out_except_for_a_read() {
+        assert_eq!(redis_outcome(Step::Write, &Reply::Nil), Outcome::SoldOut);
+        assert_eq!(redis_outcome(Step::Atomic, &Reply::Nil), Outcome::SoldOut);
+        assert!(matches!(redis_outcome(Step::Read, &Reply::Nil), Outcome::Accepted(_)));
     }
 }

@@ -1,6 +1,7 @@
 //! Faults that have no effect must be reported, since the run does not show that the lock tolerates them.
 
 use locklab_core::check::{Report, check};
+use locklab_core::history::EventKind;
 use locklab_core::scenario::Scenario;
 
 use crate::support;
@@ -108,4 +109,28 @@ fn ineffective_fault_fails_the_run_unless_expected() {
         run_with_faults(effective, "unstruck = [1]").1,
         ["expected fault 1 to have no effect, but it was injected"]
     );
+}
+
+/// Returns the times, in milliseconds, at which a fault starts or ends.
+fn fault_times(faults: &str) -> Vec<u64> {
+    let events = support::run(&scenario(faults, ""), "token-lua").history.events;
+    events.iter().filter(|event| matches!(event.kind, EventKind::Fault(_))).map(|event| event.at.0 / 1_000).collect()
+}
+
+#[test]
+fn repeated_partition_does_not_heal_the_first() {
+    let times = fault_times(
+        r#"{ partition = "A", from = "redis", at = "1s", for = "1500ms" },
+           { partition = "A", from = "redis", at = "1200ms", for = "100ms" }"#,
+    );
+    assert!(times.contains(&2_500) && !times.contains(&1_300), "{times:?}");
+}
+
+#[test]
+fn slowdown_outlasts_the_one_that_it_replaces() {
+    let times = fault_times(
+        r#"{ slow = "redis", by = "1ms", at = "1s", for = "500ms" },
+           { slow = "redis", by = "2ms", at = "1200ms", for = "1s" }"#,
+    );
+    assert_eq!(times, [1_000, 1_200, 2_200]);
 }

@@ -21,3 +21,4 @@ mod scenario_file;
 mod scenario_fuzz;
 mod scenario_library;
 mod support;
+mod unsupported;

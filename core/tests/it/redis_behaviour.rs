@@ -1,5 +1,7 @@
 //! Stateful behavior of the Redis model: expiry, replication, restarts, blocking commands and records.
 
+use std::hash::{DefaultHasher, Hasher};
+
 use locklab_core::servers::redis::{
     Blocked, Change, DeleteCause, Delivery, Execution, Link, Outcome, Persisted, Redis, ScriptBudget, Scripting,
     Settings,
@@ -214,7 +216,7 @@ fn scripts_are_isolated_and_deterministic() {
     assert_eq!(eval("return ('x'):upper()"), "\"X\"");
     assert!(eval("return math.sin(1)").contains("math.sin is not modelled"));
     assert!(eval("return cjson.encode({})").contains("not modelled"));
-    assert!(eval("return tostring({})").contains("tostring of a table is not modelled"));
+    assert!(eval("return tostring({})").contains("tostring of a table or function is not modelled"));
     assert_eq!(eval("return tostring(1.5) .. tostring(nil) .. tostring('table: x')"), "\"1.5niltable: x\"");
 }
 
@@ -238,4 +240,26 @@ fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     assert!(eval("local t = {} while true do t[#t + 1] = string.rep('x', 10000) end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s..s..s..s..s..s..s end").contains("not enough memory"));
+}
+
+#[test]
+fn memoization_does_not_confuse_true_with_an_argument() {
+    let mut redis = Redis::default();
+    for value in ["1", "a", "7"] {
+        let execution = run(&mut redis, 0, A, &format!("EVAL return(ARGV[2]==ARGV[3]) 0 x {value} {value}"));
+        assert_eq!(execution.reply(), Some(&Reply::Integer(1)), "{value}");
+    }
+}
+
+#[test]
+fn settings_and_cached_scripts_are_hashed() {
+    let hash_after = |line| {
+        let (mut redis, mut hasher) = (Redis::default(), DefaultHasher::new());
+        run(&mut redis, 0, A, line);
+        redis.hash_state(at(0), &mut hasher);
+        redis.hash_script_cache(&mut hasher);
+        hasher.finish()
+    };
+    assert_ne!(hash_after("CONFIG SET maxmemory 0"), hash_after("CONFIG SET maxmemory 1"));
+    assert_ne!(hash_after("SCRIPT LOAD return(1)"), hash_after("SCRIPT LOAD return(2)"));
 }

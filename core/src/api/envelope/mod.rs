@@ -127,6 +127,9 @@ impl Job for EnvelopeJob {
         }
         let (_, mut search) = self.sweep.search_at(self.rows[task.row].against, task.value)?;
         let stopped = advance_until(&mut search, u64::MAX, &mut |step| checkpoint(Step { work: 0, ..step }));
+        if let Some(message) = search.summary().unsupported {
+            return Err(Error::new(message));
+        }
         Ok(PointOutput { task, answers: search.answers().map(|(_, answer)| answer).collect(), stopped })
     }
 

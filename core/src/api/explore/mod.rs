@@ -112,7 +112,7 @@ impl ExploreJob {
     /// Builds the report from the results of all shards. The job itself need not have run.
     ///
     /// # Errors
-    /// Fails if a part is missing or the shards disagree about the root search.
+    /// Fails if a part is missing, the shards disagree about the root search, or a command is not modelled.
     pub fn merge(&self, shards: &[&ExploreShard]) -> Result<ExploreReport, Error> {
         let root = &shards.first().ok_or_else(inconsistent_shards)?.root;
         let parts: BTreeMap<_, _> = shards.iter().flat_map(|shard| shard.parts.clone()).collect();
@@ -121,6 +121,9 @@ impl ExploreJob {
             return Err(inconsistent_shards());
         }
         let summary = root.clone().merge(&parts.into_values().collect::<Vec<_>>());
+        if let Some(message) = summary.unsupported {
+            return Err(Error::new(message));
+        }
         ExploreReport::new(self, summary, shards.iter().find_map(|shard| shard.stopped))
     }
 

@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, EventKind, GrantEvent, GrantId, Header};
+use crate::history::{ClientEvent, Event, EventKind, FaultEvent, GrantEvent, GrantId, Header};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId};
 
@@ -87,7 +87,8 @@ impl PropertyMonitor for Monitor {
             EventKind::Client { client, event: ClientEvent::Left { lock, .. } } => {
                 self.lapses.retain(|lapse| lapse.client != *client || lapse.lock != *lock);
             }
-            EventKind::Client { client, event: ClientEvent::Finished { .. } } => {
+            EventKind::Client { client, event: ClientEvent::Finished { .. } }
+            | EventKind::Fault(FaultEvent::Crashed { client }) => {
                 self.lapses.retain(|lapse| lapse.client != *client);
             }
             _ => {}

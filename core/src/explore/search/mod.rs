@@ -22,6 +22,7 @@ mod answer;
 mod bounds;
 mod fingerprint;
 mod frontier;
+mod options;
 mod replayer;
 mod state;
 mod summary;
@@ -30,6 +31,7 @@ mod visited;
 
 pub use answer::Answer;
 pub use bounds::Bound;
+pub use options::{FaultModel, Reductions};
 pub use summary::{PARTS, Summary};
 
 use std::collections::BTreeMap;
@@ -40,6 +42,7 @@ use crate::check::{Checker, Property};
 use crate::choices::{ChoiceKind, ChoicePoint, Choices};
 use crate::explore::sink::CheckerSink;
 use crate::history::{EndReason, Event, EventKind};
+use crate::i18n::Text;
 use crate::locks::LockSpec;
 use crate::scenario::Scenario;
 use crate::sim::{
@@ -68,29 +71,9 @@ pub struct Search {
     endless_cache: BTreeMap<u64, bool>,
     /// Whether a client acquired the lock in any run.
     lock_acquired: bool,
+    /// Set if a run sent a command that is not modelled, which ends the search.
+    unsupported: Option<Text>,
     properties: Vec<PropertyState>,
-}
-
-/// Whether to reduce the state space.
-///
-/// The reductions skip dominated states, reorderings of independent steps (partial-order reduction), states between
-/// forced steps, and fault end times in repeated rounds of a retry loop.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reductions {
-    /// Applies all reductions.
-    On,
-    /// Applies none. Several times slower, and used to test the reductions.
-    Off,
-}
-
-/// The faults that a search considers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(clippy::large_enum_variant, reason = "there is only one value per search")]
-pub enum FaultModel {
-    /// The search injects faults up to a budget, and chooses every duration that is not fixed.
-    Searched(FaultBudget, FaultDurations),
-    /// The scenario's faults occur at their scripted times.
-    Scripted,
 }
 
 /// The status of a search.
@@ -184,6 +167,7 @@ impl Search {
             expanded: 0,
             visited: Visited::new(),
             endless_cache: BTreeMap::new(),
+            unsupported: None,
             lock_acquired: false,
             properties: properties.iter().copied().map(PropertyState::new).collect(),
         };
@@ -237,6 +221,7 @@ impl Search {
             visited: self.visited.clone(),
             endless_cache: self.endless_cache.clone(),
             properties: self.properties.clone(),
+            unsupported: self.unsupported.clone(),
             ..*self
         }
     }
@@ -248,6 +233,7 @@ impl Search {
             states: self.states() as u64,
             frontier_len: self.frontier_len() as u64,
             reached: self.reached(),
+            unsupported: self.unsupported.clone(),
             lock_acquired: self.lock_acquired,
         }
     }
@@ -277,7 +263,7 @@ impl Search {
 
     /// Returns the current answers, in the order in which the properties were given.
     pub fn answers(&self) -> impl Iterator<Item = (Property, Answer)> + '_ {
-        let is_complete = self.frontier_len() == 0;
+        let is_complete = self.frontier_len() == 0 && self.unsupported.is_none();
         self.properties.iter().map(move |tracked| (tracked.property, tracked.answer(is_complete)))
     }
 
@@ -304,7 +290,7 @@ impl Search {
                 |counterexample: &Counterexample| min_cost.is_none_or(|min_cost| counterexample.cost <= min_cost);
             tracked.is_final |= tracked.counterexample.as_deref().is_some_and(is_final);
         }
-        if self.properties.iter().all(|tracked| tracked.is_final) {
+        if self.unsupported.is_some() || self.properties.iter().all(|tracked| tracked.is_final) {
             self.frontier.clear();
         }
     }
@@ -444,6 +430,10 @@ impl Search {
         let mut late_snapshot = None;
         let mut is_endless = None;
         loop {
+            if let Err(error) = world.check_supported() {
+                self.unsupported.get_or_insert(error.reason);
+                return;
+            }
             let cost = self.cost(world);
             if let StepStatus::Finished(_) = progress {
                 self.frontier.add(&suffix);

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::check::Property;
 use crate::explore::{Answer, Cost, Counterexample};
+use crate::i18n::Text;
 
 /// The number of parts of a split search. It is fixed so that results do not depend on the number of threads or
 /// machines.
@@ -22,6 +23,8 @@ pub struct Summary<C = Counterexample> {
     pub reached: Cost,
     /// Whether a client acquired the lock in any run.
     pub lock_acquired: bool,
+    /// The error message if the search ended at a command that is not modelled.
+    pub unsupported: Option<Text>,
 }
 
 impl<C: Clone + AsRef<Cost>> Summary<C> {
@@ -42,13 +45,14 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
             frontier_len: left.frontier_len.saturating_add(right.frontier_len),
             reached: left.reached.min(right.reached),
             lock_acquired: left.lock_acquired || right.lock_acquired,
+            unsupported: left.unsupported.or(right.unsupported),
         });
         merged.unwrap_or(self)
     }
 
     /// Converts each counterexample to another representation.
     pub fn map<D>(self, convert: impl Fn(C) -> D) -> Summary<D> {
-        let Summary { answers, states, frontier_len, reached, lock_acquired } = self;
+        let Summary { answers, states, frontier_len, reached, lock_acquired, unsupported } = self;
         let map_answer = |answer: Answer<C>| match answer {
             Answer::Violated(counterexample) => Answer::Violated(Box::new(convert(*counterexample))),
             Answer::Holds => Answer::Holds,
@@ -56,7 +60,7 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
             Answer::Unknown => Answer::Unknown,
         };
         let answers = answers.into_iter().map(|(property, answer)| (property, map_answer(answer))).collect();
-        Summary { answers, states, frontier_len, reached, lock_acquired }
+        Summary { answers, states, frontier_len, reached, lock_acquired, unsupported }
     }
 }
 

@@ -54,6 +54,7 @@ impl ProtocolState for ElectionState {
 
     fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
         let ElectionState { observed, term } = self;
+        observed.is_some().hash(hasher);
         if let Some(observed) = observed {
             observed.hash_state(now, hasher);
         }

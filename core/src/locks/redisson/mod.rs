@@ -94,7 +94,6 @@ impl Redisson {
 
     /// Hashes the state relative to `now`. See [`Client::hash_state`](super::Client::hash_state).
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        // The configuration is not hashed. Only its owner ID changes, and only on a restart.
         let Redisson {
             config,
             releases,
@@ -110,6 +109,8 @@ impl Redisson {
         state.hash_state(now.monotonic, outbox.requests_sent(), hasher);
         watchdog.hash_state(now.monotonic, outbox.requests_sent(), hasher);
         (holds, is_subscribed, notified, registered, lease_ms).hash(hasher);
+        // The owner ID changes on a restart. The rest of the configuration is constant.
+        config.identity.acquisitions.hash(hasher);
         if config.unlock_latch {
             releases.hash(hasher);
         }

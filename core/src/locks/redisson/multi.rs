@@ -163,9 +163,9 @@ impl MultiLock {
     /// Hashes the state relative to `now`. See [`Client::hash_state`](crate::locks::Client::hash_state).
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
         let MultiLock {
-            policy: _,   // Constant.
-            requests: _, // Only used to allocate request IDs.
-            pending: _,  // Covered only indirectly, by the driver's in-flight messages.
+            policy: _, // Constant.
+            requests,
+            pending,
             children,
             state,
             holds,
@@ -182,6 +182,9 @@ impl MultiLock {
             client.hash_state(now, hasher);
         }
         state.hash_state(now.monotonic, hasher);
+        let next_request = self.request_id(children.len(), *requests);
+        pending.len().hash(hasher);
+        pending.iter().for_each(|request| (next_request.0 - request.0).hash(hasher));
         holds.hash(hasher);
         outputs.hash(hasher);
     }

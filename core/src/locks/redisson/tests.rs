@@ -99,8 +99,7 @@ fn read_write_lock_selects_commands_by_mode() {
         (line(Mode::Shared, "write"), line(Mode::Exclusive, "write"), line(Mode::Exclusive, "plain"));
     for index in 0..4 {
         assert_eq!(writer[index], reader[index] + 1);
-        // The `check` section has no line for a plain lock, so it falls back to the writer's.
-        assert_eq!(plain[index], if index == 3 { writer[index] } else { writer[index] + 1 });
+        assert_eq!(plain[index], writer[index] + 1);
     }
 }
 
@@ -362,12 +361,7 @@ fn state_hash_is_independent_of_absolute_time() {
             harness.now = started_at;
             harness.acquire(None).replies(&replies).fingerprint()
         };
-        let (now, later) = match lock {
-            // The fair lock passes the absolute time to its script.
-            "redisson-fair" => (fingerprint_at(0), fingerprint_at(0)),
-            _ => (fingerprint_at(0), fingerprint_at(7_000_000)),
-        };
-        assert_eq!(now, later, "{lock}");
+        assert_eq!(fingerprint_at(0), fingerprint_at(7_000_000), "{lock}");
     }
 }
 
@@ -381,4 +375,12 @@ fn restarted_client_has_a_new_owner_id() {
         0s Acquiring
         0s to 0: EVAL 1 lock 30000 A-1:1
     "#]]);
+}
+
+#[test]
+fn state_hash_includes_the_owner_id() {
+    let mut harness = new_harness("redisson", &[]);
+    let before = harness.fingerprint();
+    harness.restart();
+    assert_ne!(harness.fingerprint(), before);
 }

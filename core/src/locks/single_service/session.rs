@@ -150,6 +150,7 @@ impl<Data: Clone + Debug + Eq + Hash> ProtocolState for Option<Session<Data>> {
     }
 
     fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        self.is_some().hash(hasher);
         if let Some(Session { id, confirmed_at, next_heartbeat, data }) = self {
             (
                 id,

@@ -211,9 +211,8 @@ impl Service for Consul {
     fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
         self.expire_sessions(now);
         let args = command.str_args().unwrap_or_default();
-        let outcome = self
-            .run(now, client, &args)
-            .unwrap_or_else(|| Outcome::Reply(Reply::Error(format!("400 invalid or unsupported command: {command}"))));
+        let outcome =
+            self.run(now, client, &args).unwrap_or_else(|| Outcome::Reply(super::unsupported::reply("400", command)));
         Execution { outcome, deliveries: self.complete_queries() }
     }
 
@@ -274,6 +273,7 @@ impl Service for Consul {
 
     fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Consul { keys, index, sessions, lock_delays, queries } = self;
+        (keys.len(), lock_delays.len(), queries.len()).hash(hasher);
         for (key, entry) in keys.iter() {
             // `create_index` only identifies the record to observers. No reply contains it.
             let Entry { value, session, lock_index, modify_index, create_index: _, created_by } = entry;

@@ -184,6 +184,7 @@ impl LockTable {
     pub fn hash_state(&self, hasher: &mut impl Hasher) {
         // Grant sequence numbers only identify records to observers. No reply depends on them.
         let LockTable { held, grant_count: _ } = self;
+        held.len().hash(hasher);
         for (target, HeldLock { holder, depth, transaction, client, sequence: _, queue }) in held {
             (target, holder, depth, transaction, client, queue).hash(hasher);
         }

@@ -23,9 +23,10 @@ impl Database {
             locks,
             rows_created: _,
         } = self;
-        // The name equals the map key, and a table's schema never changes.
-        for (name, Table { name: _, columns: _, primary: _, rows }) in tables.iter() {
-            (name, rows.len()).hash(hasher);
+        (tables.len(), sessions.len(), terminated.len()).hash(hasher);
+        // The name equals the map key.
+        for (name, Table { name: _, columns, primary, rows }) in tables.iter() {
+            (name, columns, primary, rows.len()).hash(hasher);
             // Row ids matter only when compared with a snapshot, which `hash_snapshot` covers.
             for (key, Row { committed, pending, created_by, created: _, row_id: _ }) in rows.iter() {
                 (key, created_by).hash(hasher);
@@ -70,7 +71,7 @@ impl Database {
 impl Session {
     fn hash_relative(&self, now: LocalTime, mode: ConnectionMode, hasher: &mut impl Hasher) {
         let Session { opened, peer, timeouts, transaction, waiting, orphaned, partitioned_at } = self;
-        (peer, timeouts, orphaned).hash(hasher);
+        (peer, timeouts, orphaned, transaction.is_some(), waiting.is_some()).hash(hasher);
         partitioned_at.map(|at| now.monotonic - at).hash(hasher);
         if let Some(Transaction { kind, began, touched, idle_since }) = transaction {
             (kind, now.wall - began, touched).hash(hasher);

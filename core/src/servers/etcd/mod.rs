@@ -135,7 +135,7 @@ impl Service for Etcd {
         let args = command.str_args().unwrap_or_default();
         let outcome = match Request::parse(&args) {
             Some(request) => self.run(now, client, request),
-            None => Outcome::Reply(Reply::Error(format!("InvalidArgument invalid or unsupported command: {command}"))),
+            None => Outcome::Reply(super::unsupported::reply("InvalidArgument", command)),
         };
         Execution { outcome, deliveries: self.notify_watchers() }
     }

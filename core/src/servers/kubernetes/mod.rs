@@ -53,7 +53,7 @@ impl Kubernetes {
     fn run(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Reply {
         let args = command.str_args().unwrap_or_default();
         let [verb, "lease" | "leases", name, ref fields @ ..] = args[..] else {
-            return Reply::Error(format!("BadRequest invalid or unsupported request: {command}"));
+            return super::unsupported::reply("BadRequest", command);
         };
         match (verb, fields) {
             ("get", []) => self.leases.get(name).map_or(Reply::Nil, Lease::to_reply),
@@ -63,7 +63,7 @@ impl Kubernetes {
                 Some(_) => Reply::ok(),
                 None => not_found(name),
             },
-            _ => Reply::Error(format!("BadRequest invalid or unsupported request: {command}")),
+            _ => super::unsupported::reply("BadRequest", command),
         }
     }
 
@@ -167,7 +167,7 @@ impl Service for Kubernetes {
 
     fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Kubernetes { leases, version } = self;
-        version.hash(hasher);
+        (version, leases.len()).hash(hasher);
         // `created` only identifies the record to observers. No reply contains it.
         for (name, Lease { fields, version, created: _, created_by, written }) in leases {
             (name, fields, version, created_by).hash(hasher);

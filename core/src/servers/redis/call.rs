@@ -2,6 +2,8 @@
 //!
 //! Commands modify the keyspace through [`Call`], so that every change is replicated and invalidates WATCH.
 
+use std::sync::Arc;
+
 use super::data::{Bytes, Entry, Value};
 use super::effect::{Change, DeleteCause, Effect};
 use super::error::CommandError;
@@ -9,6 +11,7 @@ use super::keyspace::Slot;
 use super::outcome::{Delivery, Execution, Outcome};
 use super::session::Caller;
 use super::{Redis, Role};
+use crate::servers::Unsupported;
 use crate::time::LocalTime;
 use crate::wire::{ClientId, Command, Reply};
 
@@ -38,6 +41,7 @@ pub(super) struct Call<'a> {
     pub(super) context: Context,
     pub(super) effects: Vec<Effect>,
     pub(super) deliveries: Vec<(ClientId, Delivery)>,
+    unsupported: Option<Arc<Unsupported>>,
 }
 
 impl<'a> Call<'a> {
@@ -50,7 +54,16 @@ impl<'a> Call<'a> {
             context: Context::Direct,
             effects: Vec::new(),
             deliveries: Vec::new(),
+            unsupported: None,
         }
+    }
+
+    /// Converts a command's error to a reply, and records the first command that is unsupported.
+    pub(super) fn reject(&mut self, args: Args<'_>, error: CommandError) -> Reply {
+        if error.is_unsupported {
+            self.unsupported.get_or_insert_with(|| Arc::new(Unsupported::new(args, &error.text)));
+        }
+        Reply::Error(error.text.into_owned())
     }
 
     /// Serves clients blocked on lists and returns the result of the call.
@@ -61,7 +74,7 @@ impl<'a> Call<'a> {
         if !self.redis.replicas.is_empty() {
             self.record_write_offset();
         }
-        Execution { outcome, effects: self.effects, deliveries: self.deliveries }
+        Execution { outcome, effects: self.effects, deliveries: self.deliveries, unsupported: self.unsupported }
     }
 
     /// Records the replication offset that the caller's next WAIT must wait for.

@@ -23,11 +23,11 @@ impl Call<'_> {
                 }
                 if args.first().is_some_and(|name| name.eq_ignore_ascii_case(b"EXEC")) {
                     self.end_transaction();
-                    let reason = error.0.strip_prefix("ERR ").unwrap_or(&error.0);
+                    let reason = error.text.strip_prefix("ERR ").unwrap_or(&error.text);
                     let text = format!("EXECABORT Transaction discarded because of: {reason}");
                     return Outcome::Reply(Reply::Error(text));
                 }
-                Outcome::Reply(error.into_reply())
+                Outcome::Reply(self.reject(args, error))
             }
             Ok(spec) if self.in_transaction() && is_queued(spec.verb) => {
                 let command: Command = args.iter().cloned().collect();
@@ -35,7 +35,7 @@ impl Call<'_> {
                 transaction.expect("the caller is in a transaction").queue.push(command);
                 Outcome::Reply(Reply::Status("QUEUED".into()))
             }
-            Ok(spec) => self.run(spec, args).unwrap_or_else(|error| Outcome::Reply(error.into_reply())),
+            Ok(spec) => self.run(spec, args).unwrap_or_else(|error| Outcome::Reply(self.reject(args, error))),
         }
     }
 
@@ -243,7 +243,10 @@ pub(super) fn look_up(args: Args<'_>) -> Result<&'static Spec, CommandError> {
             Err(SubcommandError::Unknown) => {
                 let subcommand = String::from_utf8_lossy(&args[1]);
                 let subcommand: String = subcommand.chars().take(128).collect();
-                return Err(format!("ERR unknown subcommand '{subcommand}'. Try {} HELP.", spec.name).into());
+                return Err(CommandError::unsupported(format!(
+                    "ERR unknown subcommand '{subcommand}'. Try {} HELP.",
+                    spec.name
+                )));
             }
             Err(SubcommandError::WrongArity(subcommand)) => {
                 return Err(CommandError::wrong_arity(&format!("{}|{subcommand}", spec.name.to_ascii_lowercase())));
@@ -269,7 +272,7 @@ fn unknown_command(args: Args<'_>) -> CommandError {
     }
     // RESP errors cannot contain line breaks.
     let text = format!("ERR unknown command '{name}', with args beginning with: {quoted}");
-    text.replace(['\r', '\n'], " ").into()
+    CommandError::unsupported(text.replace(['\r', '\n'], " "))
 }
 
 /// Returns whether the command is queued after MULTI rather than executed immediately.

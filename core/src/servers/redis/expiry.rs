@@ -27,7 +27,12 @@ impl Conditions {
                 b"XX" => &mut conditions.xx,
                 b"GT" => &mut conditions.gt,
                 b"LT" => &mut conditions.lt,
-                _ => return Err(format!("ERR Unsupported option {}", String::from_utf8_lossy(arg)).into()),
+                _ => {
+                    return Err(CommandError::unsupported(format!(
+                        "ERR Unsupported option {}",
+                        String::from_utf8_lossy(arg)
+                    )));
+                }
             };
             *condition = true;
         }

@@ -95,7 +95,7 @@ impl Call<'_> {
             return Err("ERR invalid cursor".into());
         }
         if args.len() > 3 {
-            return Err("ERR options of HSCAN are not modelled".into());
+            return Err(CommandError::unsupported("ERR options of HSCAN are not modelled"));
         }
         let all = self.hgetall(Verb::Hgetall, args)?;
         Ok(Reply::Array(vec![Reply::bulk("0"), all]))

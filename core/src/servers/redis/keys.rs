@@ -120,7 +120,7 @@ impl Call<'_> {
             b"FREQ" => Err("ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching \
                             between policies at runtime LRU and LFU data will take some time to adjust."
                 .into()),
-            _ => Err("ERR OBJECT HELP is not modelled".into()),
+            _ => Err(CommandError::unsupported("ERR OBJECT HELP is not modelled")),
         }
     }
 

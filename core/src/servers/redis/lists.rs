@@ -195,7 +195,7 @@ impl Call<'_> {
                 [b"RANK".as_slice(), b"COUNT", b"MAXLEN"].iter().any(|name| option.eq_ignore_ascii_case(name));
             let is_complete = args.len() % 2 == 1;
             return Err(if is_known && is_complete {
-                "ERR options of LPOS are not modelled".into()
+                CommandError::unsupported("ERR options of LPOS are not modelled")
             } else {
                 CommandError::SYNTAX
             });
@@ -317,5 +317,5 @@ fn blocking_timeout(arg: &[u8]) -> Result<Option<Span>, CommandError> {
     if millis > i64::MAX as f64 {
         return Err("ERR timeout is out of range".into());
     }
-    Ok((millis > 0.0).then(|| Span(millis as u64 * 1_000)))
+    Ok((millis > 0.0).then(|| Span((millis as u64).saturating_mul(1_000))))
 }

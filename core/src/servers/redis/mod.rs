@@ -157,7 +157,8 @@ impl Redis {
 
     /// Hashes the state for a search, with expiries relative to `now` and counters relative to their latest value.
     ///
-    /// Timestamps stored in values are not normalized.
+    /// Timestamps stored in values are not normalized. Of the script cache, only the size is included: see
+    /// [`Redis::hash_script_cache`].
     pub fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Redis {
             keys,
@@ -169,14 +170,14 @@ impl Redis {
             sessions,
             waiting,
             scripts,
-            settings: _,  // Assumed constant during a search.
+            settings,
             scripting: _, // A cache.
         } = self;
         for (key, Entry { value, expires_at, created_by, created }) in keys.iter() {
             (key, value, created_by, effect::micros_until(*expires_at, now), last_created - created).hash(hasher);
         }
         hasher.write_u8(0xff);
-        role.hash(hasher);
+        (role, settings, replicas.len(), write_offsets.len()).hash(hasher);
         for (replica, acknowledged) in replicas {
             (replica, offset.wrapping_sub(*acknowledged)).hash(hasher);
         }
@@ -185,9 +186,12 @@ impl Redis {
         }
         sessions.hash(hasher);
         waiting.hash(hasher);
-        // An approximation: only EVALSHA and SCRIPT EXISTS can distinguish caches of equal size, and no built-in lock
-        // uses either.
         scripts.len().hash(hasher);
+    }
+
+    /// Hashes the digests of the cached scripts, which only EVALSHA and SCRIPT EXISTS can observe.
+    pub fn hash_script_cache<H: Hasher>(&self, hasher: &mut H) {
+        self.scripts.iter().for_each(|(digest, _)| digest.hash(hasher));
     }
 }
 
@@ -214,8 +218,8 @@ impl Hash for Redis {
         write_offsets.hash(state);
         sessions.hash(state);
         waiting.hash(state);
-        // Script sources are too expensive to hash.
         scripts.len().hash(state);
+        self.hash_script_cache(state);
         settings.hash(state);
     }
 }

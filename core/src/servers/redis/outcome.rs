@@ -1,7 +1,10 @@
 //! The results of executing a command.
 
+use std::sync::Arc;
+
 use super::data::Bytes;
 use super::effect::Effect;
+use crate::servers::Unsupported;
 use crate::time::Span;
 use crate::wire::{ClientId, Reply};
 
@@ -14,6 +17,8 @@ pub struct Execution {
     pub effects: Vec<Effect>,
     /// The resulting messages for other clients, in order.
     pub deliveries: Vec<(ClientId, Delivery)>,
+    /// The first command that the model could not execute, even if a script caught the error.
+    pub unsupported: Option<Arc<Unsupported>>,
 }
 
 impl Execution {

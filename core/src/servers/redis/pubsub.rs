@@ -107,7 +107,7 @@ impl Call<'_> {
                 patterns.dedup();
                 Ok(Reply::Integer(patterns.len() as i64))
             }
-            _ => Err("ERR PUBSUB HELP is not modelled".into()),
+            _ => Err(CommandError::unsupported("ERR PUBSUB HELP is not modelled")),
         }
     }
 }

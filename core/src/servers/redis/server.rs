@@ -90,7 +90,7 @@ impl Call<'_> {
                 Ok(Reply::ok())
             }
             b"NO-EVICT" => Err(CommandError::SYNTAX),
-            _ => Err("ERR this CLIENT subcommand is not modelled".into()),
+            _ => Err(CommandError::unsupported("ERR this CLIENT subcommand is not modelled")),
         }
     }
 
@@ -113,7 +113,7 @@ impl Call<'_> {
                 Ok(Reply::ok())
             }
             b"RESETSTAT" => Ok(Reply::ok()),
-            _ => Err("ERR CONFIG HELP is not modelled".into()),
+            _ => Err(CommandError::unsupported("ERR CONFIG HELP is not modelled")),
         }
     }
 
@@ -159,7 +159,11 @@ impl Call<'_> {
                 };
             }
             "requirepass" => settings.password = (!value.is_empty()).then(|| Bytes::from(value)),
-            _ => return Err(format!("ERR Unknown option or number of arguments for CONFIG SET - '{name}'").into()),
+            _ => {
+                return Err(CommandError::unsupported(format!(
+                    "ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
+                )));
+            }
         }
         Ok(())
     }
@@ -170,15 +174,17 @@ impl Call<'_> {
             return Ok(Reply::ok());
         }
         let subcommand = args[1].to_string_lossy();
-        Err(format!("ERR unknown subcommand or wrong number of arguments for '{subcommand}'. Try DEBUG HELP.").into())
+        Err(CommandError::unsupported(format!(
+            "ERR unknown subcommand or wrong number of arguments for '{subcommand}'. Try DEBUG HELP."
+        )))
     }
 
     pub(super) fn hello(&mut self, args: Args<'_>) -> CommandResult {
         match args.get(1).map(|arg| number::parse_integer(arg)) {
             None | Some(Some(2)) if args.len() <= 2 => {}
             Some(None) => return Err("ERR Protocol version is not an integer or out of range".into()),
-            Some(Some(2)) | None => return Err("ERR options of HELLO are not modelled".into()),
-            Some(Some(_)) => return Err("NOPROTO unsupported protocol version".into()),
+            Some(Some(2)) | None => return Err(CommandError::unsupported("ERR options of HELLO are not modelled")),
+            Some(Some(_)) => return Err(CommandError::unsupported("NOPROTO unsupported protocol version")),
         }
         if self.redis.settings.password.is_some() && !self.session().is_some_and(|session| session.is_authenticated) {
             return Err("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> \

@@ -229,7 +229,7 @@ impl Call<'_> {
                 }
                 b"REV" if verb == Verb::Zrange => reversed = true,
                 b"BYSCORE" if verb == Verb::Zrange => by_score = true,
-                b"BYLEX" if verb == Verb::Zrange => return Err("ERR BYLEX is not modelled".into()),
+                b"BYLEX" if verb == Verb::Zrange => return Err(CommandError::unsupported("ERR BYLEX is not modelled")),
                 _ => return Err(CommandError::SYNTAX),
             }
         }

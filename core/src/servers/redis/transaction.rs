@@ -66,7 +66,7 @@ impl Call<'_> {
                 // Redis sends any further confirmations after the EXEC reply.
                 Ok(Outcome::Subscribed(confirmations)) => confirmations.into_iter().next().unwrap_or(Reply::Nil),
                 Ok(Outcome::Blocked(_)) => unreachable!("nothing blocks in a transaction"),
-                Err(error) => error.into_reply(),
+                Err(error) => self.reject(command.args(), error),
             });
         }
         self.context = Context::Direct;

@@ -174,7 +174,7 @@ fn number_reply(number: u64) -> Reply {
 }
 
 fn bad_arguments(command: &Command) -> Reply {
-    Reply::Error(format!("BADARGUMENTS invalid or unsupported command: {command}"))
+    super::unsupported::reply("BADARGUMENTS", command)
 }
 
 impl Service for ZooKeeper {
@@ -226,7 +226,7 @@ impl Service for ZooKeeper {
 
     fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let ZooKeeper { znodes, sequence_numbers, zxid, sessions, watches } = self;
-        zxid.hash(hasher);
+        (zxid, znodes.len()).hash(hasher);
         for (path, Znode { data, czxid, owner, created_by }) in znodes.iter() {
             (path, data, czxid, owner, created_by).hash(hasher);
         }

@@ -20,7 +20,7 @@ use crate::history::{ClientEvent, Event, EventKind, GrantEvent, LockEvent};
 use crate::sim::sink::{Recorder, Sink};
 use crate::sim::state::{ClientItem, Pending, Recovery};
 use crate::sim::world::{Progress, World};
-use crate::sim::{Backend, Model, NodeContext, NotApplicable, Plan, check_supported};
+use crate::sim::{Backend, Model, NodeContext, NotApplicable, Plan};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
 
@@ -83,8 +83,8 @@ impl TimingProfile {
             waits.extend(new.map(|(client, at)| (*client, at.since(world.now))).filter(|(_, wait)| *wait > Span::ZERO));
             previous = timers;
         }
+        world.check_supported()?;
         let events = world.into_sink().events;
-        check_supported(&events)?;
         let margins = margins(&events).filter(|margin| *margin > Span::ZERO);
         let (waits, more_waits) = first_distinct(waits.into_iter());
         let (margins, more_margins) = first_distinct(margins);

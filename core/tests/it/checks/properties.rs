@@ -194,6 +194,14 @@ fn resumed_lease_violates_continuity() {
 }
 
 #[test]
+fn lease_acquired_after_a_crash_does_not_violate_continuity() {
+    let mut run = HistoryBuilder::new();
+    run.at(0).acquires(A, Some(10_001)).at(10_001).expires(1).at(11_000).crashes(A);
+    run.at(12_000).fault(FaultEvent::Restarted { client: A }).acquires(A, Some(22_001)).at(13_000).releases(A, 2);
+    assert_verdict(&run.finish(), Property::Continuity, Verdict::Holds);
+}
+
+#[test]
 fn immediately_replaced_lease_is_continuous() {
     let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(10_001)).at(5_000).grant_ends(1, GrantEnd::Removed, Some(A)).granted(A, Some(15_001));

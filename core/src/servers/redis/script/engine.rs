@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use omnilua::{Function, Lua, LuaVersion, SandboxConfig, Table, TripReason, Value, Variadic};
 
 use super::convert::{lua_to_arg, lua_to_reply, reply_to_lua, string_array};
-use super::libraries;
+use super::libraries::{self, MissingFeature};
 use crate::wire::{Bytes, Reply};
 
 /// The resource limits for one script call.
@@ -55,6 +55,8 @@ pub(super) enum ScriptResult {
     },
     /// The script failed to compile, with this message.
     CompileError(String),
+    /// The script used a Lua feature that the model lacks, whether or not it caught the error.
+    Unsupported(String),
 }
 
 /// The error that Redis returns after SCRIPT KILL.
@@ -116,8 +118,9 @@ fn run_in(
     let prelude = lua.load(prelude()).set_name("=prelude").into_function().map_err(without_reason)?;
     let sandbox = lua.install_sandbox(limits).map_err(without_reason)?;
     let host = RefCell::new(host);
+    let missing_feature = MissingFeature::default();
     let outcome = lua.scope(|scope| {
-        let prelude_args = libraries::prelude_args(lua)?;
+        let prelude_args = libraries::prelude_args(lua, &missing_feature)?;
         let redis = libraries::redis(lua)?;
         redis.set(
             "call",
@@ -137,6 +140,9 @@ fn run_in(
         let results: Variadic<Value> = prelude.call(prelude_args)?;
         parse_result(results.into_vec())
     });
+    if let Some(message) = missing_feature.message() {
+        return Ok(ScriptResult::Unsupported(message));
+    }
     outcome.map_err(|error| (error, sandbox.tripped()))
 }
 

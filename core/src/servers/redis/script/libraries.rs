@@ -1,8 +1,9 @@
 //! The Lua libraries that Redis provides, and deterministic replacements for parts of `math`.
 
-use std::cell::Cell;
+use std::cell::{Cell, OnceCell};
+use std::rc::Rc;
 
-use omnilua::{Lua, LuaError, Table, Value, Variadic};
+use omnilua::{Function, Lua, LuaError, Table, Value, Variadic};
 
 use super::convert::single_field;
 use crate::wire::script_digest;
@@ -14,25 +15,40 @@ const TRANSCENDENTAL: &[&str] =
 /// Libraries that no built-in lock needs. Accessing one raises a "not modelled" error.
 const NOT_MODELLED: &[&str] = &["bit", "cjson", "cmsgpack", "coroutine", "struct"];
 
+/// Records the first use of a feature that the model lacks, so that `pcall` cannot hide it.
+#[derive(Default)]
+pub(super) struct MissingFeature(Rc<OnceCell<String>>);
+
+impl MissingFeature {
+    pub(super) fn message(&self) -> Option<String> {
+        self.0.get().cloned()
+    }
+
+    /// Creates a function that records `message` and raises it as an error.
+    fn stub(&self, lua: &Lua, message: String) -> omnilua::Result<Function> {
+        let first = self.0.clone();
+        lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> {
+            first.get_or_init(|| message.clone());
+            Err(LuaError::runtime(format_args!("{message}")).into())
+        })
+    }
+}
+
 /// Builds the prelude's argument, with the `libraries` to add and the `math` overrides.
-pub(super) fn prelude_args(lua: &Lua) -> omnilua::Result<Table> {
+pub(super) fn prelude_args(lua: &Lua, missing_feature: &MissingFeature) -> omnilua::Result<Table> {
     let libraries = lua.create_table()?;
     for name in NOT_MODELLED {
         let missing = lua.create_table()?;
         let metatable = lua.create_table()?;
-        let unsupported = lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> {
-            Err(LuaError::runtime(format_args!("the library '{name}' is not modelled")).into())
-        })?;
+        let unsupported = missing_feature.stub(lua, format!("the library '{name}' is not modelled"))?;
         metatable.set("__index", unsupported)?;
         missing.set_metatable(Some(&metatable))?;
         libraries.set(*name, missing)?;
     }
     let math = lua.create_table()?;
     for name in TRANSCENDENTAL {
-        let unsupported = lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> {
-            Err(LuaError::runtime(format_args!("math.{name} is not modelled: its result differs between platforms"))
-                .into())
-        })?;
+        let unsupported =
+            missing_feature.stub(lua, format!("math.{name} is not modelled: its result differs between platforms"))?;
         math.set(*name, unsupported)?;
     }
     add_random(lua, &math)?;
@@ -40,6 +56,8 @@ pub(super) fn prelude_args(lua: &Lua) -> omnilua::Result<Table> {
     args.set("libraries", libraries)?;
     args.set("math", math)?;
     args.set("nan", f64::NAN)?;
+    let message = "tostring of a table or function is not modelled: its address differs from run to run";
+    args.set("reject_address", missing_feature.stub(lua, message.into())?)?;
     Ok(args)
 }
 
@@ -107,7 +125,7 @@ fn add_random(lua: &Lua, math: &Table) -> omnilua::Result<()> {
     const DEFAULT_SEED: u64 = 0x1234_abcd_330e;
     const SEED_LOW_BITS: u64 = 0x330e;
     const RAND_MAX: u64 = i32::MAX as u64;
-    let state = std::rc::Rc::new(Cell::new(DEFAULT_SEED));
+    let state = Rc::new(Cell::new(DEFAULT_SEED));
     let next = state.clone();
     let random = move |_: &Lua, bounds: Variadic<f64>| {
         next.set(next.get().wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & 0xffff_ffff_ffff);

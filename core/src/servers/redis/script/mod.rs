@@ -164,6 +164,7 @@ impl Call<'_> {
                 let location = line.map_or(String::new(), |line| format!(" script: {digest}, on @user_script:{line}."));
                 Reply::Error(error + &location)
             }
+            ScriptResult::Unsupported(message) => return Err(CommandError::unsupported(format!("ERR {message}"))),
             ScriptResult::CompileError(message) => return Err(compile_error(&message)),
         };
         if source.is_none() && !self.redis.scripts.contains_key(&digest) {
@@ -212,7 +213,7 @@ impl Call<'_> {
                 _ => Err("ERR SCRIPT FLUSH only support SYNC|ASYNC option".into()),
             },
             b"KILL" => Err("NOTBUSY No scripts in execution right now.".into()),
-            _ => Err("ERR SCRIPT HELP is not modelled".into()),
+            _ => Err(CommandError::unsupported("ERR SCRIPT HELP is not modelled")),
         }
     }
 }

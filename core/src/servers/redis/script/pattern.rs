@@ -166,11 +166,19 @@ pub(super) fn literals(source: &[u8]) -> Option<Vec<Bytes>> {
                 _ => return None,
             },
             Token::Punct("[") if !matches!(previous, Some(Token::Name("KEYS" | "ARGV"))) => return None,
+            // A computed index depends on the value of a number, not only on equality.
+            Token::Punct("[") if !matches!(tokens[index + 1..], [Token::Literal(_), Token::Punct("]"), ..]) => {
+                return None;
+            }
             Token::Punct(".") if previous != Some(&Token::Name("redis")) => return None,
             // Calls through a local variable are not analyzed.
             Token::Punct("(") if matches!(previous, Some(Token::Name(name)) if locals.contains(name)) => return None,
             Token::Punct(_) => {}
         }
+    }
+    // Redis converts a returned `true` to 1, so every script can produce this constant.
+    if !tokens.contains(&Token::Literal("1")) {
+        literals.push("1".into());
     }
     Some(literals)
 }
@@ -252,6 +260,7 @@ mod tests {
             "return redis.call('HGETALL', KEYS[1])[1]",
             "local f = redis.call return f('GET', KEYS[1])",
             "for i = 1, 3 do redis.call('INCR', KEYS[1]) end",
+            "return ARGV[redis.call('INCR', KEYS[1])]",
             "return #ARGV",
             "return string.sub(ARGV[1], 1)",
             "return unknown",

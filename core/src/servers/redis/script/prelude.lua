@@ -74,7 +74,7 @@ globals._G = environment
 globals.tostring = function(...)
   local text, kind = tostring(...), type((...))
   if (kind == "table" or kind == "function" or kind == "thread") and match(text, "^" .. kind .. ": ") then
-    error("tostring of a " .. kind .. " is not modelled: its address differs from run to run", 2)
+    host.reject_address()
   end
   return text
 end

@@ -114,11 +114,11 @@ impl Call<'_> {
     /// Runs one command of a script.
     fn run_from_script(&mut self, args: Args<'_>, state: &mut ScriptState) -> Reply {
         match self.validate_script_command(args, state) {
-            Err(error) => error.into_reply(),
+            Err(error) => self.reject(args, error),
             Ok(spec) => match self.run(spec, args) {
                 Ok(Outcome::Reply(reply)) => reply,
                 Ok(_) => unreachable!("blocking and subscription commands are flagged noscript"),
-                Err(error) => error.into_reply(),
+                Err(error) => self.reject(args, error),
             },
         }
     }
@@ -129,7 +129,7 @@ impl Call<'_> {
             return Err(KILLED.into());
         }
         let spec = look_up(args).map_err(|_| {
-            CommandError::from(match is_known_command(args) {
+            CommandError::unsupported(match is_known_command(args) {
                 true => "ERR Wrong number of args calling Redis command from script",
                 false => "ERR Unknown Redis command called from script",
             })

@@ -1,0 +1,40 @@
+//! Commands that a model cannot execute.
+
+use crate::wire::{Bytes, Command, Reply};
+
+/// A command that a model does not understand. A real server might, so the model's error reply proves nothing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unsupported {
+    /// The command and its arguments, or only the name for a script.
+    pub command: String,
+    /// The model's error reply.
+    pub error: String,
+}
+
+/// Follows the error code in the replies built by [`reply`].
+const MESSAGE: &str = "invalid or unsupported command";
+
+impl Unsupported {
+    pub(super) fn new(args: &[Bytes], error: &str) -> Unsupported {
+        let mut words: Vec<_> = args.iter().map(|arg| String::from_utf8_lossy(arg)).collect();
+        if words.first().is_some_and(|name| name.to_ascii_uppercase().starts_with("EVAL")) {
+            words.truncate(1);
+        }
+        Unsupported { command: words.join(" "), error: error.trim_end().to_owned() }
+    }
+
+    /// Classifies the reply of a [`Service`](super::Service). This would not work for Redis, where a script can catch
+    /// or forge an error.
+    pub(crate) fn from_reply(command: &Command, reply: &Reply) -> Option<Unsupported> {
+        let Reply::Error(error) = reply else { return None };
+        let (code, message) = error.split_once(' ')?;
+        // The SQLSTATEs are feature_not_supported, syntax_error and undefined_function.
+        let is_unsupported = matches!(code, "0A000" | "42601" | "42883") || message.starts_with(MESSAGE);
+        is_unsupported.then(|| Unsupported::new(command.args(), error))
+    }
+}
+
+/// Builds the reply to a command that a service cannot parse. `code` is the service's error code for a bad request.
+pub(super) fn reply(code: &str, command: &Command) -> Reply {
+    Reply::Error(format!("{code} {MESSAGE}: {command}"))
+}
