@@ -65,8 +65,8 @@ fn every_server_reports_a_mistyped_injected_command() {
 fn script_errors_and_huge_timeouts_are_supported() {
     for lock in [
         lock_with_script("return redis.error_reply('this is not modelled')"),
-        lock_with_release("BLPOP queue 1e15"),
-        lock_with_release("WAIT 1 9223372036854775807"),
+        lock_with_release("DEL {key}\n    BLPOP queue 1e15"),
+        lock_with_release("DEL {key}\n    WAIT 1 9223372036854775807"),
     ] {
         sim::run(&scenario("token-lua", ""), &lock, Choices::scripted()).expect("the command is modelled");
     }
