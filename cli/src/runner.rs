@@ -64,7 +64,7 @@ impl RunMode {
             source: loaded.text(),
             scenario: &loaded.scenario,
             lock,
-            order_is_chosen: plan.order_is_chosen,
+            reorders_events: plan.reorders_events,
         };
         match live::run(request, options, choices.choices()) {
             Ok(run) => Ok(prepared.finish(run.history, timing)),

@@ -13,13 +13,13 @@ const MIN_COMPARED_RUNS: usize = 228;
 fn events(arguments: &[&str]) -> Vec<String> {
     let output = locklab(&[arguments, &["--format", "history"]].concat());
     assert!(output.code.is_some_and(|code| code < 2), "{arguments:?}: {}", output.stderr);
-    output.stdout.lines().skip(1).map(strip_sequence_numbers).collect()
+    output.stdout.lines().skip(1).map(strip_generations).collect()
 }
 
-/// Strips creation sequence numbers. The observer cannot count keys that exist only during one command, such as a list
+/// Strips key generation numbers. The observer cannot count keys that exist only during one command, such as a list
 /// whose only element goes to a blocked client.
-fn strip_sequence_numbers(line: &str) -> String {
-    let parts = line.split("\"created\":").enumerate();
+fn strip_generations(line: &str) -> String {
+    let parts = line.split("\"generation\":").enumerate();
     parts
         .map(
             |(index, part)| {

@@ -39,17 +39,17 @@ impl CounterexampleReport {
 ///
 /// Shard files store this form, so the scenario parser validates their faults when they are merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Witness {
+pub(super) struct StoredCounterexample {
     cost: Cost,
     /// The first override sets the faults.
     pub overrides: Vec<Override>,
     pub choices: ChoiceSpec,
 }
 
-impl Witness {
-    pub fn new(counterexample: &Counterexample, plan: &Plan, scenario: &Scenario) -> Witness {
+impl StoredCounterexample {
+    pub fn new(counterexample: &Counterexample, plan: &Plan, scenario: &Scenario) -> StoredCounterexample {
         let settings = counterexample.overrides(plan, scenario);
-        Witness {
+        StoredCounterexample {
             cost: counterexample.cost,
             overrides: settings.into_iter().map(|(key, value)| Override { key, value }).collect(),
             choices: recorded_choices(counterexample.choices.clone()),
@@ -74,7 +74,7 @@ impl Witness {
     }
 }
 
-impl AsRef<Cost> for Witness {
+impl AsRef<Cost> for StoredCounterexample {
     fn as_ref(&self) -> &Cost {
         &self.cost
     }
@@ -84,4 +84,3 @@ impl AsRef<Cost> for Witness {
 pub(super) fn recorded_choices(choices: Vec<Choice>) -> ChoiceSpec {
     if choices.is_empty() { ChoiceSpec::Defaults } else { ChoiceSpec::Recorded(choices) }
 }
-//@ Witness StoredCounterexample

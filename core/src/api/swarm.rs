@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::counterexample::Witness;
+use super::counterexample::StoredCounterexample;
 use super::explore::ExploreRequest;
 use super::job::take_runs;
 use super::shrink::ShrinkRequest;
@@ -72,7 +72,7 @@ impl SwarmJob {
                 continue;
             };
             let property = Some(self.unviolated.remove(index));
-            let witness = Witness::new(&counterexample, self.swarm.plan(), &self.loaded.scenario);
+            let witness = StoredCounterexample::new(&counterexample, self.swarm.plan(), &self.loaded.scenario);
             let mut spec = RunSpec { choices: Some(witness.choices), ..self.spec.clone() };
             spec.overrides.extend(witness.overrides);
             self.report.counterexamples.push((run, ShrinkRequest { spec, property }));

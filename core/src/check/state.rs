@@ -203,10 +203,11 @@ impl RunState {
             client
                 .past_holds
                 .last()
-                .map(|(_, lock, grant)| (*lock, grant.map(|grant| self.age(*lock, grant))))
+                .map(|(_, lock, grant)| (*lock, grant.map(|grant| self.grant_age(*lock, grant))))
                 .hash(hasher);
             for section in &client.sections {
-                (section.lock, section.mode, section.grant.map(|grant| self.age(section.lock, grant))).hash(hasher);
+                (section.lock, section.mode, section.grant.map(|grant| self.grant_age(section.lock, grant)))
+                    .hash(hasher);
             }
         }
         for (id, lock) in self.iter_locks() {
@@ -226,7 +227,7 @@ impl RunState {
     }
 
     /// Returns the number of grants of `lock` that are newer than `grant`.
-    pub fn age(&self, lock: LockId, grant: GrantId) -> u32 {
+    pub fn grant_age(&self, lock: LockId, grant: GrantId) -> u32 {
         self.lock(lock).map_or(0, |state| state.newest.0.saturating_sub(grant.0))
     }
 
@@ -337,4 +338,3 @@ impl ClientState {
         self.past_holds.drain(..surplus);
     }
 }
-//@ RunState.age grant_age

@@ -53,7 +53,7 @@ impl Overhead {
     }
 
     /// Returns the number of round trips to acquire a free lock, in hundredths.
-    pub fn round_trips(&self) -> u64 {
+    pub fn round_trips_in_hundredths(&self) -> u64 {
         self.acquire.0 * 100 / ROUND_TRIP.0
     }
 }
@@ -73,4 +73,3 @@ fn first_event(history: &History, target: ClientId, predicate: fn(&ClientEvent) 
         |kind: &EventKind| matches!(kind, EventKind::Client { client, event } if *client == target && predicate(event));
     history.events.iter().find(|event| is_match(&event.kind)).map(|event| event.at)
 }
-//@ Overhead.round_trips round_trips_in_hundredths

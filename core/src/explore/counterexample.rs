@@ -121,7 +121,7 @@ fn replay_into<S: Sink>(
 ) -> (S, EndReason) {
     // A run with a time limit gets more steps, because polling through a long lease can take very many.
     let max_steps = if until.is_some() { MAX_STEPS } else { TERMINATION_STEPS };
-    let plan = Arc::new(Plan { faults: faults.to_vec(), until, order_is_chosen: true, ..plan.clone() });
+    let plan = Arc::new(Plan { faults: faults.to_vec(), until, reorders_events: true, ..plan.clone() });
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, Choices::replayed(choices.to_vec()));
     let Ok(end) = world.run_to_end(max_steps);
     (world.into_sink(), end)

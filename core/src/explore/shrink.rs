@@ -140,11 +140,11 @@ impl Shrinker {
     /// Simulates a candidate, or returns `None` if it is invalid.
     fn simulate(&self, case: &Case) -> Option<Trial> {
         let scenario = Scenario::parse_for(&self.name, &case.text, &[&*self.lock.name]).ok()?;
-        let (choices, order_is_chosen) = match &case.choices {
+        let (choices, reorders_events) = match &case.choices {
             CaseChoices::Seed(seed) => (Choices::seeded(*seed), false),
             CaseChoices::Recorded(recorded) => (Choices::replayed(recorded.clone()), true),
         };
-        let plan = Arc::new(Plan { order_is_chosen, ..Plan::new(&scenario, &self.lock).ok()? });
+        let plan = Arc::new(Plan { reorders_events, ..Plan::new(&scenario, &self.lock).ok()? });
         let sink = CheckerSink::new(Checker::new(&plan.header, [self.property]));
         let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, choices);
         let Ok(end) = world.run_to_end(MAX_STEPS);

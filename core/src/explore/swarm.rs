@@ -35,7 +35,7 @@ impl Swarm {
     /// Fails if the lock or the faults are incompatible with the scenario.
     pub fn new(scenario: &Scenario, lock: &LockSpec, budget: FaultBudget, seed: u64) -> Result<Swarm, NotApplicable> {
         let scenario = Scenario { faults: Vec::new(), until: None, ..scenario.clone() };
-        let plan = Plan { order_is_chosen: true, ..Plan::new(&scenario, lock)? };
+        let plan = Plan { reorders_events: true, ..Plan::new(&scenario, lock)? };
         let profile = TimingProfile::measure(&Arc::new(plan.clone()))?;
         plan.check_budget(budget)?;
         Ok(Swarm { plan, budget, profile, seed })

@@ -74,7 +74,7 @@ pub struct Plan {
     pub until: Option<Time>,
     /// Whether the order of simultaneous events is a choice point. Otherwise faults come first, then servers, then
     /// clients in scenario order.
-    pub order_is_chosen: bool,
+    pub reorders_events: bool,
 }
 
 /// The configuration of one client.
@@ -169,7 +169,7 @@ impl Plan {
             network: scenario.network.clone(),
             faults: scenario.faults.clone(),
             until: scenario.until,
-            order_is_chosen: false,
+            reorders_events: false,
             params,
             topology,
         })
@@ -520,4 +520,3 @@ fn worker(spec: &LockSpec, params: &[Params], plan: Arc<worker::Plan>, incarnati
     let locks = locks.collect();
     Worker::new(plan, locks, holds)
 }
-//@ order_is_chosen reorders_events

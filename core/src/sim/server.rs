@@ -230,7 +230,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 .enumerate()
                 .map(|(index, state)| {
                     let node = NodeId(index as u8);
-                    NodeRecords { node, master: node == self.authority, records: &state.records }
+                    NodeRecords { node, serves_clients: node == self.authority, records: &state.records }
                 })
                 .collect();
             let rule = &self.plan.holder_rules[lock];

@@ -211,7 +211,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Removes the next event from the queue. The order of simultaneous events may be a choice point.
     pub(super) fn pop(&mut self) -> Pending {
-        let popped = if self.plan.order_is_chosen {
+        let popped = if self.plan.reorders_events {
             let count = self.queue.simultaneous_ranks();
             let index = match self.next_is_local_fault() {
                 true => self.choices.skip(count),

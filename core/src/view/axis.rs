@@ -15,7 +15,7 @@ use crate::time::Time;
 pub enum AxisMode {
     /// Expands bursts and compresses gaps.
     #[default]
-    Readable,
+    Adaptive,
     /// Proportional to time.
     Linear,
 }
@@ -43,7 +43,7 @@ impl Axis {
     /// Creates an axis that is `width` pixels wide (at least 1).
     pub fn new(scene: &Scene, mode: AxisMode, width: u32) -> Axis {
         match mode {
-            AxisMode::Readable => Axis::readable(scene, width),
+            AxisMode::Adaptive => Axis::readable(scene, width),
             AxisMode::Linear => Axis::linear(scene, scene.end, width),
         }
     }
@@ -112,7 +112,7 @@ impl Axis {
         let knot = self.knots[next - 1];
         match self.knots.get(next) {
             Some(_) if knot.event == point.event && self.knots.len() > 2 => self.scaled_x(knot),
-            Some(following) => self.interpolate(point.at, knot, *following),
+            Some(following) => self.interpolate(point.time, knot, *following),
             None => self.scaled_x(knot),
         }
     }
@@ -120,7 +120,7 @@ impl Axis {
     /// Returns the position of an event, or the right edge if the index is out of range.
     pub fn x_of_event(&self, event: u32) -> i64 {
         match self.times.get(event as usize) {
-            Some(at) => self.x(Point { at: *at, event }),
+            Some(at) => self.x(Point { time: *at, event }),
             None => self.width,
         }
     }
@@ -248,14 +248,14 @@ mod tests {
 
     fn axes(width: u32) -> Vec<Axis> {
         let scenes = [scene(&gc_pause(), Vec::new()), scene(&failover(), Vec::new())];
-        let modes = [AxisMode::Readable, AxisMode::Linear];
+        let modes = [AxisMode::Adaptive, AxisMode::Linear];
         scenes.iter().flat_map(|scene| modes.map(|mode| Axis::new(scene, mode, width))).collect()
     }
 
     #[test]
     fn orders_simultaneous_events_and_compresses_gaps() {
         let scene = scene(&gc_pause(), Vec::new());
-        let axis = Axis::new(&scene, AxisMode::Readable, 1_000);
+        let axis = Axis::new(&scene, AxisMode::Adaptive, 1_000);
         let entered = scene.marks.iter().find(|mark| mark.label.english() == "enters").expect("A enters");
         assert!(axis.x(entered.at) > axis.x(scene.exchanges[0].anchor()));
         let gap_width = axis.x_of_time(Time(16_000_000)) - axis.x_of_time(Time(13_000_000));
@@ -291,4 +291,3 @@ mod tests {
         }
     }
 }
-//@ Readable Adaptive

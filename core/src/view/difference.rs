@@ -95,16 +95,16 @@ enum Kind {
 fn occurrences(scene: &Scene) -> BTreeMap<Key, Vec<Occurrence>> {
     let bars = scene.bars.iter().enumerate().filter_map(|(index, bar)| {
         // Bars that are still open at the end match even if the runs differ in length.
-        let until = if bar.open { Time(u64::MAX) } else { bar.until.at };
-        Some((bar_key(scene, bar)?, Occurrence { from: bar.from.at, until, element: Element::Bar(index as u32) }))
+        let until = if bar.open { Time(u64::MAX) } else { bar.until.time };
+        Some((bar_key(scene, bar)?, Occurrence { from: bar.from.time, until, element: Element::Bar(index as u32) }))
     });
     let exchanges = scene.exchanges.iter().enumerate().filter_map(|(index, exchange)| {
-        let at = exchange.anchor().at;
+        let at = exchange.anchor().time;
         let occurrence = Occurrence { from: at, until: at, element: Element::Exchange(index as u32) };
         Some((exchange_key(scene, exchange)?, occurrence))
     });
     let marks = scene.marks.iter().enumerate().filter_map(|(index, mark)| {
-        let occurrence = Occurrence { from: mark.at.at, until: mark.at.at, element: Element::Mark(index as u32) };
+        let occurrence = Occurrence { from: mark.at.time, until: mark.at.time, element: Element::Mark(index as u32) };
         Some((mark_key(scene, mark)?, occurrence))
     });
     let mut occurrences: BTreeMap<Key, Vec<Occurrence>> = BTreeMap::new();
@@ -130,7 +130,7 @@ fn bar_key(scene: &Scene, bar: &Bar) -> Option<Key> {
         }
     };
     // Zero-length waits and leases are not drawn.
-    let is_drawn = bar.from.at < bar.until.at || bar.kind == BarKind::Section;
+    let is_drawn = bar.from.time < bar.until.time || bar.kind == BarKind::Section;
     is_drawn.then_some(Key { client, kind: Kind::Bar(bar.kind) })
 }
 
@@ -171,14 +171,14 @@ mod tests {
         let original = scene(&gc_pause(), Vec::new());
         let mut modified = original.clone();
         let section = original.bars.iter().rposition(|bar| bar.kind == BarKind::Section).expect("a critical section");
-        modified.bars[section].until.at = Time(modified.bars[section].until.at.0 - 500_000);
+        modified.bars[section].until.time = Time(modified.bars[section].until.time.0 - 500_000);
         let write = original.exchanges.iter().position(|exchange| matches!(exchange.target, ExchangeTarget::Write(_)));
         let write = write.expect("a write");
         modified.exchanges[write].target = ExchangeTarget::Write(Some(false));
         let found = differences(&original, &modified);
         let expected = [
-            (modified.bars[section].until.at, Element::Bar(section as u32)),
-            (original.exchanges[write].anchor().at, Element::Exchange(write as u32)),
+            (modified.bars[section].until.time, Element::Bar(section as u32)),
+            (original.exchanges[write].anchor().time, Element::Exchange(write as u32)),
         ];
         assert_eq!(found.len(), 2, "{found:?}");
         assert!(expected.iter().all(|(at, element)| found.contains(&Difference { at: *at, element: *element })));
@@ -193,7 +193,7 @@ mod tests {
         let later = |by: u64| {
             let mut modified = original.clone();
             for bar in &mut modified.bars {
-                (bar.from.at, bar.until.at) = (Time(bar.from.at.0 + by), Time(bar.until.at.0 + by));
+                (bar.from.time, bar.until.time) = (Time(bar.from.time.0 + by), Time(bar.until.time.0 + by));
             }
             modified
         };

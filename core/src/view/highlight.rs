@@ -18,7 +18,7 @@ impl Highlight {
     pub fn start(&self, scene: &Scene) -> Point {
         let at = self.from;
         let event = self.event.unwrap_or_else(|| scene.times.partition_point(|time| *time < at) as u32);
-        Point { at, event }
+        Point { time: at, event }
     }
 
     /// Returns the end time, clamped to the end of the scene.
@@ -39,8 +39,8 @@ pub(super) fn anchor_to_events(scene: &mut Scene) {
     writes.sort_unstable();
     for highlight in &mut scene.highlights {
         let at = highlight.from;
-        let points = if highlight.resource { &writes } else { &transitions };
-        let latest = points[..points.partition_point(|point| point.at <= at)].last().filter(|point| point.at == at);
+        let points = if highlight.involves_resource { &writes } else { &transitions };
+        let latest = points[..points.partition_point(|point| point.time <= at)].last().filter(|point| point.time == at);
         let reported = highlight.event.filter(|event| scene.times.get(*event as usize) == Some(&at));
         highlight.event = reported.or(latest.map(|point| point.event));
     }
@@ -56,15 +56,16 @@ fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
     };
     let clients: Vec<String> = violation.clients.iter().map(|client| names.client(*client)).collect();
     let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", "（{clients}）", clients) };
-    let detail = describe(violation, &clients);
+    let detail = tr!("{summary}{duration}", "{summary}{duration}", summary = describe(violation, &clients), duration);
     Highlight {
         from: violation.from,
         until: violation.until,
         event: (!is_interval).then_some(violation.event as u32),
         clients: violation.clients.clone(),
-        resource: violation.cell.is_some(),
+        involves_resource: violation.cell.is_some(),
         label: tr!("{name}{involved}{duration}", "{name}{involved}{duration}", name, involved, duration),
-        description: tr!("{name}: {detail}{duration}", "{name}：{detail}{duration}", name, detail, duration),
+        description: tr!("{name}: {detail}", "{name}：{detail}", name, detail),
+        detail,
     }
 }
 
@@ -75,12 +76,9 @@ fn describe(violation: &Violation, clients: &[String]) -> Text {
         Property::NoOverrun | Property::NoFalseSuccess | Property::Continuity => {
             tr!("{first} has no lease", "{first} 没有租约", first)
         }
-        Property::NoStaleWrite => tr!(
-            "accepted from {first} after {second} took over",
-            "{second} 接手后，{first} 的写入仍被接受",
-            first,
-            second
-        ),
+        Property::NoStaleWrite => {
+            tr!("{first} writes after {second} took over", "{second} 接手后，{first} 的写入仍被接受", first, second)
+        }
         Property::NoLostUpdate => {
             tr!("{first} overwrites {second}'s update", "{first} 覆盖了 {second} 的更新", first, second)
         }

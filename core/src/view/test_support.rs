@@ -240,24 +240,26 @@ pub fn gc_pause_highlights() -> Vec<Highlight> {
             until: Time(12_100_000),
             event: None,
             clients: vec![A, B],
-            resource: false,
+            involves_resource: false,
             label: Text::new("concurrent holders", "同时持锁"),
             description: Text::new(
                 "concurrent holders: A and B overlap for 2s",
                 "同时持锁：A 和 B 同时处于临界区，持续 2 秒",
             ),
+            detail: Text::default(),
         },
         Highlight {
             from: Time(17_000_000),
             until: Time(17_000_000),
             event: None,
             clients: vec![A],
-            resource: true,
+            involves_resource: true,
             label: Text::new("stale write", "过期写入"),
             description: Text::new(
                 "stale write: accepted from A after B took over",
                 "过期写入：B 接手后，A 的写入仍被接受",
             ),
+            detail: Text::default(),
         },
     ]
 }

@@ -145,7 +145,14 @@ fn overhead_is_measured_without_faults() {
     let overhead = |name| Overhead::measure(&mechanism(name)).expect("the lock is applicable");
     let (single, redlock, optimistic) = (overhead("token-lua"), overhead("redlock"), overhead("none+version"));
     // SET, EVAL and their replies. Redlock sends five times as many, in parallel.
-    assert_eq!((single.round_trips(), redlock.round_trips(), optimistic.round_trips()), (100, 100, 0));
+    assert_eq!(
+        (
+            single.round_trips_in_hundredths(),
+            redlock.round_trips_in_hundredths(),
+            optimistic.round_trips_in_hundredths()
+        ),
+        (100, 100, 0)
+    );
     let messages = |overhead: &Overhead| check::Amount::from(overhead.messages).localize(Language::English);
     assert_eq!((messages(&single), messages(&redlock), messages(&optimistic)), ("4".into(), "20".into(), "0".into()));
     // A client that polls every 200 ms can wait almost that long for a free lock.

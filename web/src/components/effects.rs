@@ -61,14 +61,14 @@ where
 
 #[hook]
 fn use_scrolling(state: &State) {
-    use_effect_with(state.lessons.large, |_| dom::dispatch_resize());
+    use_effect_with(state.lessons.uses_large_text, |_| dom::dispatch_resize());
     // Scenarios and lessons open at the top. The lesson list opens at the previous lesson.
     let previous = state.lessons.previous.and_then(|index| COURSE.get(index));
     use_effect_with((state.picker_open, state.lessons.lesson), move |(_, lesson)| match (previous, lesson) {
         (Some(stem), None) => dom::scroll_to(&format!(".course a[href$='{stem}']")),
         _ => dom::scroll_to("html"),
     });
-    use_effect_with((state.lessons.lesson, state.lessons.stage, state.lessons.notes), |(_, stage, notes)| {
+    use_effect_with((state.lessons.lesson, state.lessons.stage, state.lessons.shows_notes), |(_, stage, notes)| {
         if let Some(selector) = scroll_target(*stage) {
             dom::scroll_to(if *notes { CURRENT_NOTES_SECTION } else { selector });
         }

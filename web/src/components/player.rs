@@ -54,8 +54,8 @@ pub fn Player(properties: &PlayerProperties) -> Html {
     let on_speed_change = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
-            let asked = browser::input::value(&event);
-            let speed = Speed::ALL.into_iter().find(|speed| asked.as_deref() == Some(speed.label()));
+            let selected_label = browser::input::value(&event);
+            let speed = Speed::ALL.into_iter().find(|speed| selected_label.as_deref() == Some(speed.label()));
             speed.into_iter().for_each(|speed| dispatch.emit(Action::SetSpeed(speed)));
         })
     };
@@ -98,4 +98,3 @@ pub fn Player(properties: &PlayerProperties) -> Html {
         </div>
     }
 }
-//@ asked selected_label

@@ -106,7 +106,7 @@ impl Cursor {
     pub fn apply(&self, loaded: &LoadedRun, to: Move) -> Cursor {
         let Ok(run) = loaded.run() else { return Cursor::default() };
         let last = run.steps.len().saturating_sub(1);
-        let is_past_step = run.steps.get(self.step).is_some_and(|step| self.at > step.at.at);
+        let is_past_step = run.steps.get(self.step).is_some_and(|step| self.at > step.at.time);
         match to {
             Move::First => at_step(run, 0),
             Move::Back if is_past_step => at_step(run, self.step),
@@ -128,14 +128,14 @@ impl Cursor {
     /// Recounts the events by timestamp, because track units are coarser than microseconds.
     fn include_simultaneous_events(self, run: &Run) -> Cursor {
         let event_count = run.scene.times.partition_point(|time| *time <= self.at);
-        let step = run.steps.partition_point(|step| step.at.at <= self.at).saturating_sub(1);
+        let step = run.steps.partition_point(|step| step.at.time <= self.at).saturating_sub(1);
         Cursor { step, events: event_count, ..self }
     }
 }
 
 fn at_step(run: &Run, index: usize) -> Cursor {
     let Some(Step { at, events, .. }) = run.steps.get(index) else { return Cursor::default() };
-    Cursor { step: index, events: *events, at: at.at, x: run.track.x(*at) }
+    Cursor { step: index, events: *events, at: at.time, x: run.track.x(*at) }
 }
 
 fn at_position(run: &Run, x: i64) -> Cursor {

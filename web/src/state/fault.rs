@@ -135,7 +135,7 @@ impl LoadedRun {
         let near = self
             .fault_timings()
             .into_iter()
-            .filter(|(event, timing)| distance(*event) <= tolerance && timing.at == point.at);
+            .filter(|(event, timing)| distance(*event) <= tolerance && timing.at == point.time);
         near.min_by_key(|(event, _)| distance(*event)).map(|(_, timing)| timing)
     }
 

@@ -18,7 +18,7 @@ pub struct Game {
     /// Index of the open level in [`LEVELS`], or `None` for the level list.
     pub level: Option<usize>,
     /// Number of hints revealed.
-    pub hints: usize,
+    pub hints_shown: usize,
     /// Whether the player has declared the level unbreakable.
     pub declared_unbreakable: bool,
     /// Search results by level index.
@@ -76,7 +76,7 @@ impl State {
             GameAction::Inject(class, target) => self.inject_at_cursor(class, &target),
             GameAction::Restart => self.start_level(level),
             GameAction::Hint => {
-                self.game.hints += 1;
+                self.game.hints_shown += 1;
                 self
             }
             GameAction::DeclareUnbreakable => {
@@ -106,7 +106,7 @@ impl State {
     }
 
     fn start_level(mut self, level: &Level) -> State {
-        self.game.hints = 0;
+        self.game.hints_shown = 0;
         self.game.declared_unbreakable = false;
         self.compared.clear();
         let state = self.load(Ok(RunSource::from_text(level.name, &level.text())));
@@ -204,4 +204,3 @@ fn fault_fields<'k>(class: FaultClass, target: &'k str, at: &'k str) -> Vec<(&'s
     fields.push(("at", at));
     fields
 }
-//@ Game.hints hints_shown

@@ -22,9 +22,9 @@ pub struct LessonsState {
     /// Index of the selected answer.
     pub selected_answer: Option<usize>,
     /// Whether the teacher's notes are shown in place of the lesson.
-    pub notes: bool,
+    pub shows_notes: bool,
     /// Whether to use large text, for a projector.
-    pub large: bool,
+    pub uses_large_text: bool,
     content: BTreeMap<(usize, Language), Rc<LessonContent>>,
     errors: BTreeMap<(usize, Language), Error>,
 }
@@ -122,25 +122,25 @@ impl LessonsState {
 
     /// Returns the lesson and stage being presented, or `None` in the lesson list and the teacher's notes.
     pub fn position(&self) -> Option<(usize, Stage)> {
-        self.lesson.filter(|_| !self.notes).map(|lesson| (lesson, self.stage))
+        self.lesson.filter(|_| !self.shows_notes).map(|lesson| (lesson, self.stage))
     }
 
     /// Returns the part of the URL fragment after `lessons`.
     pub(super) fn route(&self) -> String {
-        let notes = if self.notes { "/notes" } else { "" };
+        let notes = if self.shows_notes { "/notes" } else { "" };
         self.lesson.and_then(|lesson| COURSE.get(lesson)).map_or(String::new(), |stem| format!("/{stem}{notes}"))
     }
 
     pub(super) fn navigate(self, path: &str) -> LessonsState {
         let (stem, rest) = path.split_once('/').unwrap_or((path, ""));
         let lesson = COURSE.iter().position(|known| *known == stem);
-        if lesson == self.lesson && !self.notes && rest.is_empty() {
+        if lesson == self.lesson && !self.shows_notes && rest.is_empty() {
             return self;
         }
         LessonsState {
             lesson,
             previous: self.lesson,
-            notes: rest == "notes",
+            shows_notes: rest == "notes",
             stage: Stage::Question,
             selected_answer: None,
             ..self
@@ -175,14 +175,14 @@ impl State {
             }
             LessonAction::SelectAnswer(_) => self,
             LessonAction::ToggleLargeText => {
-                self.lessons.large ^= true;
+                self.lessons.uses_large_text ^= true;
                 self
             }
             LessonAction::Next => self.next_stage(),
             LessonAction::Previous => self.previous_stage(),
             LessonAction::GoTo(stage) => self.set_stage(stage),
             LessonAction::Follow(lesson, stage) => {
-                if self.lessons.notes && lesson < COURSE.len() {
+                if self.lessons.shows_notes && lesson < COURSE.len() {
                     self.lessons.lesson = Some(lesson);
                     self.lessons.stage = stage;
                 }
@@ -213,7 +213,7 @@ impl State {
             lesson: Some(lesson),
             stage: Stage::Question,
             selected_answer: None,
-            notes: false,
+            shows_notes: false,
             ..self.lessons
         };
         self
@@ -251,4 +251,3 @@ fn demo_source(demo: &Demo) -> Result<RunSource, Error> {
     let spec = RunSpec::new(ScenarioSource::built_in(&demo.scenario)?);
     Ok(RunSource::Simulated(spec).with_lock(&demo.lock))
 }
-//@ LessonsState.notes shows_notes, LessonsState.large uses_large_text

@@ -115,7 +115,7 @@ pub struct Draft {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Selection {
     /// Index of the timeline. The primary run is 0.
-    pub index: usize,
+    pub timeline_index: usize,
     /// The element or lane at this point.
     pub target: Target,
     /// The horizontal position in track units.
@@ -428,8 +428,8 @@ impl State {
     }
 
     fn toggle_pin(self, selection: Option<Selection>) -> State {
-        let old = self.pinned.map(|selection| (selection.index, selection.target));
-        let pinned = selection.filter(|selection| old != Some((selection.index, selection.target)));
+        let old = self.pinned.map(|selection| (selection.timeline_index, selection.target));
+        let pinned = selection.filter(|selection| old != Some((selection.timeline_index, selection.target)));
         State { pinned, hovered: None, ..self }
     }
 
@@ -437,7 +437,8 @@ impl State {
         let run = self.loaded.run().ok();
         let element = run.and_then(|run| run.steps.get(self.cursor.step)).and_then(|step| step.element);
         let x = self.cursor_on_axis();
-        let selection = element.map(|element| Selection { index: 0, target: Target::Element(element), x, y: 0 });
+        let selection =
+            element.map(|element| Selection { timeline_index: 0, target: Target::Element(element), x, y: 0 });
         self.toggle_pin(selection)
     }
 
@@ -482,4 +483,3 @@ impl Reducible for State {
         Rc::new(self.apply(action))
     }
 }
-//@ Selection.index timeline_index

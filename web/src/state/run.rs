@@ -154,7 +154,7 @@ impl Run {
         Run {
             steps: view::steps(&scene),
             snapshots: Snapshots::new(history.clone()),
-            track: Axis::new(&scene, AxisMode::Readable, TRACK_LENGTH),
+            track: Axis::new(&scene, AxisMode::Adaptive, TRACK_LENGTH),
             digest: history.digest().to_string(),
             checksum: replay_code.as_ref().map(|code| code.checksum),
             replay_code: replay_code.map(|code| code.to_string()),

@@ -100,7 +100,8 @@ fn pinned_tooltips_have_fault_buttons() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let scene = &state.loaded.run().expect("the lock is applicable").scene;
     let index = scene.bars.iter().position(|bar| bar.kind == BarKind::Paused).expect("a pause");
-    let selection = Selection { index: 0, target: Target::Element(Element::Bar(index as u32)), x: 5_000_000, y: 80 };
+    let selection =
+        Selection { timeline_index: 0, target: Target::Element(Element::Bar(index as u32)), x: 5_000_000, y: 80 };
     let html = render(state.apply(Action::Pin(Some(selection))));
     assert!(html.contains("data-fault=\"1\"") && html.contains("aria-label=\"Longer\"") && html.contains("Delete"));
     let html = render(state.apply(Action::Pin(Some(Selection { target: Target::Lane(A), ..selection }))));
@@ -139,6 +140,6 @@ fn the_lane_menu_uses_the_linear_axis_of_a_comparison() {
     let state = with_run("expiry/gc-pause", "token-lua").apply(Action::ToggleComparison("fenced".into()));
     let end = state.common_end().expect("two runs are compared");
     let middle = state.loaded.snap(Time(end.0 / 2)).localize(state.language);
-    let selection = Selection { index: 0, target: Target::Lane(A), x: i64::from(TRACK_LENGTH / 2), y: 0 };
+    let selection = Selection { timeline_index: 0, target: Target::Lane(A), x: i64::from(TRACK_LENGTH / 2), y: 0 };
     assert!(render(state.apply(Action::Pin(Some(selection)))).contains(&format!("class=\"timestamp\">{middle}<")));
 }

@@ -63,8 +63,8 @@ fn the_search_provides_the_minimum_and_hints() {
     else {
         panic!("{:?}", state.game.solution())
     };
-    assert!(!render(state.clone()).contains(&hints[0].english()));
-    assert!(render(state.apply(Action::Game(GameAction::Hint))).contains(&hints[0].english()));
+    assert!(!render(state.clone()).contains(hints[0].english()));
+    assert!(render(state.apply(Action::Game(GameAction::Hint))).contains(hints[0].english()));
     let html = render(state.apply(Action::Game(GameAction::DeclareUnbreakable)));
     assert!(html.contains("keep trying"));
 }

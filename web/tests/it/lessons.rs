@@ -73,7 +73,7 @@ fn an_answer_cannot_be_changed_after_the_reveal() {
 fn teachers_notes_have_a_route_and_show_the_answers() {
     let state = first_lesson(Language::English);
     let notes = state.apply(Action::Navigate(format!("lessons/{}/notes", COURSE[0])));
-    assert_eq!((notes.view, notes.lessons.notes), (View::Lessons, true));
+    assert_eq!((notes.view, notes.lessons.shows_notes), (View::Lessons, true));
     let html = render(notes.clone());
     assert!(html.contains("is-correct") && html.contains("finally"));
     assert_eq!(notes.route(), Some(format!("lessons/{}/notes", COURSE[0])));

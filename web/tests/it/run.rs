@@ -168,7 +168,7 @@ fn compared_locks_share_an_axis() {
     let html = render(state.clone());
     assert_eq!(html.matches("data-compared=").count(), 4);
     for other in &state.compared {
-        assert!(html.contains(&other.run().expect("the lock is applicable").scene.title.english()));
+        assert!(html.contains(other.run().expect("the lock is applicable").scene.title.english()));
     }
     // A lock leaves the comparison when it becomes primary or is toggled off. A new scenario clears it.
     let state = state.apply(Action::SelectLock("fenced".into())).apply(Action::ToggleComparison("none".into()));

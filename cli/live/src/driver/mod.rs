@@ -55,14 +55,14 @@ pub struct LiveRequest<'a> {
     pub lock: &'a LockSpec,
     /// Whether the [`Choices`] determine the order of simultaneous events. If not, they follow the scenario file's
     /// order.
-    pub order_is_chosen: bool,
+    pub reorders_events: bool,
 }
 
 impl LiveRequest<'_> {
     /// Builds the plan for the request's scenario or a transformed copy of it.
     fn plan(&self, scenario: &Scenario) -> Result<Plan, LiveError> {
         let plan = Plan::new(scenario, self.lock).map_err(|error| LiveError::NotApplicable(error.reason))?;
-        Ok(Plan { order_is_chosen: self.order_is_chosen, ..plan })
+        Ok(Plan { reorders_events: self.reorders_events, ..plan })
     }
 }
 
@@ -166,7 +166,7 @@ pub fn run(
     if let Some(service) = service {
         check_clock_support(service, &plan, options, clock)?;
     }
-    if request.order_is_chosen && clock != Clock::Virtual {
+    if request.reorders_events && clock != Clock::Virtual {
         return Err(LiveError::NotApplicable(tr!(
             "this run specifies the order of simultaneous events, which requires the virtual clock",
             "本次运行指定了同时发生的事件的顺序，必须使用虚拟时钟"
@@ -430,4 +430,3 @@ fn check_clock_support(
     }
     Ok(())
 }
-//@ order_is_chosen reorders_events

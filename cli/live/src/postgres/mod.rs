@@ -418,11 +418,14 @@ impl LiveService for Postgres {
         let deadlock_timeout = Duration::from_micros(self.settings.deadlock_timeout.micros());
         let session_deadlines = self.sessions.values().filter_map(|session| session.next_deadline(deadlock_timeout));
         // When the pooler retires a session, its leaked advisory locks are released.
-        let retirement =
-            self.pooler.as_ref().filter(|_| self.observer.has_advisory_locks()).and_then(Pooler::next_retirement);
+        let connection_expiry = self
+            .pooler
+            .as_ref()
+            .filter(|_| self.observer.has_advisory_locks())
+            .and_then(Pooler::next_connection_expiry);
         let next = session_deadlines
             .chain(self.partitioned.iter().map(|partitioned| partitioned.until))
-            .chain(retirement)
+            .chain(connection_expiry)
             .min();
         let next = next.map(|at| {
             let remaining = at.saturating_duration_since(Instant::now()).as_micros();
@@ -476,4 +479,3 @@ fn termination_error(connection: &mut Connection) -> Reply {
 fn connection_error() -> impl FnOnce(std::io::Error) -> LiveError {
     LiveError::connection("PostgreSQL")
 }
-//@ retirement connection_expiry

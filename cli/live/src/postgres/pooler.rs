@@ -143,7 +143,7 @@ impl Pooler {
     }
 
     /// Returns the earliest time at which a session reaches its lifetime.
-    pub fn next_retirement(&self) -> Option<Instant> {
+    pub fn next_connection_expiry(&self) -> Option<Instant> {
         self.sessions.values().map(|(since, _)| *since + self.lifetime).min()
     }
 
@@ -190,4 +190,3 @@ fn parse_application_name(name: &str) -> Option<Option<ClientId>> {
         None => (name == OPERATOR).then_some(None),
     }
 }
-//@ next_retirement next_connection_expiry

@@ -17,7 +17,7 @@ use crate::output::report::{cause_and_timeline, property_list};
 use crate::output::subject::subject;
 use crate::output::terminal::{DIM, ERROR, SUCCESS, WARNING};
 
-const LABEL_WIDTH: usize = 11;
+const LABEL_WIDTH: usize = 12;
 
 /// Writes one report per lock. Text is written as each search finishes, and JSON at the end.
 pub struct SearchReporter {
@@ -94,7 +94,7 @@ fn verdicts(doc: &mut Document, report: &ExploreReport) {
     let others = [
         (tr!("Unknown:", "无法判定："), WARNING, property_list(report.properties_with(SearchVerdict::Unknown))),
         (tr!("Holds:", "成立："), SUCCESS, property_list(report.properties_with(SearchVerdict::Holds))),
-        (tr!("Untested:", "未经检验："), DIM, property_list(report.properties_with(SearchVerdict::NotApplicable))),
+        (tr!("Not tested:", "未经检验："), DIM, property_list(report.properties_with(SearchVerdict::NotApplicable))),
     ];
     doc.line("");
     for (label, style, text) in violations.chain(others) {

@@ -103,7 +103,7 @@ impl View<'_> {
         let Some(cost) = &row.cost else { return ["-"; 3].map(String::from) };
         [
             Amount::from(cost.messages).localize(self.language),
-            (cost.round_trips() as f64 / 100.0).to_string(),
+            (cost.round_trips_in_hundredths() as f64 / 100.0).to_string(),
             cost.handover.map_or("-".to_owned(), |span| span.localize(self.language)),
         ]
     }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{EnvelopeJob, Row, Sweep};
-use crate::api::counterexample::Witness;
+use crate::api::counterexample::StoredCounterexample;
 use crate::api::{CounterexampleReport, Error, StopReason};
 use crate::check::Property;
 use crate::explore::envelope::{Axis, Interval, Outcome};
@@ -127,7 +127,7 @@ fn thresholds(sweep: &Sweep, row: &Row) -> Result<Vec<Threshold>, Error> {
         for (&value, answers) in &row.answers {
             let Answer::Violated(found) = &answers[index] else { continue };
             let (loaded, search) = sweep.search_at(row.against, value)?;
-            let witness = Witness::new(found, search.plan(), &loaded.scenario);
+            let witness = StoredCounterexample::new(found, search.plan(), &loaded.scenario);
             let counterexample = witness.report(property, &loaded, &sweep.lock)?;
             thresholds.push(Threshold { property, value, against: row.against, counterexample });
             break;

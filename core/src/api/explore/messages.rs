@@ -63,7 +63,7 @@ impl SearchVerdict {
     /// Returns the display name.
     pub fn title(self) -> Text {
         match self {
-            SearchVerdict::NotApplicable => tr!("untested", "未经检验"),
+            SearchVerdict::NotApplicable => tr!("not tested", "未经检验"),
             SearchVerdict::Holds => tr!("holds", "成立"),
             SearchVerdict::Unknown => tr!("unknown", "无法判定"),
             SearchVerdict::Violated => tr!("violated", "违反"),

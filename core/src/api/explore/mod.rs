@@ -15,7 +15,7 @@ use std::sync::OnceLock;
 
 use serde::{Deserialize, Serialize};
 
-use super::counterexample::Witness;
+use super::counterexample::StoredCounterexample;
 use super::messages::inconsistent_shards;
 use super::{Checkpoint, Error, Job, LoadedScenario, Shard, Step, StopReason};
 use crate::explore::{Bound, PARTS, Progress, Search, Summary};
@@ -33,7 +33,7 @@ pub struct ExploreJob {
     shard: Shard,
     root: Search,
     pending: Vec<ExploreTask>,
-    parts: BTreeMap<u32, Summary<Witness>>,
+    parts: BTreeMap<u32, Summary<StoredCounterexample>>,
     /// Stopping one part stops all of them.
     stopped: OnceLock<StopReason>,
 }
@@ -62,8 +62,8 @@ pub struct ExploreShard {
     /// The reason why the shard stopped early, if it did.
     pub stopped: Option<StopReason>,
     /// Every shard repeats the root search, so this is the same in all of them.
-    root: Summary<Witness>,
-    parts: BTreeMap<u32, Summary<Witness>>,
+    root: Summary<StoredCounterexample>,
+    parts: BTreeMap<u32, Summary<StoredCounterexample>>,
 }
 
 impl ExploreShard {
@@ -127,8 +127,9 @@ impl ExploreJob {
         ExploreReport::new(self, summary, shards.iter().find_map(|shard| shard.stopped))
     }
 
-    fn serializable(&self, summary: Summary) -> Summary<Witness> {
-        summary.map(|counterexample| Witness::new(&counterexample, self.root.plan(), &self.loaded.scenario))
+    fn serializable(&self, summary: Summary) -> Summary<StoredCounterexample> {
+        summary
+            .map(|counterexample| StoredCounterexample::new(&counterexample, self.root.plan(), &self.loaded.scenario))
     }
 }
 

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::ExploreJob;
-use crate::api::counterexample::Witness;
+use crate::api::counterexample::StoredCounterexample;
 use crate::api::{CounterexampleReport, Error, StopReason};
 use crate::check::{Property, RunVerdict};
 use crate::explore::{Answer, Bound, Cost, Summary};
@@ -68,7 +68,11 @@ pub enum SearchVerdict {
 }
 
 impl ExploreReport {
-    pub(super) fn new(job: &ExploreJob, summary: Summary<Witness>, stopped: Option<StopReason>) -> Result<Self, Error> {
+    pub(super) fn new(
+        job: &ExploreJob,
+        summary: Summary<StoredCounterexample>,
+        stopped: Option<StopReason>,
+    ) -> Result<Self, Error> {
         let mut properties = Vec::new();
         for (property, answer) in summary.answers {
             let (answer, witness) = match answer {

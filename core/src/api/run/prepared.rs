@@ -26,7 +26,7 @@ impl<'a> PreparedRun<'a> {
         let mut plan = Plan::new(&loaded.scenario, lock)?;
         // Recorded choices come from a search, where the order of simultaneous events is a choice point. A replay must
         // see the same choice points. All other runs order such events as in the scenario file.
-        plan.order_is_chosen = matches!(choices, ChoiceSpec::Recorded(_));
+        plan.reorders_events = matches!(choices, ChoiceSpec::Recorded(_));
         Ok(PreparedRun { loaded, lock, choices, plan: Arc::new(plan) })
     }
 

@@ -75,7 +75,7 @@ impl PropertyMonitor for Monitor {
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         (self.violated, self.exercised).hash(hasher);
         for issued in &self.issued {
-            (issued.lock, issued.client, state.age(issued.lock, issued.grant), &issued.token).hash(hasher);
+            (issued.lock, issued.client, state.grant_age(issued.lock, issued.grant), &issued.token).hash(hasher);
         }
     }
 }

@@ -32,7 +32,7 @@ struct Accesses {
     lock: LockId,
     /// The newest grant with an accepted request, and its holder.
     newest: Option<(GrantId, ClientId)>,
-    first: GrantId,
+    first_grant: GrantId,
     multiple_grants: bool,
     has_write: bool,
 }
@@ -58,7 +58,7 @@ impl Monitor {
         let grant = grant.unwrap_or_default();
         let is_write = effect.operation != Operation::Read;
         let accesses = self.accesses(effect.cell, lock, grant);
-        accesses.multiple_grants |= accesses.first != grant;
+        accesses.multiple_grants |= accesses.first_grant != grant;
         accesses.has_write |= is_write;
         let exercised = accesses.multiple_grants && accesses.has_write;
         let newest = accesses.newest;
@@ -86,7 +86,7 @@ impl Monitor {
                     cell,
                     lock,
                     newest: None,
-                    first: grant,
+                    first_grant: grant,
                     multiple_grants: false,
                     has_write: false,
                 });
@@ -115,12 +115,12 @@ impl PropertyMonitor for Monitor {
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         (self.stale_writes > 0, self.exercised).hash(hasher);
         for accesses in &self.cells {
-            let newest = accesses.newest.map(|(grant, _)| state.age(accesses.lock, grant));
+            let newest = accesses.newest.map(|(grant, _)| state.grant_age(accesses.lock, grant));
             (
                 accesses.cell,
                 accesses.lock,
                 newest,
-                state.age(accesses.lock, accesses.first),
+                state.grant_age(accesses.lock, accesses.first_grant),
                 accesses.multiple_grants,
                 accesses.has_write,
             )
@@ -128,4 +128,3 @@ impl PropertyMonitor for Monitor {
         }
     }
 }
-//@ Accesses.first first_grant

@@ -1,7 +1,7 @@
 //! Finds the thresholds at which a verdict changes along one parameter, such as the longest pause that a lock
 //! tolerates.
 //!
-//! Each point is a full [`Search`](super::Search) with the parameter fixed. An [`Envelope`] selects the points. It
+//! Each point is a full [`Search`] with the parameter fixed. An [`Envelope`] selects the points. It
 //! starts with a grid, plus the [`candidate_thresholds`] and their neighbors. It then bisects between adjacent points
 //! with different verdicts until they are one resolution step apart.
 //!

@@ -127,7 +127,7 @@ impl Sampler {
     ) -> Result<Sampler, RiskError> {
         let scenario = Scenario { faults: Vec::new(), ..scenario.clone() };
         let mut plan = Plan::new(&scenario, lock).map_err(|error| RiskError { reason: error.reason })?;
-        plan.order_is_chosen = true;
+        plan.reorders_events = true;
         if let Some(latency) = &model.latency {
             let range = latency.full_range();
             plan.network.default = LinkSettings { latency: range.min, latency_max: range.max, ..plan.network.default };
@@ -266,7 +266,7 @@ impl Sampler {
             weight: definition.weight,
             runs: tally.runs[stratum],
             violations: tally.violations[stratum][property_index],
-            excluded: self.is_excluded(stratum, property_index),
+            is_ruled_out: self.is_excluded(stratum, property_index),
         };
         self.strata.iter().enumerate().map(count).collect()
     }

@@ -48,14 +48,14 @@ pub struct StratumCount {
     /// The number of violating runs.
     pub violations: u64,
     /// Whether an exhaustive search ruled out violations.
-    pub excluded: bool,
+    pub is_ruled_out: bool,
 }
 
 impl StratumCount {
     /// Returns the weighted rule-of-three bound, or zero if violations were observed or ruled out.
     pub fn unobserved(self) -> f64 {
         let bound = if self.runs == 0 { 1.0 } else { (RULE_OF_THREE / self.runs as f64).min(1.0) };
-        if self.violations > 0 || self.excluded { 0.0 } else { self.weight * bound }
+        if self.violations > 0 || self.is_ruled_out { 0.0 } else { self.weight * bound }
     }
 }
 
@@ -177,7 +177,7 @@ mod tests {
     }
 
     fn count(weight: f64, runs: u64, violations: u64) -> StratumCount {
-        StratumCount { weight, runs, violations, excluded: false }
+        StratumCount { weight, runs, violations, is_ruled_out: false }
     }
 
     #[test]
@@ -187,7 +187,7 @@ mod tests {
         // A rare stratum with the same sample size does not raise the bound.
         let strata = [count(0.001, 300, 0), count(0.999, 300, 0)];
         assert!(near(stratified(&strata).unobserved, 0.999 * 2.995_732 / 300.0));
-        let excluded = StratumCount { excluded: true, ..strata[1] };
+        let excluded = StratumCount { is_ruled_out: true, ..strata[1] };
         assert!(near(stratified(&[strata[0], excluded]).unobserved, 0.001 * 2.995_732 / 300.0));
     }
 
@@ -217,4 +217,3 @@ mod tests {
         }
     }
 }
-//@ StratumCount.excluded is_ruled_out

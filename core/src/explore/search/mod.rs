@@ -139,7 +139,7 @@ impl Search {
         if let FaultModel::Searched(..) = fault_model {
             scenario.faults.clear();
         }
-        let plan = Arc::new(Plan { order_is_chosen: true, ..Plan::new(&scenario, lock)? });
+        let plan = Arc::new(Plan { reorders_events: true, ..Plan::new(&scenario, lock)? });
         if let FaultModel::Searched(budget, _) = fault_model {
             plan.check_budget(budget)?;
         }

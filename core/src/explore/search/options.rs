@@ -23,4 +23,3 @@ pub enum FaultModel {
     /// The scenario's faults occur at their scripted times.
     Scripted,
 }
-

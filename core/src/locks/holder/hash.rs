@@ -49,7 +49,7 @@ pub(super) fn find_holders(
 ) -> Vec<Ownership> {
     let mut leases_by_owner: LiteMap<(ClientId, Mode), Vec<HashLease>> = LiteMap::new();
     for location in locations {
-        let server = nodes.iter().find(|node| location.node.map_or(node.master, |wanted| wanted == node.node));
+        let server = nodes.iter().find(|node| location.node.map_or(node.serves_clients, |wanted| wanted == node.node));
         let Some(NodeRecords { node, records, .. }) = server else { continue };
         let Some(hash) = unexpired(now, records, &location.key) else { continue };
         let RecordValue::Fields(owners) = &hash.value else { continue };
@@ -139,7 +139,7 @@ mod tests {
     fn holders(layout: HashLayout, records: &[(&str, Record)]) -> Vec<(u16, Mode, u64)> {
         let records: SharedRecords =
             records.iter().map(|(key, record)| ((*key).into(), Arc::new(record.clone()))).collect();
-        let nodes = [NodeRecords { node: NodeId(0), master: true, records: &records }];
+        let nodes = [NodeRecords { node: NodeId(0), serves_clients: true, records: &records }];
         let locations = [HashLocation { node: None, key: "lock".into() }];
         let names = ["A".into(), "B".into(), "B-2".into()];
         let owners = find_holders(second(5), &locations, 1, layout, &nodes, &names);
@@ -187,7 +187,7 @@ mod tests {
         let nodes: Vec<NodeRecords> = stores
             .iter()
             .enumerate()
-            .map(|(node, records)| NodeRecords { node: NodeId(node as u8), master: true, records })
+            .map(|(node, records)| NodeRecords { node: NodeId(node as u8), serves_clients: true, records })
             .collect();
         let locations: Vec<HashLocation> =
             (0..3).map(|node| HashLocation { node: Some(NodeId(node)), key: "lock".into() }).collect();

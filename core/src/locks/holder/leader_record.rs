@@ -18,7 +18,7 @@ pub(super) fn find_holder(
     nodes: &[NodeRecords],
     names: &[Arc<str>],
 ) -> Option<Ownership> {
-    let service = nodes.iter().find(|node| node.master)?;
+    let service = nodes.iter().find(|node| node.serves_clients)?;
     let record = service.records.get(key)?;
     let RecordValue::Fields(fields) = &record.value else { return None };
     let (holder, number) = parse_token(fields.get("holderIdentity")?, format, names)?;
@@ -49,7 +49,7 @@ mod tests {
             generation: 1,
         };
         let records: SharedRecords = [("lock".into(), Arc::new(record))].into_iter().collect();
-        let nodes = [NodeRecords { node: NodeId(0), master: true, records: &records }];
+        let nodes = [NodeRecords { node: NodeId(0), serves_clients: true, records: &records }];
         let names: [Arc<str>; 2] = ["A".into(), "B".into()];
         let ownership = |micros| find_holder(Time(micros), "lock", TokenFormat::Unique, &nodes, &names);
         let held = ownership(17_499_999).expect("the lease has not expired");

@@ -37,7 +37,7 @@ pub struct NodeRecords<'a> {
     /// The node's ID.
     pub node: NodeId,
     /// Whether the node serves clients, as the master or as one of several independent nodes.
-    pub master: bool,
+    pub serves_clients: bool,
     /// The stored records.
     pub records: &'a SharedRecords,
 }
@@ -172,7 +172,7 @@ impl HolderRule {
 }
 
 fn timestamp_holder(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
-    let master = nodes.iter().find(|node| node.master)?;
+    let master = nodes.iter().find(|node| node.serves_clients)?;
     let RecordValue::Text(value) = &master.records.get(key)?.value else { return None };
     let millis: u64 = value.parse().ok()?;
     let expires_at = Time(millis.checked_add(1)?.checked_mul(1_000)?);
@@ -193,7 +193,7 @@ fn token_holder(
     names: &[Arc<str>],
 ) -> Option<Ownership> {
     let ownership = creator(now, key, nodes)?;
-    let master = nodes.iter().find(|node| node.master)?;
+    let master = nodes.iter().find(|node| node.serves_clients)?;
     let RecordValue::Text(value) = &master.records.get(key)?.value else { return Some(ownership) };
     // A lock definition may store `{client}` instead of `{token}`.
     let owner =
@@ -202,7 +202,7 @@ fn token_holder(
 }
 
 fn creator(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
-    let master = nodes.iter().find(|node| node.master)?;
+    let master = nodes.iter().find(|node| node.serves_clients)?;
     let record = master.records.get(key)?;
     if record.expires_at.is_some_and(|expiry| expiry <= now) {
         return None;
@@ -232,7 +232,7 @@ mod tests {
                 generation: 1,
             };
             let records = [("lock".into(), Arc::new(record))].into_iter().collect();
-            let node = NodeRecords { node: NodeId(0), master: true, records: &records };
+            let node = NodeRecords { node: NodeId(0), serves_clients: true, records: &records };
             let rule = HolderRule::OwnerToken { key: "lock".into(), token: TokenFormat::Unique };
             rule.holders(Time::START, &[node], &["A".into(), "B".into()])[0].holder
         };
@@ -252,7 +252,7 @@ mod tests {
                 generation: 1,
             };
             let records = [("lock".into(), Arc::new(record))].into_iter().collect();
-            let node = NodeRecords { node: NodeId(0), master: true, records: &records };
+            let node = NodeRecords { node: NodeId(0), serves_clients: true, records: &records };
             let mut owners = rule.holders(now, &[node], &[]);
             rule.attribute(&mut owners, cause, &tracker);
             tracker.observe(now, &owners, cause, &mut Vec::new());
@@ -268,4 +268,3 @@ mod tests {
         assert_eq!(observe(200, "not a timestamp", by(0)), None);
     }
 }
-//@ NodeRecords.master serves_clients

@@ -6,7 +6,7 @@ use crate::time::Time;
 
 /// Returns the creator of the oldest unexpired record under `prefix`.
 pub(super) fn find_holder(now: Time, prefix: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
-    let service = nodes.iter().find(|node| node.master)?;
+    let service = nodes.iter().find(|node| node.serves_clients)?;
     let queue = service.records.iter().filter(|(key, record)| {
         key.starts_with(prefix) && record.expires_at.is_none_or(|expiry| expiry > now) && record.created_by.is_some()
     });
@@ -36,7 +36,7 @@ mod tests {
         ]
         .into_iter()
         .collect();
-        let nodes = [NodeRecords { node: NodeId(0), master: true, records: &records }];
+        let nodes = [NodeRecords { node: NodeId(0), serves_clients: true, records: &records }];
         let holder =
             |second| find_holder(Time::START + Span::from_secs(second), "lock/", &nodes).map(|held| held.holder.0);
         assert_eq!([holder(4), holder(5), holder(20)], [Some(0), Some(1), None]);

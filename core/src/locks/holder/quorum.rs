@@ -80,7 +80,7 @@ mod tests {
         let nodes: Vec<NodeRecords> = records
             .iter()
             .enumerate()
-            .map(|(node, records)| NodeRecords { node: NodeId(node as u8), master: node == 0, records })
+            .map(|(node, records)| NodeRecords { node: NodeId(node as u8), serves_clients: node == 0, records })
             .collect();
         let names = ["A".into(), "B".into(), "A-1".into()];
         let ownership = find_holder(second(5), "lock", format, nodes.iter(), &names)?;

@@ -15,7 +15,7 @@ pub(super) fn depends_on(key: &str, record: &str) -> bool {
 
 /// Returns the client that holds the lock. Rows created during setup have no holder.
 pub(super) fn find_holder(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
-    let master = nodes.iter().find(|node| node.master)?;
+    let master = nodes.iter().find(|node| node.serves_clients)?;
     let names =
         [format!("advisory/{key}"), format!("locks/{key} FOR UPDATE"), format!("locks/{key}"), format!("claims/{key}")];
     let ownership = |record: &Arc<Record>| {

@@ -7,7 +7,7 @@ use crate::wire::RecordValue;
 
 /// Returns the creator of the session that `key` references, unless the session has expired.
 pub(super) fn find_holder(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
-    let service = nodes.iter().find(|node| node.master)?;
+    let service = nodes.iter().find(|node| node.serves_clients)?;
     let RecordValue::Fields(fields) = &service.records.get(key)?.value else { return None };
     let session = service.records.get(format!("session/{}", fields.get("Session")?).as_str())?;
     if session.expires_at.is_some_and(|expiry| expiry <= now) {

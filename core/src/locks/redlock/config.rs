@@ -101,7 +101,7 @@ pub(super) enum CleanUp {
 pub(super) struct RenewalConfig {
     pub interval: Span,
     /// Whether a renewal recreates missing keys.
-    pub recreates: bool,
+    pub recreates_missing_keys: bool,
     pub on_failure: OnFailure,
 }
 
@@ -124,7 +124,7 @@ pub(super) struct Config {
     /// Whether requests go to all nodes at once rather than sequentially.
     pub parallel: bool,
     /// Whether each attempt starts at a randomly chosen node.
-    pub rotated: bool,
+    pub starts_at_random_node: bool,
     /// Whether the client checks the remaining validity after collecting the replies.
     pub checks_validity: bool,
     /// The allowance for clock drift, which is subtracted from the validity time.
@@ -153,7 +153,7 @@ impl Config {
         let drift_base = params.span("drift_base").unwrap_or(Span::from_millis(2));
         let renewal = RenewalConfig {
             interval: percent("renew_percent", 33),
-            recreates: keyword("renew") == "recreate",
+            recreates_missing_keys: keyword("renew") == "recreate",
             on_failure: match keyword("not_renewed") {
                 "lost" => OnFailure::ReportLost,
                 "lost-at-the-end" => OnFailure::RetryUntilExpiry,
@@ -162,7 +162,7 @@ impl Config {
         };
         Config {
             parallel: keyword("sends") != "sequential",
-            rotated: keyword("order") == "rotated",
+            starts_at_random_node: keyword("order") == "rotated",
             checks_validity: params.flag("checked").unwrap_or(true),
             drift: params.span("drift").unwrap_or(percent_of(params.ttl, 1) + drift_base),
             min_validity: percent("least_percent", 0),
@@ -216,8 +216,11 @@ impl Config {
 
     pub fn command(&self, operation: Operation, number: u32) -> Arc<Command> {
         let (key, token, ttl) = (&*self.params.key, &*self.token(number), &*self.params.ttl.as_millis().to_string());
-        let extend =
-            if self.renewal.is_some_and(|renewal| renewal.recreates) { RECREATE_SCRIPT } else { EXTEND_SCRIPT };
+        let extend = if self.renewal.is_some_and(|renewal| renewal.recreates_missing_keys) {
+            RECREATE_SCRIPT
+        } else {
+            EXTEND_SCRIPT
+        };
         Arc::new(match operation {
             Operation::Acquire => Command::new(["SET", key, token, "NX", "PX", ttl]),
             Operation::Release => Command::new(["EVAL", RELEASE_SCRIPT, "1", key, token]),
@@ -245,4 +248,3 @@ impl Config {
 fn percent_of(ttl: Span, percent: i64) -> Span {
     Span(ttl.micros() / 100 * u64::try_from(percent).unwrap_or(0))
 }
-//@ RenewalConfig.recreates recreates_missing_keys, Config.rotated starts_at_random_node

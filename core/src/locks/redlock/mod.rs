@@ -91,7 +91,7 @@ impl Redlock {
     }
 
     fn start_attempt(&mut self, now: LocalTime, attempt: Attempt) {
-        if !self.config.rotated {
+        if !self.config.starts_at_random_node {
             return self.start_acquire_round(now, attempt, 0);
         }
         self.outbox.choose(ChoiceKind::NodeOrder, self.config.node_count() as u32);

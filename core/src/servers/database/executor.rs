@@ -56,7 +56,7 @@ impl<'a> Executor<'a> {
             let waiting = self.session_mut(session).and_then(|state| state.waiting.take());
             let Some(LockWait { mut progress, target, .. }) = waiting else { continue };
             if matches!(target, LockTarget::Advisory(_)) {
-                progress.done = 1;
+                progress.processed = 1;
             }
             let step = self.run_or_block(session, progress);
             self.deliver_result(session, step);
@@ -157,7 +157,8 @@ impl<'a> Executor<'a> {
             _ => {
                 state.transaction.get_or_insert_with(|| Transaction::new(TransactionKind::Implicit, wall));
                 let snapshot = self.snapshot(session, &statement)?;
-                let progress = Progress { statement, snapshot, done: 0, count: 0, rows: Vec::new(), started: now };
+                let progress =
+                    Progress { statement, snapshot, processed: 0, rows_affected: 0, rows: Vec::new(), started: now };
                 self.run_or_block(session, progress)
             }
         }
@@ -213,7 +214,7 @@ impl<'a> Executor<'a> {
     /// PostgreSQL rolls back and releases locks at the error, without waiting for the client's `ROLLBACK`.
     fn after_failure(&mut self, session: SessionId) {
         let (now, wall) = (self.now.monotonic, self.now.wall);
-        let in_block = self.session_mut(session).is_some_and(|state| state.is_in_block());
+        let in_block = self.session_mut(session).is_some_and(|state| state.is_in_transaction_block());
         self.roll_back(session);
         if in_block && let Some(state) = self.session_mut(session) {
             let mut transaction = Transaction::new(TransactionKind::Aborted, wall);

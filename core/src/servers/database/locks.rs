@@ -32,7 +32,7 @@ pub(super) struct HeldLock {
     /// The reentrancy count at session scope.
     pub depth: u32,
     /// Whether the lock is held at transaction scope.
-    pub transaction: bool,
+    pub is_transaction_scoped: bool,
     /// The client whose statement first acquired the lock.
     pub client: Option<ClientId>,
     /// A server-wide sequence number that identifies this grant.
@@ -73,7 +73,7 @@ impl LockTable {
         let mut lock = HeldLock {
             holder: session,
             depth: 0,
-            transaction: false,
+            is_transaction_scoped: false,
             client,
             sequence: self.grant_count,
             queue: VecDeque::new(),
@@ -107,7 +107,7 @@ impl LockTable {
     /// Releases all transaction-level locks of a session. Returns the sessions to wake.
     pub fn end_transaction(&mut self, session: SessionId) -> Vec<SessionId> {
         for lock in self.held.values_mut().filter(|lock| lock.holder == session) {
-            lock.transaction = false;
+            lock.is_transaction_scoped = false;
         }
         self.grant_to_waiters(|_, lock| lock.holder == session)
     }
@@ -123,7 +123,7 @@ impl LockTable {
     /// Releases a row lock that the statement turned out not to need. Returns the sessions to wake.
     pub fn release_row(&mut self, target: &LockTarget, session: SessionId) -> Vec<SessionId> {
         if let Some(lock) = self.held.get_mut(target).filter(|lock| lock.holder == session) {
-            lock.transaction = false;
+            lock.is_transaction_scoped = false;
         }
         self.grant_to_waiters(|other, _| other == target)
     }
@@ -133,7 +133,7 @@ impl LockTable {
         let mut woken = Vec::new();
         let grant_count = &mut self.grant_count;
         self.held.retain(|target, lock| {
-            if lock.depth > 0 || lock.transaction || !filter(target, lock) {
+            if lock.depth > 0 || lock.is_transaction_scoped || !filter(target, lock) {
                 return true;
             }
             let Some(Waiter { session, scope, client }) = lock.queue.pop_front() else { return false };
@@ -185,8 +185,8 @@ impl LockTable {
         // Grant sequence numbers only identify records to observers. No reply depends on them.
         let LockTable { held, grant_count: _ } = self;
         held.len().hash(hasher);
-        for (target, HeldLock { holder, depth, transaction, client, sequence: _, queue }) in held {
-            (target, holder, depth, transaction, client, queue).hash(hasher);
+        for (target, HeldLock { holder, depth, is_transaction_scoped, client, sequence: _, queue }) in held {
+            (target, holder, depth, is_transaction_scoped, client, queue).hash(hasher);
         }
     }
 
@@ -198,9 +198,8 @@ impl LockTable {
 impl HeldLock {
     fn add(&mut self, scope: Scope) {
         match scope {
-            Scope::Transaction => self.transaction = true,
+            Scope::Transaction => self.is_transaction_scoped = true,
             Scope::Session => self.depth += 1,
         }
     }
 }
-//@ HeldLock.transaction is_transaction_scoped

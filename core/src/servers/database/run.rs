@@ -116,7 +116,7 @@ impl Executor<'_> {
                 Ok(Step::Done(reply(output, progress.snapshot.len() as i64, &rows)))
             }
             // The statement was blocked and has now been granted the lock.
-            Statement::Advisory(_) if progress.done > 0 => Ok(Step::Done(Reply::bulk(""))),
+            Statement::Advisory(_) if progress.processed > 0 => Ok(Step::Done(Reply::bulk(""))),
             Statement::Advisory(advisory) => Ok(self.advisory(session, advisory)),
             Statement::Begin
             | Statement::Commit
@@ -128,7 +128,7 @@ impl Executor<'_> {
 
     /// Locks and modifies the remaining rows of the snapshot, in order.
     fn scan(&mut self, session: SessionId, progress: &mut Progress, scan: &Scan<'_>) -> Result<Step, SqlError> {
-        while let Some(row) = progress.snapshot.get(progress.done).cloned() {
+        while let Some(row) = progress.snapshot.get(progress.processed).cloned() {
             // PostgreSQL computes and validates the new row before it waits for the lock.
             self.new_values(session, scan, &row.values)?;
             match self.lock_row(session, scan, &row)? {
@@ -138,16 +138,16 @@ impl Executor<'_> {
                     let new_values = self.new_values(session, scan, &values)?;
                     let returned = new_values.as_ref().unwrap_or(&values);
                     progress.rows.push(project(self.table(scan.table)?, scan.output, returned)?);
-                    progress.count += 1;
+                    progress.rows_affected += 1;
                     match scan.change {
                         Change::Nothing => {}
                         Change::Delete | Change::Set(_) => self.write_row(session, scan.table, &row.key, new_values),
                     }
                 }
             }
-            progress.done += 1;
+            progress.processed += 1;
         }
-        Ok(Step::Done(reply(scan.output, progress.count, &progress.rows)))
+        Ok(Step::Done(reply(scan.output, progress.rows_affected, &progress.rows)))
     }
 
     /// Returns the row's values after the change, or `None` if it is deleted.
@@ -208,7 +208,7 @@ impl Executor<'_> {
         let relation = self.table(table)?;
         if relation.visible_row(&key, session).is_none() {
             progress.rows.push(project(relation, output, &values)?);
-            progress.count = 1;
+            progress.rows_affected = 1;
             self.write_row(session, table, &key, Some(values));
         } else if !ignore_conflict {
             return Err(SqlError::unique_violation(table));
@@ -216,7 +216,7 @@ impl Executor<'_> {
             let woken = self.database.locks.release_row(&target, session);
             self.woken.extend(woken);
         }
-        Ok(Step::Done(reply(output, progress.count, &progress.rows)))
+        Ok(Step::Done(reply(output, progress.rows_affected, &progress.rows)))
     }
 
     fn new_row(
@@ -338,13 +338,13 @@ fn check_names(table: &Table, expression: &Expression) -> Result<(), SqlError> {
         Expression::Column(name) => table.column(name).map(|_| ()),
         Expression::Trim(inner) => check_names(table, inner),
         Expression::Binary(left, _, right) => check_names(table, left).and_then(|()| check_names(table, right)),
-        Expression::Literal(_) | Expression::Quoted(_) | Expression::Now | Expression::Clock => Ok(()),
+        Expression::Literal(_) | Expression::Quoted(_) | Expression::Now | Expression::ClockTimestamp => Ok(()),
     }
 }
 
 fn check_output(table: &Table, output: &Output) -> Result<(), SqlError> {
     match output {
-        Output::Count | Output::CountRow => Ok(()),
+        Output::RowsAffected | Output::CountStar => Ok(()),
         Output::Columns(columns) => columns.iter().try_for_each(|column| table.column(column).map(|_| ())),
     }
 }
@@ -352,7 +352,7 @@ fn check_output(table: &Table, output: &Output) -> Result<(), SqlError> {
 /// Returns the output columns of a row.
 fn project(table: &Table, output: &Output, values: &Values) -> Result<Vec<Datum>, SqlError> {
     match output {
-        Output::Count | Output::CountRow => Ok(Vec::new()),
+        Output::RowsAffected | Output::CountStar => Ok(Vec::new()),
         Output::Columns(columns) => {
             columns.iter().map(|column| table.column(column).map(|index| values[index].clone())).collect()
         }

@@ -66,9 +66,9 @@ pub(super) struct Progress {
     /// The matching rows in key order, or the new row of an `INSERT`.
     pub snapshot: Vec<SnapshotRow>,
     /// The number of rows or advisory locks processed so far.
-    pub done: usize,
+    pub processed: usize,
     /// The number of rows affected.
-    pub count: i64,
+    pub rows_affected: i64,
     /// The result rows.
     pub rows: Vec<Vec<Datum>>,
     pub started: i64,
@@ -108,7 +108,7 @@ impl Session {
     }
 
     /// Returns whether a transaction block is open, including an aborted one.
-    pub fn is_in_block(&self) -> bool {
+    pub fn is_in_transaction_block(&self) -> bool {
         self.transaction.as_ref().is_some_and(|transaction| transaction.kind != TransactionKind::Implicit)
     }
 }
@@ -118,4 +118,3 @@ impl Transaction {
         Transaction { kind, began, touched: BTreeSet::new(), idle_since: None }
     }
 }
-//@ Progress.done processed, Progress.count rows_affected, is_in_block is_in_transaction_block

@@ -61,7 +61,7 @@ impl Database {
             return;
         };
         let table = self.tables.get(table);
-        for SnapshotRow { key, values, row_id } in progress.snapshot.iter().skip(progress.done) {
+        for SnapshotRow { key, values, row_id } in progress.snapshot.iter().skip(progress.processed) {
             (key, table.map(|table| table.row_id(key) == *row_id)).hash(hasher);
             hash_values(Some(values), now, hasher);
         }
@@ -79,9 +79,9 @@ impl Session {
         }
         if let Some(LockWait { progress, target, since, deadlock_checked }) = waiting {
             // `Database::hash_snapshot` covers the snapshot.
-            let Progress { statement, snapshot: _, done, count, rows, started } = progress;
+            let Progress { statement, snapshot: _, processed, rows_affected, rows, started } = progress;
             (target, now.monotonic - since, deadlock_checked).hash(hasher);
-            (statement, done, count, rows).hash(hasher);
+            (statement, processed, rows_affected, rows).hash(hasher);
             (now.monotonic - started).hash(hasher);
         }
         // Only a pooler acts on the age of a session.

@@ -136,7 +136,7 @@ impl EvalContext<'_> {
                 Ok(row[self.table.column(name)?].clone())
             }
             Expression::Now => Ok(Datum::Timestamp(self.began)),
-            Expression::Clock => Ok(Datum::Timestamp(self.clock)),
+            Expression::ClockTimestamp => Ok(Datum::Timestamp(self.clock)),
             Expression::Trim(inner) => match self.eval(inner, Some(Type::Text))? {
                 Datum::Text(text) => Ok(Datum::text(text.trim_matches(' '))),
                 Datum::Null => Ok(Datum::Null),

@@ -18,9 +18,9 @@
 //!
 //! # Limitations
 //!
-//! Consensus is not modelled: the cluster is either up or down, and all reads are linearizable. Leases expire exactly on
-//! time, while a real leader checks twice per second and adds the election timeout after an election. Sources: the etcd
-//! documentation on API guarantees, leases and transactions; etcd issues 9888 and 11456.
+//! Consensus is not modelled: the cluster is either up or down, and all reads are linearizable. Leases expire exactly
+//! on time, while a real leader checks twice per second and adds the election timeout after an election. Sources: the
+//! etcd documentation on API guarantees, leases and transactions; etcd issues 9888 and 11456.
 
 mod parse;
 mod store;

@@ -154,7 +154,7 @@ fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (
             "event": row.at.event,
             "narrow": narrow.x(row.at),
             "state": state,
-            "time": row.at.at.localize(language),
+            "time": row.at.time.localize(language),
             "wide": wide.x(row.at),
             "description": row.description.in_language(language),
         }));

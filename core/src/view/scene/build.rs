@@ -20,7 +20,7 @@ use crate::wire::{ClientId, LockId, NodeId};
 pub fn scene(history: &History, highlights: Vec<Highlight>) -> Scene {
     let mut builder = Builder::new(history, highlights);
     for (index, event) in history.events.iter().enumerate() {
-        let point = Point { at: event.at, event: index as u32 };
+        let point = Point { time: event.at, event: index as u32 };
         let owner = builder.add_event(point, event);
         builder.scene.owners.push(owner);
     }
@@ -92,7 +92,7 @@ impl<'h> Builder<'h> {
     }
 
     fn finish(mut self) -> Scene {
-        let end = Point { at: self.scene.end, event: self.history.events.len() as u32 };
+        let end = Point { time: self.scene.end, event: self.history.events.len() as u32 };
         for (_, index) in std::mem::take(&mut self.open) {
             let bar = &mut self.scene.bars[index as usize];
             bar.until = end;
@@ -109,7 +109,7 @@ impl<'h> Builder<'h> {
             event.kind,
             EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Fault(_) | EventKind::Clock { .. }
         );
-        if let Some(promoted) = self.promoted.take_if(|promoted| !is_failover_effect || promoted.at < point.at) {
+        if let Some(promoted) = self.promoted.take_if(|promoted| !is_failover_effect || promoted.time < point.time) {
             self.move_leases(promoted);
         }
         match &event.kind {

@@ -64,7 +64,7 @@ impl Builder<'_> {
                     // This server hosts the resource. The effect event describes the result.
                     return Element::Exchange(index);
                 }
-                self.exchanges.executed(point.at, *client, Some(*node), index);
+                self.exchanges.executed(point.time, *client, Some(*node), index);
                 let reply_text = reply.as_ref().map(|reply| Text::same(messages::reply(reply)));
                 let exchange = &mut self.scene.exchanges[index as usize];
                 let is_duplicate = exchange.executed.is_some() && exchange.reply.is_some();
@@ -179,7 +179,7 @@ impl Builder<'_> {
         let existing = self.exchanges.by_request.get(&(effect.client, effect.request)).copied();
         let index = existing
             .unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.operation, effect.cell));
-        self.exchanges.executed(point.at, effect.client, None, index);
+        self.exchanges.executed(point.time, effect.client, None, index);
         let accepted = matches!(effect.outcome, Outcome::Accepted(_));
         let reply_text = messages::outcome(self.names.0.resource.guard, effect);
         let token = self.display_token(effect.token.as_ref());

@@ -223,15 +223,15 @@ pub(super) fn assign_rows(scene: &mut Scene) {
 
 #[cfg(test)]
 mod tests {
-use super::*;
-use crate::history::NodeRole;
-use crate::view::test_support::HistoryBuilder;
-use crate::wire::NodeId;
+    use super::*;
+    use crate::history::NodeRole;
+    use crate::view::test_support::HistoryBuilder;
+    use crate::wire::NodeId;
 
-#[test]
-fn the_end_of_a_slowdown_is_labelled_as_a_recovery() {
-let header = HistoryBuilder::new(&["A"], &[("redis", NodeRole::Master)]).history.header;
-let label = fault_label(Names(&header), &FaultEvent::Slowed { node: NodeId(0), by: Span::ZERO });
-assert_eq!(label.english(), "redis recovers");
-}
+    #[test]
+    fn the_end_of_a_slowdown_is_labelled_as_a_recovery() {
+        let header = HistoryBuilder::new(&["A"], &[("redis", NodeRole::Master)]).history.header;
+        let label = fault_label(Names(&header), &FaultEvent::Slowed { node: NodeId(0), by: Span::ZERO });
+        assert_eq!(label.english(), "redis recovers");
+    }
 }

@@ -176,7 +176,7 @@ fn summarize(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], bl
     let count = (folded.len() / block) as u32;
     let requests_per_block = requests.len() / count as usize;
     let name = names.client(crate::wire::ClientId(client as u16));
-    let every = interval(requests.iter().step_by(requests_per_block.max(1)).map(|request| request.sent.at))
+    let every = interval(requests.iter().step_by(requests_per_block.max(1)).map(|request| request.sent.time))
         .map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)));
     let until = requests.iter().map(|request| request.last()).fold(last.last(), Point::max);
     let block_text = match requests_per_block {
@@ -215,7 +215,7 @@ fn summarize(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], bl
             verb,
             count,
             every,
-            at = until.at,
+            at = until.time,
             block_text,
             effect
         ),
@@ -247,12 +247,12 @@ fn summarize_marks(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold>
         _ => None,
     });
     let (first, last) = (marks.clone().next()?, marks.clone().next_back()?);
-    if first.at.at == last.at.at {
+    if first.at.time == last.at.time {
         return None;
     }
     let count = (folded.len() / block) as u32;
     let marks_per_block = (marks.clone().count() / count as usize).max(1);
-    let every = interval(marks.step_by(marks_per_block).map(|mark| mark.at.at))
+    let every = interval(marks.step_by(marks_per_block).map(|mark| mark.at.time))
         .map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)));
     Some(Fold {
         client: first.lane,
@@ -266,7 +266,7 @@ fn summarize_marks(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold>
             "又 {count} 次{every}，直到 {until}：{description}",
             count = count.to_string(),
             every,
-            until = last.at.at,
+            until = last.at.time,
             description = first.description
         ),
     })

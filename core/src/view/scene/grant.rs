@@ -99,7 +99,7 @@ impl Builder<'_> {
     /// Attributes the removal of a lease to the last command executed at that instant.
     fn remover<'a>(&self, point: Point, by_holder: bool, other: Option<&'a str>) -> Remover<'a> {
         let before = self.history.events[..point.event as usize].iter().rev();
-        let command = before.take_while(|event| event.at == point.at).find_map(|event| match &event.kind {
+        let command = before.take_while(|event| event.at == point.time).find_map(|event| match &event.kind {
             EventKind::Executed { client, phase, .. } => Some((*client, *phase)),
             _ => None,
         });
@@ -124,7 +124,7 @@ impl Builder<'_> {
         let owner = LaneOwner::Node(node);
         let tone = creator.map_or(Tone::Plain, Tone::Client);
         let description = messages::key_changed(&self.names.node(node), key, change);
-        let causing_exchange = self.exchanges.just_executed(point.at, node);
+        let causing_exchange = self.exchanges.just_executed(point.time, node);
         let is_authoritative = self.lease_lane(LockId(0)) == owner;
         if let (Some(lock), false) = (lock, is_authoritative) {
             let bar_key = BarKey::Record(node, lock as u8);
@@ -214,7 +214,7 @@ impl Builder<'_> {
 
     /// Attaches an effect to the exchange just executed for client `by`, if any, and returns its index.
     fn attach_effect(&mut self, point: Point, by: Option<ClientId>, description: Text) -> Option<u32> {
-        let index = self.exchanges.just_executed_by(point.at, by?)?;
+        let index = self.exchanges.just_executed_by(point.time, by?)?;
         self.scene.exchanges[index as usize].effects.push(description);
         Some(index)
     }

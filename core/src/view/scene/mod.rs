@@ -74,7 +74,7 @@ impl Scene {
                 }
                 _ => false,
             };
-            if !belongs || self.times[next] != at.at {
+            if !belongs || self.times[next] != at.time {
                 return event;
             }
             event = next as u32;
@@ -128,7 +128,7 @@ pub enum LaneOwner {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Point {
     /// The time since the start of the run.
-    pub at: Time,
+    pub time: Time,
     /// The event index, or the number of events for the end of the run.
     pub event: u32,
 }
@@ -403,10 +403,11 @@ pub struct Highlight {
     /// The clients involved.
     pub clients: Vec<ClientId>,
     /// Whether the resource is involved.
-    pub resource: bool,
+    pub involves_resource: bool,
     /// A short label.
     pub label: Text,
     /// A one-sentence description.
     pub description: Text,
+    /// The description without the name of the violation, such as "A and B overlap for 2s".
+    pub detail: Text,
 }
-//@ Highlight.resource involves_resource, Point.at time

@@ -30,7 +30,7 @@ impl Renderer<'_> {
         let (from, until) = (self.x(bar.from), self.x(bar.until));
         // Merge adjacent bars that are too narrow to see.
         let gap = if until - from < 2 { 3 } else { i64::MIN / 4 };
-        let empty = bar.from.at == bar.until.at && !matches!(bar.kind, BarKind::Section);
+        let empty = bar.from.time == bar.until.time && !matches!(bar.kind, BarKind::Section);
         // Dense timelines omit work bars within a critical section.
         let in_section = bar.kind == BarKind::Work && sections.contains(bar);
         if in_section && self.dense {

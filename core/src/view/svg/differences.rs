@@ -49,7 +49,7 @@ impl Renderer<'_> {
                 let bar = self.scene.bars.get(index as usize)?;
                 let bounds = self.layout.bounds(bar.lane)?;
                 let (from, until) = self.clamp_to_viewport(self.x(bar.from), self.x(bar.until));
-                let x = if difference.at == bar.from.at { from + (until - from) / 2 } else { at.clamp(from, until) };
+                let x = if difference.at == bar.from.time { from + (until - from) / 2 } else { at.clamp(from, until) };
                 Some((bar.lane, x, bounds.bars + i64::from(bar.row) * BAR_STEP + BAR_HEIGHT / 2))
             }
             Element::Exchange(index) => {

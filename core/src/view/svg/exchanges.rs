@@ -36,7 +36,7 @@ impl Renderer<'_> {
         let executed = exchange.executed.map_or(sent, |point| self.x(point));
         let last = self.x(exchange.last());
         // Draw a request without latency as a vertical line.
-        let sent = if exchange.anchor().at == exchange.sent.at { executed } else { sent };
+        let sent = if exchange.anchor().time == exchange.sent.time { executed } else { sent };
         let kind = match exchange.target {
             ExchangeTarget::Write(Some(false)) => "rejection",
             ExchangeTarget::Write(_) => "write",
@@ -72,7 +72,9 @@ impl Renderer<'_> {
             let (x, y) = (executed + 8, end - LOST_MARKER_OFFSET);
             self.line("reply", (executed + 3, end), (x, y));
             self.lost(x, y);
-        } else if exchange.received.is_some_and(|received| received.at > exchange.anchor().at) && last - executed >= 3 {
+        } else if exchange.received.is_some_and(|received| received.time > exchange.anchor().time)
+            && last - executed >= 3
+        {
             self.arrow("reply", (executed, end), (last, start));
         }
     }

@@ -172,8 +172,8 @@ impl Renderer<'_> {
                 .unwrap_or(min_step);
             return (first.0 / step..=last.0 / step).map(|index| Time(index * step)).collect();
         }
-        let exchanges = self.scene.exchanges.iter().map(|exchange| exchange.anchor().at);
-        let marks = self.scene.marks.iter().filter(|mark| mark.prominence > Prominence::Low).map(|mark| mark.at.at);
+        let exchanges = self.scene.exchanges.iter().map(|exchange| exchange.anchor().time);
+        let marks = self.scene.marks.iter().filter(|mark| mark.prominence > Prominence::Low).map(|mark| mark.at.time);
         let candidates = exchanges.chain(marks).chain([Time::START, end]);
         let mut times: Vec<Time> = candidates.filter(|time| (first..=last).contains(time)).collect();
         times.sort_unstable();

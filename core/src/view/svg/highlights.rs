@@ -26,7 +26,7 @@ impl Renderer<'_> {
         }
         let is_involved = |owner: LaneOwner| match owner {
             LaneOwner::Client(client) => highlight.clients.contains(&client),
-            LaneOwner::Resource => highlight.resource,
+            LaneOwner::Resource => highlight.involves_resource,
             LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) => false,
         };
         let lanes: Vec<_> = self

@@ -79,7 +79,7 @@ impl Default for Options {
             language: Language::English,
             headline: None,
             width: 1_200,
-            axis: AxisMode::Readable,
+            axis: AxisMode::Adaptive,
             theme: Theme::Auto,
             style: StyleSheet::Embedded,
             prefix: String::new(),
@@ -261,20 +261,20 @@ impl Renderer<'_> {
         let id = format!("{}{element}", self.options.prefix);
         let class = format!("element {class}");
         if self.options.hover == Hover::Page {
-            return self.out.open_collapsible(&[("id", &id), ("class", &class), ("data-at", &first.at.0)]);
+            return self.out.open_collapsible(&[("id", &id), ("class", &class), ("data-at", &first.time.0)]);
         }
         let x = self.x(first) - self.layout.left;
         let attributes: [(&str, &dyn std::fmt::Display); 6] = [
             ("id", &id),
             ("class", &class),
             ("data-x", &x),
-            ("data-at", &first.at.0),
+            ("data-at", &first.time.0),
             ("data-first", &first.event),
             ("data-last", &last.event),
         ];
         self.out.open("g", &attributes);
         let description = self.localize(self.scene.description(element));
-        self.title(&format!("{}  {description}", first.at));
+        self.title(&format!("{}  {description}", first.time));
     }
 
     /// Adds a tooltip to the open element, unless the host page provides them.

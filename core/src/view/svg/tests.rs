@@ -167,7 +167,7 @@ proptest! {
     #[test]
     fn labels_never_overlap(width in 200_u32..2_000, chinese in any::<bool>(), linear in any::<bool>(), which in 0_usize..3) {
         let language = if chinese { Language::Chinese } else { Language::English };
-        let axis = if linear { AxisMode::Linear } else { AxisMode::Readable };
+        let axis = if linear { AxisMode::Linear } else { AxisMode::Adaptive };
         let history = [gc_pause, failover, quorum][which]();
         let drawing = svg(&scene(&history, gc_pause_highlights()), &Options { language, width, axis, ..Options::default() });
         assert_well_formed(&drawing);

@@ -25,7 +25,7 @@ pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline
     let heading = Text::new("time", "时间");
     let heading = heading.in_language(language);
     let time =
-        rows.iter().map(|row| row.at.at.localize(language).width()).chain([heading.width(), 8]).max().unwrap_or(8);
+        rows.iter().map(|row| row.at.time.localize(language).width()).chain([heading.width(), 8]).max().unwrap_or(8);
     let columns = columns(scene, language, width, time);
     let highlights = scene.highlights.iter().map(|highlight| (highlight, highlight.start(scene))).collect();
     let painter = Painter { scene, language, columns, bars: bars_by_lane(scene), highlights };
@@ -40,11 +40,11 @@ pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline
             }
             continue;
         }
-        if last.is_some_and(|last| row.at.at.since(last) >= MIN_GAP) && !painter.columns.lanes.is_empty() {
+        if last.is_some_and(|last| row.at.time.since(last) >= MIN_GAP) && !painter.columns.lanes.is_empty() {
             lines.push(painter.gap_row(row, &mut used));
         }
-        painter.row(row, last == Some(row.at.at), &mut used, &mut lines);
-        last = Some(row.at.at);
+        painter.row(row, last == Some(row.at.time), &mut used, &mut lines);
+        last = Some(row.at.time);
     }
     lines.extend(painter.legend(&used, width));
     Timeline { lines }
@@ -107,7 +107,7 @@ impl Painter<'_> {
             let mut canvas = Canvas::default();
             let first = index == 0;
             if first && !same_time {
-                let time = row.at.at.localize(self.language);
+                let time = row.at.time.localize(self.language);
                 canvas.put(self.columns.time - time.width(), &time, Style::Plain);
             }
             self.gutter(&mut canvas, row, first, used);
@@ -131,7 +131,7 @@ impl Painter<'_> {
     fn gap_row(&self, next: &Row, used: &mut UsedSymbols) -> Line {
         let mut canvas = Canvas::default();
         canvas.put(self.columns.time - 1, "·", Style::Faint);
-        let before = self.scene.times.partition_point(|time| *time < next.at.at).max(1) as u32 - 1;
+        let before = self.scene.times.partition_point(|time| *time < next.at.time).max(1) as u32 - 1;
         if self.in_violation(self.scene.times[before as usize], before) {
             canvas.put(self.columns.time + 2, "!", Style::Violation);
         }
@@ -143,7 +143,7 @@ impl Painter<'_> {
     /// Draws `!` during a violation, or `*` for a fault.
     fn gutter(&self, canvas: &mut Canvas, row: &Row, first: bool, used: &mut UsedSymbols) {
         let at = self.columns.time + 2;
-        if self.in_violation(row.at.at, row.at.event) || row.style == Style::Violation {
+        if self.in_violation(row.at.time, row.at.event) || row.style == Style::Violation {
             used.violation = true;
             canvas.put(at, "!", Style::Violation);
         } else if row.style == Style::Fault && first {
@@ -154,7 +154,7 @@ impl Painter<'_> {
 
     fn in_violation(&self, at: Time, event: u32) -> bool {
         let covers =
-            |(highlight, start): &(&Highlight, Point)| start.event <= event && start.at <= at && at < highlight.until;
+            |(highlight, start): &(&Highlight, Point)| start.event <= event && start.time <= at && at < highlight.until;
         self.highlights.iter().any(covers)
     }
 

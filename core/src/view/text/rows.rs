@@ -75,8 +75,8 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
     // In a live run, a violation can start just before the event that reveals it. Keep row times monotonic.
     let mut latest = Time::START;
     for row in &mut rows {
-        latest = latest.max(row.at.at);
-        row.at.at = latest;
+        latest = latest.max(row.at.time);
+        row.at.time = latest;
     }
     rows
 }
@@ -97,7 +97,7 @@ fn tone_style(tone: Tone) -> Style {
 
 /// Returns whether a clock fault at the same time already has a row.
 fn has_clock_mark(scene: &Scene, at: Point) -> bool {
-    scene.marks.iter().any(|mark| mark.kind == MarkKind::ClockFault && mark.at.at == at.at)
+    scene.marks.iter().any(|mark| mark.kind == MarkKind::ClockFault && mark.at.time == at.time)
 }
 
 /// Adds a row for an exchange, plus one for each slow leg.
@@ -114,7 +114,7 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
     };
     let (description, name) = (with_effects(&exchange.description, exchange), &scene.lanes[usize::from(client.0)].name);
     let Some(executed) = exchange.executed else {
-        let late = exchange.failure.filter(|(point, _)| point.at.since(exchange.sent.at) > SLOW_LATENCY);
+        let late = exchange.failure.filter(|(point, _)| point.time.since(exchange.sent.time) > SLOW_LATENCY);
         match late {
             None => rows.push(row(exchange.sent, ArrowKind::Lost, description)),
             Some((failed_at, reason)) => {
@@ -126,7 +126,7 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
         return;
     };
     let kind = arrival(exchange);
-    let is_late = |point: Option<Point>| point.is_none_or(|point| point.at.since(executed.at) > SLOW_LATENCY);
+    let is_late = |point: Option<Point>| point.is_none_or(|point| point.time.since(executed.time) > SLOW_LATENCY);
     // The reply to a blocking command gets its own row when it arrives.
     let description = match &exchange.blocked_description {
         Some(blocked) if is_late(exchange.received.or(exchange.failure.map(|(point, _)| point))) => {
@@ -134,17 +134,18 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
         }
         _ => description,
     };
-    if executed.at.since(exchange.sent.at) > SLOW_LATENCY {
+    if executed.time.since(exchange.sent.time) > SLOW_LATENCY {
         rows.push(row(exchange.sent, ArrowKind::InFlight, describe_send(exchange, name, scene)));
     }
     rows.push(row(anchor, kind, description));
-    if let Some((failed_at, reason)) = exchange.failure.filter(|(point, _)| point.at.since(executed.at) > SLOW_LATENCY)
+    if let Some((failed_at, reason)) =
+        exchange.failure.filter(|(point, _)| point.time.since(executed.time) > SLOW_LATENCY)
     {
         let reason = loss(reason);
         let description =
             tr!("{name}: {reason} ({label})", "{name}：{reason}（{label}）", name, reason, label = exchange.label);
         rows.push(plain(failed_at, description, style));
-    } else if let Some(received) = exchange.received.filter(|point| point.at.since(executed.at) > SLOW_LATENCY) {
+    } else if let Some(received) = exchange.received.filter(|point| point.time.since(executed.time) > SLOW_LATENCY) {
         let reply = exchange.reply.clone().unwrap_or_default();
         let description = tr!(
             "{name} receives the reply to {label}: {reply}",

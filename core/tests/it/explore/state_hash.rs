@@ -152,7 +152,7 @@ fn plan(servers: &str, lock: &str, latency: &str, starts: &str) -> Arc<Plan> {
     let scenario =
         Scenario::parse("two", &text).unwrap_or_else(|errors| panic!("{}", errors.render(Language::English)));
     let plan = Plan::new(&scenario, locks::find(lock).expect("built-in lock")).expect("compatible lock");
-    Arc::new(Plan { order_is_chosen: true, ..plan })
+    Arc::new(Plan { reorders_events: true, ..plan })
 }
 
 /// Checks each lock under each fault budget, with and without network latency.

@@ -172,7 +172,7 @@ fn hint_button(properties: &LevelProperties) -> Html {
     let LevelProperties { state, dispatch, .. } = properties;
     let messages = messages(state.language);
     let has_more = match state.game.solution().map(|solution| &**solution) {
-        Some(Solution::Breakable { hints, .. }) => state.game.hints < hints.len(),
+        Some(Solution::Breakable { hints, .. }) => state.game.hints_shown < hints.len(),
         _ => false,
     };
     html! {
@@ -190,7 +190,7 @@ fn hints(properties: &LevelProperties) -> Html {
     };
     html! {
         <ul class="hints" aria-live="polite">
-            { for hints.iter().take(state.game.hints).map(|hint| html! {
+            { for hints.iter().take(state.game.hints_shown).map(|hint| html! {
                 <li>{ hint.in_language(state.language) }</li>
             }) }
         </ul>

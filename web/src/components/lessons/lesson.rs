@@ -33,7 +33,7 @@ pub fn LessonView(properties: &LessonViewProperties) -> Html {
             <nav class="lesson-nav" aria-label={messages.course}>
                 <a href="#lessons">{ messages.all_lessons }</a>
                 <span class="muted keys">{ messages.lesson_keys }</span>
-                <button type="button" class="enlarge" aria-pressed={progress.large.to_string()}
+                <button type="button" class="enlarge" aria-pressed={progress.uses_large_text.to_string()}
                     onclick={on_click(LessonAction::ToggleLargeText)}>
                     { messages.enlarge }
                 </button>

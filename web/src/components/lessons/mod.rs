@@ -20,13 +20,13 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         return html! { <main key="lessons" class="lessons">{ list(state.language, lessons) }</main> };
     };
     html! {
-        <main key="lesson" class={classes!("lessons", lessons.large.then_some("large"))}>
+        <main key="lesson" class={classes!("lessons", lessons.uses_large_text.then_some("large"))}>
             { match lessons.current(state.language) {
                 None => match lessons.error(state.language) {
                     Some(error) => html! { <div role="alert">{ error_message(error, state.language) }</div> },
                     None => html! { <p class="muted" role="status">{ messages.loading }</p> },
                 },
-                Some(content) if lessons.notes => notes(state.language, lesson, content, lessons.stage),
+                Some(content) if lessons.shows_notes => notes(state.language, lesson, content, lessons.stage),
                 Some(content) => html! {
                     <LessonView state={state.clone()} {lesson} content={content.clone()} dispatch={dispatch.clone()} />
                 },

@@ -84,7 +84,7 @@ fn item(run: &Run, index: usize, step: &Step, is_current: bool, properties: &Ste
                 class={classes!("step", step.is_violation.then_some("is-violated"))}
                 aria-current={is_current.then_some("step")}
                 onclick={properties.dispatch.reform(move |_| Action::MoveCursor(Move::To(index)))}>
-                <span class="timestamp">{ step.at.at.localize(language) }</span>
+                <span class="timestamp">{ step.at.time.localize(language) }</span>
                 <span class="actor" aria-hidden="true">{ actor }</span>
                 <span>{ step.description.in_language(language).to_owned() }</span>
             </button>

@@ -71,7 +71,7 @@ fn violations(run: &Run, language: Language) -> Html {
                 <li data-property={property.name()} title={property.description().in_language(language).to_owned()}>
                     <strong>{ property.violation().in_language(language) }</strong>
                     if let Some(highlight) = first(property) {
-                        <span class="message-text">{ highlight.label.in_language(language) }</span>
+                        <span class="message-text">{ highlight.detail.in_language(language) }</span>
                     }
                 </li>
             }) }

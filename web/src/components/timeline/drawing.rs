@@ -48,7 +48,7 @@ impl Drawing {
             language: *language,
             theme: *theme,
             width: (*width).max(200),
-            axis: if until.is_some() { AxisMode::Linear } else { AxisMode::Readable },
+            axis: if until.is_some() { AxisMode::Linear } else { AxisMode::Adaptive },
             style: StyleSheet::External,
             prefix: prefix.clone(),
             hover: Hover::Page,
@@ -130,7 +130,7 @@ impl Scale {
     /// Returns the pixel position of an event. On the non-linear axis, simultaneous events have distinct positions.
     pub fn x_of_point(&self, point: Point, run: &Run) -> i64 {
         match self.until {
-            Some(_) => self.x_of(point.at, run),
+            Some(_) => self.x_of(point.time, run),
             None => self.left + self.viewport.to_pixels(run.track.x(point) - self.viewport.from, self.plot_width),
         }
     }

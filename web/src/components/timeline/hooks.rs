@@ -69,7 +69,7 @@ pub fn use_pointers(
     container: &NodeRef,
     drawing: &Rc<Option<Drawing>>,
     scale: Scale,
-    index: usize,
+    timeline_index: usize,
     loaded: &Rc<LoadedRun>,
     dispatch: &Callback<Action>,
 ) -> Callback<PointerEvent> {
@@ -85,10 +85,11 @@ pub fn use_pointers(
         let mut gesture = gesture.borrow_mut();
         let selection = || {
             let target = drawing.resolve_id(&browser::timeline::id_under(&event)?)?;
-            let accepts_faults = |owner| index == 0 && !loaded.is_imported() && !LaneFault::for_lane(owner).is_empty();
+            let accepts_faults =
+                |owner| timeline_index == 0 && !loaded.is_imported() && !LaneFault::for_lane(owner).is_empty();
             let has_tooltip =
                 matches!(target, Target::Element(_)) || matches!(target, Target::Lane(owner) if accepts_faults(owner));
-            has_tooltip.then(|| Selection { index, target, x: scale.position_at(x), y })
+            has_tooltip.then(|| Selection { timeline_index, target, x: scale.position_at(x), y })
         };
         let elements = || -> Vec<Element> {
             let ids = browser::timeline::ids_under(&event).into_iter();
@@ -104,7 +105,7 @@ pub fn use_pointers(
                 // A second finger turns a fault drag into a pinch. Faults can only be dragged on the primary timeline.
                 if let Some((first, start)) = drag.take().map(|drag| drag.pointer()) {
                     gesture.on_down(first, start, &scale);
-                } else if index == 0 && !gesture.is_active() {
+                } else if timeline_index == 0 && !gesture.is_active() {
                     *drag = FaultDrag::begin(&loaded, &elements(), scale, (event.pointer_id(), x));
                     if drag.is_some() {
                         return;
@@ -126,7 +127,8 @@ pub fn use_pointers(
             // Only a mouse can hover. Touch users tap to open a tooltip.
             "pointermove" if event.pointer_type() == "mouse" && !browser::timeline::is_on_tooltip(&event) => {
                 let selection = selection().filter(|selection| selection.element().is_some());
-                let draggable = if index == 0 { FaultDrag::begin(&loaded, &elements(), scale, (0, x)) } else { None };
+                let draggable =
+                    if timeline_index == 0 { FaultDrag::begin(&loaded, &elements(), scale, (0, x)) } else { None };
                 browser::timeline::set_drag_cursor(&container, draggable.map(|drag| drag.handle()));
                 let mut hovered = hovered.borrow_mut();
                 if hovered.map(|selection| selection.target) != selection.map(|selection| selection.target) {

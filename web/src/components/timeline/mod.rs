@@ -82,7 +82,7 @@ pub fn Timeline(properties: &TimelineProperties) -> Html {
     let on_pointer = use_pointers(&container, &drawing, scale, *index, loaded, &properties.dispatch);
     let Some(rendered) = &*drawing else { return Html::default() };
     let selection =
-        properties.selection.filter(|selection| selection.index == *index && viewport.contains(selection.x));
+        properties.selection.filter(|selection| selection.timeline_index == *index && viewport.contains(selection.x));
     html! {
         <div class="timeline" ref={container} data-zoomed={(!viewport.is_full()).to_string()}
             onpointerdown={on_pointer.clone()} onpointermove={on_pointer.clone()} onpointerup={on_pointer.clone()}

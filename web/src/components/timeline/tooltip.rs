@@ -69,7 +69,7 @@ pub fn Tooltip(properties: &TooltipProperties) -> Html {
 fn element_details(properties: &TooltipProperties, run: &Run, element: Element) -> Html {
     let TooltipProperties { language, loaded, selection, is_pinned, dispatch, .. } = properties;
     let Some((from, until)) = time_range(&run.scene, element) else { return Html::default() };
-    let fault = if *is_pinned && selection.index == 0 { loaded.fault_of(element) } else { None };
+    let fault = if *is_pinned && selection.timeline_index == 0 { loaded.fault_of(element) } else { None };
     html! {
         <>
             <p class="timestamp">
@@ -130,11 +130,11 @@ fn exchange_details(exchange: &Exchange, language: Language) -> Html {
 /// Returns an element's start and end times, or `None` if it is not in the scene.
 fn time_range(scene: &Scene, element: Element) -> Option<(Time, Time)> {
     match element {
-        Element::Bar(index) => scene.bars.get(index as usize).map(|bar| (bar.from.at, bar.until.at)),
-        Element::Mark(index) => scene.marks.get(index as usize).map(|mark| (mark.at.at, mark.at.at)),
+        Element::Bar(index) => scene.bars.get(index as usize).map(|bar| (bar.from.time, bar.until.time)),
+        Element::Mark(index) => scene.marks.get(index as usize).map(|mark| (mark.at.time, mark.at.time)),
         Element::Exchange(index) => {
-            scene.exchanges.get(index as usize).map(|exchange| (exchange.sent.at, exchange.last().at))
+            scene.exchanges.get(index as usize).map(|exchange| (exchange.sent.time, exchange.last().time))
         }
-        Element::Fold(index) => scene.folds.get(index as usize).map(|fold| (fold.from.at, fold.until.at)),
+        Element::Fold(index) => scene.folds.get(index as usize).map(|fold| (fold.from.time, fold.until.time)),
     }
 }

@@ -47,7 +47,7 @@ impl Sink for CheckerSink {
 impl Adapter {
     /// Creates the model. Fails if the lock does not apply to the scenario.
     pub fn new(case: Case) -> anyhow::Result<Adapter> {
-        let plan = Arc::new(Plan { order_is_chosen: true, ..case.plan()? });
+        let plan = Arc::new(Plan { reorders_events: true, ..case.plan()? });
         Ok(Adapter { plan, case })
     }
 

@@ -180,7 +180,7 @@ impl<'a> Parser<'a> {
             self.expect_punct("(")?;
             self.expect_punct("*")?;
             self.expect_punct(")")?;
-            Output::CountRow
+            Output::CountStar
         } else {
             Output::Columns(self.comma_separated(Parser::name)?)
         };
@@ -196,7 +196,7 @@ impl<'a> Parser<'a> {
         } else {
             None
         };
-        if locking.is_some() && output == Output::CountRow {
+        if locking.is_some() && output == Output::CountStar {
             return Err(SqlError::new("0A000", "FOR UPDATE is not allowed with aggregate functions"));
         }
         Ok(Statement::Select { table, output, filter, locking })
@@ -253,7 +253,7 @@ impl<'a> Parser<'a> {
         self.expect_keyword("pg_backend_pid")?;
         self.expect_punct("(")?;
         self.expect_punct(")")?;
-        if !advisory || *output != Output::CountRow {
+        if !advisory || *output != Output::CountStar {
             return Err(SqlError::unsupported("this pg_locks query"));
         }
         Ok(Statement::Advisory(Advisory::Count))
@@ -263,7 +263,7 @@ impl<'a> Parser<'a> {
         if self.eat_keyword("returning") {
             Ok(Output::Columns(self.comma_separated(Parser::name)?))
         } else {
-            Ok(Output::Count)
+            Ok(Output::RowsAffected)
         }
     }
 
@@ -334,7 +334,7 @@ impl<'a> Parser<'a> {
             ("now" | "clock_timestamp", true) => {
                 self.expect_punct("(")?;
                 self.expect_punct(")")?;
-                Ok(if word == "now" { Expression::Now } else { Expression::Clock })
+                Ok(if word == "now" { Expression::Now } else { Expression::ClockTimestamp })
             }
             ("to_timestamp", true) => {
                 self.expect_punct("(")?;

@@ -103,9 +103,9 @@ pub struct Column {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Output {
     /// Only the number of affected rows.
-    Count,
+    RowsAffected,
     /// `count(*)`: the number of rows, as one row.
-    CountRow,
+    CountStar,
     /// These columns of each row.
     Columns(Vec<Arc<str>>),
 }
@@ -161,7 +161,7 @@ pub enum Expression {
     /// `now()`: the server's wall-clock time at the start of the transaction.
     Now,
     /// `clock_timestamp()`: the server's current wall-clock time.
-    Clock,
+    ClockTimestamp,
     /// `trim(e)`
     Trim(Box<Expression>),
     /// `e + e`, `e - e`, `e || e`
@@ -238,4 +238,3 @@ impl Operator {
         }
     }
 }
-//@ Output.Count RowsAffected, Output.CountRow CountStar, Expression.Clock ClockTimestamp
