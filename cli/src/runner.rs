@@ -76,8 +76,7 @@ impl RunMode {
     /// Fails if live mode skipped every run, so that the command does not succeed without testing anything.
     pub fn require_executed_run(&self, executed: usize) -> Result<(), CliError> {
         if executed == 0 && matches!(self, RunMode::Live(_)) {
-            return Err(CliError::input(tr!("none of these runs supports live mode", "这些运行都不支持真实运行模式"))
-                .hint(tr!("remove --live to simulate them", "去掉 --live 即可模拟运行")));
+            return Err(nothing_tested());
         }
         Ok(())
     }
@@ -89,4 +88,10 @@ impl RunMode {
             RunMode::Live(options) => options.cli_flags(),
         }
     }
+}
+
+/// Returns the error for a command in which every run was skipped.
+pub fn nothing_tested() -> CliError {
+    CliError::input(tr!("no run was applicable, so nothing was tested", "所有运行均不适用，未进行任何测试"))
+        .hint(tr!("the report gives the reason for each run", "报告中列出了每次运行不适用的原因"))
 }

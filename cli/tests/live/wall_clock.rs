@@ -13,6 +13,18 @@ fn wall_clock_run_takes_real_time_and_matches_the_simulation() {
 }
 
 #[test]
+fn a_fixed_renewal_interval_cannot_be_scaled() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("fixed.lock");
+    let definition = "acquire:\n    SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\n\
+                      renew every 3s:\n    PEXPIRE {key} {ttl_ms}\nrelease:\n    DEL {key}\n";
+    std::fs::write(&path, definition).unwrap();
+    let output = locklab(&["run", GC_PAUSE, "--lock", path.to_str().unwrap(), "--live", "--time-scale", "2"]);
+    assert_eq!(output.code, Some(2), "{}", output.stdout);
+    assert!(output.stdout.contains("fixed renewal interval"), "{}{}", output.stdout, output.stderr);
+}
+
+#[test]
 fn excessive_time_scale_is_rejected() {
     let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--live", "--time-scale", "500"]);
     assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
@@ -21,7 +33,7 @@ fn excessive_time_scale_is_rejected() {
         "{}",
         output.stdout
     );
-    assert!(output.stderr.contains("none of these runs supports live mode"), "{}", output.stderr);
+    assert!(output.stderr.contains("no run was applicable"), "{}", output.stderr);
 }
 
 #[test]

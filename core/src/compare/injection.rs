@@ -194,8 +194,9 @@ fn crashes() -> FaultSets {
 }
 
 fn pauses(durations: &[Span]) -> FaultSets {
-    let pause =
-        |duration: &Span| vec![FaultKind::Pause { client: FAULTY_CLIENT, task: false, duration: Some(*duration) }];
+    let pause = |duration: &Span| {
+        vec![FaultKind::Pause { client: FAULTY_CLIENT, worker_only: false, duration: Some(*duration) }]
+    };
     durations.iter().map(pause).collect()
 }
 

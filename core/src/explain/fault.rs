@@ -13,7 +13,7 @@ pub fn describe(explainer: &Explainer, position: usize, at: Time, fault: &FaultE
     let header = explainer.header;
     let server = |node: &NodeId| names::node(header, *node);
     Some(match fault {
-        FaultEvent::Paused { client, task: worker_only, duration } if explainer.is_in_scope(*client) => {
+        FaultEvent::Paused { client, worker_only, duration } if explainer.is_in_scope(*client) => {
             return Some(describe_pause(
                 explainer,
                 at,

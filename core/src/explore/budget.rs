@@ -104,7 +104,7 @@ fn classify_faults(scenario: &Scenario) -> impl Iterator<Item = (&Fault, Option<
 /// `keeps_data` is the server's persistence setting, which applies unless the fault overrides it.
 pub fn fault_class(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
     Some(match &fault.kind {
-        FaultKind::Pause { task: false, .. } => FaultClass::Pause,
+        FaultKind::Pause { worker_only: false, .. } => FaultClass::Pause,
         FaultKind::Crash { restart: None, .. } => FaultClass::Crash,
         FaultKind::ClockJump { .. } => FaultClass::ClockStep,
         FaultKind::Failover { .. } => FaultClass::Failover,
@@ -120,7 +120,7 @@ pub fn fault_class(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
             (MessageDirection::Request, MessageFault::Duplicated) => FaultClass::Duplicate,
             (MessageDirection::Reply, MessageFault::Duplicated) => return None,
         },
-        FaultKind::Pause { task: true, .. }
+        FaultKind::Pause { worker_only: true, .. }
         | FaultKind::Crash { restart: Some(_), .. }
         | FaultKind::Promote { .. }
         | FaultKind::ClockDrift { .. }

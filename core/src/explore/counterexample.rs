@@ -152,7 +152,7 @@ fn violation_start(
 fn with_duration(injected: &InjectedFault) -> FaultKind {
     let duration = injected.ends.map(|ends| ends.since(injected.at));
     match injected.kind.clone() {
-        FaultKind::Pause { client, task, .. } => FaultKind::Pause { client, task, duration },
+        FaultKind::Pause { client, worker_only, .. } => FaultKind::Pause { client, worker_only, duration },
         FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration },
         FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: duration.unwrap_or(FOREVER) },
         // `data_kept` has no meaning without a restart.

@@ -62,8 +62,8 @@ pub enum EventKind {
     /// The scenario's fault number `fault` (starting at 1) had no effect. Either its trigger `at` never occurred, or it
     /// was `triggered` but had no target.
     IneffectiveFault { fault: u32, at: Arc<str>, triggered: bool },
-    /// A machine's wall clock now differs from global time by `error` microseconds.
-    Clock { machine: Machine, error: i64 },
+    /// A machine's wall clock now differs from global time by `offset` microseconds.
+    Clock { machine: Machine, offset: i64 },
     /// The run ended.
     End(EndReason),
 }

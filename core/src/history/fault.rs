@@ -24,9 +24,9 @@ pub enum Machine {
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the variants document their fields")]
 pub enum FaultEvent {
-    /// A client was paused. If `task` is set, only its worker is paused and background timers keep running. `duration`
+    /// A client was paused. If `worker_only` is set, its background timers keep running. `duration`
     /// is present if the scenario specifies it.
-    Paused { client: ClientId, task: bool, duration: Option<Span> },
+    Paused { client: ClientId, worker_only: bool, duration: Option<Span> },
     /// A client resumed. Timers and messages that became due during the pause are handled now.
     Resumed { client: ClientId },
     /// A client crashed.

@@ -20,8 +20,8 @@ pub struct Fault {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "the variants document their fields")]
 pub enum FaultKind {
-    /// Pauses a client. If `task` is set, only its worker is paused and background timers keep running.
-    Pause { client: ClientId, task: bool, duration: Option<Span> },
+    /// Pauses a client. If `worker_only` is set, its background timers keep running.
+    Pause { client: ClientId, worker_only: bool, duration: Option<Span> },
     /// Crashes a client, which starts again from its first step after `restart`.
     Crash { client: ClientId, restart: Option<Span> },
     /// Crashes a server, which comes back after `restart`. `data_kept` overrides its persistence setting.

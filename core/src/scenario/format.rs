@@ -24,8 +24,8 @@ struct Formatter<'a>(&'a Header);
 impl Formatter<'_> {
     fn fault(&self, fault: &Fault) -> String {
         let mut table = match &fault.kind {
-            FaultKind::Pause { client, task, duration } => {
-                let stops = if *task { ", stops = \"work\"" } else { "" };
+            FaultKind::Pause { client, worker_only, duration } => {
+                let stops = if *worker_only { ", stops = \"work\"" } else { "" };
                 format!("pause = \"{}\"{}{stops}", self.client(*client), span("for", *duration))
             }
             FaultKind::Crash { client, restart } => {

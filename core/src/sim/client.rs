@@ -240,18 +240,23 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(true)
     }
 
-    /// Pauses a client's process, or only its work `task`. Returns `false` if it is down or already paused.
-    pub(super) fn pause(&mut self, client: ClientId, task: bool, duration: Option<Span>) -> Result<bool, B::Error> {
+    /// Pauses a client's process, or only its worker. Returns `false` if it is down or already paused.
+    pub(super) fn pause(
+        &mut self,
+        client: ClientId,
+        worker_only: bool,
+        duration: Option<Span>,
+    ) -> Result<bool, B::Error> {
         let state = self.client(client);
         if !state.up || state.paused != Paused::No {
             return Ok(false);
         }
-        state.paused = if task { Paused::Task } else { Paused::Process };
-        self.emit(|| EventKind::Fault(FaultEvent::Paused { client, task, duration }));
+        state.paused = if worker_only { Paused::Task } else { Paused::Process };
+        self.emit(|| EventKind::Fault(FaultEvent::Paused { client, worker_only, duration }));
         if let Some(duration) = duration {
             self.queue.push(self.now + duration, Rank::FAULT, Pending::Recovery(Recovery::Resume(client)));
         }
-        if task {
+        if worker_only {
             self.feed_input(client, Input::Suspend(true))?
         } else {
             self.backend.set_paused(client, true)?

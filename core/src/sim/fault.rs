@@ -40,7 +40,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Applies a fault. Returns `false` if it had no effect, for example because its target was already down.
     pub(super) fn apply_fault(&mut self, kind: &FaultKind) -> Result<bool, B::Error> {
         match kind {
-            FaultKind::Pause { client, task, duration } => return self.pause(*client, *task, *duration),
+            FaultKind::Pause { client, worker_only, duration } => return self.pause(*client, *worker_only, *duration),
             FaultKind::Crash { client, restart } => return self.crash(*client, *restart),
             FaultKind::Down { node, restart, data_kept } => {
                 let data_kept = data_kept.unwrap_or(self.plan.data_kept);
@@ -177,8 +177,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             Machine::Resource => return Ok(()),
         };
         change(clock, now);
-        let error = clock.error(now);
-        self.emit(|| EventKind::Clock { machine, error });
+        let offset = clock.error(now);
+        self.emit(|| EventKind::Clock { machine, offset });
         match machine {
             Machine::Client(client) => {
                 self.reset_timer(client);

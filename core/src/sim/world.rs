@@ -104,8 +104,8 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Executes the setup commands and schedules the timed faults and client starts.
     fn set_up(&mut self) -> Result<(), B::Error> {
         let plan = self.plan.clone();
-        for (machine, error) in plan.initial_clock_offsets() {
-            self.emit(|| EventKind::Clock { machine, error });
+        for (machine, offset) in plan.initial_clock_offsets() {
+            self.emit(|| EventKind::Clock { machine, offset });
         }
         for command in &plan.setup_commands {
             self.execute_as_operator(NodeId(0), command, false)?;

@@ -77,7 +77,12 @@ fn describe(violation: &Violation, clients: &[String]) -> Text {
             tr!("{first} has no lease", "{first} 没有租约", first)
         }
         Property::NoStaleWrite => {
-            tr!("{first} writes after {second} took over", "{second} 接手后，{first} 的写入仍被接受", first, second)
+            tr!(
+                "accepted from {first} after {second} took over",
+                "{second} 接手后，{first} 的写入仍被接受",
+                first,
+                second
+            )
         }
         Property::NoLostUpdate => {
             tr!("{first} overwrites {second}'s update", "{first} 覆盖了 {second} 的更新", first, second)

@@ -146,12 +146,12 @@ impl Snapshot {
                 }
             }
             EventKind::Fault(fault) => self.fault(event.at, fault),
-            EventKind::Clock { machine, error } => match machine {
+            EventKind::Clock { machine, offset } => match machine {
                 Machine::Client(client) => {
-                    self.client(*client).into_iter().for_each(|client| client.clock_offset = *error)
+                    self.client(*client).into_iter().for_each(|client| client.clock_offset = *offset)
                 }
                 Machine::Node(node) => {
-                    self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.clock_offset = *error);
+                    self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.clock_offset = *offset);
                 }
                 Machine::Resource => {}
             },

@@ -216,7 +216,10 @@ pub fn gc_pause() -> History {
     builder.begin(1_000, B);
     for try_at in (1_000..=10_000).step_by(100) {
         if try_at == 2_000 {
-            builder.fault(2_000, FaultEvent::Paused { client: A, task: false, duration: Some(Span::from_secs(15)) });
+            builder.fault(
+                2_000,
+                FaultEvent::Paused { client: A, worker_only: false, duration: Some(Span::from_secs(15)) },
+            );
         }
         builder.failed_acquire(try_at, B, redis);
     }
@@ -283,7 +286,7 @@ pub fn failover() -> History {
     builder.effect(5_000, A, Operation::Write, "A");
     builder.fault(6_000, FaultEvent::Healed { from: Machine::Client(A), to: Machine::Node(replica) });
     builder.fault(6_500, FaultEvent::ClockJumped { machine: Machine::Node(replica), by: -3_000_000 });
-    builder.at(6_500, EventKind::Clock { machine: Machine::Node(replica), error: -3_000_000 });
+    builder.at(6_500, EventKind::Clock { machine: Machine::Node(replica), offset: -3_000_000 });
     builder.release(7_000, A, replica, None);
     builder.end(7_000)
 }

@@ -210,7 +210,7 @@ impl HistoryBuilder {
     }
 
     pub fn pauses(&mut self, client: ClientId, millis: u64) -> &mut HistoryBuilder {
-        self.fault(FaultEvent::Paused { client, task: false, duration: Some(Span::from_millis(millis)) })
+        self.fault(FaultEvent::Paused { client, worker_only: false, duration: Some(Span::from_millis(millis)) })
     }
 
     pub fn resumes(&mut self, client: ClientId) -> &mut HistoryBuilder {

@@ -114,7 +114,7 @@ fn all_events() -> History {
     run.event(EventKind::Effect(effect.into()));
     let (to, key) = (Machine::Resource, Arc::from("lock"));
     for fault in [
-        FaultEvent::Paused { client: A, task: true, duration: None },
+        FaultEvent::Paused { client: A, worker_only: true, duration: None },
         FaultEvent::Restarted { client: A },
         FaultEvent::Down { node },
         FaultEvent::Up { node, data_kept: false },
@@ -139,7 +139,7 @@ fn all_events() -> History {
         run.fault(fault);
     }
     run.pauses(A, 5).resumes(A).crashes(A).partitioned(A);
-    run.event(EventKind::Clock { machine: Machine::Node(node), error: -1 });
+    run.event(EventKind::Clock { machine: Machine::Node(node), offset: -1 });
     run.event(EventKind::IneffectiveFault { fault: 2, at: "A.renewed #3 + 1s".into(), triggered: false });
     run.event(EventKind::End(EndReason::TimeLimit)).event(EventKind::End(EndReason::EventLimit));
     run.finish()

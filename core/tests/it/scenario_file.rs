@@ -15,7 +15,7 @@ fn gc_pause_is_parsed() {
     let scenario = Scenario::parse("expiry/gc-pause", GC_PAUSE).unwrap_or_else(|errors| panic!("{errors}"));
     assert_eq!(scenario.clients.iter().map(|client| &*client.name).collect::<Vec<_>>(), ["A", "B"]);
     let [fault] = &scenario.faults[..] else { panic!("one fault: {:?}", scenario.faults) };
-    let pause = FaultKind::Pause { client: ClientId(0), task: false, duration: Some(Span::from_secs(15)) };
+    let pause = FaultKind::Pause { client: ClientId(0), worker_only: false, duration: Some(Span::from_secs(15)) };
     assert_eq!(fault.kind, pause);
     assert!(matches!(fault.at.trigger, Trigger::Client { client: ClientId(0), .. }));
     assert_eq!(scenario.expectations.len(), 2);

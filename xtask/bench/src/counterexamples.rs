@@ -66,7 +66,7 @@ fn measure_case(name: &'static str, retry: &'static str, case: &Case) -> anyhow:
                 other => bail!("{name}: expected a counterexample, got {other:?}"),
             }
         };
-        let millis = stopwatch.seconds() * 1_000.0;
+        let millis = stopwatch.cpu_seconds() * 1_000.0;
         if best.as_ref().is_none_or(|best| millis < best.millis) {
             let states = search.states() as u64;
             let (faults, choices) = (counterexample.cost.faults(), counterexample.cost.choices());

@@ -88,11 +88,11 @@ fn cell(clients: u32, faults: &'static str, nodes: u32, time_limit: f64) -> anyh
     let mut search = case.search()?;
     let mut bytes = search.bytes();
     let mut is_complete = false;
-    while !is_complete && stopwatch.seconds() < time_limit && bytes < MEMORY_LIMIT {
+    while !is_complete && stopwatch.cpu_seconds() < time_limit && bytes < MEMORY_LIMIT {
         is_complete = search.advance(32) == Progress::Done;
         bytes = bytes.max(search.bytes());
     }
-    let (states, seconds, reached) = (search.states() as u64, stopwatch.seconds(), search.reached().into());
+    let (states, seconds, reached) = (search.states() as u64, stopwatch.cpu_seconds(), search.reached().into());
     Ok(Cell { clients, faults, nodes, states, seconds, bytes, is_complete, reached })
 }
 

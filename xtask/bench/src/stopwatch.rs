@@ -18,7 +18,7 @@ impl Stopwatch {
     }
 
     /// Returns the elapsed CPU time in seconds.
-    pub fn seconds(&self) -> f64 {
+    pub fn cpu_seconds(&self) -> f64 {
         (cpu_time() - self.cpu).as_secs_f64()
     }
 

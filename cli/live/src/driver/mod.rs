@@ -14,7 +14,8 @@ use std::sync::Arc;
 use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, Environment, History};
 use locklab_core::i18n::Language;
-use locklab_core::locks::{self, Client as LockClient, LockSpec};
+use locklab_core::locks::dsl::RenewalInterval;
+use locklab_core::locks::{self, Client as LockClient, Implementation, LockSpec};
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::{Backend, Model, NotApplicable, Plan, Run, run_with};
 use locklab_core::time::{Span, Time};
@@ -362,8 +363,16 @@ fn print_cleanup_command(server: impl Display, command: &str, language: Language
     eprintln!("{}", message.in_language(language));
 }
 
-/// Rejects a time scale that would require rounding a duration in a command.
+/// Rejects a time scale that would require rounding a duration in a command, or changing the lock definition.
 fn check_time_scale(scaled: &Scenario, lock: &LockSpec, scale: u32) -> Result<(), LiveError> {
+    if let Implementation::Interpreted(definition) = &lock.implementation
+        && let Some(RenewalInterval::Fixed(_)) = definition.renewal
+    {
+        return Err(LiveError::NotApplicable(tr!(
+            "--time-scale cannot scale a fixed renewal interval; omit it, or use `renew every {{ttl}}/N`",
+            "--time-scale 无法缩放固定的续期间隔；请去掉该选项，或改用 `renew every {{ttl}}/N`"
+        )));
+    }
     let reject = |error: NotApplicable| {
         LiveError::NotApplicable(tr!(
             "this scenario cannot run at {scale}x speed: {reason}; use another --time-scale",

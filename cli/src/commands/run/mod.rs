@@ -16,7 +16,7 @@ use crate::input::{self, lock_file};
 use crate::output::Output;
 use crate::output::page::PageServer;
 use crate::output::report::{Batch, Reporter};
-use crate::runner::RunMode;
+use crate::runner::{RunMode, nothing_tested};
 
 /// Runs each scenario with each selected lock. All inputs are validated before the first run.
 pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
@@ -51,6 +51,10 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     }
     let exit = reporter.finish()?;
     mode.require_executed_run(executed)?;
+    // Without `[expect]`, success means that no violation was found, which requires at least one run.
+    if executed == 0 && cases.iter().any(|case| case.loaded.scenario.expectations.is_empty()) {
+        return Err(nothing_tested());
+    }
     server.map_or(Ok(exit), |server| server.open(last_code.as_ref(), language))
 }
 

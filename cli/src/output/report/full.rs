@@ -72,10 +72,12 @@ fn headline_details(run: &CheckedRun) -> Option<Text> {
 
 fn setup(doc: &mut Document, run: &CheckedRun) {
     let header = &run.history.header;
-    doc.paragraph(&header.question);
     let overrides: Vec<String> =
         run.replay_code.iter().flat_map(|code| &code.overrides).map(Override::to_string).collect();
-    if !overrides.is_empty() {
+    // The question quotes the original values, so overrides can make it wrong.
+    if overrides.is_empty() {
+        doc.paragraph(&header.question);
+    } else {
         doc.paragraph(&Override::note(&Text::same(overrides.join(", "))));
     }
     if header.environment != Environment::Simulator {

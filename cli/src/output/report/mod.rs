@@ -12,6 +12,7 @@ pub use messages::property_list;
 
 use locklab_core::api::{CheckedRun, Outcome, RunResult};
 use locklab_core::i18n::Language;
+use locklab_core::tr;
 use locklab_core::view::{self, Highlight, svg};
 
 use crate::error::{CliError, Exit};
@@ -140,7 +141,11 @@ impl Reporter {
             let after = if position < self.batch.runs { "\n" } else { "" };
             return format!("{before}{}{after}", full::render(result, &self.options));
         }
-        let mut text = brief::line(result, &self.batch, self.options.language);
+        let mut text = String::new();
+        if single_scenario && position == 2 {
+            text += tr!("Other runs of this scenario\n", "该场景的其他运行\n").in_language(self.options.language);
+        }
+        text += &brief::line(result, &self.batch, self.options.language);
         if single_scenario {
             text.extend(brief::safety_metrics(result, self.options.language));
         }

@@ -131,7 +131,7 @@ fn fault(source: FaultSource, model: &RiskModel, plan: &Plan, window: Span, rng:
         FaultSource::Pause(band) => {
             let client = ClientId(random_index(plan.clients.len()) as u16);
             let duration = model.pauses.as_ref().map(|(_, quantiles)| quantiles.sample(band, rng));
-            FaultKind::Pause { client, task: false, duration }
+            FaultKind::Pause { client, worker_only: false, duration }
         }
         FaultSource::Failover(after) => {
             let replicas: Vec<usize> = (0..plan.nodes.len()).filter(|node| plan.nodes[*node].is_replica).collect();

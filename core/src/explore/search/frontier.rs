@@ -16,10 +16,11 @@ pub(super) enum BranchKind {
     /// Continues a deferred run. Free.
     Continue,
     /// Ends a fault at a different time. Free.
-    Free,
+    FaultEnd,
     /// Makes a non-default choice. Costs one choice.
     Choice,
-    /// Schedules the same client first again. Costs one choice.
+    /// After a step that affected only one client, runs that client's next event before the other simultaneous events.
+    /// Costs one choice.
     SameClient,
     /// Injects a fault. Costs one fault.
     Fault,
@@ -64,7 +65,7 @@ pub(super) struct Frontier {
 impl BranchKind {
     pub fn for_choice(point: &ChoicePoint) -> BranchKind {
         match point.kind {
-            ChoiceKind::Duration => BranchKind::Free,
+            ChoiceKind::Duration => BranchKind::FaultEnd,
             ChoiceKind::Fault => BranchKind::Fault,
             ChoiceKind::Order
             | ChoiceKind::NodeOrder
@@ -78,7 +79,7 @@ impl BranchKind {
     /// Returns the layer reached by taking this branch from `layer`.
     pub fn target_layer(self, layer: Cost) -> Cost {
         let (faults, choices) = match self {
-            BranchKind::Continue | BranchKind::Free => (0, 0),
+            BranchKind::Continue | BranchKind::FaultEnd => (0, 0),
             BranchKind::Choice | BranchKind::SameClient => (0, 1),
             BranchKind::Fault => (1, 0),
         };
@@ -114,7 +115,7 @@ impl PathSuffix {
         for point in points {
             match BranchKind::for_choice(point) {
                 BranchKind::Continue | BranchKind::SameClient => {}
-                BranchKind::Free => self.free |= 1 << self.steps,
+                BranchKind::FaultEnd => self.free |= 1 << self.steps,
                 BranchKind::Choice => self.choices |= 1 << self.steps,
                 BranchKind::Fault => self.faults |= 1 << self.steps,
             }
@@ -135,7 +136,7 @@ impl PathSuffix {
     fn branch_points(&self) -> impl Iterator<Item = BranchPoints> + use<> {
         let from = self.from;
         let masks =
-            [(BranchKind::Free, self.free), (BranchKind::Choice, self.choices), (BranchKind::Fault, self.faults)];
+            [(BranchKind::FaultEnd, self.free), (BranchKind::Choice, self.choices), (BranchKind::Fault, self.faults)];
         masks.into_iter().filter(|(_, mask)| *mask != 0).map(move |(kind, mask)| BranchPoints { from, mask, kind })
     }
 }
@@ -182,7 +183,7 @@ impl Frontier {
         for branches in suffix.branch_points() {
             self.len += 1;
             match branches.kind {
-                BranchKind::Continue | BranchKind::Free => self.current.insert(self.insert_at, branches),
+                BranchKind::Continue | BranchKind::FaultEnd => self.current.insert(self.insert_at, branches),
                 BranchKind::Choice | BranchKind::SameClient | BranchKind::Fault => self.add_deferred(branches),
             }
         }

@@ -334,7 +334,7 @@ impl Search {
                     self.runs.same_client_choice(position.run),
                 );
             }
-            BranchKind::Free | BranchKind::Choice | BranchKind::Fault => {}
+            BranchKind::FaultEnd | BranchKind::Choice | BranchKind::Fault => {}
         }
         let mut ahead = self.replayer.copy(&base);
         let options = self.list_branches(&mut ahead, position, branches.kind);

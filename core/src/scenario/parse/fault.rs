@@ -163,14 +163,15 @@ impl Parser<'_> {
 
 fn pause(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let duration = parser.duration(diagnostics);
-    let task = parser.fields.one_of("stops", &[("process", false), ("work", true)], diagnostics).unwrap_or(false);
+    let worker_only =
+        parser.fields.one_of("stops", &[("process", false), ("work", true)], diagnostics).unwrap_or(false);
     if parser.names.find_node(input.text).is_some() {
         diagnostics
             .add(input.at.clone(), Text::new("only clients can be paused", "只能暂停客户端"))
             .hint(tr!("use `slow`, `crash` or `partition`", "请用 `slow`、`crash` 或 `partition`"));
         return None;
     }
-    Some(vec![FaultKind::Pause { client: parser.names.client(input, diagnostics)?, task, duration }])
+    Some(vec![FaultKind::Pause { client: parser.names.client(input, diagnostics)?, worker_only, duration }])
 }
 
 fn crash(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {

@@ -125,7 +125,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             return;
         }
         if self.allows(FaultClass::Pause) {
-            offer(FaultClass::Pause, FaultKind::Pause { client, task: false, duration: None });
+            offer(FaultClass::Pause, FaultKind::Pause { client, worker_only: false, duration: None });
         }
         if self.allows(FaultClass::Crash) {
             offer(FaultClass::Crash, FaultKind::Crash { client, restart: None });

@@ -139,7 +139,7 @@ impl<'h> Builder<'h> {
                     description,
                 )
             }
-            EventKind::Clock { machine, error } => self.on_clock_change(point, *machine, *error),
+            EventKind::Clock { machine, offset } => self.on_clock_change(point, *machine, *offset),
             EventKind::End(reason) => {
                 let prominence = if *reason == EndReason::Idle { Prominence::Low } else { Prominence::Normal };
                 self.add_mark(

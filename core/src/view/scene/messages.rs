@@ -352,11 +352,11 @@ fn message_fault(message_fault: MessageFault) -> Text {
 /// Describes a fault or recovery.
 pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
     match fault {
-        FaultEvent::Paused { client, task, duration } => {
+        FaultEvent::Paused { client, worker_only, duration } => {
             let client = names.client(*client);
             let duration =
                 duration.map_or(Text::default(), |span| tr!(" for {span}", "，持续 {span}", span = Short(span)));
-            match task {
+            match worker_only {
                 false => tr!("{client} is paused{duration}", "{client} 整个进程暂停{duration}", client, duration),
                 true => tr!(
                     "{client}'s work is paused{duration}; its timers keep running",

@@ -116,7 +116,7 @@ fn pauses() -> Vec<FaultKind> {
     let cases = (0..2).flat_map(|client| (1..MAX_FAULT_TICKS).map(move |ticks| (ClientId(client), ticks)));
     let pause = |(client, ticks): (ClientId, u64)| FaultKind::Pause {
         client,
-        task: false,
+        worker_only: false,
         duration: Some(Span(TICK.0 * ticks)),
     };
     cases.map(pause).collect()
@@ -178,7 +178,7 @@ fn brute_force_agrees_on_fixed_duration_pauses() {
             let violations = |duration| {
                 let kinds = [0, 1].map(|client| FaultKind::Pause {
                     client: ClientId(client),
-                    task: false,
+                    worker_only: false,
                     duration: Some(duration),
                 });
                 naive(&scenario, lock, &kinds).into_iter().map(|violated| violated.is_some())

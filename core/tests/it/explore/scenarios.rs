@@ -12,7 +12,7 @@ const MAX_STATES: usize = 4_000;
 /// Returns whether the scenario restarts a client or pauses a single task, which a search never does.
 fn is_out_of_bounds(scenario: &Scenario) -> bool {
     let is_unsupported = |kind: &FaultKind| {
-        matches!(kind, FaultKind::Crash { restart: Some(_), .. } | FaultKind::Pause { task: true, .. })
+        matches!(kind, FaultKind::Crash { restart: Some(_), .. } | FaultKind::Pause { worker_only: true, .. })
     };
     scenario.faults.iter().any(|fault| is_unsupported(&fault.kind))
 }

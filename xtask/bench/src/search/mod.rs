@@ -117,11 +117,11 @@ fn default_case() -> anyhow::Result<Case> {
 fn measure_throughput(mut search: impl FnMut() -> anyhow::Result<(u64, bool)>) -> anyhow::Result<Throughput> {
     let stopwatch = Stopwatch::start();
     let (mut states, mut fastest) = (0, f64::INFINITY);
-    while stopwatch.seconds() < MIN_SECONDS {
+    while stopwatch.cpu_seconds() < MIN_SECONDS {
         let round = Stopwatch::start();
         let (explored, holds) = search()?;
         ensure!(holds, "the search stopped early at a violation");
-        (states, fastest) = (explored, fastest.min(round.seconds()));
+        (states, fastest) = (explored, fastest.min(round.cpu_seconds()));
     }
     Ok(Throughput { states, per_second: states as f64 / fastest })
 }

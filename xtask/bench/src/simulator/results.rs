@@ -24,7 +24,7 @@ impl Measurement {
     pub fn time(run: impl FnOnce() -> anyhow::Result<Counts>) -> anyhow::Result<Measurement> {
         let stopwatch = Stopwatch::start();
         let Counts { commands, grants } = run()?;
-        let seconds = stopwatch.seconds();
+        let seconds = stopwatch.cpu_seconds();
         ensure!(commands > 0 && grants != Some(0), "no client acquired the lock");
         Ok(Measurement { commands, grants, seconds, commands_per_second: commands as f64 / seconds })
     }
