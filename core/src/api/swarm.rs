@@ -1,4 +1,4 @@
-//! Looks for counterexamples in random runs. A swarm cannot show that a property holds.
+//! Looks for counterexamples in random runs (swarm testing). A random search cannot show that a property holds.
 
 use std::ops::Range;
 

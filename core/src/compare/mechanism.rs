@@ -29,7 +29,7 @@ pub enum Protection {
     Version,
     /// Rejects a duplicate by its unique key.
     UniqueKey,
-    /// Is written in the database transaction that holds the lock.
+    /// Applies the write inside the database transaction that holds the lock.
     Transaction,
     /// Checks and updates atomically, as with a conditional UPDATE.
     Atomic,

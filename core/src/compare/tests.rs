@@ -1,4 +1,4 @@
-//! Checks across the whole matrix that each counterexample's explanation names the injected fault.
+//! Checks across the lock comparison matrix that each counterexample's explanation names the injected fault.
 
 use super::cell::Baseline;
 use super::injection::injections;

@@ -9,8 +9,8 @@ use crate::check::{Property, Violation};
 use crate::history::{CellId, Effect, Event, EventKind, GrantId, Header, Operation, Outcome};
 use crate::wire::{ClientId, LockId};
 
-/// Violated if a cell accepts a write, atomic update or call under one grant after accepting any request, including a
-/// read, under a newer grant of the same lock.
+/// Violated if a cell (one value in the resource) accepts a write, atomic update or external call under one grant after
+/// accepting any request, including a read, under a newer grant of the same lock.
 ///
 /// A request belongs to the latest grant of its critical section. A critical section without a grant is older than
 /// every grant.

@@ -4,6 +4,8 @@
 //! [`POLLING_ROUNDS`] times without a significant event, ending a fault one round later only changes the remaining
 //! lease times. From then on, faults end only around expiries and at the times derived from the [timing
 //! profile](super::timing_profile).
+//!
+//! An event is [significant](crate::sim::is_significant) unless it is just part of a retry or renewal loop.
 
 use smallvec::SmallVec;
 

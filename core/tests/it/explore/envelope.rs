@@ -1,4 +1,6 @@
 //! Compares envelope thresholds with values derived from each lock's timing rules.
+//!
+//! An envelope is the range of a parameter, such as the pause duration, in which a property holds.
 
 use locklab_core::check::Property;
 use locklab_core::explore::envelope::{Envelope, Interval, Outcome, candidate_thresholds, outcomes};
