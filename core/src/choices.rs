@@ -79,7 +79,7 @@ pub struct Choices {
 
 impl Choices {
     /// Always chooses the default.
-    pub fn scripted() -> Choices {
+    pub fn defaults() -> Choices {
         Choices::new(Source::Default)
     }
 

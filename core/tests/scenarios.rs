@@ -54,7 +54,7 @@ fn resolve_lock(scenario: &Scenario, lock: &str) -> LockSpec {
 }
 
 fn run_and_check(scenario: &Scenario, expectation: &Expectation) -> (Run, Report) {
-    let choices = scenario.seed.map_or_else(Choices::scripted, Choices::seeded);
+    let choices = scenario.seed.map_or_else(Choices::defaults, Choices::seeded);
     let lock = resolve_lock(scenario, &expectation.lock);
     let run = sim::run(scenario, &lock, choices)
         .unwrap_or_else(|error| panic!("{} with {}: {}", scenario.name, expectation.lock, error.reason.english()));

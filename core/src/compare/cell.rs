@@ -94,7 +94,7 @@ impl Baseline {
     fn prepare(workload: Workload, overrides: Overrides, lock: &LockSpec) -> Result<Baseline, NotApplicable> {
         let scenario = workload.scenario(&overrides);
         let plan = Plan::new(&scenario, lock)?;
-        let (run, _) = sim::simulate_once(Arc::new(plan.clone()), Choices::scripted(), sim::MAX_STEPS)?;
+        let (run, _) = sim::simulate_once(Arc::new(plan.clone()), Choices::defaults(), sim::MAX_STEPS)?;
         Ok(Baseline { workload, overrides, plan, history: run.history })
     }
 
@@ -123,7 +123,7 @@ impl Baseline {
 
     pub fn run(&self, faults: &[Fault], failure_mode: FailureMode) -> RunOutcome {
         let plan = Arc::new(Plan { faults: faults.to_vec(), ..self.plan.clone() });
-        let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::scripted());
+        let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::defaults());
         let Ok(_) = world.run_to_end(MAX_STEPS);
         RunOutcome::from_events(&world.into_sink().events, &self.plan.header, self.workload, failure_mode)
     }

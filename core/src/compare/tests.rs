@@ -55,7 +55,7 @@ fn replay(witness: &Witness, keep: impl Fn(&str) -> bool) -> crate::history::His
         overrides.fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("valid override"));
     let scenario = Scenario::parse(&witness.scenario, &text).expect("a scenario");
     let lock = locks::find(&witness.lock).expect("a lock");
-    sim::run(&scenario, lock, Choices::scripted()).expect("the lock is applicable").history
+    sim::run(&scenario, lock, Choices::defaults()).expect("the lock is applicable").history
 }
 
 #[test]

@@ -9,7 +9,7 @@ use crate::wire::{Command, NodeId, Reply};
 
 /// The ID of a lock client's request. IDs start at 0 and are unique until the client restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct LockRequest(pub u32);
+pub struct LockRequestId(pub u32);
 
 /// An input from the driver to a lock client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub enum Input {
     /// A server replied to a request.
     Reply {
         /// The request's ID.
-        request: LockRequest,
+        request: LockRequestId,
         /// The server's reply.
         reply: Reply,
     },
@@ -40,7 +40,7 @@ pub enum Input {
     /// The connection was refused or reset. The command may or may not have been executed.
     Disconnected {
         /// The request that failed.
-        request: LockRequest,
+        request: LockRequestId,
     },
     /// The deadline of the last [`Output::Wait`] has passed. A timer that expires during a pause fires on resume.
     Timer,
@@ -57,7 +57,7 @@ pub enum Output {
         /// command to the new master.
         to: NodeId,
         /// The ID to pass back with the reply.
-        request: LockRequest,
+        request: LockRequestId,
         /// The lock operation that the command belongs to.
         phase: Phase,
         /// The line of the lock's source that sends the command.
@@ -68,7 +68,7 @@ pub enum Output {
     /// Abandon a request, usually after a timeout. The driver drops its connection so that no late reply arrives.
     Cancel {
         /// The request to abandon.
-        request: LockRequest,
+        request: LockRequestId,
     },
     /// Report an event to the application.
     Event(LockEvent),

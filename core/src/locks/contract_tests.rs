@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use crate::history::LockEvent;
-use crate::locks::{Identity, Input, LockClient, LockRequest, Output, ServerRequirement};
+use crate::locks::{Identity, Input, LockClient, LockRequestId, Output, ServerRequirement};
 use crate::time::{LocalTime, Span};
 use crate::wire::{NodeId, Reply};
 
@@ -40,7 +40,7 @@ struct ContractChecker {
     releasing: bool,
     checking: bool,
     holds: usize,
-    sent: Vec<LockRequest>,
+    sent: Vec<LockRequestId>,
 }
 
 impl ContractChecker {
@@ -87,7 +87,7 @@ proptest! {
         params.jitter = Span(jitter);
         let mut client = spec.build(&params, Identity::new("A"));
         let mut checker = ContractChecker::default();
-        let mut pending: Vec<LockRequest> = Vec::new();
+        let mut pending: Vec<LockRequestId> = Vec::new();
         let mut now = 0_i64;
         let mut until = None;
         // After the random actions, keep replying and advancing the clock so that any operation can complete.

@@ -37,7 +37,7 @@ mod tables;
 mod test_support;
 mod zookeeper;
 
-pub use client::{Input, LockClient, LockRequest, Output};
+pub use client::{Input, LockClient, LockRequestId, Output};
 pub use consul::Consul;
 pub use dispatch::Client;
 pub use dsl::interpreter::{Interpreter, MAX_RENEWALS, RENEW_EVERY};

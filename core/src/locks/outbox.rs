@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use super::{LockRequest, Output};
+use super::{LockRequestId, Output};
 use crate::choices::ChoiceKind;
 use crate::history::{CodeLocation, LockEvent, Phase};
 use crate::wire::{Command, NodeId};
@@ -18,14 +18,14 @@ pub(super) struct Outbox {
 
 impl Outbox {
     /// Queues a command and returns its request ID.
-    pub fn send(&mut self, to: NodeId, phase: Phase, code: CodeLocation, command: Arc<Command>) -> LockRequest {
-        let request = LockRequest(self.requests);
+    pub fn send(&mut self, to: NodeId, phase: Phase, code: CodeLocation, command: Arc<Command>) -> LockRequestId {
+        let request = LockRequestId(self.requests);
         self.requests += 1;
         self.queue.push_back(Output::Send { to, request, phase, code: Some(code), command });
         request
     }
 
-    pub fn cancel(&mut self, request: LockRequest) {
+    pub fn cancel(&mut self, request: LockRequestId) {
         self.queue.push_back(Output::Cancel { request });
     }
 

@@ -6,7 +6,7 @@ use std::hash::{DefaultHasher, Hasher};
 use expect_test::Expect;
 
 use super::single_service::ServiceOperation;
-use super::{Client, Identity, Input, LockClient, LockRequest, Output, Params, find};
+use super::{Client, Identity, Input, LockClient, LockRequestId, Output, Params, find};
 use crate::time::{LocalTime, Span};
 use crate::wire::{NodeId, Reply};
 
@@ -30,7 +30,7 @@ pub(super) struct Harness {
 #[derive(Debug)]
 pub(super) struct PendingRequest {
     pub to: NodeId,
-    pub request: LockRequest,
+    pub request: LockRequestId,
     /// The request's log entry.
     line: String,
 }
@@ -124,7 +124,7 @@ impl Harness {
         self
     }
 
-    fn take_from(&mut self, node: u8) -> LockRequest {
+    fn take_from(&mut self, node: u8) -> LockRequestId {
         let index = self.in_flight.iter().position(|sent| sent.to.0 == node).expect("the node has a pending request");
         self.in_flight.remove(index).request
     }
@@ -141,7 +141,7 @@ impl Harness {
         self.handle(Input::Disconnected { request })
     }
 
-    fn take(&mut self, command: &str) -> LockRequest {
+    fn take(&mut self, command: &str) -> LockRequestId {
         let index = self.in_flight.iter().position(|sent| sent.line.starts_with(command));
         let index =
             index.unwrap_or_else(|| panic!("{command} is not among the pending requests: {:?}", self.in_flight));

@@ -167,7 +167,7 @@ impl ChoiceSpec {
     /// Creates the [`Choices`] for a new run.
     pub fn choices(&self) -> Choices {
         match self {
-            ChoiceSpec::Defaults => Choices::scripted(),
+            ChoiceSpec::Defaults => Choices::defaults(),
             ChoiceSpec::Seed(seed) => Choices::seeded(*seed),
             ChoiceSpec::Recorded(recorded) => Choices::replayed(recorded.clone()),
         }

@@ -50,7 +50,7 @@ pub fn resolve_lock(scenario: &Scenario, name: &str) -> Result<LockSpec, Invalid
 /// Simulates the scenario and returns the call site of the first script that exceeds its budget.
 fn find_nonterminating_script(scenario: &Scenario, lock: &LockSpec) -> Option<CodeLocation> {
     let plan = Arc::new(Plan::new(scenario, lock).ok()?);
-    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::scripted());
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::defaults());
     let mut seen = 0;
     for _ in 0..MAX_TRIAL_STEPS {
         let Ok(progress) = world.step();

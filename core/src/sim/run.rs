@@ -136,7 +136,7 @@ broken = ["no-deadlock", "progress"]
     fn endless_wait_stops_at_the_idle_limit() {
         let scenario = Scenario::parse("endless-wait", CRASH_BEFORE_EXPIRE).expect("valid scenario");
         let lock = locks::find("setnx-expire").expect("built-in lock");
-        let run = run(&scenario, lock, Choices::scripted()).expect("compatible lock");
+        let run = run(&scenario, lock, Choices::defaults()).expect("compatible lock");
         assert_eq!(
             (run.end, run.history.events.last().map(|end| end.at)),
             (EndReason::TimeLimit, Some(Time(61 * SECOND)))
@@ -172,7 +172,7 @@ happens = ["C.acquired"]
     fn client_queued_after_a_crashed_waiter_does_not_busy_poll() {
         let scenario = Scenario::parse("crashed-waiter", CRASHED_WAITER).expect("valid scenario");
         let lock = locks::find("redisson-fair").expect("built-in lock");
-        let run = run(&scenario, lock, Choices::scripted()).expect("compatible lock");
+        let run = run(&scenario, lock, Choices::defaults()).expect("compatible lock");
         assert_eq!(run.end, EndReason::Idle);
         assert!(run.history.events.len() < 2_000, "{} events", run.history.events.len());
     }

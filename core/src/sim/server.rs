@@ -564,7 +564,7 @@ mod tests {
         let scenario = Scenario::parse("a lease", text).expect("valid scenario");
         let lock = crate::locks::find("token-lua").expect("built-in lock");
         let plan = Arc::new(Plan::new(&scenario, lock).expect("compatible lock"));
-        let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::scripted());
+        let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::defaults());
         while world.grants[0].active().count() == 0 {
             let Ok(_) = world.step();
         }

@@ -6,7 +6,7 @@ use super::machine::{State, Worker};
 use super::slot::{RESOURCE_SLOT, request_id};
 use super::{Output, Reaction, ResourceLocation, Step};
 use crate::history::{ClientEvent, Operation, Outcome, Phase, ResourceKind, VersionedValue};
-use crate::locks::{LockClient, LockRequest};
+use crate::locks::{LockClient, LockRequestId};
 use crate::resource::{self, ATOMIC_SCRIPT, ResourceRequest, Statements, initial_value, is_sold_out, next_value};
 use crate::time::LocalTime;
 use crate::wire::{Command, Reply, RequestId};
@@ -23,7 +23,7 @@ impl<L: LockClient> Worker<L> {
         {
             return self.abort();
         }
-        let request = request_id(RESOURCE_SLOT, LockRequest(self.next_request));
+        let request = request_id(RESOURCE_SLOT, LockRequestId(self.next_request));
         self.next_request += 1;
         let deadline = self.plan.timeout.map(|timeout| now.monotonic.saturating_add(timeout.0 as i64));
         self.state = State::AwaitingResource { request, deadline };

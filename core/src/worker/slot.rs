@@ -1,7 +1,7 @@
 //! Per-lock worker state, and the request ids that multiplex several lock clients.
 
 use crate::history::{Mode, Token};
-use crate::locks::LockRequest;
+use crate::locks::LockRequestId;
 use crate::wire::{LockId, RequestId};
 
 /// One of a worker's locks.
@@ -32,13 +32,13 @@ impl<L> Slot<L> {
 const SLOT_SHIFT: u32 = 28;
 
 /// Combines a slot (top 4 bits) and a lock client's request number into a request id.
-pub(super) fn request_id(slot: usize, request: LockRequest) -> RequestId {
+pub(super) fn request_id(slot: usize, request: LockRequestId) -> RequestId {
     RequestId(((slot as u32) << SLOT_SHIFT) | (request.0 & ((1 << SLOT_SHIFT) - 1)))
 }
 
 /// The inverse of [`request_id`].
-pub(super) fn split_request(request: RequestId) -> (usize, LockRequest) {
-    ((request.0 >> SLOT_SHIFT) as usize, LockRequest(request.0 & ((1 << SLOT_SHIFT) - 1)))
+pub(super) fn split_request(request: RequestId) -> (usize, LockRequestId) {
+    ((request.0 >> SLOT_SHIFT) as usize, LockRequestId(request.0 & ((1 << SLOT_SHIFT) - 1)))
 }
 
 /// The slot number reserved for resource requests.

@@ -23,7 +23,7 @@ fn solve(level: &Level) -> Answer {
 fn no_level_is_violated_without_faults() {
     for level in LEVELS {
         let scenario = level.scenario();
-        let run = sim::run(&scenario, level.lock(), Choices::scripted()).expect("the lock applies");
+        let run = sim::run(&scenario, level.lock(), Choices::defaults()).expect("the lock applies");
         let report = check(&run.history);
         assert!(!report.verdict(level.goal()).is_violated(), "{}", level.name);
         let expectation = &scenario.expectations[0];

@@ -26,7 +26,7 @@ fn long_runs_stop_at_the_event_limit() {
         (client.runs, client.every) = (100_000, Span::from_secs(10));
     }
     let lock = locks::find("token-lua").expect("built-in lock");
-    let run = sim::run(&scenario, lock, Choices::scripted()).expect("the lock is applicable");
+    let run = sim::run(&scenario, lock, Choices::defaults()).expect("the lock is applicable");
     assert_eq!(run.end, EndReason::EventLimit);
     assert!(run.history.events.len() < 700_000, "{}", run.history.events.len());
 }

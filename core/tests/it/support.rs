@@ -12,6 +12,6 @@ pub fn scenario(name: &str, text: &str) -> Scenario {
 /// Runs a scenario with a built-in lock and default choices.
 pub fn run(scenario: &Scenario, lock: &str) -> Run {
     let lock = locks::find(lock).unwrap_or_else(|error| panic!("{error}"));
-    sim::run(scenario, lock, Choices::scripted())
+    sim::run(scenario, lock, Choices::defaults())
         .unwrap_or_else(|refused| panic!("{} with {}: {}", scenario.name, lock.name, refused.reason.english()))
 }

@@ -33,7 +33,7 @@ fn lock_with_script(script: &str) -> LockSpec {
 }
 
 fn assert_unsupported(scenario: &Scenario, lock: &LockSpec, expected: &str) {
-    let reason = sim::run(scenario, lock, Choices::scripted()).map(drop).expect_err(expected).reason;
+    let reason = sim::run(scenario, lock, Choices::defaults()).map(drop).expect_err(expected).reason;
     assert!(reason.english().contains(expected), "{reason:?}");
 }
 
@@ -68,7 +68,7 @@ fn script_errors_and_huge_timeouts_are_supported() {
         lock_with_release("DEL {key}\n    BLPOP queue 1e15"),
         lock_with_release("DEL {key}\n    WAIT 1 9223372036854775807"),
     ] {
-        sim::run(&scenario("token-lua", ""), &lock, Choices::scripted()).expect("the command is modelled");
+        sim::run(&scenario("token-lua", ""), &lock, Choices::defaults()).expect("the command is modelled");
     }
 }
 

@@ -42,7 +42,7 @@ fn digests_match_the_simulator() {
                 }
                 _ => locks::find(lock).expect("built-in lock").clone(),
             };
-            let choices = parsed.seed.map_or_else(Choices::scripted, Choices::seeded);
+            let choices = parsed.seed.map_or_else(Choices::defaults, Choices::seeded);
             let run = sim::run(&parsed, &spec, choices).expect("the lock is applicable");
             let shown = state.apply(Action::SelectLock(lock.to_owned()));
             let shown = shown.loaded.run().expect("the lock is applicable").digest.clone();

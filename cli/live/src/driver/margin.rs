@@ -175,8 +175,8 @@ mod tests {
         let text = library::find("libraries/token-forgotten-before-the-release").expect("built in").text;
         let scenario = Scenario::parse("1 ms timeout", text).expect("valid scenario");
         let lock = locklab_core::locks::find("redis-py").expect("built in");
-        let run = |scenario: &Scenario| sim::run(scenario, lock, Choices::scripted()).expect("the lock is applicable");
-        let margin = margin(&scenario, 1, lock, &Choices::scripted()).expect("scale 1 is always accepted");
+        let run = |scenario: &Scenario| sim::run(scenario, lock, Choices::defaults()).expect("the lock is applicable");
+        let margin = margin(&scenario, 1, lock, &Choices::defaults()).expect("scale 1 is always accepted");
         let mut slow = scenario.clone();
         slow.network.default.latency = Span::from_millis(3);
         slow.network.default.latency_max = Span::from_millis(3);
@@ -191,7 +191,7 @@ mod tests {
             let text = library::find(name).expect("built in").text;
             let scenario = Scenario::parse(name, text).expect("valid scenario");
             let lock = locklab_core::locks::find(lock).expect("built in");
-            margin(&scenario, scale, lock, &Choices::scripted()).expect_err("too fast").to_string()
+            margin(&scenario, scale, lock, &Choices::defaults()).expect_err("too fast").to_string()
         };
         let message = rejection("expiry/gc-pause", "token-lua", 1_000);
         assert!(message.ends_with("; use --time-scale 20"), "{message}");

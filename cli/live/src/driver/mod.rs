@@ -37,10 +37,10 @@ use crate::postgres::schema::Schema;
 use crate::postgres::{Postgres, allow_list};
 use crate::process::supervisor::{CleanupItem, Supervisor};
 use crate::redis::backend::RedisBackend;
-use crate::redis::cluster::Cluster;
 use crate::redis::endpoint::RedisEndpoint;
 use crate::redis::external::{self, External};
 use crate::redis::node::Node;
+use crate::redis::server_group::ServerGroup;
 
 /// The maximum number of attempts when lag makes a wall-clock run inconclusive.
 const MAX_ATTEMPTS: u32 = 3;
@@ -236,7 +236,7 @@ impl AttemptSpec<'_> {
     /// Simulates the run to find the keys and statements that it will use.
     fn dry_run(&self) -> Result<History, LiveError> {
         let plan = Plan::new(self.scenario, self.lock).map_err(|error| LiveError::NotApplicable(error.reason))?;
-        Ok(simulate(plan, Choices::scripted()).history)
+        Ok(simulate(plan, Choices::defaults()).history)
     }
 }
 
@@ -259,7 +259,7 @@ fn run_on_redis(
     let mut supervisor = Supervisor::start(&program)?;
     let (nodes, clock_source, servers) = match &options.external.redis {
         None => {
-            let cluster = Cluster::launch(&plan, clock, &mut supervisor)?;
+            let cluster = ServerGroup::launch(&plan, clock, &mut supervisor)?;
             (cluster.nodes, cluster.clock_source, cluster.version)
         }
         Some(server) => connect_external_redis(server, &spec, options.language, &mut supervisor)?,

@@ -41,7 +41,7 @@ pub fn candidate_thresholds(plan: &Plan, durations: FaultDurations) -> Vec<u64> 
 /// Returns the times of client starts and steps, critical section boundaries, resource accesses, grants and expiries.
 fn key_times(plan: &Plan) -> BTreeSet<Time> {
     let plan = Arc::new(Plan { faults: Vec::new(), ..plan.clone() });
-    let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), Recorder::default(), Choices::scripted());
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), Recorder::default(), Choices::defaults());
     let Ok(_) = world.run_to_end(MAX_STEPS);
     let mut key_times: BTreeSet<Time> = plan.clients.iter().map(|client| client.starts).collect();
     for Event { at, kind } in world.into_sink().events {

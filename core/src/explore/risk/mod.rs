@@ -373,7 +373,7 @@ fn excluded(scenario: &Scenario, lock: &locks::LockSpec, kind: &StratumKind, pro
 /// Returns the number of grants in the fault-free run and its duration.
 fn measure_fault_free_run(plan: &Plan) -> (u64, Span) {
     let plan = Arc::new(plan.clone());
-    let Ok(mut world) = World::new(plan.clone(), sim::Model::new(plan), Recorder::default(), Choices::scripted());
+    let Ok(mut world) = World::new(plan.clone(), sim::Model::new(plan), Recorder::default(), Choices::defaults());
     let Ok(_) = world.run_to_end(MAX_STEPS);
     let events = world.into_sink().events;
     let is_grant = |event: &&Event| matches!(event.kind, EventKind::Grant { event: GrantEvent::Granted { .. }, .. });

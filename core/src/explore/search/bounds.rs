@@ -128,7 +128,7 @@ fn is_renewal_unused(plan: &Plan) -> bool {
     let renews = has(RENEW_EVERY) || has("lease") && plan.params.iter().all(|params| params.span("lease").is_none());
     let is_renewal = |event: &Event| matches!(event.kind, EventKind::Sent { phase: Phase::Renew, .. });
     renews
-        && !simulate(Arc::new(plan.clone()), Choices::scripted(), RENEWAL_SCAN_STEPS)
+        && !simulate(Arc::new(plan.clone()), Choices::defaults(), RENEWAL_SCAN_STEPS)
             .is_ok_and(|run| run.history.events.iter().any(is_renewal))
 }
 

@@ -25,7 +25,7 @@ pub(super) use spec::specs;
 use state::{Attempt, PendingRequest, State, Watchdog};
 
 use super::outbox::Outbox;
-use super::{Identity, Input, LockClient, LockRequest, Output, Params};
+use super::{Identity, Input, LockClient, LockRequestId, Output, Params};
 use crate::history::{LockEvent, LockFailure, Token};
 use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::Reply;
@@ -350,7 +350,7 @@ impl Redisson {
         self.emit(LockEvent::RenewFailed { reason });
     }
 
-    fn on_response(&mut self, now: LocalTime, request: LockRequest, response: Response) {
+    fn on_response(&mut self, now: LocalTime, request: LockRequestId, response: Response) {
         if self.state.pending_request().is_some_and(|sent| sent.request == request) {
             return self.on_foreground_response(now, response);
         }
@@ -432,7 +432,7 @@ impl Redisson {
     }
 
     /// Returns the request's ID if it has timed out.
-    fn timed_out(&self, now: LocalTime, sent: Option<&PendingRequest>) -> Option<LockRequest> {
+    fn timed_out(&self, now: LocalTime, sent: Option<&PendingRequest>) -> Option<LockRequestId> {
         sent.filter(|sent| self.timeout_at(sent).is_some_and(|at| at <= now.monotonic)).map(|sent| sent.request)
     }
 

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use super::Redisson;
 use super::config::{Config, Flavor, Operation, RequestContext, millis};
 use crate::history::{LockEvent, LockFailure};
-use crate::locks::{Identity, Input, LockClient, LockRequest, Output, Params};
+use crate::locks::{Identity, Input, LockClient, LockRequestId, Output, Params};
 use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::Reply;
 
@@ -27,7 +27,7 @@ pub struct MultiLock {
     /// The number of `PEXPIRE` requests, which the multi-lock sends directly rather than through a child.
     requests: u32,
     /// The `PEXPIRE` requests in flight.
-    pending: Vec<LockRequest>,
+    pending: Vec<LockRequestId>,
     state: State,
     holds: u32,
     outputs: VecDeque<Output>,
@@ -197,8 +197,8 @@ impl MultiLock {
 
     /// Interleaves the request IDs of all senders. `sender` is a child's index, or the number of children for the
     /// multi-lock's own requests.
-    fn request_id(&self, sender: usize, request: u32) -> LockRequest {
-        LockRequest(request * (self.children.len() as u32 + 1) + sender as u32)
+    fn request_id(&self, sender: usize, request: u32) -> LockRequestId {
+        LockRequestId(request * (self.children.len() as u32 + 1) + sender as u32)
     }
 
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
@@ -418,11 +418,11 @@ impl MultiLock {
         }
     }
 
-    fn on_response(&mut self, now: LocalTime, request: LockRequest, input: impl FnOnce(LockRequest) -> Input) {
+    fn on_response(&mut self, now: LocalTime, request: LockRequestId, input: impl FnOnce(LockRequestId) -> Input) {
         let senders = self.children.len() as u32 + 1;
         let (number, sender) = (request.0 / senders, (request.0 % senders) as usize);
         if sender < self.children.len() {
-            return self.drive_child(now, sender, input(LockRequest(number)));
+            return self.drive_child(now, sender, input(LockRequestId(number)));
         }
         // The result of PEXPIRE is ignored, even if the child's key no longer exists.
         self.pending.retain(|pending| *pending != request);

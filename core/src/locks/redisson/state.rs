@@ -3,7 +3,7 @@
 use std::hash::{Hash, Hasher};
 
 use crate::history::LockFailure;
-use crate::locks::LockRequest;
+use crate::locks::LockRequestId;
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,7 +42,7 @@ pub(super) struct Attempt {
 /// A request in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PendingRequest {
-    pub request: LockRequest,
+    pub request: LockRequestId,
     pub sent_at: i64,
 }
 

@@ -24,7 +24,7 @@ pub(super) use spec::spec;
 use state::{Attempt, Hold, Renewal, State};
 
 use super::outbox::Outbox;
-use super::{Identity, Input, LockClient, LockRequest, Output, Params};
+use super::{Identity, Input, LockClient, LockRequestId, Output, Params};
 use crate::choices::ChoiceKind;
 use crate::history::{LockEvent, LockFailure, Token};
 use crate::time::{LocalTime, Span, add_span, span_between};
@@ -239,7 +239,12 @@ impl Redlock {
         round.pending.iter().for_each(|pending| self.outbox.cancel(pending.request));
     }
 
-    fn on_response(&mut self, now: LocalTime, request: LockRequest, vote: impl FnOnce(&Config, &QuorumRound) -> Vote) {
+    fn on_response(
+        &mut self,
+        now: LocalTime,
+        request: LockRequestId,
+        vote: impl FnOnce(&Config, &QuorumRound) -> Vote,
+    ) {
         let is_waiting = |round: Option<&QuorumRound>| round.is_some_and(|round| round.is_pending(request));
         if is_waiting(self.state.round()) {
             if let Some(round) = self.state.round_mut() {
@@ -331,7 +336,7 @@ impl Redlock {
 fn record_vote(
     config: &Config,
     round: &mut QuorumRound,
-    request: LockRequest,
+    request: LockRequestId,
     vote: impl FnOnce(&Config, &QuorumRound) -> Vote,
 ) {
     if let Some(node) = round.complete(request) {

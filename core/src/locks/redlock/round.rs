@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::config::{Config, Operation, QuorumBasis, Vote};
 use crate::history::LockFailure;
-use crate::locks::LockRequest;
+use crate::locks::LockRequestId;
 use crate::time::{Span, add_span};
 use crate::wire::{Command, NodeId};
 
@@ -31,7 +31,7 @@ pub(super) struct QuorumRound {
 /// A request in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PendingRequest {
-    pub request: LockRequest,
+    pub request: LockRequestId,
     pub node: NodeId,
     /// When the request was sent, on the client's monotonic clock.
     pub sent_at: i64,
@@ -55,20 +55,20 @@ impl QuorumRound {
         }
     }
 
-    pub fn is_pending(&self, request: LockRequest) -> bool {
+    pub fn is_pending(&self, request: LockRequestId) -> bool {
         self.pending.iter().any(|pending| pending.request == request)
     }
 
     /// Removes a pending request and returns its node.
-    pub fn complete(&mut self, request: LockRequest) -> Option<NodeId> {
+    pub fn complete(&mut self, request: LockRequestId) -> Option<NodeId> {
         let index = self.pending.iter().position(|pending| pending.request == request);
         index.map(|index| self.pending.remove(index).node)
     }
 
     /// Counts timed-out requests as unknown votes and returns their IDs.
-    pub fn expire_requests(&mut self, now: i64, timeout: Span) -> Vec<LockRequest> {
+    pub fn expire_requests(&mut self, now: i64, timeout: Span) -> Vec<LockRequestId> {
         let has_timed_out = |pending: &PendingRequest| add_span(pending.sent_at, timeout) <= now;
-        let requests: Vec<LockRequest> =
+        let requests: Vec<LockRequestId> =
             self.pending.iter().filter(|pending| has_timed_out(pending)).map(|pending| pending.request).collect();
         for request in &requests {
             if let Some(node) = self.complete(*request) {

@@ -6,7 +6,7 @@ use super::ServiceOperation;
 use crate::choices::ChoiceKind;
 use crate::history::{LockEvent, LockFailure};
 use crate::locks::outbox::Outbox;
-use crate::locks::{LockRequest, Output, Params};
+use crate::locks::{LockRequestId, Output, Params};
 use crate::time::{LocalTime, Span, add_span};
 use crate::wire::{Command, NodeId, Reply};
 
@@ -21,7 +21,7 @@ pub struct PendingRequests<Op> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct PendingRequest<Op> {
-    request: LockRequest,
+    request: LockRequestId,
     operation: Op,
     /// The deadline on the client's monotonic clock, if there is one.
     timeout_at: Option<i64>,
@@ -77,7 +77,7 @@ impl<Op: ServiceOperation> PendingRequests<Op> {
     }
 
     /// Removes a request and returns its operation, or `None` if it is no longer pending.
-    pub fn complete(&mut self, request: LockRequest) -> Option<Op> {
+    pub fn complete(&mut self, request: LockRequestId) -> Option<Op> {
         let index = self.pending.iter().position(|pending| pending.request == request)?;
         Some(self.pending.remove(index).operation)
     }

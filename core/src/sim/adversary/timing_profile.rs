@@ -69,7 +69,7 @@ impl TimingProfile {
     /// Returns [`NotApplicable`] if a client sends a command that the server model does not support.
     pub fn measure(plan: &Arc<Plan>) -> Result<TimingProfile, NotApplicable> {
         let backend = Model::new(plan.clone());
-        let Ok(mut world) = World::new(plan.clone(), backend, Recorder::default(), Choices::scripted());
+        let Ok(mut world) = World::new(plan.clone(), backend, Recorder::default(), Choices::defaults());
         let mut waits = Vec::new();
         let mut previous = Vec::new();
         let mut finished = false;

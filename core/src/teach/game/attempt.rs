@@ -54,7 +54,7 @@ impl Level {
             }
         }
         let scenario = Scenario { faults: attempt.faults.clone(), ..self.scenario() };
-        let run = sim::run(&scenario, self.lock(), Choices::scripted()).map_err(AttemptError::NotApplicable)?;
+        let run = sim::run(&scenario, self.lock(), Choices::defaults()).map_err(AttemptError::NotApplicable)?;
         let violates_goal = check(&run.history).verdict(self.goal()).is_violated();
         Ok(Attempt { faults: scenario.faults.len(), violates_goal, history: run.history })
     }

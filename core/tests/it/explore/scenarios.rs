@@ -28,7 +28,7 @@ fn search_misses_no_violation_of_a_built_in_scenario() {
         }
         for expectation in &scenario.expectations {
             let lock = sim::resolve_lock(&scenario, &expectation.lock).expect("known lock");
-            let Ok(run) = sim::run(&scenario, &lock, Choices::scripted()) else { continue };
+            let Ok(run) = sim::run(&scenario, &lock, Choices::defaults()) else { continue };
             let violated: Vec<_> = check::check(&run.history)
                 .verdicts
                 .into_iter()

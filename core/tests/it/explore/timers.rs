@@ -49,7 +49,7 @@ fn brute_force_violations(scenario: &Scenario, lock: &locks::LockSpec) -> BTreeS
         let kind = FaultKind::Message { client, direction: MessageDirection::Reply, fault: MessageFault::Delayed(by) };
         let at = FaultTime { trigger: Trigger::Client { client, milestone }, occurrence: 1, delay: Span::ZERO };
         let scenario = Scenario { faults: vec![Fault { kind, at }], ..scenario.clone() };
-        let run = sim::run(&scenario, lock, Choices::scripted()).expect("compatible lock");
+        let run = sim::run(&scenario, lock, Choices::defaults()).expect("compatible lock");
         let verdicts = check::check(&run.history).verdicts.into_iter();
         found.extend(
             verdicts.filter(|(_, verdict)| matches!(verdict, Verdict::Violated { .. })).map(|(property, _)| property),

@@ -104,7 +104,7 @@ fn moving_a_slider_reruns_the_scenario() -> anyhow::Result<()> {
         let text = library::find("expiry/gc-pause").expect("built-in scenario").text;
         let text = set(text, "fault.1.for=1ms").expect("the override is valid");
         let scenario = Scenario::parse("expiry/gc-pause", &text).expect("valid scenario");
-        let run = sim::run(&scenario, locks::find("token-lua").expect("built-in lock"), Choices::scripted());
+        let run = sim::run(&scenario, locks::find("token-lua").expect("built-in lock"), Choices::defaults());
         assert_eq!(
             page.text_of("code.digest").await?,
             run.expect("the lock is applicable").history.digest().to_string()

@@ -14,7 +14,7 @@ fn live_history(scenario: &str, lock: &str) -> (String, String) {
     let text = library::find(scenario).expect("built-in scenario").text;
     let parsed = Scenario::parse(scenario, text).expect("valid scenario");
     let spec = locks::find(lock).expect("built-in lock");
-    let mut history = sim::run(&parsed, spec, Choices::scripted()).expect("the lock is applicable").history;
+    let mut history = sim::run(&parsed, spec, Choices::defaults()).expect("the lock is applicable").history;
     history.header.environment = "redis 7.0.15, wall clock".into();
     (history.to_jsonl(), history.digest().to_string())
 }

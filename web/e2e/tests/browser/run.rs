@@ -12,7 +12,7 @@ fn digest(scenario: &str, lock: &str) -> String {
     let text = library::find(scenario).expect("built-in scenario").text;
     let parsed = Scenario::parse(scenario, text).expect("valid scenario");
     let spec = locks::find(lock).expect("built-in lock");
-    sim::run(&parsed, spec, Choices::scripted()).expect("the lock is applicable").history.digest().to_string()
+    sim::run(&parsed, spec, Choices::defaults()).expect("the lock is applicable").history.digest().to_string()
 }
 
 /// Waits until the page shows a run with this digest.

@@ -17,7 +17,7 @@ use super::{Definition, FENCE, Line, Outcome, RenewalMode};
 use crate::choices::ChoiceKind;
 use crate::history::{CodeLocation, LockEvent, LockFailure, Phase, Section, Token};
 use crate::locks::outbox::Outbox;
-use crate::locks::{Identity, Input, LockClient, LockRequest, Output, Params};
+use crate::locks::{Identity, Input, LockClient, LockRequestId, Output, Params};
 use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::Reply;
 
@@ -390,7 +390,7 @@ impl Interpreter {
         }
     }
 
-    fn on_response(&mut self, now: i64, request: LockRequest, response: Response) {
+    fn on_response(&mut self, now: i64, request: LockRequestId, response: Response) {
         if self.state.pending_request().is_some_and(|sent| sent.request == request) {
             return self.on_foreground_response(now, response);
         }

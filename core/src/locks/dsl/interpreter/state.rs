@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::program::{Bindings, Program, Response, Variables};
 use crate::history::LockFailure;
-use crate::locks::LockRequest;
+use crate::locks::LockRequestId;
 use crate::time::Span;
 use crate::wire::{Command, Reply};
 
@@ -52,7 +52,7 @@ pub(super) enum AfterRollback {
 pub(super) struct PendingRequest {
     /// An index into the definition's lines.
     pub line: u16,
-    pub request: LockRequest,
+    pub request: LockRequestId,
     pub sent_at: i64,
 }
 

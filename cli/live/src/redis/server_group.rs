@@ -20,16 +20,16 @@ use crate::process::supervisor::{CleanupItem, Supervisor};
 
 /// Running servers with replication established. Unrelated to Redis Cluster.
 #[derive(Debug)]
-pub struct Cluster {
+pub struct ServerGroup {
     pub nodes: Vec<Node>,
     pub clock_source: ClockSource,
     /// For example, `redis 7.0.15`.
     pub version: String,
 }
 
-impl Cluster {
+impl ServerGroup {
     /// Starts a plan's servers in a temporary directory.
-    pub fn launch(plan: &Plan, clock: Clock, supervisor: &mut Supervisor) -> Result<Cluster, LiveError> {
+    pub fn launch(plan: &Plan, clock: Clock, supervisor: &mut Supervisor) -> Result<ServerGroup, LiveError> {
         let redis = RedisProgram::find()?;
         let dir = supervisor.create_temp_dir()?;
         let shim = install_shim(&dir)?;
@@ -50,7 +50,7 @@ impl Cluster {
                 node.command(&["CONFIG", "SET", "maxmemory", "1"])?;
             }
         }
-        Ok(Cluster { nodes, clock_source, version: redis.version()? })
+        Ok(ServerGroup { nodes, clock_source, version: redis.version()? })
     }
 }
 
