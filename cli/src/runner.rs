@@ -23,8 +23,10 @@ impl RunMode {
     /// Selects the backend. Fails on an invalid URL or on conflicting clock options.
     pub fn new(args: &LiveArgs, language: Language) -> Result<RunMode, CliError> {
         let LiveArgs { live, clock, time_scale, redis, postgres } = args;
-        let redis = redis.as_deref().map(live::RedisEndpoint::parse).transpose()?;
-        let postgres = postgres.as_deref().map(live::PostgresEndpoint::parse).transpose()?;
+        let redis =
+            redis.as_deref().map(|url| live::RedisEndpoint::parse(url, None, &Default::default())).transpose()?;
+        let postgres =
+            postgres.as_deref().map(|url| live::PostgresEndpoint::parse(url, &Default::default())).transpose()?;
         let external = live::ExternalServers {
             redis: redis.map(live::External::new),
             postgres: postgres.map(live::External::new),

@@ -1,9 +1,14 @@
 //! Deadlines for blocking I/O.
 
+use std::sync::mpsc;
 use std::time::{Duration, Instant};
+use std::{io, thread};
 
 /// The timeout for operations that should complete immediately. It only guards against hangs.
 pub const IO_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The timeout for an external Redis server. Detecting a hang and then trying to clean up must take less than 10 s.
+pub const EXTERNAL_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A deadline that keeps its original timeout for error messages.
 #[derive(Clone, Copy, Debug)]
@@ -24,6 +29,14 @@ impl Deadline {
 
     pub fn has_passed(self) -> bool {
         self.remaining().is_zero()
+    }
+
+    /// Runs a blocking operation on another thread, and abandons it with `TimedOut` at the deadline.
+    pub fn run<T: Send + 'static>(self, operation: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
+        let (sender, receiver) = mpsc::channel();
+        // The same stack as the main thread, for the recursive parser of the `redis` crate.
+        thread::Builder::new().stack_size(8 << 20).spawn(move || drop(sender.send(operation())))?;
+        receiver.recv_timeout(self.remaining()).map_err(|_| io::ErrorKind::TimedOut.into())
     }
 
     pub fn timeout(self) -> Duration {

@@ -20,6 +20,7 @@ mod deadline;
 mod driver;
 mod error;
 mod etcd;
+mod net;
 mod postgres;
 mod probe;
 mod process;
@@ -29,7 +30,6 @@ mod sql;
 mod sqlite;
 #[doc(hidden)]
 pub mod testing;
-mod url;
 mod zookeeper;
 
 use std::io;
@@ -37,13 +37,13 @@ use std::process::ExitCode;
 
 pub use clock::source::Clock;
 pub use driver::{ExternalServers, LiveOptions, LiveRequest, run};
-pub use error::{Incompatibility, LiveError, ProtocolError, SystemOperation};
+pub use error::{Incompatibility, LiveError, PemError, ProtocolError, SystemOperation, UrlError, UrlKind};
+pub use net::tls::TlsOptions;
 pub use postgres::endpoint::PostgresEndpoint;
 pub use probe::{Capabilities, probe};
 use process::supervisor;
 pub use redis::endpoint::RedisEndpoint;
 pub use redis::external::External;
-pub use url::{UrlError, UrlKind};
 
 /// Runs this process as a client or supervisor if the first argument selects one. Returns `None` otherwise.
 ///

@@ -3,10 +3,9 @@
 use std::env;
 use std::path::PathBuf;
 
-use locklab_core::wire::{Command, Reply};
+use locklab_core::wire::Reply;
 
 use crate::clock::{install_shim, shim_unavailable};
-use crate::deadline::IO_TIMEOUT;
 use crate::error::LiveError;
 use crate::etcd::EtcdProgram;
 use crate::postgres::install::find_bin_dir;
@@ -56,14 +55,10 @@ fn try_virtual_clock(program: &RedisProgram) -> Result<(), LiveError> {
     let clock = shim.clock("probe", EPOCH).map_err(LiveError::temp_file(&dir))?;
     let server = RedisServer::start(program, dir.path().join("probe"), Persistence::Disabled, Vec::new(), Some(clock))?;
     let mut connection = server.connect()?;
-    let mut call = |args: &[&str]| {
-        let reply = connection.call(&Command::new(args), IO_TIMEOUT);
-        reply.map_err(LiveError::connection(server.address()))
-    };
-    call(&["SET", "lock", "A", "PX", "30000"])?;
+    connection.command(&["SET", "lock", "A", "PX", "30000"])?;
     for (elapsed, ttl) in [(0, 30_000), (29_998, 2), (30_000, 0), (30_001, -2)] {
         server.clock().expect("the server was started with a clock").freeze(EPOCH + elapsed * 1_000);
-        let reply = call(&["PTTL", "lock"])?;
+        let reply = connection.command(&["PTTL", "lock"])?;
         if reply != Reply::Integer(ttl) {
             let reason = format!(
                 "this server does not follow the virtual clock: PTTL is {reply} instead of {ttl} after {elapsed} ms"

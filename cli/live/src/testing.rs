@@ -35,9 +35,9 @@ impl TestRedis {
         self.server.address().port()
     }
 
-    /// Opens a connection.
+    /// Opens a connection that reports replies exactly as the proxy sees them.
     pub fn connect(&self) -> RedisConnection {
-        self.server.connect().unwrap()
+        RedisConnection::connect(self.server.address(), IO_TIMEOUT).unwrap()
     }
 }
 
@@ -57,7 +57,7 @@ impl TestPostgres {
 
     /// Returns the loopback port.
     pub fn port(&self) -> u16 {
-        self.server.endpoint().address.port()
+        self.server.endpoint().port()
     }
 
     /// Replaces `pg_hba.conf` and reloads it.

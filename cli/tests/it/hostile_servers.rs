@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use crate::command::{CommandOutput, GC_PAUSE, locklab};
 
-/// The 10 s I/O timeout plus slack for a busy machine.
+/// The longest I/O timeout plus slack for a busy machine.
 const MAX_DURATION: Duration = Duration::from_secs(25);
 
 /// Starts a fake server that calls `respond` after each connection's first read. Returns its port.
@@ -92,12 +92,12 @@ fn hostile_redis_fails_quickly_with_one_error() {
     assert_errors(
         on_redis,
         vec![
-            (fake_server(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "no reply to AUTH within 10 s"),
-            (slow_server(b"+"), "no reply to AUTH within 10 s"),
+            (fake_server(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "no reply to AUTH within 3 s"),
+            (slow_server(b"+"), "no reply to AUTH within 3 s"),
             (slow_server(b"+OK\r\n"), "unexpected reply to PING: \"OK\""),
             (
                 fixed_reply_server(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()),
-                r#"invalid RESP2 message: "HTTP/1.1 400"#,
+                r#"invalid RESP message: "HTTP/1.1 400"#,
             ),
             (fixed_reply_server(b"\x15\x03\x01\0\x02\x02F".to_vec()), "the server requires TLS"),
             (fake_server(|stream| stream.shutdown(std::net::Shutdown::Both)), "connection closed by peer"),

@@ -6,10 +6,12 @@ use std::io::{self, ErrorKind};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
-use super::{Incompatibility, LiveError, ProtocolError, ProtocolErrorKind, SystemOperation, Timeout};
+use super::{
+    Incompatibility, LiveError, PemError, ProtocolError, ProtocolErrorKind, SystemOperation, Timeout, UrlError,
+    UrlKind, tls,
+};
 use crate::postgres::connection::MAX_SCRAM_ITERATIONS;
 use crate::postgres::schema::MIN_VERSION;
-use crate::url::{UrlError, UrlKind};
 
 /// The number of characters of an error reply that a message shows.
 const MAX_REPLY_CHARS: usize = 300;
@@ -25,6 +27,13 @@ impl LiveError {
             Self::Unreachable { server, source } => {
                 let cause = io_message(source);
                 tr!("cannot reach the server {server}: {cause}", "无法连接服务器 {server}：{cause}", server, cause)
+            }
+            Self::Tls { server, source } => {
+                let (cause, _) = tls::message_and_hint(source);
+                tr!("TLS connection to {server} failed: {cause}", "与 {server} 的 TLS 连接失败：{cause}", server, cause)
+            }
+            Self::InvalidPem { path, source } => {
+                tr!("cannot use {path}: {cause}", "无法使用 {path}：{cause}", path, cause = source.message())
             }
             Self::Protocol { server, source } => {
                 let cause = source.message();
@@ -75,10 +84,10 @@ impl LiveError {
             Self::Unreachable { .. } => {
                 tr!("check that it is running and listening on that address", "请检查服务器是否正在运行并监听该地址")
             }
-            Self::Protocol { source, .. } if source.is_tls() => tr!(
-                "the server requires TLS, which is not supported; use a plaintext port or a tunnel (ssh -L, stunnel)",
-                "服务器要求 TLS，Locklab 暂不支持；请使用明文端口或隧道（ssh -L、stunnel）"
-            ),
+            Self::Tls { source, .. } => tls::message_and_hint(source).1,
+            Self::Protocol { source, .. } if source.is_tls() => {
+                tr!("the server requires TLS; for Redis, use rediss://", "服务器要求 TLS；Redis 请使用 rediss://")
+            }
             Self::Protocol { .. } => {
                 tr!("check the port; another program may be listening on it", "请检查端口，监听它的可能是其他程序")
             }
@@ -87,7 +96,14 @@ impl LiveError {
             Self::TempFile { .. } => {
                 tr!("set TMPDIR to a writable directory with free space", "请将 TMPDIR 设为可写且有剩余空间的目录")
             }
-            Self::InvalidUrl(kind, UrlError::TlsUnsupported) => tls_hint(*kind),
+            Self::InvalidUrl(_, UrlError::Syntax(_) | UrlError::Unescaped) => tr!(
+                "percent-encode special characters in a password, such as %2F for /, %23 for # and %40 for @",
+                "密码中的特殊字符需要百分号编码，如 / 写作 %2F，# 写作 %23，@ 写作 %40"
+            ),
+            Self::InvalidPem { .. } => tr!(
+                "--cacert and --cert take X.509 v3 certificates, and --key the unencrypted key of --cert, all as PEM",
+                "--cacert 和 --cert 应为 X.509 v3 证书，--key 应为 --cert 对应的未加密私钥，均为 PEM 格式"
+            ),
             Self::Overloaded { supports_virtual_clock: true, .. } => tr!(
                 "omit --clock and --time-scale to use the virtual clock, which is unaffected by load",
                 "去掉 --clock 和 --time-scale 以使用虚拟时钟，它不受机器负载影响"
@@ -106,6 +122,20 @@ impl LiveError {
             | Self::NotApplicable(_)
             | Self::Internal(_) => return None,
         })
+    }
+}
+
+impl PemError {
+    fn message(&self) -> Text {
+        match self {
+            Self::Unreadable(error) => io_message(error),
+            Self::NoCertificate => tr!("it contains no certificate", "文件中没有证书"),
+            Self::NoKey => tr!("it contains no private key", "文件中没有私钥"),
+            Self::Rejected(rustls::Error::InconsistentKeys(_)) => {
+                tr!("the certificate does not match the private key", "证书与私钥不匹配")
+            }
+            Self::Rejected(error) => Text::same(error.to_string()),
+        }
     }
 }
 
@@ -135,6 +165,13 @@ impl Incompatibility {
                 tr!(
                     "use a standalone server, so that all keys are on one node",
                     "请使用单机服务器，使所有键位于同一节点"
+                ),
+            ),
+            Self::TlsDisabled => (
+                tr!("it does not accept TLS connections", "该服务器不接受 TLS 连接"),
+                tr!(
+                    "set ssl = on in postgresql.conf, or use sslmode=disable",
+                    "请在 postgresql.conf 中设置 ssl = on，或使用 sslmode=disable"
                 ),
             ),
             Self::PasswordRequired => (tr!("a password is required", "需要密码"), password_hint(UrlKind::Postgres)),
@@ -267,15 +304,16 @@ fn truncate(reply: &str) -> String {
 
 fn url_message(kind: UrlKind, error: &UrlError) -> Text {
     let problem = match error {
-        UrlError::TlsUnsupported => {
-            return tr!("the URL requires TLS, which is not supported", "该 URL 要求 TLS，Locklab 暂不支持");
-        }
-        UrlError::Syntax(error) => Text::same(error.to_string()),
+        UrlError::Syntax(error) => Text::same(error.clone()),
+        UrlError::Unescaped => tr!("unexpected text after the address", "地址之后有多余的内容"),
         UrlError::WrongScheme(scheme) => tr!("unsupported scheme {scheme}://", "不支持 {scheme}://", scheme),
         UrlError::MissingHost => tr!("missing host", "缺少主机"),
         UrlError::MissingUser => tr!("missing user", "缺少用户名"),
         UrlError::UnknownParameter(name) => tr!("unsupported parameter {name}", "不支持参数 {name}", name),
-        UrlError::InvalidDatabase => tr!("the database must be a number", "数据库必须是数字"),
+        UrlError::InvalidSslMode => tr!(
+            "sslmode must be disable, allow, prefer, require, verify-ca or verify-full",
+            "sslmode 必须是 disable、allow、prefer、require、verify-ca 或 verify-full"
+        ),
     };
     tr!(
         "invalid server URL: {problem}; expected {syntax}",
@@ -288,27 +326,17 @@ fn url_message(kind: UrlKind, error: &UrlError) -> Text {
 fn url_syntax(kind: UrlKind) -> Text {
     match kind {
         UrlKind::Redis => {
-            tr!("redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]", "redis://[[用户]:密码@]主机[:端口][/数据库]")
+            tr!(
+                "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], the same with rediss:// for TLS, \
+             or unix:///PATH[?db=N&user=USER&pass=PASSWORD]",
+                "redis://[[用户]:密码@]主机[:端口][/数据库]（TLS 使用 rediss://），\
+             或 unix:///路径[?db=编号&user=用户&pass=密码]"
+            )
         }
         UrlKind::Postgres => {
             tr!("postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE]", "postgres://用户[:密码]@主机[:端口][/数据库]")
         }
     }
-}
-
-fn tls_hint(kind: UrlKind) -> Text {
-    let fix = match kind {
-        UrlKind::Redis => tr!("use redis://", "改用 redis://"),
-        UrlKind::Postgres => tr!("remove sslmode", "去掉 sslmode"),
-    };
-    tr!(
-        "{fix} if the server accepts plaintext connections; otherwise open a tunnel \
-         (ssh -L {local}:127.0.0.1:{port} HOST) and connect to 127.0.0.1:{local}",
-        "如果服务器接受明文连接，请{fix}；否则请建立隧道（ssh -L {local}:127.0.0.1:{port} 主机）并连接 127.0.0.1:{local}",
-        fix,
-        local = (10_000 + kind.default_port()).to_string(),
-        port = kind.default_port().to_string()
-    )
 }
 
 fn password_hint(kind: UrlKind) -> Text {
@@ -321,8 +349,8 @@ fn error_code_hint(code: &str) -> Option<Text> {
         "NOAUTH" | "WRONGPASS" => password_hint(UrlKind::Redis),
         "28P01" => password_hint(UrlKind::Postgres),
         "28000" => tr!(
-            "add a `host` line to pg_hba.conf that lets this user connect from here without TLS",
-            "请在 pg_hba.conf 中添加 host 规则，允许该用户从本机以明文连接"
+            "check that pg_hba.conf lets this user connect from here; a `hostssl` line needs sslmode=require",
+            "请检查 pg_hba.conf 是否允许该用户从本机连接；hostssl 规则需要 sslmode=require"
         ),
         "3D000" => tr!(
             "specify an existing database: {syntax}",

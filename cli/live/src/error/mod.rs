@@ -1,6 +1,7 @@
 //! Errors of live runs. Their user-facing text is in [`messages`].
 
 mod messages;
+mod tls;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -8,8 +9,6 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use locklab_core::i18n::Text;
-
-use crate::url::{UrlError, UrlKind};
 
 /// The number of bytes of a malformed reply that an error message quotes.
 const MAX_QUOTED_BYTES: usize = 48;
@@ -37,6 +36,13 @@ pub enum LiveError {
         server: String,
         /// The I/O error.
         source: Arc<io::Error>,
+    },
+    /// A TLS handshake failed.
+    Tls {
+        /// The server's address.
+        server: String,
+        /// The cause.
+        source: rustls::Error,
     },
     /// A server sent a malformed reply.
     Protocol {
@@ -75,6 +81,13 @@ pub enum LiveError {
     },
     /// The URL of an external server is invalid.
     InvalidUrl(UrlKind, UrlError),
+    /// A certificate or key file cannot be used.
+    InvalidPem {
+        /// The file.
+        path: String,
+        /// The cause.
+        source: PemError,
+    },
     /// The scenario cannot run with this lock, server, clock or time scale. Other runs in a batch can continue.
     NotApplicable(Text),
     /// Every wall-clock attempt lagged too much and disagreed with the simulation, so the result is inconclusive.
@@ -95,7 +108,7 @@ pub enum LiveError {
 impl LiveError {
     /// Returns whether the request is at fault, as opposed to this machine or a server.
     pub fn is_bad_input(&self) -> bool {
-        matches!(self, LiveError::NotApplicable(_) | LiveError::InvalidUrl(..))
+        matches!(self, LiveError::NotApplicable(_) | LiveError::InvalidUrl(..) | LiveError::InvalidPem { .. })
     }
 
     pub(crate) fn system(operation: SystemOperation) -> impl FnOnce(io::Error) -> LiveError {
@@ -106,17 +119,65 @@ impl LiveError {
         move |source| LiveError::TempFile { path: path.as_ref().to_owned(), source: Arc::new(source) }
     }
 
-    /// Maps a connection's I/O error to `Protocol` if it wraps a [`ProtocolError`], and to `Unreachable` otherwise.
+    /// Maps a connection's I/O error to `Protocol` or `Tls` if it wraps such an error, and to `Unreachable` otherwise.
     pub(crate) fn connection(server: impl fmt::Display) -> impl FnOnce(io::Error) -> LiveError {
         move |error| match error.downcast() {
             Ok(source) => LiveError::Protocol { server: server.to_string(), source },
-            Err(source) => LiveError::Unreachable { server: server.to_string(), source: Arc::new(source) },
+            Err(error) => match error.downcast() {
+                Ok(source) => LiveError::Tls { server: server.to_string(), source },
+                Err(source) => LiveError::Unreachable { server: server.to_string(), source: Arc::new(source) },
+            },
         }
+    }
+
+    pub(crate) fn refused(server: impl fmt::Display, reply: impl Into<String>) -> LiveError {
+        LiveError::Refused { server: server.to_string(), reply: reply.into() }
     }
 
     pub(crate) fn incompatible(server: impl fmt::Display, reason: Incompatibility) -> LiveError {
         LiveError::Incompatible { server: server.to_string(), reason }
     }
+}
+
+/// The kind of server that a URL is expected to refer to.
+#[derive(Clone, Copy, Debug)]
+pub enum UrlKind {
+    /// `redis://`, `rediss://` or `unix://`
+    Redis,
+    /// `postgres://` or `postgresql://`
+    Postgres,
+}
+
+/// The reason that a server URL was rejected.
+#[derive(Clone, Debug)]
+pub enum UrlError {
+    /// The message of the `url` or `redis` crate.
+    Syntax(String),
+    /// The password seems to contain a reserved character.
+    Unescaped,
+    /// The scheme does not match the kind of server.
+    WrongScheme(String),
+    /// The URL has no host.
+    MissingHost,
+    /// The PostgreSQL URL has no user.
+    MissingUser,
+    /// The named query parameter is not supported.
+    UnknownParameter(String),
+    /// The value of `sslmode` is not one of libpq's.
+    InvalidSslMode,
+}
+
+/// The reason that a certificate or key file was rejected.
+#[derive(Clone, Debug)]
+pub enum PemError {
+    /// The file cannot be read.
+    Unreadable(Arc<io::Error>),
+    /// The file has no certificate.
+    NoCertificate,
+    /// The file has no unencrypted private key.
+    NoKey,
+    /// The certificate is invalid or does not match the key.
+    Rejected(rustls::Error),
 }
 
 /// An operating-system operation that a run depends on.
@@ -139,6 +200,8 @@ pub enum Incompatibility {
     ShimNotLoaded,
     /// The server is a Redis Cluster node.
     RedisCluster,
+    /// The URL requires TLS, and the PostgreSQL server declined it.
+    TlsDisabled,
     /// The server requires a password, and the URL has none.
     PasswordRequired,
     /// The server requires a method other than `trust` or SCRAM-SHA-256.

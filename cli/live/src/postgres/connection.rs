@@ -4,8 +4,7 @@
 //! do that, so this module does its own I/O and uses `postgres-protocol` for messages and SCRAM. The peer is
 //! untrusted: every read has a size limit and a deadline.
 
-use std::io::{self, ErrorKind, Read, Write};
-use std::net::TcpStream;
+use std::io::{self, ErrorKind};
 use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
@@ -17,7 +16,9 @@ use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Header
 use postgres_protocol::message::frontend;
 
 use super::endpoint::PostgresEndpoint;
+use crate::deadline::Deadline;
 use crate::error::{Incompatibility, LiveError, ProtocolError, ProtocolErrorKind, Timeout};
+use crate::net::stream::Stream;
 
 /// The limit that `postgres-protocol` enforces. Checking it here gives a more helpful error.
 pub const MAX_SCRAM_ITERATIONS: u64 = 100_000;
@@ -35,7 +36,7 @@ const INTEGER_TYPES: [Oid; 3] = [20, 21, 23];
 /// A connection with at most one statement in flight.
 #[derive(Debug)]
 pub struct Connection {
-    stream: TcpStream,
+    stream: Stream,
     buffer: BytesMut,
     response: Response,
     backend_pid: u32,
@@ -108,16 +109,12 @@ impl Connection {
 
     /// Returns whether data or EOF is waiting. On an idle connection, this means that the server terminated it.
     pub fn is_readable(&self) -> bool {
-        let peeked = self.stream.set_nonblocking(true).and_then(|()| self.stream.peek(&mut [0]));
-        let restored = self.stream.set_nonblocking(false);
-        restored.is_err() || !peeked.is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
+        self.stream.is_readable()
     }
 
     fn log_in(endpoint: &PostgresEndpoint) -> Result<Connection, LoginError> {
         let deadline = Instant::now() + LOGIN_TIMEOUT;
-        let stream = TcpStream::connect_timeout(&endpoint.address, LOGIN_TIMEOUT)?;
-        stream.set_nodelay(true)?;
-        stream.set_write_timeout(Some(LOGIN_TIMEOUT))?;
+        let stream = open_stream(endpoint, Deadline::after(LOGIN_TIMEOUT))?;
         let (buffer, response) = (BytesMut::new(), Response::default());
         let mut connection = Connection { stream, buffer, response, backend_pid: 0, is_in_transaction: false };
         let parameters =
@@ -127,7 +124,7 @@ impl Connection {
             match connection.read_login_message(deadline)? {
                 Message::AuthenticationSasl(body) if body.mechanisms().any(|name| Ok(name == SCRAM_SHA_256))? => {
                     let missing = LoginError::Incompatible(Incompatibility::PasswordRequired);
-                    connection.authenticate(endpoint.password.as_deref().ok_or(missing)?, deadline)?;
+                    connection.authenticate(endpoint.server.password.as_deref().ok_or(missing)?, deadline)?;
                 }
                 Message::BackendKeyData(body) => connection.backend_pid = body.process_id().cast_unsigned(),
                 Message::ReadyForQuery(_) => return Ok(connection),
@@ -197,16 +194,10 @@ impl Connection {
     /// Reads from the socket once. Returns the byte count (0 at EOF), or `None` on timeout.
     fn fill_buffer(&mut self, deadline: Instant) -> io::Result<Option<usize>> {
         let remaining = deadline.saturating_duration_since(Instant::now());
-        self.stream.set_read_timeout(Some(remaining.max(Duration::from_millis(1))))?;
         let mut chunk = [0; 4096];
-        match self.stream.read(&mut chunk) {
-            Ok(length) => {
-                self.buffer.extend_from_slice(&chunk[..length]);
-                Ok(Some(length))
-            }
-            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => Ok(None),
-            Err(error) => Err(error),
-        }
+        let length = self.stream.read(&mut chunk, Deadline::after(remaining.max(Duration::from_millis(1))))?;
+        self.buffer.extend_from_slice(&chunk[..length.unwrap_or(0)]);
+        Ok(length)
     }
 
     fn write(&mut self, encode: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> io::Result<()> {
@@ -254,6 +245,27 @@ impl Response {
         let count = self.command_tag.rsplit(' ').next().and_then(|word| word.parse().ok());
         count.map_or(Reply::Status(self.command_tag), Reply::Integer)
     }
+}
+
+/// Connects, and negotiates TLS if the endpoint requires it.
+fn open_stream(endpoint: &PostgresEndpoint, deadline: Deadline) -> Result<Stream, LoginError> {
+    let mut stream = Stream::connect(&endpoint.server.address, deadline)?;
+    if endpoint.server.tls.is_none() {
+        return Ok(stream);
+    }
+    let mut request = BytesMut::new();
+    frontend::ssl_request(&mut request);
+    stream.write_all(&request)?;
+    // Read a single byte, so that injected plain text cannot pass as encrypted (CVE-2021-23222).
+    let mut answer = [0];
+    match (stream.read(&mut answer, deadline)?, &answer) {
+        (None, _) => return Err(LoginError::Io(Timeout::Login { limit: deadline.timeout() }.into())),
+        (Some(0), _) => return Err(LoginError::Io(ErrorKind::UnexpectedEof.into())),
+        (_, b"S") => stream.start_tls(&endpoint.server, deadline)?,
+        (_, b"N") => return Err(LoginError::Incompatible(Incompatibility::TlsDisabled)),
+        _ => return Err(invalid_message(&answer).into()),
+    }
+    Ok(stream)
 }
 
 /// Takes one complete message from `buffer`. Checks the length first, because the parser allocates that many bytes.
@@ -344,10 +356,8 @@ mod tests {
         server.connect("postgres").query("CREATE ROLE app LOGIN PASSWORD 'ｐａｓｓ１'", LOGIN_TIMEOUT).unwrap();
         server.set_hba("host all locklab 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
         let log_in = |password: &str| {
-            Connection::open(&PostgresEndpoint::parse(&format!(
-                "postgres://app:{password}@127.0.0.1:{}/postgres",
-                server.port()
-            ))?)
+            let url = format!("postgres://app:{password}@127.0.0.1:{}/postgres", server.port());
+            Connection::open(&PostgresEndpoint::parse(&url, &crate::TlsOptions::default())?)
         };
         log_in("ｐａｓｓ１").unwrap();
         assert!(matches!(log_in("ｐａｓｓ２"), Err(LiveError::Refused { .. })));

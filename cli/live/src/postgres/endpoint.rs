@@ -3,56 +3,75 @@
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 
+use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
+use url::Url;
 
-use crate::error::LiveError;
-use crate::url::{ServerUrl, UrlError, UrlKind};
+use crate::error::{LiveError, UrlError, UrlKind};
+use crate::net::endpoint::{Address, Endpoint, parse_url};
+use crate::net::tls::{Tls, TlsOptions, Verification};
+
+const DEFAULT_PORT: u16 = 5432;
 
 /// The connection parameters of a PostgreSQL server. `Display` and `Debug` omit the password.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PostgresEndpoint {
-    pub(crate) address: SocketAddr,
+    /// Its password is only used for SCRAM, so it is never sent to the server.
+    pub(crate) server: Endpoint,
     pub(crate) user: String,
-    /// Only used for SCRAM, so it is never sent to the server.
-    pub(crate) password: Option<String>,
     pub(crate) database: String,
     /// The `application_name` parameter.
     pub(crate) application: String,
+    /// For an external server, a URL that `psql` accepts.
     pub(crate) display: String,
 }
 
 impl PostgresEndpoint {
-    /// Parses `postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE]`. The database defaults to the user name.
+    /// Parses `postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE]`, with libpq's parameters `sslmode`, `sslrootcert`,
+    /// `sslcert` and `sslkey`. The database defaults to the user name, and the files to those of `tls`.
     ///
     /// # Errors
-    /// Fails if the URL is invalid or requires TLS, or if its host cannot be resolved.
-    pub fn parse(text: &str) -> Result<PostgresEndpoint, LiveError> {
-        let url = ServerUrl::parse(text, UrlKind::Postgres)?;
-        let invalid = |error| Err(LiveError::InvalidUrl(UrlKind::Postgres, error));
-        let Some(user) = url.user else { return invalid(UrlError::MissingUser) };
-        for (name, value) in url.query {
-            match (name.as_str(), value.as_str()) {
-                ("sslmode", "disable" | "allow" | "prefer") => {}
-                ("sslmode", _) => return invalid(UrlError::TlsUnsupported),
-                _ => return invalid(UrlError::UnknownParameter(name)),
-            }
+    /// Fails if the URL or a TLS file is invalid.
+    pub fn parse(text: &str, tls: &TlsOptions) -> Result<PostgresEndpoint, LiveError> {
+        let invalid = |error| LiveError::InvalidUrl(UrlKind::Postgres, error);
+        let decode = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
+        let url = parse_url(text).map_err(invalid)?;
+        if !matches!(url.scheme(), "postgres" | "postgresql") {
+            return Err(invalid(UrlError::WrongScheme(url.scheme().into())));
         }
-        let database = if url.path.is_empty() { user.clone() } else { url.path };
-        let display = format!("postgres://{}@{}/{database}", url.encoded_user, url.host_port);
-        let application = "locklab".into();
-        Ok(PostgresEndpoint { address: url.address, user, password: url.password, database, application, display })
+        let host = url.host_str().ok_or_else(|| invalid(UrlError::MissingHost))?;
+        let address = Address::Tcp(host.trim_matches(['[', ']']).into(), url.port().unwrap_or(DEFAULT_PORT));
+        let user =
+            Some(url.username()).filter(|user| !user.is_empty()).ok_or_else(|| invalid(UrlError::MissingUser))?;
+        let database = url.path().strip_prefix('/').filter(|name| !name.is_empty()).unwrap_or(user);
+        let tls = tls_settings(&url, tls.clone()).map_err(invalid)?;
+        let tls = tls.map(|(options, verification)| Tls::load(options, verification)).transpose()?;
+        let query = tls.as_deref().map(tls_query).unwrap_or_default();
+        Ok(PostgresEndpoint {
+            display: format!("postgres://{user}@{address}/{database}{query}"),
+            server: Endpoint { address, tls, password: url.password().map(decode) },
+            user: decode(user),
+            database: decode(database),
+            application: "locklab".into(),
+        })
     }
 
     /// Creates the endpoint of a server that the run started.
     pub(crate) fn local(port: u16) -> PostgresEndpoint {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         PostgresEndpoint {
-            address,
+            server: address.into(),
             user: "locklab".into(),
-            password: None,
             database: "postgres".into(),
             application: "locklab".into(),
             display: format!("PostgreSQL ({address})"),
+        }
+    }
+
+    pub(crate) fn port(&self) -> u16 {
+        match self.server.address {
+            Address::Tcp(_, port) => port,
+            Address::Unix(_) => DEFAULT_PORT,
         }
     }
 }
@@ -63,25 +82,60 @@ impl fmt::Display for PostgresEndpoint {
     }
 }
 
-/// Omits the password, so that it cannot end up in a log.
-impl fmt::Debug for PostgresEndpoint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.display)
+/// Applies the URL's parameters to `options`. Returns `None` for a plaintext connection.
+fn tls_settings(url: &Url, mut options: TlsOptions) -> Result<Option<(TlsOptions, Verification)>, UrlError> {
+    let mut mode = None;
+    for (name, value) in url.query_pairs().into_owned() {
+        match name.as_str() {
+            "sslmode" => mode = Some(value),
+            "sslrootcert" => options.cacert = Some(value),
+            "sslcert" => options.cert = Some(value),
+            "sslkey" => options.key = Some(value),
+            _ => return Err(UrlError::UnknownParameter(name)),
+        }
     }
+    let uses_system_roots = options.cacert.take_if(|path| path == "system").is_some();
+    // As in libpq ("SSL Support"), the system's roots imply `verify-full`, and a CA file makes `require` verify.
+    let verification = match mode.as_deref() {
+        None | Some("require" | "verify-ca") if uses_system_roots => Verification::Full,
+        None | Some("disable" | "allow" | "prefer") => return Ok(None),
+        Some("require") if options.cacert.is_none() => Verification::Nothing,
+        Some("require" | "verify-ca") => Verification::Chain,
+        Some("verify-full") => Verification::Full,
+        Some(_) => return Err(UrlError::InvalidSslMode),
+    };
+    Ok(Some((options, verification)))
+}
+
+/// Returns the query string that selects these settings.
+fn tls_query(tls: &Tls) -> String {
+    let mode = match tls.verification {
+        Verification::Nothing => "require",
+        Verification::Chain => "verify-ca",
+        Verification::Full => "verify-full",
+    };
+    let files = [("sslrootcert", &tls.options.cacert), ("sslcert", &tls.options.cert), ("sslkey", &tls.options.key)];
+    let files: String = files.iter().filter_map(|(name, path)| Some(format!("&{name}={}", path.as_ref()?))).collect();
+    format!("?sslmode={mode}{files}")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn parse(text: &str) -> Result<PostgresEndpoint, LiveError> {
+        PostgresEndpoint::parse(text, &TlsOptions::default())
+    }
+
     #[test]
     fn url_is_parsed_and_displayed_without_the_password() {
-        let endpoint = PostgresEndpoint::parse("postgres://me:p%40ss@127.0.0.1:7001/orders?sslmode=disable").unwrap();
-        assert_eq!((endpoint.user.as_str(), endpoint.password.as_deref()), ("me", Some("p@ss")));
-        assert_eq!((endpoint.database.as_str(), endpoint.address.port()), ("orders", 7001));
-        assert_eq!(format!("{endpoint} {endpoint:?}"), ["postgres://me@127.0.0.1:7001/orders"; 2].join(" "));
-        let short = PostgresEndpoint::parse("postgresql://me@127.0.0.1").unwrap();
-        assert_eq!((short.database.as_str(), short.password, short.address.port()), ("me", None, 5432));
+        let endpoint = parse("postgres://me:p%40ss@127.0.0.1:7001/orders?sslmode=disable").unwrap();
+        assert_eq!((endpoint.user.as_str(), endpoint.server.password.as_deref()), ("me", Some("p@ss")));
+        assert_eq!((endpoint.database.as_str(), endpoint.port()), ("orders", 7001));
+        assert_eq!(endpoint.to_string(), "postgres://me@127.0.0.1:7001/orders");
+        assert!(!format!("{endpoint:?}").contains("p@ss"));
+        let short = parse("postgresql://me@127.0.0.1").unwrap();
+        assert_eq!((short.database.as_str(), short.server.password.as_deref(), short.port()), ("me", None, 5432));
     }
 
     #[test]
@@ -93,19 +147,25 @@ mod tests {
             "postgres://localhost",
             "postgres://",
             "postgres://me@localhost?options=x",
+            "postgres://me@localhost?sslmode=on",
         ] {
-            let error = PostgresEndpoint::parse(text).unwrap_err();
+            let error = parse(text).unwrap_err();
             assert!(error.to_string().contains("expected postgres://USER[:PASSWORD]@HOST"), "{text}: {error}");
         }
     }
 
     #[test]
-    fn required_tls_is_rejected_with_a_workaround() {
-        for mode in ["require", "verify-ca", "verify-full"] {
-            let error = PostgresEndpoint::parse(&format!("postgres://me@localhost?sslmode={mode}")).unwrap_err();
-            assert!(error.is_bad_input() && error.to_string().contains("requires TLS"), "{error}");
-            let hint = error.hint().unwrap().english().to_owned();
-            assert!(hint.contains("remove sslmode") && hint.contains("ssh -L 15432:127.0.0.1:5432 HOST"), "{hint}");
+    fn sslmode_selects_the_verification() {
+        for (query, expected) in [
+            ("sslmode=prefer", None),
+            ("sslmode=require", Some(Verification::Nothing)),
+            ("sslmode=require&sslrootcert=ca.pem", Some(Verification::Chain)),
+            ("sslmode=verify-full", Some(Verification::Full)),
+            ("sslrootcert=system", Some(Verification::Full)),
+        ] {
+            let url = parse_url(&format!("postgres://me@localhost?{query}")).unwrap();
+            let settings = tls_settings(&url, TlsOptions::default()).unwrap();
+            assert_eq!(settings.map(|(_, verification)| verification), expected, "{query}");
         }
     }
 }

@@ -160,14 +160,14 @@ pub fn active_backend_query(client: ClientId) -> String {
 
 /// Renders `pgbouncer.ini`: no authentication, a pool that is never exhausted, and LIFO reuse of sessions.
 fn render_config(server: &PostgresEndpoint, port: u16, lifetime: Duration, client_count: usize) -> String {
-    let PostgresEndpoint { address, user, database, .. } = server;
+    let PostgresEndpoint { user, database, .. } = server;
     format!(
         "[databases]\n{database} = host={host} port={server_port} user={user}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
          listen_port = {port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\nserver_round_robin = 0\n\
          default_pool_size = {pool}\nmax_client_conn = {max_clients}\nserver_lifetime = {lifetime}\n\
          server_idle_timeout = 0\nserver_check_delay = 86400\nlogfile =\npidfile =\n",
-        host = address.ip(),
-        server_port = address.port(),
+        host = server.server.address.host(),
+        server_port = server.port(),
         pool = client_count + 1,
         max_clients = 2 * client_count + 8,
         lifetime = lifetime.as_secs_f64(),

@@ -13,6 +13,7 @@ use super::connection::Connection;
 use super::endpoint::PostgresEndpoint;
 use crate::deadline::IO_TIMEOUT;
 use crate::error::{Incompatibility, LiveError};
+use crate::net::endpoint::shell_word;
 
 /// The first major version that supports SCRAM.
 pub const MIN_VERSION: u32 = 10;
@@ -38,7 +39,7 @@ impl Schema {
 
     /// Returns a shell command that drops the schema.
     pub fn cleanup_command(&self) -> String {
-        format!("psql {} -c 'DROP SCHEMA IF EXISTS {} CASCADE'", self.endpoint, self.name)
+        format!("psql {} -c 'DROP SCHEMA IF EXISTS {} CASCADE'", shell_word(&self.endpoint.display), self.name)
     }
 
     /// Checks that the server is a recent primary, is not behind a pooler and lets the user create a schema.

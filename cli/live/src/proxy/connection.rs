@@ -1,22 +1,25 @@
-//! A blocking RESP2 connection that works as either client or server.
+//! One side of a proxied RESP connection.
 //!
 //! It has no pooling or retries, because the driver must see every reply exactly as the server sent it and must
 //! distinguish a pending reply from a lost one.
 
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind};
 use std::net::{SocketAddr, TcpStream};
+use std::os::fd::{AsFd, BorrowedFd};
 use std::time::Duration;
 
 use locklab_core::wire::{Command, Reply};
 
-use super::resp::{Decoder, encode_command, encode_reply};
-use crate::deadline::{Deadline, IO_TIMEOUT};
+use super::resp::{Decoder, Frame, encode_command, encode_reply};
+use crate::deadline::Deadline;
 use crate::error::Timeout;
+use crate::net::endpoint::Endpoint;
+use crate::net::stream::Stream;
 
-/// A TCP stream that sends and receives whole RESP2 frames.
+/// A stream that sends and receives whole RESP frames.
 #[derive(Debug)]
 pub struct Connection {
-    stream: TcpStream,
+    stream: Stream,
     decoder: Decoder,
 }
 
@@ -26,26 +29,26 @@ impl Connection {
         Connection::from_stream(TcpStream::connect_timeout(&address, timeout)?)
     }
 
+    /// Connects to a server over TCP, TLS or a Unix socket.
+    pub(crate) fn open(server: &Endpoint, deadline: Deadline) -> io::Result<Connection> {
+        let mut stream = Stream::connect(&server.address, deadline)?;
+        stream.start_tls(server, deadline)?;
+        Ok(Connection { stream, decoder: Decoder::default() })
+    }
+
     /// Wraps an established stream.
     pub fn from_stream(stream: TcpStream) -> io::Result<Connection> {
-        stream.set_nodelay(true)?;
-        // A peer that stops reading must not block the driver forever.
-        stream.set_write_timeout(Some(IO_TIMEOUT))?;
-        Ok(Connection { stream, decoder: Decoder::default() })
+        Ok(Connection { stream: Stream::from_tcp(stream)?, decoder: Decoder::default() })
     }
 
     /// Returns the local port.
     pub fn local_port(&self) -> io::Result<u16> {
-        Ok(self.stream.local_addr()?.port())
+        Ok(SocketAddr::try_from(rustix::net::getsockname(self)?)?.port())
     }
 
     /// Returns whether the connection is open and has no unread data.
     pub fn is_reusable(&self) -> bool {
-        let peeked = self.stream.set_nonblocking(true).and_then(|()| self.stream.peek(&mut [0]));
-        let blocking = self.stream.set_nonblocking(false);
-        blocking.is_ok()
-            && self.decoder.is_empty()
-            && peeked.is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock)
+        self.decoder.is_empty() && !self.stream.is_readable()
     }
 
     /// Sends a command.
@@ -65,10 +68,22 @@ impl Connection {
 
     /// Reads the next reply if it has fully arrived, without blocking.
     pub fn try_receive(&mut self) -> io::Result<Option<Reply>> {
-        self.stream.set_nonblocking(true)?;
-        let reply = self.read_frame(Deadline::after(Duration::ZERO), Decoder::reply);
-        self.stream.set_nonblocking(false)?;
-        reply
+        self.receive(Duration::ZERO)
+    }
+
+    /// Sends a frame exactly as it was received.
+    pub fn send_frame(&mut self, frame: &Frame) -> io::Result<()> {
+        self.stream.write_all(&frame.bytes)
+    }
+
+    /// Reads the next frame. Returns `None` on timeout.
+    pub fn receive_frame(&mut self, timeout: Duration) -> io::Result<Option<Frame>> {
+        self.read_frame(Deadline::after(timeout), Decoder::frame)
+    }
+
+    /// Reads the next frame if it has fully arrived, without blocking.
+    pub fn try_receive_frame(&mut self) -> io::Result<Option<Frame>> {
+        self.receive_frame(Duration::ZERO)
     }
 
     /// Reads the next command. Returns `None` on timeout.
@@ -93,38 +108,36 @@ impl Connection {
         deadline: Deadline,
         decode: impl Fn(&mut Decoder) -> io::Result<Option<T>>,
     ) -> io::Result<Option<T>> {
-        let mut timed_out = false;
+        let mut chunk = [0; 16 * 1024];
         loop {
             if let Some(frame) = decode(&mut self.decoder)? {
                 return Ok(Some(frame));
             }
-            // The deadline also applies to a peer that keeps sending an unfinished frame.
-            if timed_out {
-                return Ok(None);
-            }
-            let remaining = deadline.remaining();
-            timed_out = remaining.is_zero();
-            self.stream.set_read_timeout(Some(remaining.max(Duration::from_millis(1))))?;
-            let mut chunk = [0; 16 * 1024];
-            match self.stream.read(&mut chunk) {
-                Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
-                Ok(length) => self.decoder.feed(&chunk[..length]),
-                Err(error)
-                    if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted) => {
-                }
-                Err(error) => return Err(error),
+            // After the deadline, this only reads what has already arrived, up to the decoder's size limit.
+            match self.stream.read(&mut chunk, deadline)? {
+                None => return Ok(None),
+                Some(0) => return Err(ErrorKind::UnexpectedEof.into()),
+                Some(length) => self.decoder.feed(&chunk[..length]),
             }
         }
     }
 }
 
+impl AsFd for Connection {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.stream.as_fd()
+    }
+}
+
 #[cfg(test)]
 mod tests {
+    use std::io::Write;
     use std::net::TcpListener;
     use std::thread;
     use std::time::Instant;
 
     use super::*;
+    use crate::deadline::IO_TIMEOUT;
 
     /// Sends `PING` to `peer` with a 200 ms timeout. Returns the result and the elapsed time.
     fn ping(peer: impl FnOnce(TcpStream) + Send + 'static) -> (io::Result<Reply>, Duration) {

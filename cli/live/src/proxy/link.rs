@@ -32,7 +32,8 @@ pub struct Link {
 #[derive(Debug, Default)]
 struct ConnectionPair {
     downstream: Option<Connection>,
-    upstream: Option<(SocketAddr, Connection)>,
+    /// One connection per server, with the current one last. On a cluster, a client alternates between masters.
+    upstreams: Vec<(RedisEndpoint, Connection)>,
 }
 
 impl Link {
@@ -62,24 +63,25 @@ impl Link {
 
     /// Sends a command to the server, connecting first if necessary.
     pub fn forward(&mut self, id: ConnectionId, server: &RedisEndpoint, command: &Command) -> Result<(), LiveError> {
-        let upstream = &mut self.connections.entry(id).or_default().upstream;
-        if upstream.as_ref().is_none_or(|(address, _)| *address != server.address()) {
-            *upstream = Some((server.address(), server.connect()?));
+        let upstreams = &mut self.connections.entry(id).or_default().upstreams;
+        match upstreams.iter().position(|(endpoint, _)| endpoint == server) {
+            Some(index) => upstreams[index..].rotate_left(1),
+            None => upstreams.push((server.clone(), server.connect_raw()?)),
         }
-        let (_, connection) = upstream.as_mut().expect("connected above");
+        let (_, connection) = self.upstream(id)?;
         connection.send(command).map_err(LiveError::connection(server))
     }
 
     /// Reads the server's next message. Returns `None` on timeout.
     pub fn receive(&mut self, id: ConnectionId, timeout: Duration) -> Result<Option<Reply>, LiveError> {
-        let (address, upstream) = self.upstream(id)?;
-        upstream.receive(timeout).map_err(LiveError::connection(address))
+        let (server, upstream) = self.upstream(id)?;
+        upstream.receive(timeout).map_err(LiveError::connection(server))
     }
 
     /// Reads the server's next message without blocking.
     pub fn try_receive(&mut self, id: ConnectionId) -> Result<Option<Reply>, LiveError> {
-        let (address, upstream) = self.upstream(id)?;
-        upstream.try_receive().map_err(LiveError::connection(address))
+        let (server, upstream) = self.upstream(id)?;
+        upstream.try_receive().map_err(LiveError::connection(server))
     }
 
     /// Sends a reply to the client, unless it has disconnected.
@@ -98,11 +100,9 @@ impl Link {
     }
 
     /// Closes all connections to `server`, which discards their session state.
-    pub fn close_upstream(&mut self, server: SocketAddr) {
+    pub fn close_upstream(&mut self, server: &RedisEndpoint) {
         for pair in self.connections.values_mut() {
-            if pair.upstream.as_ref().is_some_and(|(address, _)| *address == server) {
-                pair.upstream = None;
-            }
+            pair.upstreams.retain(|(endpoint, _)| endpoint != server);
         }
     }
 
@@ -111,10 +111,10 @@ impl Link {
         self.connections.values_mut().for_each(|pair| pair.downstream = None);
     }
 
-    fn upstream(&mut self, id: ConnectionId) -> Result<(SocketAddr, &mut Connection), LiveError> {
-        let upstream = self.connections.get_mut(&id).and_then(|pair| pair.upstream.as_mut());
+    fn upstream(&mut self, id: ConnectionId) -> Result<(&RedisEndpoint, &mut Connection), LiveError> {
+        let upstream = self.connections.get_mut(&id).and_then(|pair| pair.upstreams.last_mut());
         let not_connected = || LiveError::Internal("expected a reply before any command was forwarded".into());
-        upstream.map(|(address, upstream)| (*address, upstream)).ok_or_else(not_connected)
+        upstream.map(|(server, upstream)| (&*server, upstream)).ok_or_else(not_connected)
     }
 
     /// Accepts connections until `id` is connected.
@@ -140,7 +140,7 @@ impl Link {
     fn register(&mut self, stream: TcpStream, id: ConnectionId) -> io::Result<()> {
         stream.set_nonblocking(false)?;
         self.connections
-            .insert(id, ConnectionPair { downstream: Some(Connection::from_stream(stream)?), upstream: None });
+            .insert(id, ConnectionPair { downstream: Some(Connection::from_stream(stream)?), upstreams: Vec::new() });
         Ok(())
     }
 }

@@ -5,4 +5,4 @@ pub mod connection;
 pub mod link;
 pub mod relay;
 pub mod resource;
-mod resp;
+pub mod resp;

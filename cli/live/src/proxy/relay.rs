@@ -236,7 +236,7 @@ mod tests {
         relay.set_gate(Gate::UpTo(relay.forwarded()));
         let acquire = |server: &RedisServer, token| {
             let command = Command::new(["SET", "lock", token, "NX", "PX", "30000"]);
-            server.connect().unwrap().call(&command, IO_TIMEOUT).unwrap()
+            server.connect().unwrap().run(&command).unwrap()
         };
         assert_eq!(acquire(&master, "A"), Reply::ok());
         let deadline = Instant::now() + IO_TIMEOUT;
@@ -245,7 +245,7 @@ mod tests {
             thread::yield_now();
         }
         master.crash();
-        replica.connect().unwrap().call(&Command::new(["REPLICAOF", "NO", "ONE"]), IO_TIMEOUT).unwrap();
+        replica.connect().unwrap().query(&["REPLICAOF", "NO", "ONE"]).unwrap();
         acquire(&replica, "B")
     }
 

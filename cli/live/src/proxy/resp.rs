@@ -1,4 +1,4 @@
-//! A RESP2 encoder and incremental decoder.
+//! The proxy's framing: an incremental decoder for RESP2 and RESP3, and a RESP2 encoder.
 //!
 //! The peer is untrusted, so the decoder limits size and nesting and never parses a completed element twice. Unlike the
 //! common Redis crates, it distinguishes `$-1` from `*-1`, as histories do.
@@ -53,6 +53,33 @@ fn write_reply(bytes: &mut Vec<u8>, reply: &Reply) {
     }
 }
 
+/// One complete message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Frame {
+    /// The message exactly as it was received.
+    pub bytes: Vec<u8>,
+    /// Its content. A RESP3 type has the form that Redis uses for it in RESP2, and attributes are dropped.
+    pub value: Reply,
+}
+
+impl Frame {
+    /// Returns whether this is a RESP3 push message.
+    pub fn is_push(&self) -> bool {
+        self.bytes.starts_with(b">")
+    }
+
+    /// Interprets the frame as a command. Fails unless it is an array of bulk strings.
+    pub fn command(&self) -> io::Result<Command> {
+        let args: Option<Vec<&Vec<u8>>> = match &self.value {
+            Reply::Array(items) => {
+                items.iter().map(|item| if let Reply::Bulk(arg) = item { Some(arg) } else { None }).collect()
+            }
+            _ => None,
+        };
+        args.map(Command::new).ok_or_else(|| malformed(ProtocolErrorKind::ExpectedCommand, &[]))
+    }
+}
+
 /// Decodes frames from input that arrives in arbitrary chunks.
 #[derive(Debug, Default)]
 pub struct Decoder {
@@ -67,11 +94,13 @@ pub struct Decoder {
 struct PartialArray {
     items: Vec<Reply>,
     remaining: usize,
+    /// Whether the items are attributes followed by the value that they describe.
+    has_attributes: bool,
 }
 
 enum Element {
     Value(Reply),
-    /// The header of a nonempty array with this length.
+    /// The header of a nonempty aggregate with this number of elements.
     Array(usize),
 }
 
@@ -86,9 +115,9 @@ impl Decoder {
         self.bytes.is_empty()
     }
 
-    /// Returns the next reply, or `None` if it is incomplete. Fails with a [`ProtocolError`] on invalid or oversized
+    /// Returns the next frame, or `None` if it is incomplete. Fails with a [`ProtocolError`] on invalid or oversized
     /// input.
-    pub fn reply(&mut self) -> io::Result<Option<Reply>> {
+    pub fn frame(&mut self) -> io::Result<Option<Frame>> {
         loop {
             let (element, length) = match element(&self.bytes[self.position..]) {
                 Err(kind) => return Err(malformed(kind, &self.bytes[self.position..])),
@@ -104,28 +133,28 @@ impl Decoder {
                     return Err(malformed(ProtocolErrorKind::TooDeep, &self.bytes[self.position..]));
                 }
                 Element::Array(remaining) => {
-                    self.open_arrays.push(PartialArray { items: Vec::new(), remaining });
+                    let has_attributes = self.bytes[self.position] == b'|';
+                    self.open_arrays.push(PartialArray { items: Vec::new(), remaining, has_attributes });
                     None
                 }
             };
             self.position += length;
-            if let Some(reply) = frame {
-                self.bytes.drain(..self.position);
+            if let Some(value) = frame {
+                let bytes = self.bytes.drain(..self.position).collect();
                 self.position = 0;
-                return Ok(Some(reply));
+                return Ok(Some(Frame { bytes, value }));
             }
         }
     }
 
+    /// Returns the next reply, or `None` if it is incomplete.
+    pub fn reply(&mut self) -> io::Result<Option<Reply>> {
+        Ok(self.frame()?.map(|frame| frame.value))
+    }
+
     /// Returns the next command, or `None` if it is incomplete.
     pub fn command(&mut self) -> io::Result<Option<Command>> {
-        let Some(reply) = self.reply()? else { return Ok(None) };
-        let arg = |item| if let Reply::Bulk(arg) = item { Some(arg) } else { None };
-        let args = match reply {
-            Reply::Array(items) => items.into_iter().map(arg).collect::<Option<Vec<Vec<u8>>>>(),
-            _ => None,
-        };
-        args.map(|args| Some(Command::new(args))).ok_or_else(|| malformed(ProtocolErrorKind::ExpectedCommand, &[]))
+        self.frame()?.map(|frame| frame.command()).transpose()
     }
 
     /// Adds a value to the innermost open array and closes any arrays that it completes. Returns the frame once it is
@@ -137,7 +166,8 @@ impl Decoder {
             if array.remaining > 0 {
                 return None;
             }
-            reply = Reply::Array(self.open_arrays.pop().map(|array| array.items).unwrap_or_default());
+            let mut array = self.open_arrays.pop()?;
+            reply = if array.has_attributes { array.items.pop()? } else { Reply::Array(array.items) };
         }
         Some(reply)
     }
@@ -147,9 +177,9 @@ impl Decoder {
 fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> {
     let Some(kind) = bytes.first() else { return Ok(None) };
     let max_length = match kind {
-        b'+' | b'-' => MAX_LINE_BYTES,
-        b':' | b'$' | b'*' => MAX_NUMBER_BYTES,
-        _ => return Err(ProtocolErrorKind::InvalidMessage("RESP2")),
+        b'+' | b'-' | b',' | b'(' => MAX_LINE_BYTES,
+        b':' | b'_' | b'#' | b'$' | b'!' | b'=' | b'*' | b'~' | b'>' | b'%' | b'|' => MAX_NUMBER_BYTES,
+        _ => return Err(ProtocolErrorKind::InvalidMessage("RESP")),
     };
     let window = &bytes[..bytes.len().min(max_length)];
     let Some(end) = window.windows(2).position(|pair| pair == b"\r\n") else {
@@ -161,7 +191,10 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> 
         b'+' => Reply::Status(line.into_owned()),
         b'-' => Reply::Error(line.into_owned()),
         b':' => Reply::Integer(number()?),
-        b'$' => match usize::try_from(number()?) {
+        b'_' => Reply::Nil,
+        b'#' => Reply::Integer(i64::from(line == "t")),
+        b',' | b'(' => Reply::bulk(line.as_bytes()),
+        b'$' | b'!' | b'=' => match usize::try_from(number()?) {
             Err(_) => Reply::Nil,
             Ok(length) if length > MAX_FRAME_BYTES => return Err(ProtocolErrorKind::StringTooLong),
             Ok(length) => {
@@ -169,13 +202,20 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> 
                 let Some(content) = content.strip_suffix(b"\r\n") else {
                     return Err(ProtocolErrorKind::LengthMismatch);
                 };
-                return Ok(Some((Element::Value(Reply::Bulk(content.to_vec())), header_length + length + 2)));
+                let reply = match kind {
+                    b'!' => Reply::Error(String::from_utf8_lossy(content).into_owned()),
+                    b'=' => Reply::bulk(content.get("txt:".len()..).unwrap_or_default()),
+                    _ => Reply::bulk(content),
+                };
+                return Ok(Some((Element::Value(reply), header_length + length + 2)));
             }
         },
         _ => match usize::try_from(number()?) {
             Err(_) => Reply::NilArray,
-            Ok(0) => Reply::Array(Vec::new()),
             Ok(length) if length > MAX_FRAME_BYTES => return Err(ProtocolErrorKind::ArrayTooLong),
+            Ok(pairs) if *kind == b'|' => return Ok(Some((Element::Array(2 * pairs + 1), header_length))),
+            Ok(0) => Reply::Array(Vec::new()),
+            Ok(pairs) if *kind == b'%' => return Ok(Some((Element::Array(2 * pairs), header_length))),
             Ok(length) => return Ok(Some((Element::Array(length), header_length))),
         },
     };
@@ -222,6 +262,28 @@ mod tests {
     }
 
     #[test]
+    fn resp3_frames_keep_their_bytes() {
+        let pair = || Reply::Array(vec![Reply::bulk("a"), Reply::Integer(1)]);
+        let mut decoder = Decoder::default();
+        for (text, value) in [
+            ("_\r\n", Reply::Nil),
+            (",-inf\r\n", Reply::bulk("-inf")),
+            ("(123456789012345678901234567890\r\n", Reply::bulk("123456789012345678901234567890")),
+            ("!5\r\nERR x\r\n", Reply::Error("ERR x".into())),
+            ("%0\r\n", Reply::Array(Vec::new())),
+            ("%1\r\n=5\r\ntxt:a\r\n#t\r\n", pair()),
+            ("~2\r\n|1\r\n+ttl\r\n:9\r\n$1\r\na\r\n:1\r\n", pair()),
+            (">2\r\n$1\r\na\r\n:1\r\n", pair()),
+        ] {
+            for byte in text.bytes() {
+                assert_eq!(decoder.frame().unwrap(), None, "{text}");
+                decoder.feed(&[byte]);
+            }
+            assert_eq!(decoder.frame().unwrap(), Some(Frame { bytes: text.into(), value }));
+        }
+    }
+
+    #[test]
     fn command_round_trips() {
         let command = Command::new(["SET", "lock", "", "line\r\nbreak"]);
         let mut decoder = Decoder::default();
@@ -236,9 +298,9 @@ mod tests {
     #[test]
     fn invalid_input_fails_immediately_and_is_quoted() {
         for (bytes, expected) in [
-            (&b"HTTP/1.1 400 Bad Request\r\n"[..], r#"invalid RESP2 message: "HTTP/1.1 400 Bad Request\r\n""#),
-            (b"\r\n", r#"invalid RESP2 message: "\r\n""#),
-            (b"\x15", r#"invalid RESP2 message: "\x15""#),
+            (&b"HTTP/1.1 400 Bad Request\r\n"[..], r#"invalid RESP message: "HTTP/1.1 400 Bad Request\r\n""#),
+            (b"\r\n", r#"invalid RESP message: "\r\n""#),
+            (b"\x15", r#"invalid RESP message: "\x15""#),
             (b":one\r\n", r#"invalid integer: ":one\r\n""#),
             (b":11111111111111111111111", r#"line too long: ":11111111111111111111111""#),
             (b"$3\r\nlock\r\n", r#"bulk string length mismatch: "$3\r\nlock\r\n""#),

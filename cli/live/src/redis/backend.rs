@@ -235,9 +235,9 @@ impl Backend for RedisBackend {
 
     fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
         let node = at.node;
-        let address = self.node(node).endpoint().address();
+        let server = self.node(node).endpoint().clone();
         let client = self.client(client);
-        client.links.iter_mut().for_each(|link| link.close_upstream(address));
+        client.links.iter_mut().for_each(|link| link.close_upstream(&server));
         client.blocked.retain(|(server, _, _)| *server != node);
         client.subscribed.retain(|(server, _, _)| *server != node);
         Ok(Executed::default())

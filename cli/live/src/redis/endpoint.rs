@@ -2,100 +2,183 @@
 
 use std::fmt;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use locklab_core::wire::{Command, Reply};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use redis::io::tcp::TcpSettings;
+use redis::{
+    Client, ClientTlsConfig, ConnectionAddr, IntoConnectionInfo, RedisConnectionInfo, RedisResult, TlsCertificates,
+};
 use serde::{Deserialize, Serialize};
 
-use crate::deadline::{Deadline, IO_TIMEOUT};
-use crate::error::LiveError;
+use super::connection::RedisConnection;
+use crate::deadline::{Deadline, EXTERNAL_TIMEOUT, IO_TIMEOUT};
+use crate::error::{LiveError, UrlError, UrlKind};
+use crate::net::endpoint::{Address, Endpoint, parse_url, shell_word};
+use crate::net::tls::{Tls, TlsOptions, Verification};
 use crate::proxy::connection::Connection;
-use crate::url::{ServerUrl, UrlError, UrlKind};
 
 /// The connection parameters of a Redis server. `Display` and `Debug` omit the password.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RedisEndpoint {
-    address: SocketAddr,
-    display: String,
-    user: Option<String>,
-    password: Option<String>,
-    database: u32,
+    pub(super) server: Endpoint,
+    pub(super) user: Option<String>,
+    pub(super) database: i64,
+    pub(super) is_external: bool,
+    /// If so, suggested commands need a placeholder for the password.
+    has_password_in_url: bool,
 }
 
 impl RedisEndpoint {
     /// Creates the endpoint of a server that the run started.
     pub(crate) fn local(address: SocketAddr) -> RedisEndpoint {
-        RedisEndpoint { address, display: address.to_string(), user: None, password: None, database: 0 }
+        let server = address.into();
+        RedisEndpoint { server, user: None, database: 0, is_external: false, has_password_in_url: false }
     }
 
-    /// Parses `redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]`.
+    /// Parses a `redis://`, `rediss://` or `unix://` URL. `password` is used if the URL has none.
     ///
     /// # Errors
-    /// Fails if the URL is invalid or requires TLS, or if its host cannot be resolved.
-    pub fn parse(text: &str) -> Result<RedisEndpoint, LiveError> {
-        let ServerUrl { address, host_port, user, password, path, query, .. } = ServerUrl::parse(text, UrlKind::Redis)?;
+    /// Fails if the URL or a TLS file is invalid.
+    pub fn parse(text: &str, password: Option<&str>, tls: &TlsOptions) -> Result<RedisEndpoint, LiveError> {
         let invalid = |error| LiveError::InvalidUrl(UrlKind::Redis, error);
-        if let Some((name, _)) = query.into_iter().next() {
-            return Err(invalid(UrlError::UnknownParameter(name)));
-        }
-        let database = match path.as_str() {
-            "" => 0,
-            number => number.parse().map_err(|_| invalid(UrlError::InvalidDatabase))?,
+        let url = parse_url(text).map_err(invalid)?;
+        let info = url
+            .clone()
+            .into_connection_info()
+            .map_err(|error| invalid(UrlError::Syntax(error.to_string().replace(" - InvalidClientConfig", ""))))?;
+        let (address, tls) = match info.addr() {
+            ConnectionAddr::Tcp(host, port) => (Address::Tcp(host.clone(), *port), None),
+            ConnectionAddr::TcpTls { host, port, insecure, .. } => {
+                let options = TlsOptions { insecure: tls.insecure || *insecure, ..tls.clone() };
+                let verification = if options.insecure { Verification::Nothing } else { Verification::Full };
+                (Address::Tcp(host.clone(), *port), Some(Tls::load(options, verification)?))
+            }
+            path => (Address::Unix(path.to_string()), None),
         };
-        let display =
-            format!("redis://{host_port}{}", if database > 0 { format!("/{database}") } else { String::new() });
-        Ok(RedisEndpoint { address, display, user, password, database })
-    }
-
-    /// Returns the URL with the password replaced by `PASSWORD`, for use in suggested commands.
-    pub(crate) fn redacted_url(&self) -> String {
-        let user = self.user.as_deref().unwrap_or_default();
-        match &self.password {
-            Some(_) => self.display.replacen("://", &format!("://{user}:PASSWORD@"), 1),
-            None => self.display.clone(),
+        // The crate ignores other parameters, so `?db=1` or `?ssl=true` would silently have no effect.
+        let is_known =
+            |name: &str| name == "protocol" || matches!((&address, name), (Address::Unix(_), "db" | "user" | "pass"));
+        if let Some((name, _)) = url.query_pairs().find(|(name, _)| !is_known(name)) {
+            // After `pass=`, the name may be the rest of a password with an ampersand.
+            let may_be_secret = matches!(address, Address::Unix(_)) && info.redis_settings().password().is_some();
+            return Err(invalid(if may_be_secret {
+                UrlError::Unescaped
+            } else {
+                UrlError::UnknownParameter(name.into())
+            }));
         }
+        let login = info.redis_settings();
+        // A user without a password must still log in, or the run would use the default user's permissions.
+        let password = login.password().or(password).or(login.username().map(|_| ""));
+        Ok(RedisEndpoint {
+            server: Endpoint { address, tls, password: password.map(String::from) },
+            user: login.username().map(String::from),
+            database: login.db(),
+            is_external: true,
+            has_password_in_url: login.password().is_some(),
+        })
     }
 
-    pub(crate) fn address(&self) -> SocketAddr {
-        self.address
+    /// Returns the time limit for logging in, and for each reply.
+    pub(crate) fn timeout(&self) -> Duration {
+        if self.is_external { EXTERNAL_TIMEOUT } else { IO_TIMEOUT }
     }
 
-    /// Connects, authenticates and selects the database.
-    pub(crate) fn connect(&self) -> Result<Connection, LiveError> {
-        self.connect_with_deadline(Deadline::after(IO_TIMEOUT))
+    /// Opens a connection for Locklab's own commands.
+    pub(crate) fn connect(&self) -> Result<RedisConnection, LiveError> {
+        RedisConnection::open(self)
     }
 
-    /// Like [`connect`](Self::connect), with an explicit deadline.
-    pub(crate) fn connect_with_deadline(&self, deadline: Deadline) -> Result<Connection, LiveError> {
-        let mut connection =
-            Connection::connect(self.address, deadline.remaining()).map_err(LiveError::connection(self))?;
-        if let Some(password) = &self.password {
-            let args = std::iter::once("AUTH").chain(self.user.as_deref()).chain([password.as_str()]);
-            self.expect_ok(&mut connection, &Command::new(args), deadline)?;
-        }
-        if self.database > 0 {
-            self.expect_ok(&mut connection, &Command::new(["SELECT", &self.database.to_string()]), deadline)?;
+    /// Opens the server side of a proxied connection. The proxy logs in for its clients, which never see the password.
+    pub(crate) fn connect_raw(&self) -> Result<Connection, LiveError> {
+        let deadline = Deadline::after(self.timeout());
+        let mut connection = Connection::open(&self.server, deadline).map_err(LiveError::connection(self))?;
+        let auth = |password| Command::new(["AUTH"].into_iter().chain(self.user.as_deref()).chain([password]));
+        let select = (self.database != 0).then(|| Command::new(["SELECT", &self.database.to_string()]));
+        for command in self.server.password.as_deref().map(auth).into_iter().chain(select) {
+            let reply = connection.call_with_deadline(&command, deadline).map_err(LiveError::connection(self))?;
+            if let Reply::Error(reply) = reply {
+                return Err(self.login_error(&reply));
+            }
         }
         Ok(connection)
     }
 
-    fn expect_ok(&self, connection: &mut Connection, command: &Command, deadline: Deadline) -> Result<(), LiveError> {
-        match connection.call_with_deadline(command, deadline).map_err(LiveError::connection(self))? {
-            Reply::Error(reply) => Err(LiveError::Refused { server: self.to_string(), reply }),
-            _ => Ok(()),
+    pub(super) fn client(&self) -> RedisResult<Client> {
+        let Endpoint { address, tls, password } = &self.server;
+        let address = match (address.clone(), tls) {
+            (Address::Unix(path), _) => ConnectionAddr::Unix(path.into()),
+            (Address::Tcp(host, port), None) => ConnectionAddr::Tcp(host, port),
+            (Address::Tcp(host, port), Some(tls)) => {
+                ConnectionAddr::TcpTls { host, port, insecure: tls.options.insecure, tls_params: None }
+            }
+        };
+        let mut login = RedisConnectionInfo::default().set_db(self.database).set_skip_set_lib_name();
+        if let Some(user) = &self.user {
+            login = login.set_username(user);
         }
+        if let Some(password) = password {
+            login = login.set_password(password);
+        }
+        let tcp = TcpSettings::default().set_nodelay(true);
+        let info = address.into_connection_info()?.set_redis_settings(login).set_tcp_settings(tcp);
+        let Some(tls) = tls else { return Client::open(info) };
+        let client_tls =
+            tls.identity.clone().map(|(client_cert, client_key)| ClientTlsConfig { client_cert, client_key });
+        Client::build_with_tls(info, TlsCertificates { client_tls, root_cert: tls.roots.clone() })
+    }
+
+    /// Converts an error reply to the login. A server on which `AUTH` is renamed quotes the command's arguments.
+    pub(super) fn login_error(&self, reply: &str) -> LiveError {
+        LiveError::refused(self, reply.split(", with args").next().unwrap_or_default())
+    }
+
+    /// Returns the URL as a shell word, with `PASSWORD` in place of a password that it had.
+    pub(crate) fn redacted_url(&self) -> String {
+        let user = self.user.as_ref().map(|user| utf8_percent_encode(user, NON_ALPHANUMERIC).to_string());
+        let password = self.has_password_in_url.then_some("PASSWORD");
+        let mut url = self.to_string();
+        if let Address::Unix(_) = self.server.address {
+            for parameter in
+                user.map(|user| format!("user={user}")).into_iter().chain(password.map(|word| format!("pass={word}")))
+            {
+                url.push(if url.contains('?') { '&' } else { '?' });
+                url += &parameter;
+            }
+        } else if user.is_some() || password.is_some() {
+            let password = password.map(|word| format!(":{word}")).unwrap_or_default();
+            url = url.replacen("://", &format!("://{}{password}@", user.unwrap_or_default()), 1);
+        }
+        shell_word(&url)
+    }
+
+    /// Returns the start of a `redis-cli` command for this server.
+    pub(super) fn redis_cli(&self) -> String {
+        let password = if self.has_password_in_url { "env REDISCLI_AUTH=PASSWORD " } else { "" };
+        let address = match &self.server.address {
+            Address::Tcp(..) => format!("-u {}", shell_word(&self.to_string())),
+            Address::Unix(path) => format!("-s {} -n {}", shell_word(path), self.database),
+        };
+        let user = self.user.as_ref().map(|user| format!(" --user {}", shell_word(user))).unwrap_or_default();
+        let tls = self.server.tls.as_ref().map(|tls| tls.options.cli_flags()).unwrap_or_default();
+        format!("{password}redis-cli {address}{user}{tls}")
     }
 }
 
 impl fmt::Display for RedisEndpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.display)
-    }
-}
-
-/// Omits the password, so that it cannot end up in a log.
-impl fmt::Debug for RedisEndpoint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.display)
+        let (scheme, separator) = match (&self.server.address, &self.server.tls) {
+            (Address::Unix(_), _) => ("unix", "?db="),
+            (Address::Tcp(..), None) => ("redis", "/"),
+            (Address::Tcp(..), Some(_)) => ("rediss", "/"),
+        };
+        write!(f, "{scheme}://{}", self.server.address)?;
+        if self.database != 0 {
+            write!(f, "{separator}{}", self.database)?;
+        }
+        Ok(())
     }
 }
 
@@ -103,30 +186,32 @@ impl fmt::Debug for RedisEndpoint {
 mod tests {
     use super::*;
 
-    #[test]
-    fn url_is_parsed_and_displayed_without_the_password() {
-        let endpoint = RedisEndpoint::parse("redis://me:p%40ss@127.0.0.1:7001/3").unwrap();
-        assert_eq!(endpoint.user.as_deref(), Some("me"));
-        assert_eq!(endpoint.password.as_deref(), Some("p@ss"));
-        assert_eq!(endpoint.database, 3);
-        assert_eq!(format!("{endpoint} {endpoint:?}"), "redis://127.0.0.1:7001/3 redis://127.0.0.1:7001/3");
-        assert_eq!(endpoint.redacted_url(), "redis://me:PASSWORD@127.0.0.1:7001/3");
-        assert_eq!(RedisEndpoint::parse("redis://:secret@127.0.0.1").unwrap().address.port(), 6379);
+    fn parse(text: &str) -> Result<RedisEndpoint, LiveError> {
+        RedisEndpoint::parse(text, Some("secret from the environment"), &TlsOptions::default())
     }
 
     #[test]
-    fn invalid_url_error_shows_the_expected_syntax() {
-        for text in ["", "localhost", "http://localhost", "redis://", "redis://localhost/x", "redis://localhost?db=1"] {
-            let error = RedisEndpoint::parse(text).unwrap_err();
-            assert!(error.to_string().contains("redis://[[USER]:PASSWORD@]HOST"), "{text}: {error}");
+    fn url_is_parsed_and_displayed_without_the_password() {
+        for (text, password, redacted) in [
+            ("redis://me:secret%40@127.0.0.1:7001/3", "secret@", "redis://me:PASSWORD@127.0.0.1:7001/3"),
+            ("rediss://me@[::1]", "secret from the environment", "'rediss://me@[::1]:6379'"),
+            ("unix:///redis.sock?pass=secret&db=2", "secret", "'unix:///redis.sock?db=2&pass=PASSWORD'"),
+        ] {
+            let endpoint = parse(text).unwrap();
+            assert_eq!(endpoint.server.password.as_deref(), Some(password));
+            assert_eq!(endpoint.redacted_url(), redacted);
+            assert!(!format!("{endpoint} {endpoint:?} {}", endpoint.redis_cli()).contains("secret"));
         }
     }
 
     #[test]
-    fn tls_url_is_rejected_with_a_workaround() {
-        let error = RedisEndpoint::parse("rediss://:secret@localhost").unwrap_err();
-        assert!(error.is_bad_input() && error.to_string().contains("requires TLS"), "{error}");
-        let hint = error.hint().unwrap().english().to_owned();
-        assert!(hint.contains("use redis://") && hint.contains("ssh -L 16379:127.0.0.1:6379 HOST"), "{hint}");
+    fn invalid_url_error_shows_the_expected_syntax_and_no_password() {
+        let unescaped = ["redis://me:1?secret@host", "redis://me:1/secret@host", "unix:///socket?pass=a&secret"];
+        let invalid =
+            ["", "localhost", "http://localhost", "redis://", "redis://localhost/x", "redis://localhost?db=1"];
+        for text in invalid.into_iter().chain(unescaped) {
+            let error = parse(text).unwrap_err().to_string();
+            assert!(error.contains("redis://[[USER]:PASSWORD@]HOST") && !error.contains("secret"), "{text}: {error}");
+        }
     }
 }

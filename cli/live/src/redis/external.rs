@@ -59,8 +59,8 @@ pub fn unique_prefix() -> String {
 
 /// Returns a shell command that deletes all keys with the prefix.
 pub fn cleanup_command(endpoint: &RedisEndpoint, prefix: &str) -> String {
-    let endpoint = endpoint.redacted_url();
-    format!("redis-cli -u {endpoint} --scan --pattern '{prefix}*' | xargs -r redis-cli -u {endpoint} DEL")
+    let cli = endpoint.redis_cli();
+    format!("{cli} --scan --pattern '{prefix}*' | xargs -r {cli} DEL")
 }
 
 /// Rejects plans that need several servers or inject faults into the server.
@@ -121,7 +121,7 @@ pub fn keys(simulated: &History, prefix: &str) -> Result<BTreeSet<String>, LiveE
 pub fn preflight(endpoint: &RedisEndpoint) -> Result<String, LiveError> {
     // One deadline covers all commands, so that a slow peer cannot multiply the timeout.
     let deadline = Deadline::after(IO_TIMEOUT);
-    let mut connection = endpoint.connect_with_deadline(deadline)?;
+    let mut connection = endpoint.connect_raw()?;
     let refused = |reply: String| Err(LiveError::Refused { server: endpoint.to_string(), reply });
     let mut call = |args: &[&str]| {
         connection.call_with_deadline(&Command::new(args), deadline).map_err(LiveError::connection(endpoint))
@@ -160,13 +160,13 @@ pub fn remove_keys(endpoint: &RedisEndpoint, prefix: &str) -> Result<(), LiveErr
     let deadline = Deadline::after(CLEANUP_TIMEOUT);
     while !deadline.has_passed() {
         let scan = Command::new(["SCAN", &cursor, "MATCH", &format!("{prefix}*"), "COUNT", "1000"]);
-        let reply = connection.call(&scan, IO_TIMEOUT).map_err(LiveError::connection(endpoint))?;
+        let reply = connection.run(&scan)?;
         let Reply::Array(items) = reply else {
             return Err(LiveError::Refused { server: endpoint.to_string(), reply: reply.to_string() });
         };
         let [next, Reply::Array(keys)] = items.as_slice() else { return Ok(()) };
         for key in keys.iter().filter_map(Reply::text).filter(|key| key.starts_with(prefix)) {
-            connection.call(&Command::new(["DEL", &key]), IO_TIMEOUT).map_err(LiveError::connection(endpoint))?;
+            connection.command(&["DEL", &key])?;
         }
         cursor = next.text().unwrap_or_default();
         if cursor == "0" || cursor.is_empty() {

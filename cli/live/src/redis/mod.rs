@@ -1,6 +1,7 @@
-//! Live runs against Redis: local `redis-server` processes or one external server.
+//! Live runs against Redis: local `redis-server` processes or external servers.
 
 pub mod backend;
+pub mod connection;
 pub mod endpoint;
 pub mod external;
 mod guard;

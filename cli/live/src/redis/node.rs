@@ -11,6 +11,7 @@ use locklab_core::history::KeyChange;
 use locklab_core::sim::{NodeContext, RecordChange};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 
+use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
 use super::guard::{ScriptGuard, check_keys};
 use super::observer::{Observer, Scope};
@@ -18,7 +19,6 @@ use super::server::{RedisServer, start_replication};
 use crate::clock::source::{ClockSource, unix_micros};
 use crate::deadline::IO_TIMEOUT;
 use crate::error::{LiveError, SystemOperation};
-use crate::proxy::connection::Connection;
 use crate::proxy::relay::{Gate, Relay};
 
 /// The number of `TIME` round trips used to estimate an external server's clock offset.
@@ -31,7 +31,7 @@ pub struct Node {
     /// `None` for an external server.
     process: Option<RedisServer>,
     /// The driver's own connection. `None` while the server is down.
-    connection: Option<Connection>,
+    connection: Option<RedisConnection>,
     observer: Observer,
     /// Present only for an external server.
     guard: Option<ScriptGuard>,
@@ -149,8 +149,7 @@ impl Node {
 
     /// Runs a command on the driver's connection.
     pub fn run(&mut self, command: &Command) -> Result<Reply, LiveError> {
-        let reply = self.connection()?.call(command, IO_TIMEOUT);
-        reply.map_err(LiveError::connection(&self.endpoint))
+        self.connection()?.run(command)
     }
 
     /// Returns the key changes since the last call. See [`Observer::observe`].
@@ -162,7 +161,7 @@ impl Node {
     ) -> Result<Vec<RecordChange>, LiveError> {
         let endpoint = &self.endpoint;
         let connection = self.connection.as_mut().ok_or_else(|| server_down(endpoint))?;
-        self.observer.observe(connection, at, client, removal).map_err(LiveError::connection(endpoint))
+        self.observer.observe(connection, at, client, removal)
     }
 
     /// Returns whether the last snapshot has a key that should have expired by `at`.
@@ -201,7 +200,8 @@ impl Node {
 
     /// Becomes a replica of `master` and waits for the full sync. Leaves the relay's gate open.
     pub fn replicate_from(&mut self, id: NodeId, master: &mut Node) -> Result<(), LiveError> {
-        let relay = Relay::open(master.endpoint.address()).map_err(LiveError::system(SystemOperation::Listen))?;
+        let relay =
+            Relay::open(master.local_process()?.address()).map_err(LiveError::system(SystemOperation::Listen))?;
         start_replication(self.local_process()?, relay.address(), master.local_process()?)?;
         let applied = master.offset()?;
         self.base_offset = master.base_offset;
@@ -338,7 +338,7 @@ impl Node {
         self.process.as_ref().ok_or_else(|| not_local(&self.endpoint))
     }
 
-    fn connection(&mut self) -> Result<&mut Connection, LiveError> {
+    fn connection(&mut self) -> Result<&mut RedisConnection, LiveError> {
         self.connection.as_mut().ok_or_else(|| server_down(&self.endpoint))
     }
 }

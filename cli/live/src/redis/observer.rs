@@ -7,7 +7,6 @@
 //! deletion by the `expired_keys` counter in `INFO stats`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,8 +15,8 @@ use locklab_core::sim::{NodeContext, RecordChange};
 use locklab_core::time::Time;
 use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
-use crate::deadline::IO_TIMEOUT;
-use crate::proxy::connection::Connection;
+use super::connection::RedisConnection;
+use crate::error::LiveError;
 
 /// Returns `{now_ms, expired_keys or -1, {{key, type, expiry_ms, value}, ...}}` for the keys in `ARGV`, or for all keys
 /// if it is empty. Touches `KEYS` first to trigger lazy expiry. Falls back to `PTTL` before Redis 7.
@@ -119,11 +118,11 @@ impl Observer {
     /// New keys are attributed to `client`. Missing keys are reported as `removal` unless they expired.
     pub fn observe(
         &mut self,
-        connection: &mut Connection,
+        connection: &mut RedisConnection,
         at: NodeContext<'_>,
         client: Option<ClientId>,
         removal: KeyChange,
-    ) -> io::Result<Vec<RecordChange>> {
+    ) -> Result<Vec<RecordChange>, LiveError> {
         let snapshot = self.take_snapshot(connection)?;
         let expired = if self.is_wall_clock { self.expired_keys(&snapshot) } else { BTreeSet::new() };
         self.expired_count = snapshot.expired_count;
@@ -189,7 +188,7 @@ impl Observer {
         self.last_generation = self.last_generation.max(master.last_generation);
     }
 
-    fn take_snapshot(&self, connection: &mut Connection) -> io::Result<Snapshot> {
+    fn take_snapshot(&self, connection: &mut RedisConnection) -> Result<Snapshot, LiveError> {
         let mut keys: Vec<&str> = Vec::new();
         if let Scope::Prefix { keys: known, .. } = &self.scope {
             // With no arguments, the script would read every key.
@@ -204,14 +203,14 @@ impl Observer {
             if self.is_wall_clock { self.keys.keys().map(String::as_str).collect() } else { Vec::new() };
         let count = previous_keys.len().to_string();
         let args = ["EVAL", SNAPSHOT_SCRIPT, &count].into_iter().chain(previous_keys).chain(keys);
-        let reply = connection.call(&Command::new(args), IO_TIMEOUT)?;
-        let unexpected = || io::Error::other(format!("unexpected reply to the snapshot script: {reply}"));
+        let reply = connection.run(&Command::new(args))?;
+        let unexpected = || LiveError::Internal(format!("unexpected reply to the snapshot script: {reply}"));
         let Reply::Array(parts) = &reply else { return Err(unexpected()) };
         let [Reply::Integer(now), Reply::Integer(expired), Reply::Array(items)] = parts.as_slice() else {
             return Err(unexpected());
         };
         let keys = items.iter().map(|item| parse_key(item).ok_or_else(unexpected));
-        let mut keys: BTreeMap<String, KeyState> = keys.collect::<io::Result<_>>()?;
+        let mut keys: BTreeMap<String, KeyState> = keys.collect::<Result<_, _>>()?;
         if self.is_wall_clock {
             for (key, state) in &mut keys {
                 self.keys.get(key).into_iter().for_each(|before| state.ignore_jitter(before));
@@ -301,7 +300,7 @@ mod tests {
 
     /// An observed server on the wall clock.
     struct Harness {
-        connection: Connection,
+        connection: RedisConnection,
         observer: Observer,
         start: Instant,
         _server: RedisServer,
@@ -320,7 +319,7 @@ mod tests {
         }
 
         fn call(&mut self, args: &[&str]) -> Reply {
-            self.connection.call(&Command::new(args), IO_TIMEOUT).unwrap()
+            self.connection.run(&Command::new(args)).unwrap()
         }
 
         fn observe(&mut self) -> Vec<(String, KeyChange)> {

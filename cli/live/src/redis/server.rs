@@ -8,14 +8,15 @@ use std::process::Command as ProcessCommand;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use locklab_core::wire::{Command, Reply};
+use locklab_core::wire::Reply;
 
+use super::connection::RedisConnection;
+use super::endpoint::RedisEndpoint;
 use crate::clock::shim::ServerClock;
 use crate::deadline::IO_TIMEOUT;
 use crate::error::{Incompatibility, LiveError, SystemOperation};
 use crate::process::ports::free_port;
 use crate::process::server::{ServerProcess, find_on_path};
-use crate::proxy::connection::Connection;
 
 /// The installed `redis-server` binary.
 #[derive(Clone, Debug)]
@@ -113,9 +114,8 @@ impl RedisServer {
         self.process.id()
     }
 
-    pub fn connect(&self) -> Result<Connection, LiveError> {
-        let address = self.address();
-        Connection::connect(address, IO_TIMEOUT).map_err(LiveError::connection(address))
+    pub fn connect(&self) -> Result<RedisConnection, LiveError> {
+        RedisEndpoint::local(self.address()).connect()
     }
 
     /// Kills the server with `SIGKILL`.
@@ -164,35 +164,30 @@ impl RedisServer {
 
 /// Points `replica` at `address` and waits until a test write on `master` has replicated.
 pub fn start_replication(replica: &RedisServer, address: SocketAddr, master: &RedisServer) -> Result<(), LiveError> {
-    let call = |connection: &mut Connection, args: &[&str]| {
-        connection.call(&Command::new(args), IO_TIMEOUT).map_err(LiveError::connection(address))
-    };
     let port = address.port().to_string();
-    call(&mut replica.connect()?, &["REPLICAOF", "127.0.0.1", &port])?;
+    replica.connect()?.command(&["REPLICAOF", "127.0.0.1", &port])?;
     let mut replica_connection = replica.connect()?;
     let mut master_connection = master.connect()?;
     let deadline = Instant::now() + IO_TIMEOUT;
-    call(&mut master_connection, &["SET", "locklab-warm", "1"])?;
-    while call(&mut replica_connection, &["EXISTS", "locklab-warm"])? != Reply::Integer(1) {
+    master_connection.command(&["SET", "locklab-warm", "1"])?;
+    while replica_connection.command(&["EXISTS", "locklab-warm"])? != Reply::Integer(1) {
         if Instant::now() > deadline {
             return Err(LiveError::NotStarted { server: "redis-server", reason: "replica sync timed out".into() });
         }
         thread::sleep(Duration::from_micros(500));
     }
-    call(&mut master_connection, &["DEL", "locklab-warm"])?;
-    call(&mut master_connection, &["WAIT", "1", "1000"])?;
+    master_connection.command(&["DEL", "locklab-warm"])?;
+    master_connection.command(&["WAIT", "1", "1000"])?;
     Ok(())
 }
 
 /// Returns whether the port is served by this process and the server has finished loading its data.
 fn is_ready(port: u16, process_id: u32) -> bool {
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-    let Ok(mut connection) = Connection::connect(address, IO_TIMEOUT) else { return false };
-    let Ok(Reply::Bulk(info)) = connection.call(&Command::new(["INFO", "server"]), IO_TIMEOUT) else { return false };
-    let expected = format!("process_id:{process_id}");
+    let Ok(mut connection) = RedisEndpoint::local(address).connect() else { return false };
+    let is_ours = connection.info("server").is_ok_and(|info| info.number("process_id") == Some(process_id.into()));
     // While loading, Redis accepts `INFO` but rejects `PING`.
-    let loaded = connection.call(&Command::new(["PING"]), IO_TIMEOUT).is_ok_and(|reply| reply.error_code().is_none());
-    loaded && String::from_utf8_lossy(&info).lines().any(|line| line == expected)
+    is_ours && connection.query(&["PING"]).is_ok()
 }
 
 #[cfg(test)]
@@ -211,9 +206,7 @@ mod tests {
         ] {
             let data_dir = dir.path().join(format!("{persistence:?}-{loses_data}"));
             let mut server = RedisServer::start(&program, data_dir, persistence, Vec::new(), None).unwrap();
-            let call = |server: &RedisServer, args: &[&str]| {
-                server.connect().unwrap().call(&Command::new(args), IO_TIMEOUT).unwrap()
-            };
+            let call = |server: &RedisServer, args: &[&str]| server.connect().unwrap().command(args).unwrap();
             assert_eq!(call(&server, &["SET", "lock", "A"]), Reply::ok());
             server.crash();
             if loses_data {

@@ -1,0 +1,179 @@
+//! TLS settings for external servers.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::sync::{Arc, OnceLock};
+
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::crypto::{self, WebPkiSupportedAlgorithms, ring};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use serde::{Deserialize, Serialize};
+
+use super::endpoint::shell_word;
+use crate::error::{LiveError, PemError};
+
+/// Far more than a system's whole CA bundle.
+const MAX_PEM_BYTES: u64 = 8 << 20;
+
+/// The TLS options of `redis-cli`. All files are in PEM format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TlsOptions {
+    /// The file of CA certificates to trust instead of the system's.
+    pub cacert: Option<String>,
+    /// The file of the client's certificate chain.
+    pub cert: Option<String>,
+    /// The file of the client's private key. Defaults to `cert`.
+    pub key: Option<String>,
+    /// Whether to accept any certificate from a Redis server.
+    pub insecure: bool,
+}
+
+impl TlsOptions {
+    /// Returns the flags for `locklab` or `redis-cli`, each with a leading space.
+    pub(crate) fn cli_flags(&self) -> String {
+        let files = [("cacert", &self.cacert), ("cert", &self.cert), ("key", &self.key)];
+        let files = files.iter().filter_map(|(flag, path)| Some(format!(" --{flag} {}", shell_word(path.as_ref()?))));
+        files.chain(self.insecure.then(|| " --insecure".into())).collect()
+    }
+}
+
+/// What is checked in the server's certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Verification {
+    Nothing,
+    /// The issuer and the validity period.
+    Chain,
+    /// The chain and the host name.
+    Full,
+}
+
+/// Validated settings. They include the files' contents, so that cleanup does not depend on the files.
+#[derive(Serialize, Deserialize)]
+pub struct Tls {
+    pub options: TlsOptions,
+    pub verification: Verification,
+    /// The trusted certificates, or `None` for the system's.
+    pub roots: Option<Vec<u8>>,
+    /// The client's certificate chain and private key.
+    pub identity: Option<(Vec<u8>, Vec<u8>)>,
+    #[serde(skip)]
+    config: OnceLock<Arc<ClientConfig>>,
+}
+
+impl Tls {
+    /// Reads the files. Fails if one is unreadable or invalid, or if the key does not match the certificate.
+    pub fn load(options: TlsOptions, verification: Verification) -> Result<Arc<Tls>, LiveError> {
+        let roots = options.cacert.as_deref().map(read_pem).transpose()?;
+        let identity = match &options.cert {
+            Some(cert) => Some((read_pem(cert)?, read_pem(options.key.as_ref().unwrap_or(cert))?)),
+            None => None,
+        };
+        let tls = Tls { options, verification, roots, identity, config: OnceLock::new() };
+        tls.config()?;
+        Ok(Arc::new(tls))
+    }
+
+    /// Returns the rustls configuration, which is built once.
+    pub fn config(&self) -> Result<Arc<ClientConfig>, LiveError> {
+        if let Some(config) = self.config.get() {
+            return Ok(config.clone());
+        }
+        let roots = self.root_store()?;
+        let builder = match self.verification {
+            Verification::Full => ClientConfig::builder().with_root_certificates(roots),
+            Verification::Chain | Verification::Nothing => {
+                let roots = (self.verification == Verification::Chain).then_some(roots);
+                let algorithms = ring::default_provider().signature_verification_algorithms;
+                let verifier = Arc::new(AnyHostVerifier { roots, algorithms });
+                ClientConfig::builder().dangerous().with_custom_certificate_verifier(verifier)
+            }
+        };
+        let config = match (&self.options.cert, &self.identity) {
+            (Some(path), Some((chain, key))) => {
+                let key_path = self.options.key.as_ref().unwrap_or(path);
+                let chain = certificates(path, chain)?;
+                let key = PrivateKeyDer::from_pem_slice(key).map_err(|_| invalid(key_path, PemError::NoKey))?;
+                builder.with_client_auth_cert(chain, key).map_err(|error| invalid(path, PemError::Rejected(error)))?
+            }
+            _ => builder.with_no_client_auth(),
+        };
+        Ok(self.config.get_or_init(|| Arc::new(config)).clone())
+    }
+
+    fn root_store(&self) -> Result<RootCertStore, LiveError> {
+        let mut store = RootCertStore::empty();
+        let (Some(path), Some(pem)) = (&self.options.cacert, &self.roots) else {
+            store.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+            return Ok(store);
+        };
+        for certificate in certificates(path, pem)? {
+            store.add(certificate).map_err(|error| invalid(path, PemError::Rejected(error)))?;
+        }
+        Ok(store)
+    }
+}
+
+fn read_pem(path: &str) -> Result<Vec<u8>, LiveError> {
+    let mut pem = Vec::new();
+    let read: io::Result<usize> = File::open(path).and_then(|file| file.take(MAX_PEM_BYTES).read_to_end(&mut pem));
+    read.map(|_| pem).map_err(|error| invalid(path, PemError::Unreadable(Arc::new(error))))
+}
+
+fn certificates(path: &str, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, LiveError> {
+    let parsed: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
+    parsed.ok().filter(|certificates| !certificates.is_empty()).ok_or_else(|| invalid(path, PemError::NoCertificate))
+}
+
+fn invalid(path: &str, source: PemError) -> LiveError {
+    LiveError::InvalidPem { path: path.into(), source }
+}
+
+/// Skips the host name check, and without `roots` also the chain check.
+#[derive(Debug)]
+struct AnyHostVerifier {
+    roots: Option<RootCertStore>,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for AnyHostVerifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        _name: &ServerName<'_>,
+        _ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        if let Some(roots) = &self.roots {
+            let certificate = ParsedCertificate::try_from(certificate)?;
+            verify_server_cert_signed_by_trust_anchor(&certificate, roots, intermediates, now, self.algorithms.all)?;
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}
