@@ -20,4 +20,5 @@ jobs:
             target
           key: ${{ runner.os }}-${{ hashFiles('Cargo.lock') }}
           restore-keys: ${{ runner.os }}-
+      - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run

@@ -22,7 +22,7 @@ pub enum RunMode {
 impl RunMode {
     /// Selects the backend. Fails on an invalid URL or on conflicting clock options.
     pub fn new(args: &LiveArgs, language: Language) -> Result<RunMode, CliError> {
-        let LiveArgs { live, clock, time_scale, redis, postgres } = args;
+        let LiveArgs { live, server_binary, clock, time_scale, redis, postgres } = args;
         let redis =
             redis.as_deref().map(|url| live::RedisEndpoint::parse(url, None, &Default::default())).transpose()?;
         let postgres =
@@ -31,7 +31,7 @@ impl RunMode {
             redis: redis.map(live::External::new),
             postgres: postgres.map(live::External::new),
         };
-        if !live && !external.any() {
+        if !live && server_binary.is_none() && !external.any() {
             return Ok(RunMode::Simulated);
         }
         let needs_wall_clock = external.any() || time_scale.is_some();
@@ -47,7 +47,12 @@ impl RunMode {
                 .hint(tr!("remove --clock virtual", "请去掉 --clock virtual")));
             }
         };
-        Ok(RunMode::Live(Box::new(live::LiveOptions { clock, external, language })))
+        Ok(RunMode::Live(Box::new(live::LiveOptions {
+            clock,
+            external,
+            server_binary: server_binary.clone(),
+            language,
+        })))
     }
 
     /// Executes and checks one run. Returns [`CliError::Server`] if a server cannot be reached or started.

@@ -1,8 +1,10 @@
 //! One test per built-in scenario: it meets its expectations, is deterministic and matches its `.timeline` file.
+//! The files in `field/` reproduce public bug reports and lock implementations. They have no `.timeline`.
 //!
 //! To run one: `cargo test --workspace --test scenarios expiry/gc-pause`.
 
 use std::fmt::Write as _;
+use std::fs;
 use std::path::Path;
 
 use expect_test::expect_file;
@@ -22,15 +24,30 @@ const WIDTH: usize = 100;
 fn main() {
     let trials = library::all().iter().map(|built_in| {
         Trial::test(built_in.name, || {
-            test(&Scenario::parse(built_in.name, built_in.text)?);
+            let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../scenarios/{}.timeline", built_in.name));
+            expect_file![golden].assert_eq(&test(&Scenario::parse(built_in.name, built_in.text)?));
             Ok(())
         })
     });
-    libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit();
+    libtest_mimic::run(&Arguments::from_args(), trials.chain(field_cases()).collect()).exit();
 }
 
-fn test(scenario: &Scenario) {
-    assert!(!scenario.expectations.is_empty(), "a built-in scenario needs an [expect] table");
+#[expect(clippy::disallowed_methods, reason = "the test reads its inputs from files")]
+fn field_cases() -> impl Iterator<Item = Trial> {
+    let entries = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/field")).expect("the directory exists");
+    entries.map(|entry| {
+        let path = entry.expect("the directory is readable").path();
+        let name = format!("field/{}", path.file_stem().unwrap_or_default().display());
+        Trial::test(name.clone(), move || {
+            test(&Scenario::parse(&name, &fs::read_to_string(path)?)?);
+            Ok(())
+        })
+    })
+}
+
+/// Checks every expectation and returns the timelines.
+fn test(scenario: &Scenario) -> String {
+    assert!(!scenario.expectations.is_empty(), "the scenario needs an [expect] table");
     let mut timelines = String::new();
     for expectation in &scenario.expectations {
         let lock = &expectation.lock;
@@ -39,8 +56,7 @@ fn test(scenario: &Scenario) {
         assert_eq!(run, run_and_check(scenario, expectation).0, "{lock} is not deterministic");
         timelines.push_str(&render(lock, &run, &report));
     }
-    let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../scenarios/{}.timeline", scenario.name));
-    expect_file![golden].assert_eq(&timelines);
+    timelines
 }
 
 /// Resolves a lock name to the scenario's inline definition or to a built-in lock.

@@ -24,6 +24,9 @@ xflags::xflags! {
         /// Build the web page into `web/dist`.
         cmd web {}
 
+        /// Build the release archive and the static site in `target/dist`.
+        cmd dist {}
+
         /// Build the web page and serve it on localhost.
         cmd serve {
             /// The TCP port to listen on.

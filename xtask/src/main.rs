@@ -1,5 +1,6 @@
 //! `cargo xtask`: development tasks such as testing, building the web page and benchmarking.
 
+mod dist;
 mod flags;
 mod setup;
 mod tasks;
@@ -17,6 +18,7 @@ fn main() -> anyhow::Result<()> {
         XtaskCmd::Tidy(_) => tidy::run(),
         XtaskCmd::Bless(_) => tasks::bless(shell),
         XtaskCmd::Web(_) => web::build(shell),
+        XtaskCmd::Dist(_) => dist::build(shell),
         XtaskCmd::Serve(flags) => web::serve(shell, flags.port),
         XtaskCmd::Screenshots(_) => tasks::screenshots(shell),
         XtaskCmd::Fuzz(flags) => tasks::fuzz(shell, &flags),

@@ -1,5 +1,6 @@
 //! Temporary servers for this crate's tests and the CLI's end-to-end tests. All functions panic on failure.
 
+use std::path::Path;
 use std::time::Duration;
 use std::{fs, thread};
 
@@ -23,8 +24,13 @@ pub struct TestRedis {
 impl TestRedis {
     /// Starts a server with a single database, like the model.
     pub fn start() -> TestRedis {
+        TestRedis::with_binary(None)
+    }
+
+    /// Like [`TestRedis::start`], optionally with another `redis-server` or `valkey-server`.
+    pub fn with_binary(binary: Option<&Path>) -> TestRedis {
         let dir = tempfile::tempdir().unwrap();
-        let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
+        let program = RedisProgram::select(binary).expect("redis-server is installed: apt-get install redis-server");
         let args = ["--databases", "1", "--hz", "10"].map(String::from).to_vec();
         let server = RedisServer::start(&program, dir.path().into(), Persistence::Disabled, args, None).unwrap();
         TestRedis { server, _dir: dir }
@@ -80,3 +86,27 @@ impl Drop for TestPostgres {
         self.server.crash();
     }
 }
+
+/// A SplitMix64 generator.
+pub struct Random(pub u64);
+
+impl Random {
+    fn next(&mut self) -> u64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mut mixed = self.0;
+        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        mixed ^ (mixed >> 31)
+    }
+
+    /// Returns a number in `0..bound`.
+    pub fn below(&mut self, bound: usize) -> usize {
+        (self.next() % bound as u64) as usize
+    }
+
+    /// Returns one of `options`.
+    pub fn pick<'a>(&mut self, options: &[&'a str]) -> &'a str {
+        options[self.below(options.len())]
+    }
+}
+

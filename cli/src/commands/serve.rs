@@ -1,4 +1,6 @@
-//! `locklab serve`: serves the web UI on localhost.
+//! `locklab serve`: serves the web UI.
+
+use std::net::IpAddr;
 
 use clap::Args;
 
@@ -10,14 +12,17 @@ use crate::output::page::PageServer;
 /// Arguments of `locklab serve`.
 #[derive(Debug, Args)]
 pub struct ServeArgs {
-    /// The port on 127.0.0.1; 0 selects a free port.
+    /// The IP address to listen on; 0.0.0.0 lets other machines connect.
+    #[arg(long, default_value = "127.0.0.1", value_name = "IP")]
+    host: IpAddr,
+    /// The port; 0 selects a free port.
     #[arg(long, allow_hyphen_values = true, default_value_t = 8087, value_parser = integer_in(0..=u16::MAX))]
     port: u16,
 }
 
 /// Prints the URL as the first line of stdout, then serves until the process is terminated.
 pub fn serve(args: &ServeArgs) -> Result<Exit, CliError> {
-    let server = PageServer::bind(args.port)?;
+    let server = PageServer::bind((args.host, args.port).into())?;
     Output::stdout().write(&format!("{}\n", server.url()))?;
     server.serve()
 }

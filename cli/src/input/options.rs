@@ -36,6 +36,8 @@ pub enum Format {
     Json,
     /// JUnit XML, with one test case per run.
     Junit,
+    /// A Mermaid sequence diagram of one run.
+    Mermaid,
     /// The timeline of one run as an image.
     Svg,
     /// The timeline of one run as an interactive, standalone page.
@@ -63,11 +65,14 @@ pub enum PlainFormat {
 
 /// Options for running against real servers.
 #[derive(Debug, Args)]
-#[command(group = clap::ArgGroup::new("live_run").args(["live", "redis", "postgres"]).multiple(true))]
+#[command(group = clap::ArgGroup::new("live_run").args(["live", "redis", "postgres", "server_binary"]).multiple(true))]
 pub struct LiveArgs {
     /// Run against real servers, with real client processes and faults.
     #[arg(long)]
     pub live: bool,
+    /// The redis-server or valkey-server to start. Implies --live.
+    #[arg(long, value_name = "PATH", conflicts_with_all = ["redis", "postgres"])]
+    pub server_binary: Option<PathBuf>,
     /// The clock for live runs.
     #[arg(long, value_enum, requires = "live_run", value_name = "CLOCK")]
     pub clock: Option<ClockKind>,

@@ -11,7 +11,7 @@ use locklab_core::tr;
 use crate::error::CliError;
 
 /// File extensions and the formats that they imply.
-const EXTENSIONS: [(&str, &str); 9] = [
+const EXTENSIONS: [(&str, &str); 10] = [
     ("txt", "text"),
     ("json", "json"),
     ("svg", "svg"),
@@ -19,6 +19,7 @@ const EXTENSIONS: [(&str, &str); 9] = [
     ("htm", "html"),
     ("csv", "csv"),
     ("md", "md"),
+    ("mmd", "mermaid"),
     ("xml", "junit"),
     ("jsonl", "history"),
 ];

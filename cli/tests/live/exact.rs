@@ -49,9 +49,10 @@ fn runs_on_redis(scenario: &Scenario, lock: &str) -> bool {
     on_redis && scenario.resource.home != ResourceHome::Database && scenario.not_live.is_none()
 }
 
-#[test]
-fn every_redis_scenario_matches_its_simulation() {
-    let mut compared = 0;
+/// Compares every Redis scenario with its simulation. Returns the number of runs compared, and the locks that were
+/// skipped because the server lacks one of their commands.
+pub fn compare_all(binary: &str) -> (usize, Vec<String>) {
+    let (mut compared, mut skipped) = (0, Vec::new());
     for file in scenario_files() {
         let text = fs::read_to_string(&file).unwrap();
         let scenario = Scenario::parse(&file, &text).unwrap_or_else(|errors| panic!("{file}: {errors}"));
@@ -60,17 +61,26 @@ fn every_redis_scenario_matches_its_simulation() {
                 continue;
             }
             let run = ["run", &file, "--lock", lock];
-            let simulated = events(&run);
-            let live = events(&[&run[..], &["--live"]].concat());
+            let live_run = [&run[..], &["--server-binary", binary]].concat();
+            if ["delex", "delifeq"].contains(&lock) && locklab(&live_run).code == Some(2) {
+                skipped.push(format!("`{lock}`"));
+                continue;
+            }
+            let (simulated, live) = (events(&run), events(&live_run));
             let first = simulated.iter().zip(&live).position(|(simulated, live)| simulated != live);
             if let Some(first) = first.or((simulated.len() != live.len()).then(|| simulated.len().min(live.len()))) {
                 let at = |events: &[String]| events.get(first).cloned().unwrap_or_else(|| "end of history".into());
-                panic!("{file} with {lock}, event {first}:\nsimulated {}\nlive      {}", at(&simulated), at(&live));
+                panic!(
+                    "{file} with {lock} on {binary}, event {first}:\nsimulated {}\nlive      {}",
+                    at(&simulated),
+                    at(&live)
+                );
             }
             compared += 1;
         }
     }
     assert!(compared >= MIN_COMPARED_RUNS, "only {compared} runs were compared");
+    (compared, skipped)
 }
 
 #[test]

@@ -9,4 +9,5 @@ mod external_postgres;
 mod external_redis;
 mod services;
 mod support;
+mod versions;
 mod wall_clock;

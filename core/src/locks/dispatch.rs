@@ -59,6 +59,16 @@ macro_rules! clients {
 }
 
 impl Client {
+    /// Returns the names of the common [`Params`](super::Params) that have no effect on this client.
+    pub fn ignored_params(&self) -> &'static [&'static str] {
+        match self {
+            Client::Interpreted(_) | Client::Redlock(_) => &[],
+            Client::Redisson(_) | Client::Multi(_) => &["backoff", "jitter", "token"],
+            Client::ZooKeeper(_) | Client::Etcd(_) | Client::Consul(_) => &["backoff", "jitter"],
+            Client::Kubernetes(_) => &["backoff"],
+        }
+    }
+
     /// Returns whether the client or its commands may depend on the absolute wall-clock time, rather than only on
     /// elapsed time. Errs on the side of `true`.
     pub fn depends_on_wall_clock(&self) -> bool {

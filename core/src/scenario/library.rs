@@ -57,6 +57,7 @@ const SCENARIOS: &[BuiltIn] = library! {
     "renewal/stuck-work"
     "renewal/bounded-renewals"
     "renewal/cut-off"
+    "renewal/without-lua"
     "renewal/one-error-ends-it"
     "renewal/refused-and-still-working"
     "renewal/refused-and-stopped"

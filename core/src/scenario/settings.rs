@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::history::{CellId, Guard, Machine, Mode, ResourceKind};
 use crate::locks::{TokenFormat, Value};
+use crate::servers::redis::Version;
 use crate::time::{Span, Time};
 use crate::wire::LockId;
 use crate::worker::{Reaction, Step};
@@ -16,6 +17,8 @@ pub struct ServerSettings {
     pub topology: Option<Topology>,
     /// The Redis persistence mode.
     pub persistence: Persistence,
+    /// The Redis or Valkey version.
+    pub version: Version,
     /// The Redis memory state.
     pub memory: Memory,
     /// Initial clock errors, as `(machine, offset in microseconds, drift in ppm)`.

@@ -15,7 +15,8 @@ pub struct Unsupported {
 const MESSAGE: &str = "invalid or unsupported command";
 
 impl Unsupported {
-    pub(super) fn new(args: &[Bytes], error: &str) -> Unsupported {
+    /// Describes the command `args`, which failed with `error`.
+    pub fn new(args: &[Bytes], error: &str) -> Unsupported {
         let mut words: Vec<_> = args.iter().map(|arg| String::from_utf8_lossy(arg)).collect();
         if words.first().is_some_and(|name| name.to_ascii_uppercase().starts_with("EVAL")) {
             words.truncate(1);

@@ -36,4 +36,5 @@ pub(crate) use run::simulate_once;
 pub use run::{MAX_STEPS, Run, idle_limit, is_significant, run, run_with, simulate};
 pub use sink::{NullSink, Recorder, Sink};
 pub use trigger::{last_trigger, occurrences};
+pub use unsupported::first_unsupported;
 pub use world::{Progress, World};

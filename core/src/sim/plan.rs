@@ -158,7 +158,7 @@ impl Plan {
             names: scenario.clients.iter().map(|client| client.name.clone()).collect(),
             nodes,
             is_replicated: !replica_lags.is_empty(),
-            redis_settings: redis::Settings { memory, ..redis::Settings::default() },
+            redis_settings: redis::Settings { memory, version: scenario.servers.version, ..redis::Settings::default() },
             scripting: redis::Scripting::default(),
             reads_script_cache: reads_script_cache(scenario, spec),
             data_kept: scenario.servers.is_durable(Some(&topology)),

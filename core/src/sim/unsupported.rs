@@ -1,8 +1,20 @@
 //! Detects runs that use a feature which the server models lack. Such a run gets no verdict.
 
-use super::{Model, NotApplicable, Sink, World};
+use std::sync::Arc;
+
+use super::{MAX_STEPS, Model, NotApplicable, NullSink, Plan, Sink, World};
+use crate::choices::Choices;
 use crate::servers::Unsupported;
+use crate::servers::redis::Version;
 use crate::tr;
+
+/// Simulates a plan and returns the first command that the server models could not execute.
+pub fn first_unsupported(plan: Plan, choices: Choices) -> Option<Unsupported> {
+    let plan = Arc::new(plan);
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), NullSink, choices);
+    let Ok(_) = world.run_to_end(MAX_STEPS);
+    world.backend.unsupported.as_deref().cloned()
+}
 
 impl<S: Sink> World<Model, S> {
     /// Checks that the server models supported every command so far.
@@ -12,9 +24,14 @@ impl<S: Sink> World<Model, S> {
     /// Returns [`NotApplicable`] for the first unsupported command.
     pub(crate) fn check_supported(&self) -> Result<(), NotApplicable> {
         let Some(Unsupported { command, error }) = self.backend.unsupported.as_deref() else { return Ok(()) };
+        let server = match self.plan.redis_settings.version {
+            Version::Unspecified => tr!("the simulator", "模拟器"),
+            version => tr!("the model of {version}", "{version} 的模型", version = version.to_string()),
+        };
         let reason = tr!(
-            "the simulator cannot execute {command}: {error}. If the command is correct, use --live to run on real servers",
-            "模拟器无法执行 {command}：{error}。如果命令无误，请使用 --live 在真实服务器上运行",
+            "{server} cannot execute {command}: {error}. If the command is correct, use --live to run on real servers",
+            "{server}无法执行 {command}：{error}。如果命令无误，请使用 --live 在真实服务器上运行",
+            server,
             command = command.as_str(),
             error = error.as_str()
         );

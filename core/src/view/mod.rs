@@ -17,6 +17,7 @@ mod difference;
 mod highlight;
 mod html;
 mod markup;
+pub mod mermaid;
 mod scene;
 mod snapshot;
 mod state;

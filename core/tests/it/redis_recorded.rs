@@ -4,7 +4,7 @@
 //! runs its rows in order on one connection.
 
 use locklab_core::servers::redis::{
-    Blocked, Delivery, Link, Memory, Outcome, Redis, Scripting, Settings, StaleReads, Subscriptions,
+    Blocked, Delivery, Link, Memory, Outcome, Redis, Scripting, Settings, StaleReads, Subscriptions, Version,
 };
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, Command, NodeId, Reply};
@@ -15,7 +15,6 @@ const B: Option<ClientId> = Some(ClientId(1));
 /// Known differences from the recording, as group, row indices and reason.
 const NOT_MODELLED: &[(&str, &[usize], &str)] = &[
     ("DEL UNLINK EXISTS TYPE", &[21], "KEYS uses hash table order in Redis and byte order in the model"),
-    ("SCRIPT", &[40], "cjson"),
     ("SCRIPT", &[42], "the model reseeds math.random for each script"),
     ("WAIT ROLE etc", &[9], "the model has one database"),
     ("WAIT ROLE etc", &[24], "the total command count of this Redis version"),
@@ -98,7 +97,7 @@ fn reply(redis: &mut Redis, client: Option<ClientId>, args: &[&str]) -> Reply {
 /// Creates the initial server for a group.
 fn server(group: &str) -> Redis {
     let mut redis = Redis::new(
-        Settings { subscriptions: Subscriptions::SameConnection, ..Settings::default() },
+        Settings { version: Version::Redis(7, 0), subscriptions: Subscriptions::SameConnection, ..Settings::default() },
         Scripting::default(),
     );
     match group {

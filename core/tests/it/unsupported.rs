@@ -5,6 +5,7 @@ use locklab_core::choices::Choices;
 use locklab_core::explore::{Answer, Progress, Search, parse_budget};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::Scenario;
+use locklab_core::servers::redis::Version;
 use locklab_core::sim;
 
 use crate::support;
@@ -41,10 +42,16 @@ fn assert_unsupported(scenario: &Scenario, lock: &LockSpec, expected: &str) {
 fn script_cannot_hide_an_unsupported_feature() {
     for (script, expected) in [
         ("return redis.call('SCAN', 0)", "SCAN 0"),
-        ("redis.pcall('DELIFEQ', KEYS[1], 'a')", "DELIFEQ lock a"),
-        ("pcall(redis.call, 'SET', KEYS[1], 'a', 'IFEQ', 'b')", "SET lock a IFEQ b"),
-        ("return cjson.encode(1)", "'cjson'"),
-        ("pcall(function() return cjson.encode(1) end)", "'cjson'"),
+        ("redis.pcall('HPEXPIRE', KEYS[1], 1)", "HPEXPIRE lock 1"),
+        ("pcall(redis.call, 'SET', KEYS[1], 'a', 'IFDEQ', 'b')", "SET lock a IFDEQ b"),
+        ("redis.pcall('SELECT', 1)", "SELECT 1"),
+        ("pcall(function() return cmsgpack.pack(1) end)", "'cmsgpack'"),
+        ("pcall(function() return os.clock() end)", "'os'"),
+        ("pcall(function() cjson.encode_sparse_array(true) end)", "'cjson'"),
+        ("pcall(cjson.decode, '[0x10]')", "nonstandard JSON"),
+        ("local t = {} t[1] = t pcall(cjson.encode, t)", "large or deep"),
+        ("pcall(redis.setresp, 3)", "redis.setresp(3)"),
+        ("redis.set_repl(redis.REPL_NONE)", "redis.set_repl(0)"),
         ("pcall(tostring, KEYS)", "tostring"),
     ] {
         assert_unsupported(&scenario("token-lua", ""), &lock_with_script(script), expected);
@@ -52,11 +59,11 @@ fn script_cannot_hide_an_unsupported_feature() {
 }
 
 #[test]
-fn every_server_reports_a_mistyped_injected_command() {
+fn every_server_reports_an_unknown_injected_command() {
     for lock in locks::all_specs() {
-        let scenario = scenario(&lock.name, r#"{ operator = "UNLNK lock", at = "1ms" }"#);
+        let scenario = scenario(&lock.name, r#"{ operator = "FROBNICATE lock", at = "1ms" }"#);
         if sim::Plan::new(&scenario, lock).is_ok() {
-            assert_unsupported(&scenario, lock, "cannot execute UNLNK lock");
+            assert_unsupported(&scenario, lock, "cannot execute FROBNICATE lock");
         }
     }
 }
@@ -82,4 +89,40 @@ fn search_ends_at_a_command_that_only_a_fault_reaches() {
     let summary = search.summary();
     assert_eq!(summary.answers, [(Property::MutualExclusion, Answer::Unknown)]);
     assert!(summary.unsupported.is_some_and(|message| message.english().contains("SCAN 0")));
+}
+
+#[test]
+fn the_server_version_determines_the_available_commands() {
+    for (command, without, with) in [
+        ("'DELEX', KEYS[1], 'IFEQ', 'a'", ["7", "redis 8.2", "valkey 9.1"], "redis 8.4"),
+        ("'DELIFEQ', KEYS[1], 'a'", ["redis 7.0.15", "redis 8.8", "valkey 8.1"], "Valkey-9"),
+        ("'SET', KEYS[1], 'a', 'IFEQ', 'b'", ["7.4", "redis 8.2", "valkey 8.0"], "valkey 8.1"),
+    ] {
+        let (mut scenario, lock) = (scenario("token-lua", ""), lock_with_script(&format!("redis.pcall({command})")));
+        for version in [Version::Unspecified, Version::parse(with).expect("a valid version")] {
+            scenario.servers.version = version;
+            sim::run(&scenario, &lock, Choices::defaults()).expect("the server has the command");
+        }
+        for version in without {
+            scenario.servers.version = Version::parse(version).expect("a valid version");
+            assert_unsupported(&scenario, &lock, &format!("{} cannot execute", scenario.servers.version));
+        }
+    }
+}
+
+#[test]
+fn input_without_effect_is_rejected_at_its_line() {
+    for (lock, line, expected) in [
+        ("v4", "fault = [{ operator = 'UNLNK lock', at = '2s' }]", "did you mean UNLINK?"),
+        ("v4", "servers.service = 'etcd'", "`service` setting has no effect"),
+        ("v4", "servers.version = 'redis 6.2'", "unsupported server version"),
+        ("etcd", "servers.redis = 'replicated'", "`redis` setting has no effect"),
+        ("etcd", "servers.memory = 'full'", "`memory` setting has no effect"),
+        ("zookeeper", "lock.jitter = '1s'", "`jitter` setting has no effect"),
+        ("redisson", "lock.token = 'fixed'", "`token` setting has no effect"),
+    ] {
+        let text = format!("title = 'T'\nlock.kind = '{lock}'\n{line}\nclient = [{{ name = 'A', work = '3s' }}]");
+        let error = Scenario::parse("file", &text).expect_err(line).to_string();
+        assert!(error.contains(expected) && error.contains("file:3:"), "{error}");
+    }
 }

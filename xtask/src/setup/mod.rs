@@ -3,6 +3,7 @@
 //! Toolchain components are added with rustup. System packages are installed only when running as root on Debian;
 //! elsewhere the error lists the missing packages.
 
+mod conda;
 mod debian;
 mod requirement;
 
@@ -21,6 +22,7 @@ pub fn ensure_installed(shell: &Shell, requirements: &[Requirement]) -> anyhow::
             Source::Rustup { kind, name } => cmd!(shell, "rustup {kind} add {name}")
                 .run()
                 .with_context(|| format!("failed to install {}", requirement.name))?,
+            Source::Conda { package, version } => conda::install(shell, package, version)?,
             Source::Debian(names) => packages.extend(names),
         }
     }

@@ -4,6 +4,8 @@ use std::path::Path;
 
 use xshell::{Cmd, Shell, cmd};
 
+use super::conda;
+
 /// A tool or server that must be installed.
 pub struct Requirement {
     /// The name shown in error messages, with the minimum version if there is one.
@@ -18,6 +20,8 @@ pub enum Source {
     Rustup { kind: &'static str, name: &'static str },
     /// From these Debian packages.
     Debian(&'static [&'static str]),
+    /// From conda-forge, into `target/servers/<package>`.
+    Conda { package: &'static str, version: &'static str },
 }
 
 /// Required to build the web page.
@@ -47,9 +51,19 @@ pub const LINTERS: &[Requirement] = &[
 /// Required by the `live` suite.
 pub const SERVERS: &[Requirement] = &[
     Requirement {
-        name: "redis-server 6.0+",
+        name: "redis-server 7.0+",
         source: Source::Debian(&["redis-server"]),
         is_installed: |shell| succeeds(cmd!(shell, "redis-server --version")),
+    },
+    Requirement {
+        name: "Redis 8",
+        source: Source::Conda { package: "redis-server", version: "8.8" },
+        is_installed: |_| conda::is_installed("redis-server"),
+    },
+    Requirement {
+        name: "Valkey",
+        source: Source::Conda { package: "valkey-server", version: "9.1" },
+        is_installed: |_| conda::is_installed("valkey-server"),
     },
     Requirement {
         name: "etcd 3.4+",
@@ -101,6 +115,7 @@ pub const BROWSER: &[Requirement] = &[
     },
 ];
 
-fn succeeds(command: Cmd) -> bool {
+/// Returns whether the command can be started and exits with status 0.
+pub fn succeeds(command: Cmd) -> bool {
     command.quiet().ignore_stdout().ignore_stderr().run().is_ok()
 }

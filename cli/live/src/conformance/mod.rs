@@ -1,7 +1,5 @@
-//! Differential tests of the Redis and database models against real servers.
+//! Differential tests of the database model against real servers.
 
 mod postgres;
-mod redis;
-mod redis_commands;
 mod sql_cases;
 mod sqlite;

@@ -2,7 +2,7 @@
 
 use locklab_core::wire::Reply;
 
-use super::redis_commands::Random;
+use crate::testing::Random;
 
 /// Runs before every case.
 pub const SETUP: [&str; 4] = [

@@ -6,9 +6,9 @@ use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, Command};
 use rusqlite::Connection;
 
-use super::redis_commands::Random;
 use super::sql_cases::{SETUP, sorted};
 use crate::sqlite::statement::execute_sql;
+use crate::testing::Random;
 
 const STATEMENTS: usize = 4_000;
 /// Both databases are reset after this many statements.

@@ -5,6 +5,7 @@ mod margin;
 pub mod service;
 mod service_backend;
 pub mod transform;
+mod unsupported;
 
 use std::env;
 use std::fmt::Display;
@@ -74,6 +75,8 @@ pub struct LiveOptions {
     pub clock: Option<Clock>,
     /// External servers, which require the wall clock. If there are none, the run starts local servers.
     pub external: ExternalServers,
+    /// The `redis-server` or `valkey-server` to start. `None` searches `PATH`.
+    pub server_binary: Option<PathBuf>,
     /// The language of the cleanup instructions on standard error.
     pub language: Language,
 }
@@ -127,6 +130,9 @@ impl LiveOptions {
     /// Returns the equivalent CLI flags, with a leading space and without passwords.
     pub fn cli_flags(&self) -> String {
         let mut flags = String::from(" --live");
+        if let Some(binary) = &self.server_binary {
+            flags += &format!(" --server-binary {}", shlex::try_quote(&binary.to_string_lossy()).unwrap_or_default());
+        }
         match self.clock {
             None => {}
             Some(Clock::Virtual) => flags += " --clock virtual",
@@ -216,7 +222,7 @@ pub fn run(
         };
         match attempt {
             AttemptResult::Lagged { millis } => lag_ms = millis,
-            AttemptResult::Completed(run) => return Ok(*run),
+            AttemptResult::Completed(run) => return unsupported::check(request, &choices, &run.history).map(|()| *run),
         }
     }
     Err(LiveError::Overloaded { lag_ms, tolerance_ms, is_scaled: scale > 1, supports_virtual_clock })
@@ -259,7 +265,7 @@ fn run_on_redis(
     let mut supervisor = Supervisor::start(&program)?;
     let (nodes, clock_source, servers) = match &options.external.redis {
         None => {
-            let cluster = ServerGroup::launch(&plan, clock, &mut supervisor)?;
+            let cluster = ServerGroup::launch(options.server_binary.as_deref(), &plan, clock, &mut supervisor)?;
             (cluster.nodes, cluster.clock_source, cluster.version)
         }
         Some(server) => connect_external_redis(server, &spec, options.language, &mut supervisor)?,

@@ -21,6 +21,11 @@ impl LiveError {
     pub fn message(&self) -> Text {
         match self {
             Self::NotInstalled { server, .. } => tr!("{server} is not installed", "未安装 {server}", server),
+            Self::NotAServer(path) => tr!(
+                "{path} does not exist or is not a Redis or Valkey server",
+                "{path} 不存在，或不是 Redis 或 Valkey 服务器",
+                path
+            ),
             Self::NotStarted { server, reason } => {
                 tr!("{server} failed to start: {reason}", "{server} 启动失败：{reason}", server, reason)
             }
@@ -76,6 +81,10 @@ impl LiveError {
     /// Suggests a fix, if one is known.
     pub fn hint(&self) -> Option<Text> {
         Some(match self {
+            Self::NotAServer(_) => tr!(
+                "pass the path of redis-server or valkey-server to --server-binary",
+                "请用 --server-binary 指定 redis-server 或 valkey-server 的路径"
+            ),
             Self::NotInstalled { packages, .. } => tr!(
                 "on Debian and Ubuntu: apt-get install {packages}; elsewhere, add it to PATH",
                 "在 Debian 和 Ubuntu 上：apt-get install {packages}；其他系统请将其加入 PATH",

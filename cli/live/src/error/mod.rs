@@ -23,6 +23,8 @@ pub enum LiveError {
         /// The arguments to `apt-get install`.
         packages: &'static str,
     },
+    /// The program with this path is missing or is not a Redis or Valkey server.
+    NotAServer(String),
     /// A local server failed to start.
     NotStarted {
         /// The server's name.

@@ -32,6 +32,18 @@ impl RedisProgram {
         Ok(RedisProgram { path: path.ok_or(missing)? })
     }
 
+    /// Uses `binary`, a path or a name on `PATH`, if it is given. Fails if it is not a Redis or Valkey server.
+    pub fn select(binary: Option<&Path>) -> Result<RedisProgram, LiveError> {
+        let Some(binary) = binary else { return RedisProgram::find() };
+        let on_path = binary.to_str().filter(|name| !name.contains('/')).and_then(find_on_path);
+        let program = on_path.or_else(|| std::path::absolute(binary).ok()).map(|path| RedisProgram { path });
+        let is_server = |program: &RedisProgram| {
+            let output = program.command().arg("--version").output();
+            output.is_ok_and(|output| String::from_utf8_lossy(&output.stdout).contains(" v="))
+        };
+        program.filter(is_server).ok_or_else(|| LiveError::NotAServer(binary.display().to_string()))
+    }
+
     pub fn path(&self) -> &Path {
         &self.path
     }

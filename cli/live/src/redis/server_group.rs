@@ -29,8 +29,13 @@ pub struct ServerGroup {
 
 impl ServerGroup {
     /// Starts a plan's servers in a temporary directory.
-    pub fn launch(plan: &Plan, clock: Clock, supervisor: &mut Supervisor) -> Result<ServerGroup, LiveError> {
-        let redis = RedisProgram::find()?;
+    pub fn launch(
+        binary: Option<&Path>,
+        plan: &Plan,
+        clock: Clock,
+        supervisor: &mut Supervisor,
+    ) -> Result<ServerGroup, LiveError> {
+        let redis = RedisProgram::select(binary)?;
         let dir = supervisor.create_temp_dir()?;
         let shim = install_shim(&dir)?;
         let clock_source = match clock {

@@ -21,7 +21,7 @@ use crate::runner::{RunMode, nothing_tested};
 /// Runs each scenario with each selected lock. All inputs are validated before the first run.
 pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     let output = Output::new(&args.output)?;
-    let server = args.open.then(|| PageServer::bind(0)).transpose()?;
+    let server = args.open.then(|| PageServer::bind(PageServer::FREE_LOCAL_PORT)).transpose()?;
     let mode = RunMode::new(&args.live, language)?;
     let (cases, batch) = load_cases(args)?;
     let mut reporter = Reporter::new(output, &args.output, batch, mode.replay_flags(), language)?;

@@ -93,7 +93,8 @@ fn arg_help(command: &str, flag: &str) -> Option<&'static str> {
         ("check-history", POSITIONAL) => "由 --format history 生成的文件；- 表示标准输入",
         ("list", POSITIONAL) => "只列出此类别",
         ("explain", POSITIONAL) => "locklab list 中的名称、锁定义（.lock）或场景文件（.toml）",
-        ("serve", "port") => "127.0.0.1 上的端口；0 表示自动选择空闲端口",
+        ("serve", "port") => "端口；0 表示自动选择空闲端口",
+        ("serve", "host") => "监听的 IP 地址；0.0.0.0 允许其他机器访问",
         ("completions", POSITIONAL) => "目标 shell",
         _ => return shared_arg_help(command, flag),
     })
@@ -114,6 +115,7 @@ fn shared_arg_help(command: &str, flag: &str) -> Option<&'static str> {
         (_, "shard") => "只运行 N 个分片中的第 I 个，结果用 locklab merge 合并",
         (_, "live") => "在真实服务器上运行，使用真实的客户端进程和故障",
         (_, "clock") => "真实运行的时钟：虚拟时钟快速且结果确定，真实时钟按实际时间运行",
+        (_, "server-binary") => "要启动的 redis-server 或 valkey-server；隐含 --live",
         (_, "time-scale") => "将使用真实时钟的运行加速 N 倍",
         (_, "redis") => {
             "外部 Redis：redis://[[用户]:密码@]主机[:端口][/数据库]。使用真实时钟和临时键，结束后删除这些键"

@@ -5,7 +5,7 @@
 mod routes;
 
 use std::io;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::process::{Command, Stdio};
 
 use locklab_core::i18n::Language;
@@ -25,40 +25,43 @@ const OPENERS: [(&str, &[&str]); 3] = [("xdg-open", &[]), ("open", &[]), ("cmd",
 #[allow_missing = true]
 struct Assets;
 
-/// An HTTP server that is bound to a loopback port.
+/// An HTTP server that is bound to a port.
 pub struct PageServer {
     listener: TcpListener,
-    port: u16,
+    address: SocketAddr,
     files: FileLookup,
 }
 
 impl PageServer {
-    /// Binds to `port`, or to a free port if it is 0. Fails if the port is unavailable or the page was not embedded.
-    pub fn bind(port: u16) -> Result<PageServer, CliError> {
-        PageServer::with_files(port, |path| Assets::get(path).map(|file| file.data))
+    /// The address that selects any free port on the loopback interface.
+    pub const FREE_LOCAL_PORT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
+
+    /// Binds to `address`. Fails if it is unavailable or the page was not embedded.
+    pub fn bind(address: SocketAddr) -> Result<PageServer, CliError> {
+        PageServer::with_files(address, |path| Assets::get(path).map(|file| file.data))
     }
 
-    fn with_files(port: u16, files: FileLookup) -> Result<PageServer, CliError> {
+    fn with_files(address: SocketAddr, files: FileLookup) -> Result<PageServer, CliError> {
         files("index.html").ok_or_else(page_missing)?;
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(|error| cannot_listen(port, &error))?;
-        let address = listener.local_addr().map_err(|error| cannot_listen(port, &error))?;
-        Ok(PageServer { listener, port: address.port(), files })
+        let listener = TcpListener::bind(address).map_err(|error| cannot_listen(address, &error))?;
+        let address = listener.local_addr().map_err(|error| cannot_listen(address, &error))?;
+        Ok(PageServer { listener, address, files })
     }
 
     /// Returns the URL of the page.
     pub fn url(&self) -> String {
-        format!("http://127.0.0.1:{}/", self.port)
+        format!("http://{}/", self.address)
     }
 
     /// Serves requests until the process is terminated.
     pub fn serve(self) -> Result<Exit, CliError> {
-        let PageServer { listener, port, files } = self;
+        let PageServer { listener, address, files } = self;
         let server = async {
             listener.set_nonblocking(true)?;
-            axum::serve(tokio::net::TcpListener::from_std(listener)?, routes::router(port, files)).await
+            axum::serve(tokio::net::TcpListener::from_std(listener)?, routes::router(address, files)).await
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        runtime.and_then(|runtime| runtime.block_on(server)).map_err(|error| cannot_listen(port, &error))?;
+        runtime.and_then(|runtime| runtime.block_on(server)).map_err(|error| cannot_listen(address, &error))?;
         Ok(Exit::Success)
     }
 
@@ -88,10 +91,10 @@ fn page_missing() -> CliError {
     }
 }
 
-fn cannot_listen(port: u16, error: &io::Error) -> CliError {
-    let (port, cause) = (port.to_string(), describe_io_error(error));
+fn cannot_listen(address: SocketAddr, error: &io::Error) -> CliError {
+    let (address, cause) = (address.to_string(), describe_io_error(error));
     CliError::Server {
-        message: tr!("cannot listen on port {port}: {cause}", "无法监听端口 {port}：{cause}", port, cause),
+        message: tr!("cannot listen on {address}: {cause}", "无法监听 {address}：{cause}", address, cause),
         hint: Some(tr!("use --port 0 to select a free port", "可用 --port 0 自动选择空闲端口")),
     }
 }

@@ -1,6 +1,7 @@
 //! Request handling: static files, the `Host` check and security headers.
 
 use std::borrow::Cow;
+use std::net::SocketAddr;
 
 use axum::Router;
 use axum::extract::{Request, State};
@@ -26,18 +27,22 @@ const HEADERS: [(&str, &str); 5] = [
     ("cache-control", "no-cache"),
 ];
 
-/// Creates a router that serves `files` for GET and HEAD requests to `port` on localhost.
-pub fn router(port: u16, files: FileLookup) -> Router {
+/// Creates a router that serves `files` for GET and HEAD requests to `address`.
+pub fn router(address: SocketAddr, files: FileLookup) -> Router {
     Router::new()
         .fallback_service(get(static_file).with_state(files))
-        .layer(middleware::from_fn_with_state(port, check_host))
+        .layer(middleware::from_fn_with_state(address, check_host))
         .layer(middleware::map_response(async |response: Response| (HEADERS, response)))
 }
 
 /// Prevents DNS rebinding: another site can point its domain at 127.0.0.1, but cannot forge the `Host` header.
-async fn check_host(State(port): State<u16>, request: Request, next: Next) -> Response {
+/// A server that was opened to the network is reached under names that it cannot know, so it accepts any.
+async fn check_host(State(address): State<SocketAddr>, request: Request, next: Next) -> Response {
     match request.headers().get(header::HOST).and_then(|host| host.to_str().ok()?.rsplit_once(':')) {
-        Some(("127.0.0.1" | "localhost", host_port)) if host_port.parse() == Ok(port) => next.run(request).await,
+        _ if !address.ip().is_loopback() => next.run(request).await,
+        Some(("127.0.0.1" | "[::1]" | "localhost", port)) if port.parse() == Ok(address.port()) => {
+            next.run(request).await
+        }
         _ => (StatusCode::MISDIRECTED_REQUEST, "the host must be 127.0.0.1 or localhost\n").into_response(),
     }
 }

@@ -14,8 +14,8 @@ fn send(request: &str) -> String {
         "locklab_bg.wasm" => Some(b"\0asm".into()),
         _ => None,
     };
-    let server = PageServer::with_files(0, files).unwrap();
-    let port = server.port;
+    let server = PageServer::with_files(PageServer::FREE_LOCAL_PORT, files).unwrap();
+    let port = server.address.port();
     thread::spawn(|| server.serve());
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
@@ -90,7 +90,8 @@ fn malformed_and_oversized_requests_are_rejected() {
 
 #[test]
 fn a_binary_without_the_page_suggests_the_build_command() {
-    let Err(CliError::Server { hint: Some(hint), .. }) = PageServer::with_files(0, |_| None) else {
+    let Err(CliError::Server { hint: Some(hint), .. }) = PageServer::with_files(PageServer::FREE_LOCAL_PORT, |_| None)
+    else {
         panic!("expected a server error with a hint")
     };
     assert!(hint.in_language(Language::English).contains("cargo xtask serve"));

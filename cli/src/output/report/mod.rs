@@ -81,7 +81,7 @@ impl Reporter {
         language: Language,
     ) -> Result<Reporter, CliError> {
         let format = format::resolve(args.format, args.output.as_deref())?;
-        if matches!(format, Format::Svg | Format::Html | Format::History) && batch.runs != 1 {
+        if matches!(format, Format::Svg | Format::Html | Format::Mermaid | Format::History) && batch.runs != 1 {
             return Err(messages::single_run_format(batch.runs));
         }
         let options = Options { language, verbose: args.verbose, replay_flags };
@@ -104,15 +104,15 @@ impl Reporter {
             Format::Junit => self.test_cases.push(junit::test_case(result, &self.options)),
             Format::Svg => {
                 let run = require_checked(result)?;
-                let scene = view::scene(&run.history, Highlight::from_report(&run.report, &run.history.header));
                 let options =
                     svg::Options { language, headline: Some(run.report.headline()), ..svg::Options::default() };
-                self.output.write(&svg::svg(&scene, &options))?;
+                self.output.write(&svg::svg(&scene(run), &options))?;
             }
             Format::Html => {
                 let run = require_checked(result)?;
                 self.output.write(&view::html(&run.history, &run.report, language))?;
             }
+            Format::Mermaid => self.output.write(&view::mermaid::render(&scene(require_checked(result)?), language))?,
             Format::History => self.output.write(&require_checked(result)?.history.to_jsonl())?,
         }
         Ok(())
@@ -126,7 +126,7 @@ impl Reporter {
             }
             Format::Json => self.output.write(&json::render(self.json_runs))?,
             Format::Junit => self.output.write(&junit::render(self.test_cases))?,
-            Format::Text | Format::Svg | Format::Html | Format::History => {}
+            Format::Text | Format::Svg | Format::Html | Format::Mermaid | Format::History => {}
         }
         self.output.finish()?;
         Ok(if self.counts.failed == 0 { Exit::Success } else { Exit::Failure })
@@ -169,6 +169,10 @@ pub fn write_one(
 /// Renders the full text report of a simulated run, for inclusion in another report.
 pub fn render_run(result: &RunResult, language: Language) -> String {
     full::render(result, &Options { language, verbose: false, replay_flags: String::new() })
+}
+
+fn scene(run: &CheckedRun) -> view::Scene {
+    view::scene(&run.history, Highlight::from_report(&run.report, &run.history.header))
 }
 
 fn require_checked(result: &RunResult) -> Result<&CheckedRun, CliError> {

@@ -166,6 +166,17 @@ fn html_report_is_self_contained() {
 }
 
 #[test]
+fn mermaid_export_shows_messages_and_violations_and_escapes_text() {
+    let diagram = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "mermaid"]).stdout;
+    assert!(diagram.starts_with("sequenceDiagram\n"), "{diagram}");
+    for expected in
+        ["participant p3 as redis", "p1->>p3: [0s] A: SET lock A-1 NX PX 10000 → OK#59;", "rect ", "stale write"]
+    {
+        assert!(diagram.contains(expected), "{expected}: {diagram}");
+    }
+}
+
+#[test]
 fn failed_command_preserves_the_existing_output_file() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("report.json");

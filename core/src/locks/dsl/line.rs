@@ -267,12 +267,13 @@ fn find_unsupported_syntax<'a, 't>(tokens: &'a [Token<'t>]) -> Option<&'a Token<
 fn check_command(raw: SourceLine, text: &str, tokens: &[Token]) -> Result<(), DefinitionError> {
     let Some(command) = tokens.first() else { return Err(raw.error(text, ErrorKind::MissingCommand)) };
     let found = command.text;
-    if (COMMANDS.contains(&found) || SQL_KEYWORDS.contains(&found)) && !command.quoted {
+    let is_known = |name: &str| COMMANDS.split(' ').chain(SQL_KEYWORDS).any(|known| known == name);
+    if is_known(found) && !command.quoted {
         return Ok(());
     }
     let found = found.to_owned();
     let upper = found.to_ascii_uppercase();
-    if COMMANDS.contains(&upper.as_str()) || SQL_KEYWORDS.contains(&upper.as_str()) {
+    if is_known(&upper) {
         return Err(raw.error(command.text, ErrorKind::LowercaseCommand { found }));
     }
     if UNSUPPORTED_COMMANDS.contains(&upper.as_str()) {
@@ -281,7 +282,7 @@ fn check_command(raw: SourceLine, text: &str, tokens: &[Token]) -> Result<(), De
     if let Some(token) = find_unsupported_syntax(tokens) {
         return Err(raw.error(token.text, ErrorKind::UnsupportedSyntax { found: token.text.to_owned() }));
     }
-    let nearest = nearest(&found, COMMANDS);
+    let nearest = nearest(&found, COMMANDS.split(' '));
     Err(raw.error(command.text, ErrorKind::UnknownCommand { found, nearest }))
 }
 
@@ -420,93 +421,15 @@ fn split_unquoted(text: &str, separator: char) -> Vec<&str> {
 
 /// The Redis commands that a definition may use. This excludes commands that subscribe, administer the server or switch
 /// the connection's mode. `BLPOP` is allowed, because its result arrives as an ordinary reply.
-const COMMANDS: [&str; 85] = [
-    "APPEND",
-    "BLPOP",
-    "COPY",
-    "DECR",
-    "DECRBY",
-    "DEL",
-    "DELEX",
-    "DISCARD",
-    "DUMP",
-    "ECHO",
-    "EVAL",
-    "EVALSHA",
-    "EVAL_RO",
-    "EXEC",
-    "EXISTS",
-    "EXPIRE",
-    "EXPIREAT",
-    "EXPIRETIME",
-    "FCALL",
-    "GET",
-    "GETDEL",
-    "GETEX",
-    "GETRANGE",
-    "GETSET",
-    "HDEL",
-    "HEXISTS",
-    "HGET",
-    "HGETALL",
-    "HINCRBY",
-    "HKEYS",
-    "HLEN",
-    "HMGET",
-    "HMSET",
-    "HSET",
-    "HSETNX",
-    "HVALS",
-    "INCR",
-    "INCRBY",
-    "LINDEX",
-    "LLEN",
-    "LPOP",
-    "LPUSH",
-    "LRANGE",
-    "LREM",
-    "LTRIM",
-    "MGET",
-    "MSET",
-    "MSETNX",
-    "MULTI",
-    "PERSIST",
-    "PEXPIRE",
-    "PEXPIREAT",
-    "PEXPIRETIME",
-    "PING",
-    "PSETEX",
-    "PTTL",
-    "PUBLISH",
-    "RENAME",
-    "RENAMENX",
-    "RPOP",
-    "RPUSH",
-    "SADD",
-    "SCARD",
-    "SCRIPT",
-    "SET",
-    "SETEX",
-    "SETNX",
-    "SETRANGE",
-    "SISMEMBER",
-    "SMEMBERS",
-    "SREM",
-    "STRLEN",
-    "TIME",
-    "TOUCH",
-    "TTL",
-    "TYPE",
-    "UNLINK",
-    "UNWATCH",
-    "WAIT",
-    "WATCH",
-    "ZADD",
-    "ZCARD",
-    "ZRANGE",
-    "ZREM",
-    "ZSCORE",
-];
+const COMMANDS: &str = "\
+    APPEND BLPOP COPY DECR DECRBY DEL DELEX DELIFEQ DISCARD DUMP ECHO EVAL EVALSHA EXEC EXISTS EXPIRE EXPIREAT \
+    EXPIRETIME FCALL GET GETDEL GETEX GETRANGE GETSET HDEL HEXISTS HGET HGETALL HINCRBY HINCRBYFLOAT HKEYS HLEN \
+    HMGET HMSET HSET HSETNX HSTRLEN HVALS INCR INCRBY INCRBYFLOAT LINDEX LINSERT LLEN LMOVE LPOP LPOS LPUSH LPUSHX \
+    LRANGE LREM LSET LTRIM MGET MSET MSETNX MULTI PERSIST PEXPIRE PEXPIREAT PEXPIRETIME PING PSETEX PTTL PUBLISH \
+    RENAME RENAMENX RPOP RPOPLPUSH RPUSH RPUSHX SADD SCARD SCRIPT SET SETEX SETNX SETRANGE SISMEMBER SMEMBERS \
+    SMISMEMBER SPOP SPUBLISH SREM STRLEN TIME TOUCH TTL TYPE UNLINK UNWATCH WAIT WATCH ZADD ZCARD ZCOUNT ZINCRBY \
+    ZPOPMAX ZPOPMIN ZRANGE ZRANGEBYSCORE ZRANK ZREM ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREVRANGE ZREVRANGEBYSCORE \
+    ZREVRANK ZSCORE";
 
 /// Redis commands that are reported as unsupported rather than unknown.
 const UNSUPPORTED_COMMANDS: [&str; 21] = [

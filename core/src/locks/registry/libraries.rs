@@ -12,6 +12,30 @@ macro_rules! definition {
 /// All presets: single-server locks first, then Redlock implementations.
 pub(super) const PRESETS: &[Preset] = &[
     Preset {
+        name: "delex",
+        aliases: &[],
+        base: "watchdog",
+        source: definition!("delex"),
+        settings: &[],
+        summary: [
+            "The watchdog without Lua: renews with SET IFEQ and releases with DELEX. Requires Redis 8.4.",
+            "不用 Lua 的看门狗：用 SET IFEQ 续期、DELEX 释放，需要 Redis 8.4。",
+        ],
+        explanation: explanation!("delex"),
+    },
+    Preset {
+        name: "delifeq",
+        aliases: &[],
+        base: "watchdog",
+        source: definition!("delifeq"),
+        settings: &[],
+        summary: [
+            "The watchdog without Lua: renews with SET IFEQ and releases with DELIFEQ. Requires Valkey 9.0.",
+            "不用 Lua 的看门狗：用 SET IFEQ 续期、DELIFEQ 释放，需要 Valkey 9.0。",
+        ],
+        explanation: explanation!("delifeq"),
+    },
+    Preset {
         name: "distlock",
         aliases: &["distlock-repaired"],
         base: "watchdog",

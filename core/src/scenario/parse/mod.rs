@@ -9,6 +9,7 @@ mod clock;
 mod consistency;
 mod expect;
 mod fault;
+mod ignored;
 mod kind;
 mod lock;
 mod names;
@@ -33,6 +34,7 @@ use self::names::Names;
 use super::{ClientSettings, Fault, FileErrors, ResourceHome, ResourceSettings, Scenario, Topology};
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, report_syntax_errors, table, tables};
 use crate::i18n::Text;
+use crate::locks::{self, LockSpec};
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::NodeId;
@@ -168,7 +170,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     let resource_table = root.section("resource", &resource::KEYS, diagnostics);
     let network_table = root.section("network", &network::KEYS, diagnostics);
 
-    let mut servers = servers::servers(servers_table, diagnostics);
+    let mut servers = servers::servers(servers_table.as_ref(), diagnostics);
     let home = resource_table.as_ref().map(|fields| fields.key_range("home")).unwrap_or(0..0);
     let resource = resource::resource(resource_table, diagnostics);
     if resource.home == ResourceHome::Database && servers.topology != Some(Topology::Database) {
@@ -189,6 +191,17 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     let (expectations, named_locks) = expect::expectations(&root, lock.as_ref(), &names, faults.len(), diagnostics);
     if let Some(lock) = &lock {
         kind::validate_parameters(lock, &named_locks, selected, diagnostics);
+        let selected = selected.iter().filter_map(|name| locks::find(name).ok());
+        let mut specs: Vec<&LockSpec> = selected.collect();
+        specs.extend([&lock.spec].into_iter().chain(&named_locks));
+        ignored::lock_keys(lock, &specs, diagnostics);
+        if let Some(fields) = &servers_table {
+            ignored::server_keys(fields, servers.topology.as_ref(), &specs, diagnostics);
+        }
+        if servers.topology.as_ref().map_or_else(|| ignored::runs_on(&lock.spec, &Topology::Single), Topology::is_redis)
+        {
+            ignored::mistyped_commands(&root, diagnostics);
+        }
     }
     Some(Scenario {
         name: Arc::from(name),

@@ -3,10 +3,11 @@
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, span, unknown_name};
 use crate::i18n::Text;
 use crate::scenario::{DatabaseSettings, Memory, Persistence, ServerSettings, Topology};
+use crate::servers::redis::Version;
 use crate::time::Span;
 use crate::tr;
 
-pub(super) const KEYS: [&str; 11] = [
+pub(super) const KEYS: [&str; 12] = [
     "redis",
     "service",
     "replicas",
@@ -14,6 +15,7 @@ pub(super) const KEYS: [&str; 11] = [
     "nodes",
     "persistence",
     "memory",
+    "version",
     "delayed_restart",
     "pooler",
     "pool_lifetime",
@@ -33,24 +35,41 @@ const SERVICES: [(&str, Topology); 5] = [
 const MAX_REPLICAS: usize = 5;
 
 /// Parses the table. By default, the lock determines the topology.
-pub(super) fn servers(fields: Option<Fields>, diagnostics: &mut Diagnostics) -> ServerSettings {
+pub(super) fn servers(fields: Option<&Fields>, diagnostics: &mut Diagnostics) -> ServerSettings {
     let mut settings = ServerSettings {
         topology: None,
         persistence: Persistence::None,
+        version: Version::Unspecified,
         memory: Memory::Enough,
         database: DatabaseSettings::default(),
         clocks: Vec::new(),
         delayed_restart: Span::ZERO,
     };
     let Some(fields) = fields else { return settings };
-    settings.topology = topology(&fields, diagnostics);
+    settings.topology = topology(fields, diagnostics);
     let persistence = [("none", Persistence::None), ("always", Persistence::Always)];
     settings.persistence = fields.one_of("persistence", &persistence, diagnostics).unwrap_or_default();
     let memory = [("enough", Memory::Enough), ("full", Memory::Full)];
     settings.memory = fields.one_of("memory", &memory, diagnostics).unwrap_or_default();
     settings.delayed_restart = fields.span("delayed_restart", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
-    settings.database = database(&fields, settings.topology.as_ref(), diagnostics);
+    settings.version = version(fields, diagnostics).unwrap_or_default();
+    settings.database = database(fields, settings.topology.as_ref(), diagnostics);
     settings
+}
+
+fn version(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Version> {
+    let input = fields.string("version", diagnostics)?;
+    let version = Version::parse(input.text);
+    if version.is_none() {
+        let given = excerpt(input.text);
+        diagnostics
+            .add(input.at, tr!("unsupported server version \"{given}\"", "不支持的服务器版本 \"{given}\"", given))
+            .allowed(tr!(
+                "\"redis 7.0\" or later, \"valkey 7.2\" or later",
+                "\"redis 7.0\" 及以上，\"valkey 7.2\" 及以上"
+            ));
+    }
+    version
 }
 
 /// Parses the database options. `pool_lifetime` defaults to one hour, like PgBouncer's `server_lifetime`.

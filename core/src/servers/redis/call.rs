@@ -10,6 +10,7 @@ use super::error::CommandError;
 use super::keyspace::Slot;
 use super::outcome::{Delivery, Execution, Outcome};
 use super::session::Caller;
+use super::version::{Feature, Version};
 use super::{Redis, Role};
 use crate::servers::Unsupported;
 use crate::time::LocalTime;
@@ -56,6 +57,14 @@ impl<'a> Call<'a> {
             deliveries: Vec::new(),
             unsupported: None,
         }
+    }
+
+    pub(super) fn version(&self) -> Version {
+        self.redis.settings.version
+    }
+
+    pub(super) fn has(&self, feature: Feature) -> bool {
+        self.version().has(feature)
     }
 
     /// Converts a command's error to a reply, and records the first command that is unsupported.

@@ -1,6 +1,7 @@
 //! The supported commands with their arity and flags, as in the Redis command table (`COMMAND INFO`).
 
 use super::call::Args;
+use super::version::{Feature, Version};
 
 /// Command flags. Each accessor names the corresponding Redis flag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,7 +28,7 @@ impl Flags {
     }
 
     /// The command cannot be called from a script (`noscript`).
-    pub(super) fn is_noscript(self) -> bool {
+    fn is_noscript(self) -> bool {
         self.0 & Self::NO_SCRIPT != 0
     }
 
@@ -65,9 +66,27 @@ pub(super) struct Spec {
 
 impl Spec {
     /// Returns whether `count` arguments, including the command name, satisfy the arity.
-    pub(super) fn accepts_arity(&self, count: usize) -> bool {
+    pub(super) fn accepts_arity(&self, count: usize, version: Version) -> bool {
+        if matches!(self.verb, Verb::Zrank | Verb::Zrevrank) && version.has(Feature::RankWithScore) {
+            return count >= 3;
+        }
         let arity = usize::from(self.arity.unsigned_abs());
         if self.arity < 0 { count >= arity } else { count == arity }
+    }
+
+    /// Returns whether a server of this version has the command.
+    pub(super) fn exists_in(&self, version: Version) -> bool {
+        match self.verb {
+            Verb::Delex => version.has(Feature::Delex),
+            Verb::Delifeq => version.has(Feature::Delifeq),
+            _ => true,
+        }
+    }
+
+    /// Returns whether a script may call the command.
+    pub(super) fn is_allowed_in_scripts(&self, version: Version) -> bool {
+        let blocks = matches!(self.verb, Verb::Blpop | Verb::Brpop | Verb::Wait);
+        !self.flags.is_noscript() || (blocks && version.has(Feature::BlockingInScripts))
     }
 
     /// Looks up a command by name, ignoring case.
@@ -75,6 +94,11 @@ impl Spec {
         let upper = name.iter().map(u8::to_ascii_uppercase);
         TABLE.binary_search_by(|spec| spec.name.bytes().cmp(upper.clone())).ok().map(|index| &TABLE[index])
     }
+}
+
+/// Returns the upper-case names of the modelled commands.
+pub fn command_names() -> impl Iterator<Item = &'static str> {
+    TABLE.iter().map(|spec| spec.name)
 }
 
 macro_rules! verbs {
@@ -106,6 +130,8 @@ verbs! {
     Decr "DECR" 2 WRITE | DENY_OOM;
     Decrby "DECRBY" 3 WRITE | DENY_OOM;
     Del "DEL" -2 WRITE;
+    Delex "DELEX" -2 WRITE;
+    Delifeq "DELIFEQ" 3 WRITE;
     Discard "DISCARD" 1 NO_SCRIPT | STALE | NO_AUTH;
     Echo "ECHO" 2 STALE;
     Eval "EVAL" -3 NO_SCRIPT | STALE;
@@ -263,8 +289,10 @@ pub(super) fn check_subcommand(spec: &Spec, args: Args<'_>) -> Result<(), Subcom
 }
 
 /// Returns whether the command exists, along with its subcommand if one is given. The arity is not checked.
-pub(super) fn is_known_command(args: Args<'_>) -> bool {
-    let Some(spec) = args.first().and_then(|name| Spec::find(name)) else { return false };
+pub(super) fn is_known_command(args: Args<'_>, version: Version) -> bool {
+    let Some(spec) = args.first().and_then(|name| Spec::find(name)).filter(|spec| spec.exists_in(version)) else {
+        return false;
+    };
     args.len() == 1 || !matches!(check_subcommand(spec, args), Err(SubcommandError::Unknown))
 }
 

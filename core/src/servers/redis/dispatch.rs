@@ -10,6 +10,8 @@ use super::error::CommandError;
 use super::outcome::Outcome;
 use super::session::Session;
 use super::settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
+use super::strings::Condition;
+use super::version::{Feature, Version};
 use super::{Link, Role};
 use crate::wire::{Command, Reply};
 
@@ -41,7 +43,14 @@ impl Call<'_> {
 
     /// Looks up the command and checks that it is allowed in the current state.
     fn validate(&mut self, args: Args<'_>) -> Result<&'static Spec, CommandError> {
-        let spec = look_up(args)?;
+        let spec = look_up(args, self.version())?;
+        if matches!(spec.verb, Verb::Multi | Verb::Watch)
+            && self.in_transaction()
+            && self.has(Feature::NestingAbortsTransaction)
+        {
+            let name = spec.name.to_ascii_lowercase();
+            return Err(format!("ERR Command '{name}' not allowed inside a transaction").into());
+        }
         if self.redis.settings.password.is_some()
             && !spec.flags.is_allowed_without_password()
             && !self.session().is_some_and(|session| session.is_authenticated)
@@ -127,6 +136,8 @@ impl Call<'_> {
             Verb::Setex | Verb::Psetex => self.setex(verb, args),
             Verb::Getset => self.getset(args),
             Verb::Getdel => self.getdel(args),
+            Verb::Delex => self.delex(args),
+            Verb::Delifeq => self.delete_if(&args[1], Condition::IfEqual(&args[2])),
             Verb::Getex => self.getex(args),
             Verb::Mget => self.mget(args),
             Verb::Mset | Verb::Msetnx => self.mset(verb, args),
@@ -235,8 +246,10 @@ impl Call<'_> {
 }
 
 /// Looks up a command and checks its arity.
-pub(super) fn look_up(args: Args<'_>) -> Result<&'static Spec, CommandError> {
-    let Some(spec) = args.first().and_then(|name| Spec::find(name)) else { return Err(unknown_command(args)) };
+pub(super) fn look_up(args: Args<'_>, version: Version) -> Result<&'static Spec, CommandError> {
+    let Some(spec) = args.first().and_then(|name| Spec::find(name)).filter(|spec| spec.exists_in(version)) else {
+        return Err(unknown_command(args));
+    };
     if spec.flags.is_container() && args.len() > 1 {
         match check_subcommand(spec, args) {
             Ok(()) => {}
@@ -253,7 +266,7 @@ pub(super) fn look_up(args: Args<'_>) -> Result<&'static Spec, CommandError> {
             }
         }
     }
-    if !spec.accepts_arity(args.len()) {
+    if !spec.accepts_arity(args.len(), version) {
         return Err(CommandError::wrong_arity(&spec.name.to_ascii_lowercase()));
     }
     Ok(spec)

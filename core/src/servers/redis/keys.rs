@@ -77,7 +77,7 @@ impl Call<'_> {
                 let database =
                     rest.next().and_then(|arg| number::parse_integer(arg)).ok_or(CommandError::NOT_INTEGER)?;
                 if database != 0 {
-                    return Err("ERR DB index is out of range".into());
+                    return Err(CommandError::unsupported("ERR DB index is out of range"));
                 }
             } else {
                 return Err(CommandError::SYNTAX);

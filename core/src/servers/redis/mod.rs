@@ -5,7 +5,7 @@
 //! simulator decides when commands arrive, when effects reach a replica and when blocking commands time out.
 //!
 //! Replies match redis-server 7.0.15, including error messages; the tests run the same commands against a real server.
-//! The semantics that matter most for locks are:
+//! [`Version`] adds the commands of newer servers. The semantics that matter most for locks are:
 //!
 //! - A key exists while `now_ms <= expiry` on the server's wall clock, truncated to milliseconds. A clock step
 //!   therefore shortens or extends every lease.
@@ -63,13 +63,16 @@ mod settings;
 mod sorted_sets;
 mod strings;
 mod transaction;
+mod version;
 
+pub use command_table::command_names;
 pub use data::{Bytes, Entry, Score, Value};
 pub use effect::{Change, DeleteCause, Effect};
 pub use outcome::{Blocked, Delivery, Execution, Outcome};
 pub use replication::{Link, Persisted, Role, Snapshot};
 pub use script::{ScriptBudget, Scripting, was_killed};
 pub use settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
+pub use version::Version;
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;

@@ -1,5 +1,7 @@
 //! Redis-compatible number parsing and formatting.
 
+use super::version::{Feature, Version};
+
 /// Parses an integer as strictly as Redis: no leading zeros, whitespace or plus sign.
 pub(super) fn parse_integer(arg: &[u8]) -> Option<i64> {
     let (negative, digits) = match arg {
@@ -37,14 +39,41 @@ pub(super) fn format_double(value: f64) -> String {
     format_general(value, 17)
 }
 
+/// Formats a score or a script's numeric argument as a server of this version does.
+pub(super) fn format_for(version: Version, value: f64) -> String {
+    if value.is_nan() {
+        if value.is_sign_negative() { "-nan" } else { "nan" }.into()
+    } else if version.has(Feature::ShortestFloats) && value.is_finite() {
+        format_shortest(value)
+    } else {
+        format_double(value)
+    }
+}
+
+/// Formats a finite double with the fewest digits, choosing the notation as the fpconv library does.
+fn format_shortest(value: f64) -> String {
+    if value.fract() == 0.0 && value != 0.0 && value.abs() <= (i64::MAX / 2) as f64 {
+        return (value as i64).to_string();
+    }
+    let scientific = format!("{value:e}");
+    let (mantissa, exponent) = split_exponent(&scientific);
+    let trailing_zeros = exponent + 1 - mantissa.bytes().filter(u8::is_ascii_digit).count() as i32;
+    let is_plain = (-6..=7).contains(&trailing_zeros) || exponent.abs() < 4;
+    if is_plain { value.to_string() } else { format!("{mantissa}e{exponent:+}") }
+}
+
+fn split_exponent(scientific: &str) -> (&str, i32) {
+    let (mantissa, exponent) = scientific.split_once('e').expect("scientific form has an exponent");
+    (mantissa, exponent.parse().expect("the exponent is a number"))
+}
+
 /// Formats a double like C's `%.{digits}g`.
 pub(super) fn format_general(value: f64, digits: usize) -> String {
     if value == 0.0 {
         return if value.is_sign_negative() { "-0" } else { "0" }.into();
     }
     let scientific = format!("{value:.*e}", digits - 1);
-    let (mantissa, exponent) = scientific.split_once('e').expect("scientific form has an exponent");
-    let exponent: i32 = exponent.parse().expect("the exponent is a number");
+    let (mantissa, exponent) = split_exponent(&scientific);
     if exponent < -4 || exponent >= digits as i32 {
         let sign = if exponent < 0 { '-' } else { '+' };
         return format!("{}e{sign}{:02}", trim_zeros(mantissa), exponent.abs());

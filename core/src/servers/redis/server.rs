@@ -9,8 +9,6 @@ use super::settings::{Memory, StaleReads, Subscriptions};
 use super::{Redis, Role};
 use crate::wire::Reply;
 
-const VERSION: &str = "7.0.15";
-
 impl Redis {
     /// Times out a client's BLPOP or BRPOP. Returns the reply, or `None` if the client was not blocked.
     pub fn time_out(&mut self, client: crate::wire::ClientId) -> Option<Reply> {
@@ -198,7 +196,7 @@ impl Call<'_> {
             text("server"),
             text("redis"),
             text("version"),
-            text(VERSION),
+            text(&self.version().reported_text()),
             text("proto"),
             Reply::Integer(2),
             text("id"),
@@ -223,7 +221,8 @@ impl Call<'_> {
         };
         let mut text = String::new();
         if is_requested("server") {
-            text += &format!("# Server\r\nredis_version:{VERSION}\r\nredis_mode:standalone\r\n");
+            let version = self.version().reported_text();
+            text += &format!("# Server\r\nredis_version:{version}\r\nredis_mode:standalone\r\n");
         }
         if is_requested("replication") {
             let role = if self.redis.role == Role::Master { "master" } else { "slave" };
@@ -239,7 +238,7 @@ impl Call<'_> {
     pub(super) fn select(&mut self, args: Args<'_>) -> CommandResult {
         match number::parse_integer(&args[1]).map(i32::try_from) {
             Some(Ok(0)) => Ok(Reply::ok()),
-            Some(Ok(_)) => Err("ERR DB index is out of range".into()),
+            Some(Ok(_)) => Err(CommandError::unsupported("ERR DB index is out of range")),
             Some(Err(_)) => Err("ERR value is out of range, value must between -2147483648 and 2147483647".into()),
             None => Err(CommandError::NOT_INTEGER),
         }

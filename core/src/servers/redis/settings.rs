@@ -1,12 +1,15 @@
 //! The server settings that can affect a lock.
 
 use super::data::Bytes;
+use super::version::Version;
 
 /// A server's configuration and the condition of its memory and disk.
 ///
 /// The default matches a new redis-server: free memory, a working disk and no password.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Settings {
+    /// The version, which determines the available commands.
+    pub version: Version,
     /// Whether `maxmemory` is reached.
     pub memory: Memory,
     /// Whether the last background save succeeded.

@@ -9,6 +9,7 @@ use super::data::{Bytes, Score, Value};
 use super::error::CommandError;
 use super::lists::range;
 use super::number;
+use super::version::Version;
 use crate::wire::Reply;
 
 type Members = Arc<Vec<(Score, Bytes)>>;
@@ -174,7 +175,7 @@ impl Call<'_> {
             return Err(error);
         }
         Ok(match options.increments {
-            true => latest.map_or(Reply::Nil, |score| Reply::bulk(score.to_string())),
+            true => latest.map_or(Reply::Nil, |score| score_reply(self.version(), score)),
             false => Reply::Integer(added + if options.counts_changes { updated } else { 0 }),
         })
     }
@@ -196,16 +197,20 @@ impl Call<'_> {
 
     pub(super) fn zscore(&mut self, args: Args<'_>) -> CommandResult {
         let members = self.sorted_set(&args[1])?;
-        Ok(score_of(&members, &args[2]).map_or(Reply::Nil, |score| Reply::bulk(score.to_string())))
+        Ok(score_of(&members, &args[2]).map_or(Reply::Nil, |score| score_reply(self.version(), score)))
     }
 
     pub(super) fn zrank(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        let with_score = match &args[3..] {
+            [] => false,
+            [option] if option.eq_ignore_ascii_case(b"WITHSCORE") => true,
+            _ => return Err(CommandError::SYNTAX),
+        };
         let members = self.sorted_set(&args[1])?;
         let rank = members.iter().position(|(_, name)| name.as_slice() == &*args[2]);
-        Ok(rank.map_or(Reply::Nil, |rank| {
-            let rank = if verb == Verb::Zrank { rank } else { members.len() - 1 - rank };
-            Reply::Integer(rank as i64)
-        }))
+        let Some(index) = rank else { return Ok(if with_score { Reply::NilArray } else { Reply::Nil }) };
+        let rank = Reply::Integer(if verb == Verb::Zrank { index } else { members.len() - 1 - index } as i64);
+        Ok(if with_score { Reply::Array(vec![rank, score_reply(self.version(), members[index].0)]) } else { rank })
     }
 
     pub(super) fn zcount(&mut self, args: Args<'_>) -> CommandResult {
@@ -256,7 +261,7 @@ impl Call<'_> {
         let (offset, count) = limit.unwrap_or((0, -1));
         let skipped = usize::try_from(offset).unwrap_or(usize::MAX);
         let max = usize::try_from(count).unwrap_or(usize::MAX);
-        Ok(members_reply(picked.into_iter().skip(skipped).take(max), with_scores))
+        Ok(members_reply(self.version(), picked.into_iter().skip(skipped).take(max), with_scores))
     }
 
     pub(super) fn zremrange(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
@@ -299,13 +304,17 @@ impl Call<'_> {
             Arc::make_mut(&mut members).drain(to_remove);
             self.store_sorted_set(members, args);
         }
-        Ok(members_reply(picked.into_iter(), true))
+        Ok(members_reply(self.version(), picked.into_iter(), true))
     }
 }
 
 /// Builds a flat array of members, optionally interleaved with their scores.
-fn members_reply(members: impl Iterator<Item = (Score, Bytes)>, with_scores: bool) -> Reply {
-    let items = members
-        .flat_map(|(score, name)| [Some(Reply::bulk(&*name)), with_scores.then(|| Reply::bulk(score.to_string()))]);
+fn score_reply(version: Version, score: Score) -> Reply {
+    Reply::bulk(number::format_for(version, score.value()))
+}
+
+fn members_reply(version: Version, members: impl Iterator<Item = (Score, Bytes)>, with_scores: bool) -> Reply {
+    let items =
+        members.flat_map(|(score, name)| [Some(Reply::bulk(&*name)), with_scores.then(|| score_reply(version, score))]);
     Reply::Array(items.flatten().collect())
 }

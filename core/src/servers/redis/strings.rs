@@ -9,17 +9,21 @@ use super::effect::DeleteCause;
 use super::error::CommandError;
 use super::keyspace::Slot;
 use super::number::{self, Decimal};
+use super::version::{Feature, Version};
 use crate::wire::Reply;
 
 /// The size limit for SETRANGE and APPEND. Using the smallest valid `proto-max-bulk-len` bounds a run's memory.
 const MAX_STRING_BYTES: i64 = 1_024 * 1_024;
 
-/// The condition of a SET.
+/// The condition of a SET or a conditional delete.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Condition {
+pub(super) enum Condition<'a> {
     Always,
     IfAbsent,
     IfPresent,
+    IfEqual(&'a [u8]),
+    /// Also holds if the key is absent.
+    IfNotEqual(&'a [u8]),
 }
 
 /// The expiry option of SET or GETEX.
@@ -46,13 +50,13 @@ enum Origin {
 }
 
 struct Options<'a> {
-    condition: Condition,
+    condition: Condition<'a>,
     expiry: Expiry<'a>,
     returns_old: bool,
 }
 
 /// Parses the options of SET or GETEX. Options may be repeated but must not conflict.
-fn options<'a>(args: Args<'a>, verb: Verb) -> Result<Options<'a>, CommandError> {
+fn options<'a>(args: Args<'a>, verb: Verb, version: Version) -> Result<Options<'a>, CommandError> {
     let mut options = Options { condition: Condition::Always, expiry: Expiry::Default, returns_old: false };
     let is_set = verb == Verb::Set;
     let mut rest = args.iter();
@@ -79,10 +83,15 @@ fn options<'a>(args: Args<'a>, verb: Verb) -> Result<Options<'a>, CommandError> 
             };
             let Some(number) = rest.next().filter(|_| is_compatible) else { return Err(CommandError::SYNTAX) };
             options.expiry = Expiry::Explicit(number, unit, origin);
-        } else if is("NX") && is_set && options.condition != Condition::IfPresent {
+        } else if is("NX") && is_set && matches!(options.condition, Condition::Always | Condition::IfAbsent) {
             options.condition = Condition::IfAbsent;
-        } else if is("XX") && is_set && options.condition != Condition::IfAbsent {
+        } else if is("XX") && is_set && matches!(options.condition, Condition::Always | Condition::IfPresent) {
             options.condition = Condition::IfPresent;
+        } else if is("IFEQ") && is_set && options.condition == Condition::Always && version.has(Feature::SetIfEqual) {
+            options.condition = Condition::IfEqual(rest.next().ok_or(CommandError::SYNTAX)?);
+        } else if is("IFNE") && is_set && options.condition == Condition::Always && version.has(Feature::SetIfNotEqual)
+        {
+            options.condition = Condition::IfNotEqual(rest.next().ok_or(CommandError::SYNTAX)?);
         } else if is("GET") && is_set {
             options.returns_old = true;
         } else if is("KEEPTTL") && is_set && matches!(options.expiry, Expiry::Default | Expiry::Keep) {
@@ -99,27 +108,59 @@ fn options<'a>(args: Args<'a>, verb: Verb) -> Result<Options<'a>, CommandError> 
 impl Call<'_> {
     pub(super) fn set(&mut self, args: Args<'_>) -> CommandResult {
         let (key, value) = (&args[1], &args[2]);
-        let options = options(&args[3..], Verb::Set)?;
+        let options = options(&args[3..], Verb::Set, self.version())?;
         let expires_at = match options.expiry {
             Expiry::Explicit(number, unit, origin) => Some(self.parse_expiry(number, unit, origin, "set")?),
             _ => None,
         };
         let old = if options.returns_old { Some(or_nil(self.text(key)?)) } else { None };
-        let slot = self.lookup(key);
-        let condition_failed = match options.condition {
-            Condition::Always => false,
-            Condition::IfAbsent => slot.occupied().is_some(),
-            Condition::IfPresent => slot.occupied().is_none(),
-        };
-        if condition_failed {
+        if !self.satisfies(key, options.condition)? {
             return Ok(old.unwrap_or(Reply::Nil));
         }
+        let slot = self.lookup(key);
         let expires_at = match (options.expiry, slot) {
             (Expiry::Keep, Slot::Occupied(index)) => self.redis.keys.entry(index).expires_at,
             _ => expires_at,
         };
         self.set_text(slot, key, value.clone(), expires_at);
         Ok(old.unwrap_or_else(Reply::ok))
+    }
+
+    /// Evaluates a condition. Comparing a value that is not a string fails with WRONGTYPE.
+    fn satisfies(&mut self, key: &[u8], condition: Condition<'_>) -> Result<bool, CommandError> {
+        Ok(match condition {
+            Condition::Always => true,
+            Condition::IfAbsent => self.entry(key).is_none(),
+            Condition::IfPresent => self.entry(key).is_some(),
+            Condition::IfEqual(value) => self.text(key)?.as_deref() == Some(value),
+            Condition::IfNotEqual(value) => self.text(key)?.as_deref() != Some(value),
+        })
+    }
+
+    pub(super) fn delete_if(&mut self, key: &[u8], condition: Condition<'_>) -> CommandResult {
+        match self.lookup(key) {
+            Slot::Occupied(index) if self.satisfies(key, condition)? => {
+                self.remove(index, DeleteCause::Command);
+                Ok(Reply::Integer(1))
+            }
+            _ => Ok(Reply::Integer(0)),
+        }
+    }
+
+    /// Like Redis, looks at the key before it validates the condition. IFDEQ and IFDNE are not modelled.
+    pub(super) fn delex(&mut self, args: Args<'_>) -> CommandResult {
+        let (key, option, value) = match args {
+            [_, _] => return self.del(args),
+            [_, key, option, value] => (key, option, value),
+            _ => return Err(CommandError::wrong_arity("delex")),
+        };
+        let text = self.text(key).map_err(|_| "ERR Key should be of string type if conditions are specified")?;
+        match option.to_ascii_uppercase().as_slice() {
+            _ if text.is_none() => Ok(Reply::Integer(0)),
+            b"IFEQ" => self.delete_if(key, Condition::IfEqual(value)),
+            b"IFNE" => self.delete_if(key, Condition::IfNotEqual(value)),
+            _ => Err(CommandError::unsupported("ERR only the conditions IFEQ and IFNE are modelled")),
+        }
     }
 
     /// Converts an expiry argument to wall-clock milliseconds. Fails if it is not positive or overflows.
@@ -177,7 +218,7 @@ impl Call<'_> {
     }
 
     pub(super) fn getex(&mut self, args: Args<'_>) -> CommandResult {
-        let options = options(&args[2..], Verb::Getex)?;
+        let options = options(&args[2..], Verb::Getex, self.version())?;
         let Some(text) = self.text(&args[1])? else { return Ok(Reply::Nil) };
         let index = self.lookup(&args[1]).occupied().expect("the key was just read");
         match options.expiry {
@@ -315,7 +356,7 @@ fn or_nil(text: Option<Bytes>) -> Reply {
 
 fn check_length(length: i64) -> Result<(), CommandError> {
     if length > MAX_STRING_BYTES {
-        Err("ERR string exceeds maximum allowed size (proto-max-bulk-len)".into())
+        Err(CommandError::unsupported("ERR string exceeds maximum allowed size (proto-max-bulk-len)"))
     } else {
         Ok(())
     }

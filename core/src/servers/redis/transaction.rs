@@ -60,7 +60,7 @@ impl Call<'_> {
         self.context = Context::Transaction;
         let mut replies = Vec::with_capacity(transaction.queue.len());
         for command in &transaction.queue {
-            let spec = look_up(command.args()).expect("queued commands were validated");
+            let spec = look_up(command.args(), self.version()).expect("queued commands were validated");
             replies.push(match self.run(spec, command.args()) {
                 Ok(Outcome::Reply(reply)) => reply,
                 // Redis sends any further confirmations after the EXEC reply.

@@ -2,7 +2,7 @@
 
 use omnilua::{Lua, Table, Value};
 
-use crate::servers::redis::number;
+use crate::servers::redis::{Version, number};
 use crate::wire::{Bytes, Reply};
 
 /// The maximum nesting depth of a script result.
@@ -83,19 +83,11 @@ fn one_line(text: &[u8]) -> String {
 }
 
 /// Converts a string or number to a command argument. Returns `None` for other types.
-pub(super) fn lua_to_arg(value: &Value) -> omnilua::Result<Option<Bytes>> {
+pub(super) fn lua_to_arg(value: &Value, version: Version) -> omnilua::Result<Option<Bytes>> {
     Ok(match value {
         Value::String(text) => Some(text.as_bytes()?.into()),
         Value::Integer(number) => Some(number.to_string().into_bytes().into()),
-        Value::Number(number) => Some(format_number(*number).into_bytes().into()),
+        Value::Number(number) => Some(number::format_for(version, *number).into_bytes().into()),
         _ => None,
     })
-}
-
-/// Formats a number like C's `%.17g`.
-pub(super) fn format_number(number: f64) -> String {
-    if number.is_nan() {
-        return if number.is_sign_negative() { "-nan" } else { "nan" }.into();
-    }
-    number::format_double(number)
 }

@@ -10,6 +10,7 @@ use omnilua::{Function, Lua, LuaVersion, SandboxConfig, Table, TripReason, Value
 
 use super::convert::{lua_to_arg, lua_to_reply, reply_to_lua, string_array};
 use super::libraries::{self, MissingFeature};
+use crate::servers::redis::version::{Feature, Version};
 use crate::wire::{Bytes, Reply};
 
 /// The resource limits for one script call.
@@ -39,6 +40,7 @@ pub(super) struct Program<'a> {
     pub(super) source: &'a [u8],
     pub(super) keys: &'a [Bytes],
     pub(super) arguments: &'a [Bytes],
+    pub(super) version: Version,
 }
 
 /// The result of running a script.
@@ -121,19 +123,26 @@ fn run_in(
     let missing_feature = MissingFeature::default();
     let outcome = lua.scope(|scope| {
         let prelude_args = libraries::prelude_args(lua, &missing_feature)?;
-        let redis = libraries::redis(lua)?;
+        let redis = libraries::redis(lua, program.version, &missing_feature)?;
         redis.set(
             "call",
             scope.create_function(lua, |lua, args: Variadic<Value>| {
-                let reply = call(lua, &host, args)?;
+                let reply = call(lua, &host, program.version, args)?;
                 match as_error_table(&reply) {
                     Some(failure) => Err(raise(lua, failure)),
                     None => Ok(reply),
                 }
             })?,
         )?;
-        redis.set("pcall", scope.create_function(lua, |lua, args: Variadic<Value>| call(lua, &host, args))?)?;
-        prelude_args.get::<_, Table>("libraries")?.set("redis", redis)?;
+        redis.set(
+            "pcall",
+            scope.create_function(lua, |lua, args: Variadic<Value>| call(lua, &host, program.version, args))?,
+        )?;
+        let libraries: Table = prelude_args.get("libraries")?;
+        if program.version.has(Feature::ServerGlobal) {
+            libraries.set("server", &redis)?;
+        }
+        libraries.set("redis", redis)?;
         prelude_args.set("source", lua.create_string(program.source)?)?;
         prelude_args.set("keys", string_array(lua, program.keys)?)?;
         prelude_args.set("arguments", string_array(lua, program.arguments)?)?;
@@ -147,7 +156,7 @@ fn run_in(
 }
 
 /// Implements `redis.pcall`: validates the arguments and executes the command.
-fn call(lua: &Lua, host: &RefCell<&mut dyn Host>, args: Variadic<Value>) -> omnilua::Result<Value> {
+fn call(lua: &Lua, host: &RefCell<&mut dyn Host>, version: Version, args: Variadic<Value>) -> omnilua::Result<Value> {
     let args = args.into_vec();
     if args.is_empty() {
         return reply_to_lua(
@@ -155,7 +164,7 @@ fn call(lua: &Lua, host: &RefCell<&mut dyn Host>, args: Variadic<Value>) -> omni
             &Reply::Error("ERR Please specify at least one argument for this redis lib call".into()),
         );
     }
-    let args: omnilua::Result<Option<Vec<Bytes>>> = args.iter().map(lua_to_arg).collect();
+    let args: omnilua::Result<Option<Vec<Bytes>>> = args.iter().map(|arg| lua_to_arg(arg, version)).collect();
     let Some(args) = args? else {
         return reply_to_lua(
             lua,

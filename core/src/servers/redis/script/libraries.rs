@@ -5,7 +5,9 @@ use std::rc::Rc;
 
 use omnilua::{Function, Lua, LuaError, Table, Value, Variadic};
 
+use super::cjson;
 use super::convert::single_field;
+use crate::servers::redis::Version;
 use crate::wire::script_digest;
 
 /// The `math` functions that are disabled because their results vary between platforms.
@@ -13,10 +15,10 @@ const TRANSCENDENTAL: &[&str] =
     &["acos", "asin", "atan", "atan2", "cos", "cosh", "exp", "log", "log10", "pow", "sin", "sinh", "tan", "tanh"];
 
 /// Libraries that no built-in lock needs. Accessing one raises a "not modelled" error.
-const NOT_MODELLED: &[&str] = &["bit", "cjson", "cmsgpack", "coroutine", "struct"];
+const NOT_MODELLED: &[&str] = &["bit", "cmsgpack", "coroutine", "os", "struct"];
 
 /// Records the first use of a feature that the model lacks, so that `pcall` cannot hide it.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct MissingFeature(Rc<OnceCell<String>>);
 
 impl MissingFeature {
@@ -24,13 +26,23 @@ impl MissingFeature {
         self.0.get().cloned()
     }
 
-    /// Creates a function that records `message` and raises it as an error.
+    /// Records `message` and returns it as a Lua error.
+    pub(super) fn raise(&self, message: String) -> omnilua::Error {
+        LuaError::runtime(format_args!("{}", self.0.get_or_init(|| message))).into()
+    }
+
+    /// Creates a function that raises `message`.
     fn stub(&self, lua: &Lua, message: String) -> omnilua::Result<Function> {
-        let first = self.0.clone();
-        lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> {
-            first.get_or_init(|| message.clone());
-            Err(LuaError::runtime(format_args!("{message}")).into())
-        })
+        let this = self.clone();
+        lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> { Err(this.raise(message.clone())) })
+    }
+
+    /// Creates a table that raises `message` when an absent field is read.
+    pub(super) fn table(&self, lua: &Lua, message: String) -> omnilua::Result<Table> {
+        let (table, metatable) = (lua.create_table()?, lua.create_table()?);
+        metatable.set("__index", self.stub(lua, message)?)?;
+        table.set_metatable(Some(&metatable))?;
+        Ok(table)
     }
 }
 
@@ -38,13 +50,9 @@ impl MissingFeature {
 pub(super) fn prelude_args(lua: &Lua, missing_feature: &MissingFeature) -> omnilua::Result<Table> {
     let libraries = lua.create_table()?;
     for name in NOT_MODELLED {
-        let missing = lua.create_table()?;
-        let metatable = lua.create_table()?;
-        let unsupported = missing_feature.stub(lua, format!("the library '{name}' is not modelled"))?;
-        metatable.set("__index", unsupported)?;
-        missing.set_metatable(Some(&metatable))?;
-        libraries.set(*name, missing)?;
+        libraries.set(*name, missing_feature.table(lua, format!("the library '{name}' is not modelled"))?)?;
     }
+    libraries.set("cjson", cjson::library(lua, missing_feature)?)?;
     let math = lua.create_table()?;
     for name in TRANSCENDENTAL {
         let unsupported =
@@ -62,7 +70,7 @@ pub(super) fn prelude_args(lua: &Lua, missing_feature: &MissingFeature) -> omnil
 }
 
 /// Builds the `redis` table, except for `call` and `pcall`.
-pub(super) fn redis(lua: &Lua) -> omnilua::Result<Table> {
+pub(super) fn redis(lua: &Lua, version: Version, missing_feature: &MissingFeature) -> omnilua::Result<Table> {
     let redis = lua.create_table()?;
     for (name, value) in [
         ("LOG_DEBUG", 0),
@@ -74,14 +82,14 @@ pub(super) fn redis(lua: &Lua) -> omnilua::Result<Table> {
         ("REPL_REPLICA", 2),
         ("REPL_SLAVE", 2),
         ("REPL_ALL", 3),
-        ("REDIS_VERSION_NUM", 0x0007_000f),
+        ("REDIS_VERSION_NUM", version.reported().into_iter().fold(0, |number, part| (number << 8) | i64::from(part))),
     ] {
         redis.set(name, value)?;
     }
-    redis.set("REDIS_VERSION", "7.0.15")?;
-    let sha1hex = |lua: &Lua, arguments: Variadic<Value>| match arguments.into_vec().as_slice() {
+    redis.set("REDIS_VERSION", lua.create_string(version.reported_text())?)?;
+    let sha1hex = move |lua: &Lua, arguments: Variadic<Value>| match arguments.into_vec().as_slice() {
         [argument] => {
-            let bytes = super::convert::lua_to_arg(argument)?.unwrap_or_else(|| "".into());
+            let bytes = super::convert::lua_to_arg(argument, version)?.unwrap_or_else(|| "".into());
             Ok(Value::String(lua.create_string(script_digest(&bytes))?))
         }
         _ => Err(LuaError::runtime(format_args!("wrong number of arguments")).into()),
@@ -96,7 +104,16 @@ pub(super) fn redis(lua: &Lua) -> omnilua::Result<Table> {
     };
     redis.set("log", lua.create_function(log)?)?;
     redis.set("replicate_commands", lua.create_function(|_, _: Variadic<Value>| Ok(true))?)?;
-    for name in ["setresp", "set_repl", "breakpoint", "debug"] {
+    for (name, default) in [("setresp", 2.0), ("set_repl", 3.0)] {
+        let missing_feature = missing_feature.clone();
+        let only_default = move |_: &Lua, value: f64| match value == default {
+            true => Ok(()),
+            false => Err(missing_feature.raise(format!("redis.{name}({value}) is not modelled"))),
+        };
+        redis.set(name, lua.create_function(only_default)?)?;
+    }
+    redis.set("acl_check_cmd", missing_feature.stub(lua, "redis.acl_check_cmd is not modelled".into())?)?;
+    for name in ["breakpoint", "debug"] {
         redis.set(name, lua.create_function(|_, _: Variadic<Value>| Ok(()))?)?;
     }
     Ok(redis)

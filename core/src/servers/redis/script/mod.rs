@@ -1,5 +1,6 @@
 //! Lua scripting: EVAL, EVALSHA and SCRIPT.
 
+mod cjson;
 mod convert;
 mod engine;
 mod libraries;
@@ -24,7 +25,8 @@ use engine::ScriptResult;
 use memo::Memo;
 use run::{Run, ScriptState};
 
-/// The Lua runtime: resource limits and a memoization cache. Clones share the cache, which never affects results.
+/// The Lua runtime: resource limits and a memoization cache. Clones share the cache, which never affects results
+/// as long as their servers have the same version.
 #[derive(Clone, Debug)]
 pub struct Scripting {
     budget: ScriptBudget,

@@ -104,7 +104,7 @@ impl Call<'_> {
         replies: Vec<Reply>,
     ) -> (Vec<ConcreteStep>, ScriptResult) {
         let (keys, arguments) = run.args[1..].split_at(run.key_count);
-        let program = Program { source: run.body, keys, arguments };
+        let program = Program { source: run.body, keys, arguments, version: self.version() };
         let mut recorder =
             Recorder { call: self, state: &mut run.state, replies: replies.into_iter(), steps: Vec::new() };
         let result = engine::run(&program, scripting.budget, &mut recorder);
@@ -117,7 +117,7 @@ impl Call<'_> {
             Err(error) => self.reject(args, error),
             Ok(spec) => match self.run(spec, args) {
                 Ok(Outcome::Reply(reply)) => reply,
-                Ok(_) => unreachable!("blocking and subscription commands are flagged noscript"),
+                Ok(_) => unreachable!("scripts can neither block nor subscribe"),
                 Err(error) => self.reject(args, error),
             },
         }
@@ -128,13 +128,13 @@ impl Call<'_> {
         if state.commands > MAX_COMMANDS {
             return Err(KILLED.into());
         }
-        let spec = look_up(args).map_err(|_| {
-            CommandError::unsupported(match is_known_command(args) {
+        let spec = look_up(args, self.version()).map_err(|_| {
+            CommandError::unsupported(match is_known_command(args, self.version()) {
                 true => "ERR Wrong number of args calling Redis command from script",
                 false => "ERR Unknown Redis command called from script",
             })
         })?;
-        if spec.flags.is_noscript() {
+        if !spec.is_allowed_in_scripts(self.version()) {
             return Err("ERR This Redis command is not allowed from script".into());
         }
         if spec.flags.writes() {

@@ -1,28 +1,7 @@
 //! Generates random Redis commands on a few keys, biased toward the commands that locks use.
 
 use locklab_core::wire::Command;
-
-/// A SplitMix64 generator.
-pub struct Random(pub u64);
-
-impl Random {
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    }
-
-    /// Returns a number in `0..bound`.
-    pub fn below(&mut self, bound: usize) -> usize {
-        (self.next() % bound as u64) as usize
-    }
-
-    fn pick<'a>(&mut self, options: &[&'a str]) -> &'a str {
-        options[self.below(options.len())]
-    }
-}
+use locklab_live::testing::Random;
 
 /// The placeholders are `K` (key), `V` (value), `N` (number), `F` (field or member), `S` (score), `T` (long TTL), `E`
 /// (`EXPIRE` condition) and `L` (channel).
@@ -42,6 +21,17 @@ const TEMPLATES: &[&str] = &[
     "SET K V EXAT 33177117420",
     "SET K V PXAT 1",
     "SET K V PX 0",
+    "SET K V IFEQ V PX T",
+    "SET K V IFEQ V GET",
+    "SET K V IFNE V KEEPTTL",
+    "SET K a",
+    "SET K V IFEQ a PX T",
+    "DELEX K",
+    "DELEX K IFEQ V",
+    "DELEX K IFEQ a",
+    "DELEX K IFNE a",
+    "DELIFEQ K V",
+    "DELIFEQ K a",
     "SETNX K V",
     "SETEX K T V",
     "PSETEX K T V",
@@ -143,6 +133,7 @@ const TEMPLATES: &[&str] = &[
     "ZSCORE K F",
     "ZRANK K F",
     "ZREVRANK K F",
+    "ZRANK K F WITHSCORE",
     "ZCOUNT K S S",
     "ZRANGE K N N",
     "ZRANGE K N N WITHSCORES",
@@ -224,6 +215,15 @@ const SCRIPTS: &[(&str, usize, &str)] = &[
     ("local z = redis.call('zrange', KEYS[1], 0, -1, 'WITHSCORES') return #z", 1, "K"),
     ("return redis.call('zadd', KEYS[1], 1.5, 'half')", 1, "K"),
     ("local function f(k) return redis.call('lpop', k) end\nlocal v = f(KEYS[1])\nreturn v", 1, "K"),
+    ("return redis.call('echo', tonumber(ARGV[1]) or 1e17)", 0, "S"),
+    ("return redis.pcall('blpop', KEYS[1], 0)", 1, "K"),
+    ("return server.call('exists', KEYS[1])", 1, "K"),
+    ("return cjson.decode(cjson.encode({by = ARGV[1], count = 2})).by", 0, "V"),
+    ("local ok, value = pcall(cjson.decode, ARGV[1]) return ok and cjson.encode({value})", 0, "V"),
+    ("local ok, json = pcall(cjson.encode, {at = tonumber(ARGV[1])}) return ok and json", 0, "S"),
+    (r#"return cjson.encode({{}, {1, nil, 3}, 'a/\127\1\n"锁', 1e15, cjson.null, true, {[1.5] = 1}})"#, 0, ""),
+    (r#"local t = cjson.decode('{"a":[null,"\\u9501",1.5]}').a return {#t, t[1] == cjson.null, t[2], t[3]}"#, 0, ""),
+    ("return {(pcall(cjson.encode, {[20] = 1})), (pcall(cjson.decode, false)), type(cjson.null)}", 0, ""),
     ("undefined = 1", 0, ""),
     ("return undefined", 0, ""),
     ("return #KEYS + #ARGV", 1, "K V V"),
@@ -270,11 +270,11 @@ const SCORES: &[&str] = &["0", "1", "2", "2.5", "-1", "0.1", "1e3", "x", "inf", 
 const CONDITIONS: &[&str] = &["NX", "XX", "GT", "LT", "nx", "FOO"];
 const KEYS: &[&str] = &["k1", "k2", "k3", "k4"];
 
-/// Generates a command whose result does not depend on timing.
-pub fn command(random: &mut Random) -> Command {
+/// Generates a command whose result does not depend on timing. `is_reference` is set for Redis 7.0.
+pub fn command(random: &mut Random, is_reference: bool) -> Command {
     loop {
         let args = args(random);
-        if !expires_soon(&args) {
+        if !expires_soon(&args) && (is_reference || !is_validated_differently(&args)) {
             return Command::new(&args);
         }
     }
@@ -350,4 +350,15 @@ fn expires_soon(args: &[String]) -> bool {
     let sets_ttl =
         args.iter().any(|arg| RELATIVE_TTL_WORDS.contains(&arg.to_uppercase().as_str()) || arg.contains("pexpire"));
     sets_ttl && args.iter().skip(1).any(|arg| arg.parse::<i64>().is_ok_and(|number| (1..10_000_000).contains(&number)))
+}
+
+/// Returns whether the command is malformed in a way that newer servers handle differently from Redis 7.0 and from each
+/// other. `docs/servers.md` lists these cases.
+fn is_validated_differently(args: &[String]) -> bool {
+    let has = |words: &[&str]| args.iter().any(|arg| words.contains(&arg.to_uppercase().as_str()));
+    let ends_with_expiry = args.last().is_some_and(|arg| arg.parse::<u32>().is_ok_and(|number| number > 0));
+    (has(&["LREM", "LSET", "LINDEX", "WAIT"]) && has(&["9223372036854775807", "-9223372036854775808"]))
+        || (has(&[" 5", ""]) && args.iter().any(|arg| arg.starts_with(['Z', 'z'])))
+        || (has(&["GETEX"]) && has(&["PX", "EXAT"]) && !ends_with_expiry)
+        || (has(&["IFEQ", "IFNE"]) && has(&["NX"]))
 }

@@ -1,14 +1,15 @@
 //! Compares the Redis model with `redis-server`, using random commands on two connections.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use locklab_core::servers::redis::{Outcome, Redis, ScriptBudget, Scripting, Settings, Subscriptions};
+use locklab_core::servers::redis::{Outcome, Redis, ScriptBudget, Scripting, Settings, Subscriptions, Version};
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, Command, Reply};
+use locklab_live::testing::{Random, RedisConnection, TestRedis};
 
-use super::redis_commands::{Random, command};
-use crate::deadline::IO_TIMEOUT;
-use crate::testing::{RedisConnection, TestRedis};
+use super::commands::command;
+
+const IO_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Override with `LOCKLAB_REDIS_COMMANDS`.
 const COMMANDS: usize = 20_000;
@@ -24,15 +25,13 @@ fn env_number(variable: &str) -> Option<usize> {
     std::env::var(variable).ok().and_then(|text| text.parse().ok())
 }
 
-#[test]
-#[ignore = "needs Redis; run by cargo xtask test --all"]
-fn random_commands_match_redis() {
+/// Panics if a reply differs. Returns the number of commands sent.
+pub fn compare(server: &TestRedis, version: Version) -> usize {
     let commands = env_number("LOCKLAB_REDIS_COMMANDS").unwrap_or(COMMANDS);
     let first_round = env_number("LOCKLAB_REDIS_ROUND").unwrap_or(0);
-    let server = TestRedis::start();
     let mut differences = Vec::new();
     for round in first_round..first_round + commands.div_ceil(ROUND) {
-        if let Some(difference) = run_round(&server, round) {
+        if let Some(difference) = run_round(server, version, round) {
             differences.push(difference);
         }
         if differences.len() == 20 {
@@ -41,30 +40,32 @@ fn random_commands_match_redis() {
     }
     assert!(
         differences.is_empty(),
-        "{}\nreproduce with: LOCKLAB_REDIS_ROUND=<round> LOCKLAB_REDIS_COMMANDS={ROUND} \
-         cargo test -p locklab-live random_commands -- --ignored",
+        "{version}: {}\nreproduce with: LOCKLAB_REDIS_ROUND=<round> LOCKLAB_REDIS_COMMANDS={ROUND} \
+         cargo test --test live versions",
         differences.join("\n\n")
     );
+    commands
 }
 
 /// Runs one round and describes the first mismatch, if any.
-fn run_round(server: &TestRedis, round: usize) -> Option<String> {
+fn run_round(server: &TestRedis, version: Version, round: usize) -> Option<String> {
     let mut random = Random(round as u64);
     let mut connections: Vec<RedisConnection> = (0..2).map(|_| server.connect()).collect();
     let flush = ["FLUSHALL", "SCRIPT FLUSH"].map(|line| Command::new(line.split(' ')));
     for command in &flush {
         connections[0].call(command, IO_TIMEOUT).expect("the server replies");
     }
-    let settings = Settings { subscriptions: Subscriptions::SameConnection, ..Settings::default() };
+    let settings = Settings { version, subscriptions: Subscriptions::SameConnection, ..Settings::default() };
     // Disable script memoization in every other round.
     let budget = ScriptBudget::default();
     let scripting =
         if round.is_multiple_of(2) { Scripting::new(budget) } else { Scripting::without_memoization(budget) };
     let mut model = Redis::new(settings, scripting);
+    let is_reference = version == Version::Redis(7, 0);
     let mut transcript: Vec<String> = Vec::new();
     for _ in 0..ROUND {
         let client = random.below(2);
-        let command = command(&mut random);
+        let command = command(&mut random, is_reference);
         let real = connections[client].call(&command, IO_TIMEOUT).expect("the server replies");
         let execution = model.execute(wall_clock(), Some(ClientId(client as u16)), &command);
         let modelled = match execution.outcome {
@@ -73,6 +74,7 @@ fn run_round(server: &TestRedis, round: usize) -> Option<String> {
             Outcome::Blocked(blocked) => panic!("{command} blocked: {blocked:?}"),
         };
         transcript.push(format!("{client}> {command}"));
+        let [real, modelled] = [real, modelled].map(|reply| if is_reference { reply } else { error_codes_only(reply) });
         if !replies_match(&command, &real, &modelled) {
             let tail = transcript.len().saturating_sub(12);
             let recent = transcript[tail..].join("\n  ");
@@ -80,6 +82,15 @@ fn run_round(server: &TestRedis, round: usize) -> Option<String> {
         }
     }
     None
+}
+
+/// Reduces each error to its code, because the model uses the wording of Redis 7.0.
+fn error_codes_only(reply: Reply) -> Reply {
+    match reply {
+        Reply::Error(text) => Reply::Error(text.split(' ').next().unwrap_or_default().into()),
+        Reply::Array(items) => Reply::Array(items.into_iter().map(error_codes_only).collect()),
+        other => other,
+    }
 }
 
 /// Compares replies, allowing for timing differences and unspecified order.

@@ -1,0 +1,67 @@
+//! Runs the differential test and the live scenarios against Redis 7, Redis 8 and Valkey.
+//!
+//! With `UPDATE_EXPECT=1`, also rewrites the results in `docs/servers.md`.
+
+mod commands;
+mod differential;
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs};
+
+use locklab_core::servers::redis::Version;
+use locklab_live::testing::TestRedis;
+
+use crate::exact;
+use crate::support::{GC_PAUSE, locklab, workspace};
+
+/// Returns the system's Redis and the two newer servers that `cargo xtask test live` installs.
+fn binaries() -> [PathBuf; 3] {
+    let installed = |name| Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("../servers/{name}/bin/{name}"));
+    ["redis-server".into(), installed("redis-server"), installed("valkey-server")]
+}
+
+/// Returns a name such as `Valkey 9.1.0`.
+fn name(binary: &Path) -> String {
+    let output = Command::new(binary).arg("--version").output().expect("installed by `cargo xtask test live`");
+    let text = String::from_utf8(output.stdout).unwrap().replace(" server v=", " ");
+    text.split(' ').take(2).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn every_server_matches_the_model() {
+    let mut rows = String::new();
+    for binary in binaries() {
+        let name = name(&binary);
+        let version = Version::parse(&name).expect("a supported version");
+        let commands = differential::compare(&TestRedis::with_binary(Some(&binary)), version);
+        let (compared, skipped) = exact::compare_all(binary.to_str().unwrap());
+        rows += &format!("| {name} | {commands} | {compared} | {} |\n", skipped.join(", "));
+    }
+    if env::var_os("UPDATE_EXPECT").is_some() {
+        for page in ["docs/servers.md", "docs/zh/servers.md"].map(|page| workspace().join(page)) {
+            let text = fs::read_to_string(&page).unwrap();
+            let (before, table) = text.split_once(" --- |\n").unwrap();
+            fs::write(page, format!("{before} --- |\n{rows}\n{}", table.split_once("\n\n").unwrap().1)).unwrap();
+        }
+    }
+}
+
+#[test]
+fn a_command_that_the_server_lacks_gives_no_verdict() {
+    let [_, redis, valkey] = binaries();
+    for (binary, lock) in [(redis, "delifeq"), (valkey, "delex")] {
+        let output = locklab(&["run", GC_PAUSE, "--lock", lock, "--server-binary", binary.to_str().unwrap()]);
+        assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
+        assert!(output.stdout.contains(&lock.to_uppercase()), "{}", output.stdout);
+    }
+}
+
+#[test]
+fn a_binary_that_is_not_a_server_is_rejected() {
+    for binary in ["no-such-server", "/bin/true", "./README.md"] {
+        let output = locklab(&["run", GC_PAUSE, "--server-binary", binary]);
+        assert_eq!(output.code, Some(3), "{}", output.stderr);
+        assert!(output.stderr.contains(binary), "{}", output.stderr);
+    }
+}

@@ -1,0 +1,85 @@
+//! Rejects input that would otherwise have no effect, because the verdict would not be about what the user wrote.
+//!
+//! A scenario can name several locks, so a setting is an error only if all of them ignore it.
+
+use super::lock::ParsedLock;
+use crate::config::{Diagnostics, Fields};
+use crate::i18n::nearest;
+use crate::locks::{Identity, LockSpec, ServerRequirement};
+use crate::scenario::Topology;
+use crate::servers::redis::command_names;
+use crate::tr;
+use crate::wire::NodeId;
+
+/// Reports the keys of `[lock]` that none of `specs` uses.
+pub(super) fn lock_keys(lock: &ParsedLock, specs: &[&LockSpec], diagnostics: &mut Diagnostics) {
+    let client = |spec: &LockSpec| spec.build(&spec.default_params("lock".into(), vec![NodeId(0)]), Identity::new("A"));
+    let ignored: Vec<_> = specs.iter().map(|spec| client(spec).ignored_params()).collect();
+    for (key, at) in &lock.ranges {
+        if ignored.iter().all(|names| names.contains(&key.as_str())) {
+            report(key, at.clone(), &lock.spec, diagnostics);
+        }
+    }
+}
+
+/// Reports the keys of `[servers]` that describe servers on which none of `specs` runs.
+pub(super) fn server_keys(
+    fields: &Fields,
+    topology: Option<&Topology>,
+    specs: &[&LockSpec],
+    diagnostics: &mut Diagnostics,
+) {
+    let redis_keys = ["persistence", "memory", "version"].map(|key| (key, Some(&Topology::Single)));
+    for (key, topology) in [("redis", topology), ("service", topology)].into_iter().chain(redis_keys) {
+        if let (Some(topology), Some(_)) = (topology, fields.value(key))
+            && !specs.iter().any(|spec| spec.is_no_op() || runs_on(spec, topology))
+        {
+            report(key, fields.key_range(key), specs[0], diagnostics);
+        }
+    }
+}
+
+/// Returns whether `topology` consists of the kind of server that the lock uses.
+pub(super) fn runs_on(spec: &LockSpec, topology: &Topology) -> bool {
+    match spec.requires {
+        ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => topology.is_redis(),
+        ServerRequirement::ZooKeeper => *topology == Topology::ZooKeeper,
+        ServerRequirement::Etcd => *topology == Topology::Etcd,
+        ServerRequirement::Kubernetes => *topology == Topology::Kubernetes,
+        ServerRequirement::Consul => *topology == Topology::Consul,
+        ServerRequirement::Database => *topology == Topology::Database,
+    }
+}
+
+/// Reports an injected command whose name resembles a Redis command. Any other unknown name may exist on a real server,
+/// and ends the run when a server rejects it.
+pub(super) fn mistyped_commands(root: &Fields, diagnostics: &mut Diagnostics) {
+    let Some(faults) = root.value("fault").and_then(|faults| faults.get_ref().as_array()) else { return };
+    for command in faults.iter().filter_map(|fault| fault.get_ref().get("operator")) {
+        if let Some(name) = command.get_ref().as_str().and_then(|text| text.split_whitespace().next())
+            && let Some(known) = nearest(name, command_names())
+            && !known.eq_ignore_ascii_case(name)
+        {
+            diagnostics.add(command.span(), tr!("unknown command {name}", "未知的命令 {name}", name)).hint(tr!(
+                "did you mean {known}?",
+                "是不是想写 {known}？",
+                known
+            ));
+        }
+    }
+}
+
+fn report(key: &str, at: std::ops::Range<usize>, spec: &LockSpec, diagnostics: &mut Diagnostics) {
+    let lock = &spec.name;
+    diagnostics
+        .add(
+            at,
+            tr!(
+                "this `{key}` setting has no effect on the lock `{lock}`",
+                "此处的 `{key}` 设置对锁 `{lock}` 不起作用",
+                key,
+                lock
+            ),
+        )
+        .hint(tr!("remove it, or choose a lock that supports it", "请删除该设置，或改用支持它的锁"));
+}
