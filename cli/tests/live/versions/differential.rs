@@ -76,7 +76,8 @@ fn run_round(server: &TestRedis, version: Version, round: usize) -> Option<Strin
         transcript.push(format!("{client}> {command}"));
         let [real, modelled] = [real, modelled].map(|reply| if is_reference { reply } else { error_codes_only(reply) });
         if !replies_match(&command, &real, &modelled) {
-            let tail = transcript.len().saturating_sub(12);
+            let tail =
+                if env_number("LOCKLAB_REDIS_ROUND").is_some() { 0 } else { transcript.len().saturating_sub(12) };
             let recent = transcript[tail..].join("\n  ");
             return Some(format!("round {round}:\n  {recent}\n    redis {real}\n    model {modelled}"));
         }
