@@ -199,16 +199,11 @@ impl<'a> Call<'a> {
 
     /// Appends a change to the replication stream and invalidates watches on its key.
     pub(super) fn record(&mut self, change: Change) {
-        if !self.redis.sessions.is_empty() {
-            match &change {
-                Change::Flush => self.redis.sessions.touch(None, false),
-                change => {
-                    if let Some(key) = change.key() {
-                        let exists = self.redis.keys.find(key).occupied().is_some();
-                        self.redis.sessions.touch(Some(key), exists);
-                    }
-                }
-            }
+        if !self.redis.sessions.is_empty()
+            && let Some(key) = change.key()
+        {
+            let exists = self.redis.keys.find(key).occupied().is_some();
+            self.redis.sessions.touch(Some(key), exists);
         }
         self.redis.offset += 1;
         let by = match &change {

@@ -5,7 +5,7 @@ use super::command_table::Verb;
 use super::data::{Bytes, Value};
 use super::effect::{Change, DeleteCause};
 use super::error::CommandError;
-use super::keyspace::{Keyspace, Slot};
+use super::keyspace::Slot;
 use super::number;
 use crate::wire::Reply;
 
@@ -129,7 +129,10 @@ impl Call<'_> {
             None | Some(b"ASYNC" | b"SYNC") if args.len() <= 2 => {}
             _ => return Err(CommandError::SYNTAX),
         }
-        self.redis.keys = Keyspace::default();
+        // A watch on a key that does not exist survives a flush.
+        for (key, _) in std::mem::take(&mut self.redis.keys).iter() {
+            self.redis.sessions.touch(Some(key), false);
+        }
         self.record(Change::Flush);
         Ok(Reply::ok())
     }
