@@ -48,7 +48,8 @@ fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
         shell.copy_file(file, staging)?;
     }
     // The content security policy forbids inline styles, so the SVG styles are served as a file.
-    let styles = shell.read_file("core/src/view/svg/style.css")? + &shell.read_file("core/src/view/chart/style.css")?;
+    let styles = ["svg", "chart", "diagram"].map(|view| shell.read_file(format!("core/src/view/{view}/style.css")));
+    let styles = styles.into_iter().collect::<Result<String, _>>()?;
     shell.write_file(staging.join("drawing.css"), styles)?;
     for (language, directory) in [("en", "docs/lessons"), ("zh", "docs/zh/lessons")] {
         let directory = workspace::root().join(directory);

@@ -52,6 +52,16 @@ pub fn without_fault(text: &str, number: usize) -> Result<String, TomlError> {
     Ok(document.to_string())
 }
 
+/// Returns the number of the table in `text` that defines the scenario's fault with this number. Both start at 1.
+///
+/// They differ after a partition from several machines, which is one table but several faults.
+pub fn fault_table_number(text: &str, fault: usize) -> Option<usize> {
+    let document: DocumentMut = text.parse().ok()?;
+    let fault_count = |table: &Item| table.get("from").and_then(Item::as_array).map_or(1, Array::len);
+    let tables = super::set::elements(&document, "fault").zip(1..);
+    tables.flat_map(|(table, number)| std::iter::repeat_n(number, fault_count(table))).nth(fault.checked_sub(1)?)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -16,13 +16,13 @@ mod verify;
 pub use crate::config::{Diagnostic, FileErrors};
 pub use complete::{Completion, complete};
 pub use custom_lock::{parse_custom_lock, with_custom_lock};
-pub use edit::{with_fault, without_fault};
+pub use edit::{fault_table_number, with_fault, without_fault};
 pub use expectation::Expectation;
 pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
 pub use format::{format_fault_time, format_faults};
 pub use milestone::Milestone;
 pub use parse::{MAX_LATENCY, fault_keys, file_keys};
-pub use set::{SetError, set};
+pub use set::{SetError, set, settings};
 pub use settings::{
     ClientSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings, Persistence, ResourceHome,
     ResourceSettings, ServerSettings, Topology,

@@ -1,6 +1,6 @@
 //! Maps between run time and horizontal pixel positions.
 //!
-//! Runs consist of short bursts of events separated by long gaps. The linear axis is to scale. The readable axis gives
+//! Runs consist of short bursts of events separated by long gaps. The linear axis is to scale. The adaptive axis gives
 //! each significant event its own space, keeps simultaneous events in order, and scales gaps logarithmically. Both are
 //! monotonic and use only integers.
 
@@ -13,11 +13,11 @@ use crate::time::Time;
 /// The scale of the time axis.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum AxisMode {
-    /// Expands bursts and compresses gaps.
-    #[default]
-    Adaptive,
     /// Proportional to time.
+    #[default]
     Linear,
+    /// Expands bursts and compresses gaps. The legend says that it is not to scale.
+    Adaptive,
 }
 
 /// A monotonic mapping between run time and pixels in `0..=width`. Cheap to clone and resize.
@@ -43,7 +43,7 @@ impl Axis {
     /// Creates an axis that is `width` pixels wide (at least 1).
     pub fn new(scene: &Scene, mode: AxisMode, width: u32) -> Axis {
         match mode {
-            AxisMode::Adaptive => Axis::readable(scene, width),
+            AxisMode::Adaptive => Axis::adaptive(scene, width),
             AxisMode::Linear => Axis::linear(scene, scene.end, width),
         }
     }
@@ -60,7 +60,7 @@ impl Axis {
         }
     }
 
-    fn readable(scene: &Scene, width: u32) -> Axis {
+    fn adaptive(scene: &Scene, width: u32) -> Axis {
         let events = scene.times.len() as u32;
         let mut knots = vec![Knot { event: 0, at: Time::START, x: 0 }];
         let mut unscaled_x = 0;

@@ -58,6 +58,7 @@ fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
     let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", "（{clients}）", clients) };
     let detail = tr!("{summary}{duration}", "{summary}{duration}", summary = describe(violation, &clients), duration);
     Highlight {
+        property: violation.property,
         from: violation.from,
         until: violation.until,
         event: (!is_interval).then_some(violation.event as u32),

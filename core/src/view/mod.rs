@@ -6,13 +6,14 @@
 //!    |                     +-- axis ---> mapping between time and pixels
 //!    |                     +-- svg  ---> an image styled by CSS classes
 //!    |                     +-- html ---> a single file with the image and playback controls
-//!    +-- snapshot -----> the state of every machine at one instant
+//!    +-- snapshot -----> the state of every machine at one instant --- diagram ---> an image of that state
 //! ```
 //!
 //! Rendering depends only on the history and its report, so simulated and live runs are drawn the same way.
 
 mod axis;
 pub mod chart;
+mod diagram;
 mod difference;
 mod highlight;
 mod html;
@@ -29,11 +30,12 @@ mod text;
 mod wrap;
 
 pub use axis::{Axis, AxisMode};
+pub use diagram::Diagram;
 pub use difference::{Difference, differences};
 pub use html::html;
 pub use markup::escape;
 pub use scene::{
-    Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,
+    Bar, BarKind, Element, Exchange, ExchangeTarget, Fan, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,
     ParseElementError, Point, Prominence, Scene, Tone, scene,
 };
 pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, Lease, NodeSnapshot, Snapshot, Snapshots};

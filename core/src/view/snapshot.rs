@@ -3,12 +3,12 @@
 //! [`Snapshots`] stores periodic checkpoints, so seeking replays a bounded number of events.
 
 use std::borrow::Borrow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::history::{
     CellId, ClientEvent, CodeLocation, Event, EventKind, FaultEvent, GrantEvent, GrantId, Header, History, LockEvent,
-    Machine, NodeRole, Outcome,
+    Machine, NodeRole, Outcome, Token,
 };
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId, Record, Records};
@@ -31,6 +31,8 @@ pub struct Snapshot {
     pub leases: BTreeMap<(LockId, GrantId), Lease>,
     /// The resource cells that have accepted a request.
     pub cells: BTreeMap<CellId, CellSnapshot>,
+    /// The pairs of machines that cannot reach each other, each in ascending order.
+    pub partitions: BTreeSet<(Machine, Machine)>,
 }
 
 /// The state of one client.
@@ -46,6 +48,8 @@ pub struct ClientSnapshot {
     pub step: Option<Arc<str>>,
     /// The expiry that the client expects, if any, in run time rather than on its own clock.
     pub valid_until: Option<Time>,
+    /// The fencing token of its last acquisition, if any.
+    pub token: Option<u64>,
     /// The start of the current pause, if any.
     pub paused_since: Option<Time>,
     /// The clock offset in microseconds.
@@ -77,6 +81,8 @@ pub struct NodeSnapshot {
     pub is_down: bool,
     /// The stored records, by key. See [`Snapshot::remaining`] for their TTLs.
     pub records: Records,
+    /// The TTL that each record had when it was created or last extended.
+    pub full_ttls: BTreeMap<Arc<str>, Span>,
     /// The clock offset in microseconds.
     pub clock_offset: i64,
 }
@@ -99,6 +105,8 @@ pub struct CellSnapshot {
     pub version: u32,
     /// The client that sent the last accepted request.
     pub by: ClientId,
+    /// The highest fencing token of an accepted request.
+    pub highest_token: Option<u64>,
 }
 
 impl Snapshot {
@@ -112,6 +120,7 @@ impl Snapshot {
             nodes: header.nodes.iter().map(|info| node(info.role)).collect(),
             leases: BTreeMap::new(),
             cells: BTreeMap::new(),
+            partitions: BTreeSet::new(),
         }
     }
 
@@ -133,6 +142,14 @@ impl Snapshot {
             EventKind::Client { client, event: client_event } => self.client_event(event.at, *client, client_event),
             EventKind::Key { node, key, record, .. } => {
                 let Some(node) = self.nodes.get_mut(usize::from(node.0)) else { return };
+                let previous = node.records.get(&**key).and_then(|record| record.expires_at);
+                match record.as_ref().and_then(|record| record.expires_at) {
+                    Some(expiry) if Some(expiry) > previous => {
+                        node.full_ttls.insert(key.clone(), expiry.since(event.at))
+                    }
+                    Some(_) => None,
+                    None => node.full_ttls.remove(key),
+                };
                 match record {
                     Some(record) => node.records.insert(key.to_string(), Record::clone(record)),
                     None => node.records.remove(&**key),
@@ -142,7 +159,9 @@ impl Snapshot {
             EventKind::Effect(effect) => {
                 if let Outcome::Accepted(result) = &effect.outcome {
                     let (value, version) = (result.value.clone(), result.version);
-                    self.cells.insert(effect.cell, CellSnapshot { value, version, by: effect.client });
+                    let seen = self.cells.get(&effect.cell).and_then(|cell| cell.highest_token);
+                    let highest_token = seen.max(fencing_token(effect.token.as_ref()));
+                    self.cells.insert(effect.cell, CellSnapshot { value, version, by: effect.client, highest_token });
                 }
             }
             EventKind::Fault(fault) => self.fault(event.at, fault),
@@ -181,7 +200,11 @@ impl Snapshot {
             }
             ClientEvent::Lock { event, .. } => match event {
                 LockEvent::Acquiring if client.belief != Belief::Holding => client.belief = Belief::Waiting,
-                LockEvent::Acquired { valid_for, .. } | LockEvent::Renewed { valid_for } => {
+                LockEvent::Acquired { valid_for, token } => {
+                    client.valid_until = valid_for.map(|span| at + span);
+                    client.token = fencing_token(token.as_ref());
+                }
+                LockEvent::Renewed { valid_for } => {
                     client.valid_until = valid_for.map(|span| at + span);
                 }
                 LockEvent::AcquireFailed { .. } if client.belief == Belief::Waiting => client.belief = Belief::Idle,
@@ -248,9 +271,13 @@ impl Snapshot {
                     other.is_master = index == usize::from(node.0);
                 }
             }
-            FaultEvent::Partitioned { .. }
-            | FaultEvent::Healed { .. }
-            | FaultEvent::Request { .. }
+            FaultEvent::Partitioned { from, to, .. } => {
+                self.partitions.insert((*from.min(to), *from.max(to)));
+            }
+            FaultEvent::Healed { from, to } => {
+                self.partitions.remove(&(*from.min(to), *from.max(to)));
+            }
+            FaultEvent::Request { .. }
             | FaultEvent::Reply { .. }
             | FaultEvent::ClockJumped { .. }
             | FaultEvent::ClockDrifted { .. }
@@ -262,11 +289,19 @@ impl Snapshot {
     }
 }
 
+fn fencing_token(token: Option<&Token>) -> Option<u64> {
+    match token? {
+        Token::Fencing(number) => Some(*number),
+        Token::Opaque(_) => None,
+    }
+}
+
 /// Random access to the snapshots of a borrowed or shared history.
 #[derive(Clone, Debug)]
 pub struct Snapshots<H> {
     history: H,
     checkpoints: Vec<Snapshot>,
+    max_records: usize,
 }
 
 impl<H: Borrow<History>> Snapshots<H> {
@@ -274,13 +309,20 @@ impl<H: Borrow<History>> Snapshots<H> {
     pub fn new(history: H) -> Snapshots<H> {
         let mut snapshot = Snapshot::initial(&history.borrow().header);
         let mut checkpoints = vec![snapshot.clone()];
+        let mut max_records = 0;
         for event in &history.borrow().events {
             snapshot.step(event);
+            max_records = snapshot.nodes.iter().map(|node| node.records.len()).fold(max_records, usize::max);
             if snapshot.events.is_multiple_of(CHECKPOINT_INTERVAL) {
                 checkpoints.push(snapshot.clone());
             }
         }
-        Snapshots { history, checkpoints }
+        Snapshots { history, checkpoints, max_records }
+    }
+
+    /// Returns the largest number of records that a server stores at any time.
+    pub fn max_records(&self) -> usize {
+        self.max_records
     }
 
     /// Returns the state after the first `events` events, or the final state if there are fewer.

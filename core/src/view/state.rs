@@ -2,7 +2,7 @@
 
 use super::LaneOwner;
 use super::scene::{Names, clock_offset, value};
-use super::snapshot::{Belief, ClientSnapshot, NodeSnapshot, Snapshot};
+use super::snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot};
 use crate::history::{CellId, Header};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
@@ -59,7 +59,9 @@ impl Snapshot {
                     )
                 }
             };
-            lines.push(StateLine { owner: LaneOwner::Resource, name: Text::same(cell), parts: vec![part], code: None });
+            let parts =
+                [part].into_iter().chain(self.cells.get(&CellId(index as u8)).and_then(highest_token)).collect();
+            lines.push(StateLine { owner: LaneOwner::Resource, name: Text::same(cell), parts, code: None });
         }
         lines
     }
@@ -111,13 +113,7 @@ impl Snapshot {
     }
 
     fn record(&self, key: &str, record: &Record) -> Text {
-        let value = match &record.value {
-            RecordValue::Text(text) => text.clone(),
-            RecordValue::Fields(fields) => {
-                fields.iter().map(|(field, value)| format!("{field}={value}")).collect::<Vec<_>>().join(" ")
-            }
-            RecordValue::List(items) => items.join(" "),
-        };
+        let value = record_value(record);
         match self.remaining(record) {
             Some(remaining) => {
                 tr!(
@@ -142,4 +138,20 @@ fn code(client: &ClientSnapshot, header: &Header) -> Option<Text> {
 
 fn clock(offset: i64) -> Option<Text> {
     (offset != 0).then(|| tr!("clock {offset}", "时钟 {offset}", offset = clock_offset(offset)))
+}
+
+/// Formats a record's value on one line.
+pub(super) fn record_value(record: &Record) -> String {
+    match &record.value {
+        RecordValue::Text(text) => text.clone(),
+        RecordValue::Fields(fields) => {
+            fields.iter().map(|(field, value)| format!("{field}={value}")).collect::<Vec<_>>().join(" ")
+        }
+        RecordValue::List(items) => items.join(" "),
+    }
+}
+
+pub(super) fn highest_token(cell: &CellSnapshot) -> Option<Text> {
+    cell.highest_token
+        .map(|token| tr!("highest token seen: {token}", "已见最大令牌：{token}", token = token.to_string()))
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::check::Property;
 use crate::history::{
     CellId, ClientEvent, ClientInfo, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId,
     Guarantees, Guard, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo, LossReason, Machine,
@@ -239,6 +240,7 @@ pub fn gc_pause() -> History {
 pub fn gc_pause_highlights() -> Vec<Highlight> {
     vec![
         Highlight {
+            property: Property::MutualExclusion,
             from: Time(10_100_000),
             until: Time(12_100_000),
             event: None,
@@ -252,6 +254,7 @@ pub fn gc_pause_highlights() -> Vec<Highlight> {
             detail: Text::default(),
         },
         Highlight {
+            property: Property::NoStaleWrite,
             from: Time(17_000_000),
             until: Time(17_000_000),
             event: None,

@@ -5,7 +5,7 @@
 
 use super::markup::Markup;
 use super::svg::{Options, STYLE, StyleSheet, axis_of, svg};
-use super::text::rows::{Row, rows};
+
 use super::{Highlight, LaneOwner, Scene, Snapshots, scene};
 use crate::check::Report;
 use crate::history::History;
@@ -94,7 +94,8 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
         let name = label(name);
         page.text("button", &[("id", &id), ("type", &"button"), ("aria-label", &name), ("title", &name)], symbol);
     }
-    let last_step = step_rows(scene).len().saturating_sub(1);
+    let step_count = super::steps(scene).len();
+    let last_step = step_count.min(MAX_STEPS).saturating_sub(1);
     let name = label(tr!("Step", "步骤"));
     page.raw(&format!(
         "<input id=\"step\" type=\"range\" min=\"0\" max=\"{last_step}\" value=\"0\" aria-label=\"{name}\">\n"
@@ -112,7 +113,7 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
         page.text("dd", &[], line.state().in_language(language));
     }
     page.close();
-    if rows(scene).len() > MAX_STEPS {
+    if step_count > MAX_STEPS {
         let max = MAX_STEPS.to_string();
         let note = tr!("Playback is limited to the first {max} steps.", "可以逐步查看前 {max} 步。", max);
         page.text("p", &[("class", &"meta")], note.in_language(language));
@@ -134,29 +135,23 @@ fn explanation(page: &mut Markup, sentences: &[Text], language: Language) {
     page.close();
 }
 
-fn step_rows(scene: &Scene) -> Vec<Row> {
-    let mut rows = rows(scene);
-    rows.truncate(MAX_STEPS);
-    rows
-}
-
 /// Serializes the playback steps as JSON for `page.js`.
 fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (&Options, &Options)) -> String {
     let snapshots = Snapshots::new(history);
     let (wide, narrow) = (axis_of(scene, wide), axis_of(scene, narrow));
     let mut list = Vec::new();
-    for row in step_rows(scene) {
-        let snapshot = snapshots.after(row.last_event as usize + 1);
+    for step in super::steps(scene).into_iter().take(MAX_STEPS) {
+        let snapshot = snapshots.after(step.events);
         let state: Vec<String> =
             snapshot.lines(&history.header).iter().map(|line| line.state().in_language(language).to_owned()).collect();
         list.push(serde_json::json!({
-            "element": scene.owners.get(row.at.event as usize).map(ToString::to_string),
-            "event": row.at.event,
-            "narrow": narrow.x(row.at),
+            "element": step.element.as_ref().map(ToString::to_string),
+            "event": step.at.event,
+            "narrow": narrow.x(step.at),
             "state": state,
-            "time": row.at.time.localize(language),
-            "wide": wide.x(row.at),
-            "description": row.description.in_language(language),
+            "time": step.at.time.localize(language),
+            "wide": wide.x(step.at),
+            "description": step.description.in_language(language),
         }));
     }
     // Escape `<` so that the data cannot close its script element.

@@ -6,7 +6,8 @@ use super::exchange::Exchanges;
 use super::lanes::{lane_of, lanes};
 use super::messages::{self, Names};
 use super::{
-    Bar, BarKind, Element, Highlight, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene, Tone, fault, fold,
+    Bar, BarKind, Element, Highlight, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene, Tone, fan, fault,
+    fold,
 };
 use crate::check::IneffectiveFault;
 use crate::history::{EndReason, Event, EventKind, GrantId, History, Machine, NodeRole};
@@ -72,6 +73,7 @@ impl<'h> Builder<'h> {
             bars: Vec::new(),
             marks: Vec::new(),
             exchanges: Vec::new(),
+            fans: Vec::new(),
             folds: Vec::new(),
             highlights,
             times: history.events.iter().map(|event| event.at).collect(),
@@ -99,6 +101,7 @@ impl<'h> Builder<'h> {
             bar.open = true;
         }
         fault::assign_rows(&mut self.scene);
+        fan::group(&mut self.scene, &self.history.header);
         fold::fold(&mut self.scene, self.history);
         highlight::anchor_to_events(&mut self.scene);
         self.scene

@@ -33,7 +33,7 @@ impl Builder<'_> {
                         BarKind::Work,
                         tone,
                         point,
-                        tr!("{duration}", "{duration}", duration),
+                        tr!("work {duration}", "工作 {duration}", duration),
                         description,
                     );
                 }

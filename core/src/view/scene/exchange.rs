@@ -312,6 +312,8 @@ impl Builder<'_> {
             blocked_description: None,
             effects: Vec::new(),
             changed_holder: false,
+            changed_key: false,
+            fan: None,
             description: Text::default(),
         });
         self.describe(index);

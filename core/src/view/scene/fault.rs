@@ -189,10 +189,19 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
             tr!("partition {from} | {to}", "分区 {from} | {to}", from, to)
         }
         FaultEvent::Healed { .. } => Text::new("healed", "恢复"),
-        FaultEvent::Request { .. } => Text::new("request", "请求"),
-        FaultEvent::Reply { .. } => Text::new("reply", "回复"),
-        FaultEvent::ClockJumped { by, .. } => {
-            tr!("clock {by}", "时钟 {by}", by = messages::clock_offset(*by))
+        FaultEvent::Request { fault, .. } => {
+            tr!("request {effect}", "请求{effect}", effect = messages::message_fault(*fault))
+        }
+        FaultEvent::Reply { fault, .. } => {
+            tr!("reply {effect}", "回复{effect}", effect = messages::message_fault(*fault))
+        }
+        FaultEvent::ClockJumped { machine, by } => {
+            tr!(
+                "{name} clock {by}",
+                "{name} 时钟 {by}",
+                name = names.machine(*machine),
+                by = messages::clock_offset(*by)
+            )
         }
         FaultEvent::ClockDrifted { ppm: 0, .. } => Text::new("drift ends", "漂移结束"),
         FaultEvent::ClockDrifted { ppm, .. } => tr!("drift {ppm} ppm", "漂移 {ppm} ppm", ppm = ppm.to_string()),

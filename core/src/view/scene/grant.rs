@@ -145,7 +145,11 @@ impl Builder<'_> {
             }
         }
         match causing_exchange {
-            Some(exchange) => Element::Exchange(exchange),
+            Some(exchange) => {
+                self.scene.exchanges[exchange as usize].changed_key |=
+                    matches!(change, KeyChange::Created | KeyChange::Changed | KeyChange::Deleted);
+                Element::Exchange(exchange)
+            }
             None => {
                 let prominence = if lock.is_some() && !is_authoritative && change != KeyChange::Changed {
                     Prominence::Normal

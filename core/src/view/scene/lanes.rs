@@ -56,7 +56,7 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
 }
 
 /// Returns whether the holder is determined by a quorum of independent nodes.
-pub(super) fn uses_quorum(header: &Header) -> bool {
+pub(in crate::view) fn uses_quorum(header: &Header) -> bool {
     header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count() > 1
 }
 

@@ -341,7 +341,7 @@ pub(in crate::view) fn clock_offset(micros: i64) -> Text {
     tr!("{sign}{span}", "{sign}{span}", sign, span = Short(Span(micros.unsigned_abs())))
 }
 
-fn message_fault(message_fault: MessageFault) -> Text {
+pub(super) fn message_fault(message_fault: MessageFault) -> Text {
     match message_fault {
         MessageFault::Lost => Text::new("is lost", "丢失"),
         MessageFault::Delayed(span) => tr!("is delayed by {span}", "延迟 {span}", span = Short(span)),

@@ -5,6 +5,7 @@
 mod build;
 mod client;
 mod exchange;
+mod fan;
 mod fault;
 mod fold;
 mod grant;
@@ -13,8 +14,11 @@ mod messages;
 mod signature;
 
 pub use build::scene;
+pub use fan::Fan;
+pub(super) use lanes::uses_quorum;
 pub(super) use messages::{Names, clock_offset, loss, value};
 
+use crate::check::Property;
 use crate::history::{LossReason, Phase};
 use crate::i18n::Text;
 use crate::time::Time;
@@ -37,6 +41,8 @@ pub struct Scene {
     pub marks: Vec<Mark>,
     /// Requests with their replies.
     pub exchanges: Vec<Exchange>,
+    /// Requests that were sent to several nodes of a quorum.
+    pub fans: Vec<Fan>,
     /// Collapsed repetitions.
     pub folds: Vec<Fold>,
     /// Violations.
@@ -316,6 +322,10 @@ pub struct Exchange {
     pub effects: Vec<Text>,
     /// Whether the request changed a lock's holder.
     pub changed_holder: bool,
+    /// Whether the request created, changed or deleted a key.
+    pub changed_key: bool,
+    /// The index in [`Scene::fans`], if the same request was also sent to other nodes.
+    pub fan: Option<u32>,
     /// A one-sentence description.
     pub description: Text,
 }
@@ -394,6 +404,8 @@ pub struct Fold {
 /// A violation, as shown on the timeline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Highlight {
+    /// The violated property.
+    pub property: Property,
     /// The start time.
     pub from: Time,
     /// The exclusive end time, or `from` for an instantaneous violation.

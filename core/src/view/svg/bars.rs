@@ -2,9 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::labels::{Rect, text_width};
-use super::layout::{BAR_HEIGHT, BAR_STEP, LABEL_FONT_SIZE};
+use super::geometry::Rect;
+use super::labels::Priority;
+use super::layout::{LABEL_HEIGHT, LaneBounds};
 use super::{Renderer, tone_class};
+use crate::i18n::Short;
+use crate::tr;
 use crate::view::{Bar, BarKind, Element, LaneId, Point};
 
 impl Renderer<'_> {
@@ -14,18 +17,16 @@ impl Renderer<'_> {
         let bars = self.scene.bars.iter().enumerate().filter(|(_, bar)| self.may_be_visible(bar.from, bar.until));
         let bars: Vec<(usize, &Bar)> = bars.collect();
         let sections = Sections::new(&bars);
-        // Reserve space for fault labels first, because the hatching hides any label beneath it.
-        let pills: BTreeMap<usize, Rect> =
-            bars.iter().filter_map(|(index, bar)| Some((*index, self.reserve_pill(bar)?))).collect();
+
         for depth in 0..4 {
             for (index, bar) in bars.iter().filter(|(_, bar)| z_index(bar.kind) == depth) {
-                self.bar(Element::Bar(*index as u32), bar, &sections, pills.get(index));
+                self.bar(Element::Bar(*index as u32), bar, &sections);
             }
         }
         self.out.close();
     }
 
-    fn bar(&mut self, element: Element, bar: &Bar, sections: &Sections, pill: Option<&Rect>) {
+    fn bar(&mut self, element: Element, bar: &Bar, sections: &Sections) {
         let Some(bounds) = self.layout.bounds(bar.lane) else { return };
         let (from, until) = (self.x(bar.from), self.x(bar.until));
         // Merge adjacent bars that are too narrow to see.
@@ -40,106 +41,68 @@ impl Renderer<'_> {
             return;
         }
         let (from, until) = self.clamp_to_rendered(from, until);
-        let visible = self.clamp_to_viewport(from, until);
-        let width = (until - from).max(2);
-        let row = i64::from(bar.row);
-        let top = bounds.bars + row * BAR_STEP;
+
         let mut classes = format!("{} {}", class(bar.kind), tone_class(bar.tone));
         if bar.kind == BarKind::Work && !in_section {
             classes.push_str(" outside");
         }
         self.group(element, &classes, bar.from, bar.until);
-        let label = self.localize(&bar.label).to_owned();
+        self.bar_shape(bar, bounds, from, until);
+        self.out.close();
+        self.bar_labels(bar, bounds, (from, until), in_section);
+    }
+
+    fn bar_shape(&mut self, bar: &Bar, bounds: LaneBounds, from: i64, until: i64) {
+        let (top, width, height) = (bounds.bar_top(bar.row), (until - from).max(2), bounds.bar_height);
         match bar.kind {
-            BarKind::Section | BarKind::Lease | BarKind::Record => {
-                self.rect(from, top, width, BAR_HEIGHT, 4);
-                self.inner_label(visible, top, &label);
-            }
-            BarKind::Waiting | BarKind::ClockOffset => {
-                let y = if bar.kind == BarKind::Waiting { top + BAR_HEIGHT / 2 } else { bounds.bottom - 3 };
-                self.out.leaf("line", &[("x1", &from), ("x2", &until), ("y1", &y), ("y2", &y)]);
-                if bar.kind == BarKind::ClockOffset {
-                    self.line_label(visible, y - 4, &label);
-                }
-            }
-            BarKind::Work => {
-                let y = top + BAR_HEIGHT - 4;
-                self.out
-                    .leaf("line", &[("x1", &(from + 2)), ("x2", &(until - 2).max(from + 3)), ("y1", &y), ("y2", &y)]);
-                self.work_label(visible, y - 3, &label);
-            }
+            BarKind::Section | BarKind::Lease | BarKind::Record => self.rect(from, top, width, height, 4),
+            BarKind::Partition | BarKind::Slow => self.rect(from, top, width, height, 1),
+            BarKind::Waiting => self.rule(from, until, top + height / 2),
+            BarKind::ClockOffset => self.rule(from, until, bounds.bottom),
+            BarKind::Work => self.rule(from + 2, (until - 2).max(from + 3), top + height - 2),
             BarKind::Paused | BarKind::Down => {
                 let hatch = format!("url(#{}hatch)", self.options.prefix);
-                let (top, height) = (bounds.bars - 4, bounds.bottom - bounds.bars);
+                let (top, height) = (bounds.bars - 1, bounds.bars_end - bounds.bars + 2);
                 self.out.leaf(
                     "rect",
                     &[("x", &from), ("y", &top), ("width", &width), ("height", &height), ("rx", &4), ("fill", &hatch)],
                 );
-                pill.into_iter().for_each(|rect| self.pill(rect, &label));
+                self.hatching.push(Rect { left: from, top, right: until, bottom: top + height });
             }
             BarKind::Crashed => {
-                let y = bounds.middle;
-                let (top, height) = (y - 6, 12);
-                self.out.leaf("rect", &[("x", &from), ("y", &top), ("width", &width), ("height", &height)]);
-                self.out.leaf("line", &[("x1", &from), ("x2", &until), ("y1", &y), ("y2", &y)]);
-            }
-            BarKind::Partition | BarKind::Slow => {
-                let top = bounds.bars + row * 18;
-                self.rect(from, top, width, 15, 3);
-                self.inner_label(visible, top - 4, &label);
+                self.rect(from, bounds.middle - 6, width, 12, 0);
+                self.rule(from, until, bounds.middle);
             }
         }
-        self.out.close();
+    }
+
+    fn bar_labels(&mut self, bar: &Bar, bounds: LaneBounds, range: (i64, i64), in_section: bool) {
+        let (priority, class) = match bar.kind {
+            BarKind::Paused | BarKind::Down => (Priority::Hatched, "in-bar"),
+            BarKind::Section => (Priority::High, "on-bar"),
+            BarKind::Lease | BarKind::Record => (Priority::High, "in-bar"),
+            BarKind::Work if in_section => (Priority::Low, "on-bar"),
+            BarKind::Work => (Priority::Low, "plain"),
+            BarKind::Crashed | BarKind::ClockOffset => (Priority::Low, "fault"),
+            // A fault's mark has the same label.
+            BarKind::Waiting | BarKind::Partition | BarKind::Slow => return,
+        };
+        let mut rows = if bar.kind == BarKind::ClockOffset { bounds.label_rows() } else { Vec::new() };
+        rows.push(bounds.bar_top(bar.row) + (bounds.bar_height - LABEL_HEIGHT) / 2);
+        self.label_within(priority, class, self.localize(&bar.label), range, &rows);
+        if bar.kind == BarKind::Lease && !bar.open && !self.dense {
+            let held = tr!("held {span}", "持有 {span}", span = Short(bar.until.time.since(bar.from.time)));
+            self.label_within(Priority::Low, class, self.localize(&held), range, &rows);
+        }
+    }
+
+    /// Draws a horizontal line.
+    pub(super) fn rule(&mut self, from: i64, until: i64, y: i64) {
+        self.out.leaf("line", &[("x1", &from), ("x2", &until), ("y1", &y), ("y2", &y)]);
     }
 
     fn rect(&mut self, x: i64, y: i64, width: i64, height: i64, radius: i64) {
         self.out.leaf("rect", &[("x", &x), ("y", &y), ("width", &width), ("height", &height), ("rx", &radius)]);
-    }
-
-    /// Draws a label inside a bar, if it fits.
-    fn inner_label(&mut self, (from, until): (i64, i64), top: i64, label: &str) {
-        let width = text_width(label, LABEL_FONT_SIZE);
-        let rect = Rect { left: from + 2, top: top + 4, right: from + 10 + width, bottom: top + 18 };
-        if rect.right <= until + 2 && self.labels.reserve(rect) {
-            self.out.text("text", &[("x", &(from + 6)), ("y", &(top + 15))], label);
-        }
-    }
-
-    /// Draws a label centered above a line, if it fits.
-    fn line_label(&mut self, (from, until): (i64, i64), y: i64, label: &str) {
-        let width = text_width(label, LABEL_FONT_SIZE);
-        let left = from + (until - from - width) / 2;
-        let rect = Rect { left, top: y - 11, right: left + width, bottom: y + 2 };
-        if width + 4 <= until - from && self.labels.reserve(rect) {
-            self.out.text("text", &[("x", &left), ("y", &y)], label);
-        }
-    }
-
-    /// Draws the duration at the start of a work bar, if it fits.
-    fn work_label(&mut self, (from, until): (i64, i64), y: i64, label: &str) {
-        let width = text_width(label, LABEL_FONT_SIZE);
-        let rect = Rect { left: from + 3, top: y - 11, right: from + 3 + width, bottom: y + 2 };
-        if rect.right <= until && self.labels.reserve(rect) {
-            self.out.text("text", &[("x", &rect.left), ("y", &y)], label);
-        }
-    }
-
-    /// Reserves space for the label at the start of a hatched bar, if it fits.
-    fn reserve_pill(&mut self, bar: &Bar) -> Option<Rect> {
-        let bounds = self.layout.bounds(bar.lane).filter(|_| matches!(bar.kind, BarKind::Paused | BarKind::Down))?;
-        let (from, until) = (self.x(bar.from), self.x(bar.until));
-        let (from, until) = self.clamp_to_viewport(from, until);
-        let width = text_width(self.localize(&bar.label), LABEL_FONT_SIZE) + 14;
-        let left = from + 9;
-        let rect = Rect { left, top: bounds.middle - 9, right: left + width, bottom: bounds.middle + 9 };
-        (width + 6 <= until - from && self.labels.reserve(rect)).then_some(rect)
-    }
-
-    fn pill(&mut self, rect: &Rect, label: &str) {
-        let (x, y, width) = (rect.left, rect.top, rect.right - rect.left);
-        self.out
-            .leaf("rect", &[("class", &"pill"), ("x", &x), ("y", &y), ("width", &width), ("height", &18), ("rx", &9)]);
-        self.out.text("text", &[("x", &(x + 7)), ("y", &(y + 13))], label);
     }
 }
 

@@ -1,8 +1,7 @@
 //! Draws a circled ≠ on elements that differ from another run.
 
 use super::Renderer;
-use super::labels::Rect;
-use super::layout::{BAR_HEIGHT, BAR_STEP};
+use super::geometry::Rect;
 use crate::view::{Difference, Element, Exchange, LaneId};
 
 /// The marker's radius in pixels.
@@ -19,7 +18,7 @@ impl Renderer<'_> {
                 continue;
             }
             let x = if self.options.zoom.is_none() { x.min(right) } else { x };
-            self.labels.reserve(Rect { left: x - RADIUS, top: y - RADIUS, right: x + RADIUS, bottom: y + RADIUS });
+            self.obstacles.add(Rect::around(x, y, RADIUS));
             self.difference_markers.push((x, y));
         }
     }
@@ -50,7 +49,7 @@ impl Renderer<'_> {
                 let bounds = self.layout.bounds(bar.lane)?;
                 let (from, until) = self.clamp_to_viewport(self.x(bar.from), self.x(bar.until));
                 let x = if difference.at == bar.from.time { from + (until - from) / 2 } else { at.clamp(from, until) };
-                Some((bar.lane, x, bounds.bars + i64::from(bar.row) * BAR_STEP + BAR_HEIGHT / 2))
+                Some((bar.lane, x, bounds.bar_top(bar.row) + bounds.bar_height / 2))
             }
             Element::Exchange(index) => {
                 let exchange: &Exchange = self.scene.exchanges.get(index as usize)?;
@@ -60,11 +59,7 @@ impl Renderer<'_> {
             Element::Mark(index) => {
                 let mark = self.scene.marks.get(index as usize)?;
                 let bounds = self.layout.bounds(mark.lane)?;
-                Some((
-                    mark.lane,
-                    beside(self.x(mark.at)),
-                    bounds.bars + i64::from(mark.row) * BAR_STEP + BAR_HEIGHT / 2,
-                ))
+                Some((mark.lane, beside(self.x(mark.at)), bounds.bar_top(mark.row) + bounds.bar_height / 2))
             }
             Element::Fold(_) => None,
         }

@@ -1,69 +1,76 @@
-//! Draws requests and replies as arrows.
+//! Draws requests and replies as arrows. The arrows of a fan start at one point and share a label.
 
-use std::ops::Range;
+use std::collections::BTreeSet;
 
-use super::labels::Rect;
+use super::Renderer;
+use super::geometry::Rect;
+use super::labels::Priority;
 use super::legend::Symbol;
-use super::{Renderer, tone_class, truncate};
+use crate::view::wrap::truncate;
 use crate::view::{Element, Exchange, ExchangeTarget, Tone};
 
 /// The distance in pixels from a server to a lost-message marker. Keeps the marker off other clients' lanes.
-const LOST_MARKER_OFFSET: i64 = 14;
+const LOST_MARKER_OFFSET: i64 = 10;
 
 impl Renderer<'_> {
     pub(super) fn exchanges(&mut self) {
         self.out.open("g", &[("class", &if self.dense { "exchanges dense" } else { "exchanges" })]);
         let scene = self.scene;
-        let mut pending = Vec::new();
+        let mut labelled_fans = BTreeSet::new();
         for (index, exchange) in scene.exchanges.iter().enumerate() {
-            if self.may_be_visible(exchange.sent, exchange.last()) {
-                pending.extend(self.exchange(Element::Exchange(index as u32), exchange));
+            if self.may_be_visible(exchange.sent, exchange.last())
+                && let Some(ends) = self.exchange(Element::Exchange(index as u32), exchange)
+                && exchange.fan.is_none_or(|fan| labelled_fans.insert(fan))
+            {
+                self.exchange_label(exchange, ends);
             }
         }
         self.out.close();
-        pending.into_iter().for_each(|pending| self.label(pending));
     }
 
-    /// Draws an exchange if it is visible. Returns its label, to be placed once all lines are known.
-    fn exchange<'e>(&mut self, element: Element, exchange: &'e Exchange) -> Option<PendingLabel<'e>> {
+    /// Draws an exchange if it is visible. Returns the x coordinates at which its request starts and ends.
+    fn exchange(&mut self, element: Element, exchange: &Exchange) -> Option<(i64, i64)> {
         let (client, server) = (self.layout.bounds(exchange.client)?, self.layout.bounds(exchange.server)?);
-        let start = self.bars_bottom(exchange.client)?;
+        let start = client.bars + client.bar_height;
         let end = match exchange.target {
+            ExchangeTarget::Service(_) if exchange.fan.is_some() => server.middle + 4,
             ExchangeTarget::Service(_) => server.bars,
             ExchangeTarget::Read | ExchangeTarget::Write(_) => server.middle,
         };
         let sent = self.x(exchange.sent);
         let executed = exchange.executed.map_or(sent, |point| self.x(point));
         let last = self.x(exchange.last());
-        // Draw a request without latency as a vertical line.
-        let sent = if exchange.anchor().time == exchange.sent.time { executed } else { sent };
+        let sent = match exchange.fan.map(|fan| self.scene.fans[fan as usize].sent) {
+            Some(first) if first.time == exchange.sent.time => self.x(first),
+            // Draw a request without latency as a vertical line.
+            _ if exchange.anchor().time == exchange.sent.time => executed,
+            _ => sent,
+        };
         let kind = match exchange.target {
             ExchangeTarget::Write(Some(false)) => "rejection",
             ExchangeTarget::Write(_) => "write",
             ExchangeTarget::Read => "read",
             ExchangeTarget::Service(_) => "request",
         };
-        if !self.is_visible(sent, last) || self.is_merged(kind, (exchange.client, exchange.server), executed, 4) {
+        if !self.is_visible(sent, last)
+            || self.dense && self.is_merged(kind, (exchange.client, exchange.server), executed, 4)
+        {
             return None;
         }
-        let tone = match self.scene.lanes[usize::from(client.lane.0)].owner {
-            crate::view::LaneOwner::Client(client) => tone_class(Tone::Client(client)),
-            _ => tone_class(exchange.tone),
-        };
-        self.group(element, &format!("exchange {tone}"), exchange.sent, exchange.last());
-        let first = self.lines.len();
-        match exchange.executed {
-            None => self.lost_request(sent, start, end),
-            Some(_) => {
-                match outcome(exchange) {
-                    None => self.arrow("request", (sent, start), (executed, end)),
-                    Some(symbol) => self.effect(symbol, (sent, start), (executed, end)),
-                }
-                self.reply(exchange, executed, last, (start, end));
-            }
+        let unchanged = if exchange.fan.is_some() && !exchange.changed_key { " unchanged" } else { "" };
+        let class = format!("exchange {}{unchanged}", self.lane_class(exchange.client));
+        self.group(element, &class, exchange.sent, exchange.last());
+        match (exchange.executed, outcome(exchange)) {
+            (None, _) if exchange.fan.is_some() => self.lost_request(sent, start, server.middle),
+            (None, _) => self.lost_request(sent, start, end - LOST_MARKER_OFFSET),
+            (Some(_), None) => self.arrow("request", (sent, start), (executed, end)),
+            (Some(_), Some(symbol)) => self.effect(symbol, (sent, start), (executed, end)),
+        }
+        if exchange.executed.is_some() {
+            self.reply(exchange, executed, last, (start, end));
         }
         self.out.close();
-        Some(PendingLabel { exchange, tone, x: executed, lines: first..self.lines.len() })
+        Some((sent, executed))
     }
 
     /// Draws the reply if it was lost or took a visible amount of time.
@@ -80,46 +87,44 @@ impl Renderer<'_> {
     }
 
     fn lost_request(&mut self, x: i64, start: i64, end: i64) {
-        self.line("request", (x, start), (x, end - LOST_MARKER_OFFSET));
-        self.lost(x, end - LOST_MARKER_OFFSET);
+        self.line("request", (x, start), (x, end));
+        self.lost(x, end);
     }
 
     /// Draws a resource request and its result. Dense timelines omit the line.
     fn effect(&mut self, symbol: Symbol, from: (i64, i64), to: (i64, i64)) {
         if !self.dense {
-            self.line("request", from, to);
+            self.line("access", from, to);
         }
+        self.obstacles.add(Rect::around(to.0, to.1, 8));
         self.effect_marker(symbol, to.0, to.1);
     }
 
-    /// Places an exchange's label, preferring a position that does not cross another arrow.
-    ///
-    /// Narrow layouts drop a label that would cross one, because it would be ambiguous.
-    fn label(&mut self, PendingLabel { exchange, tone, x, lines }: PendingLabel<'_>) {
-        let label = self.localize(&exchange.label);
-        let (band, label) = match (exchange.target, &exchange.reply) {
-            (ExchangeTarget::Service(_), Some(reply)) => {
-                (self.layout.requests, format!("{label} → {}", truncate(self.localize(reply), 24)))
-            }
-            (ExchangeTarget::Service(_), None) => (self.layout.requests, label.to_owned()),
-            (ExchangeTarget::Read | ExchangeTarget::Write(_), _) => (self.layout.effects, label.to_owned()),
-        };
-        if label.is_empty() || self.dense {
+    /// Labels a command where it leaves the client, and a resource request where it arrives.
+    fn exchange_label(&mut self, exchange: &Exchange, (sent, executed): (i64, i64)) {
+        let (Some(client), Some(server)) = (self.layout.bounds(exchange.client), self.layout.bounds(exchange.server))
+        else {
             return;
+        };
+        let (class, label) = (self.lane_class(exchange.client), self.localize(&exchange.label));
+        if let Some(symbol) = outcome(exchange) {
+            let priority = if symbol == Symbol::Read { Priority::Normal } else { Priority::High };
+            let rows = [vec![server.middle_row()], server.label_rows()].concat();
+            return self.label_beside(priority, &class, label, executed, &rows);
         }
-        let others = || self.lines[..lines.start].iter().chain(&self.lines[lines.end..]);
-        let (clear, mut crossed): (Vec<Rect>, Vec<Rect>) = self
-            .label_candidates(band, x, &label)
-            .into_iter()
-            .partition(|rect| !others().any(|line| crosses(*line, rect)));
-        if self.layout.narrow {
-            crossed.clear();
-        }
-        self.put_label([clear, crossed].concat(), &tone, &label);
+        let text = match (exchange.fan, &exchange.reply) {
+            (Some(fan), _) => self.localize(&self.scene.fans[fan as usize].label).to_owned(),
+            (None, Some(reply)) => format!("{label} → {}", truncate(self.localize(reply), 16)),
+            (None, None) => label.to_owned(),
+        };
+        let priority = if exchange.changed_key || exchange.fan.is_some() { Priority::High } else { Priority::Normal };
+        let mut rows = client.label_rows();
+        rows.splice(1..1, self.layout.requests);
+        self.label_beside(priority, &class, &text, sent, &rows);
     }
 
     fn line(&mut self, class: &str, from: (i64, i64), to: (i64, i64)) {
-        self.lines.push((from, to));
+        self.obstacles.add_line((from, to));
         self.out.leaf("line", &[("class", &class), ("x1", &from.0), ("y1", &from.1), ("x2", &to.0), ("y2", &to.1)]);
     }
 
@@ -133,7 +138,7 @@ impl Renderer<'_> {
 
     /// Draws a lost-message marker and keeps labels off it.
     fn lost(&mut self, x: i64, y: i64) {
-        self.labels.reserve(Rect { left: x - 5, top: y - 5, right: x + 5, bottom: y + 5 });
+        self.obstacles.add(Rect::around(x, y, 5));
         self.lost_marker(x, y);
     }
 }
@@ -149,27 +154,8 @@ fn outcome(exchange: &Exchange) -> Option<Symbol> {
     }
 }
 
-/// The endpoints of a line segment.
-pub(super) type Line = ((i64, i64), (i64, i64));
-
-/// An arrow label that has not been placed yet.
-struct PendingLabel<'e> {
-    exchange: &'e Exchange,
-    tone: String,
-    x: i64,
-    /// The indices of the exchange's own lines.
-    lines: Range<usize>,
-}
-
-/// Returns whether a line crosses the horizontal center line of `rect`.
-fn crosses(((from_x, from_y), (to_x, to_y)): Line, rect: &Rect) -> bool {
-    let y = (rect.top + rect.bottom) / 2;
-    let spans_y = (from_y.min(to_y)..from_y.max(to_y)).contains(&y);
-    spans_y && (rect.left..rect.right).contains(&(from_x + (to_x - from_x) * (y - from_y) / (to_y - from_y)))
-}
-
 /// Returns the SVG path of an arrowhead at `to`, computed in sixteenths of a pixel.
-fn arrowhead(from: (i64, i64), to: (i64, i64)) -> String {
+pub(in crate::view) fn arrowhead(from: (i64, i64), to: (i64, i64)) -> String {
     let (dx, dy) = (to.0 - from.0, to.1 - from.1);
     let length = ((dx * dx + dy * dy) as u64).isqrt().max(1) as i64;
     // The two back corners: 8 pixels back along the line, 4 pixels to each side.

@@ -1,7 +1,7 @@
 //! Draws the root element, lanes, time axis and cursor.
 
-use super::labels::text_width;
-use super::layout::{BAR_HEIGHT, LABEL_FONT_SIZE};
+use super::geometry::{fit_text, text_width};
+use super::layout::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, NAME_GAP};
 use super::{Renderer, STYLE, StyleSheet, Theme, tone_class};
 use crate::i18n::Localize;
 use crate::time::Time;
@@ -98,7 +98,7 @@ impl Renderer<'_> {
                     ("rx", &6),
                 ],
             );
-            if lane.owner != LaneOwner::Faults {
+            if matches!(lane.owner, LaneOwner::Client(_)) {
                 let right = left + width;
                 self.out.leaf(
                     "line",
@@ -121,11 +121,12 @@ impl Renderer<'_> {
         self.out.open("g", &[("class", &"names")]);
         for bounds in self.layout.lanes.clone() {
             let name = self.localize(&self.scene.lanes[usize::from(bounds.lane.0)].name).to_owned();
-            let (x, y, anchor) = match self.layout.narrow {
-                true => (self.layout.left, bounds.top + 13, "start"),
-                false => (self.layout.left - 16, bounds.middle + 4, "end"),
-            };
-            self.out.text("text", &[("x", &x), ("y", &y), ("text-anchor", &anchor)], &name);
+            let x = self.layout.left - NAME_GAP;
+            self.out.text(
+                "text",
+                &[("x", &x), ("y", &(bounds.middle + 4)), ("text-anchor", &"end")],
+                &fit_text(&name, BOLD_FONT_SIZE, x),
+            );
         }
         self.out.close();
     }
@@ -162,7 +163,7 @@ impl Renderer<'_> {
         let (first, last) = (instant(first), instant(last));
         let end = self.axis.end();
         if self.options.axis == AxisMode::Linear {
-            let spacing = if self.layout.narrow { 55 } else { 80 };
+            let spacing = 56;
             let min_step = (end.0 / (self.axis.width().max(spacing) / spacing).cast_unsigned()).max(1);
             let power = 10_u64.pow(min_step.ilog10());
             let step = [1, 2, 5, 10]
@@ -193,10 +194,5 @@ impl Renderer<'_> {
         );
         self.close_plot();
         self.out.close();
-    }
-
-    /// Returns the y coordinate at which arrows leave a lane.
-    pub(super) fn bars_bottom(&self, lane: crate::view::LaneId) -> Option<i64> {
-        self.layout.bounds(lane).map(|bounds| bounds.bars + BAR_HEIGHT)
     }
 }

@@ -1,26 +1,33 @@
 //! Draws each violation as a shaded region with a bracket and a caption.
 
 use super::Renderer;
-use super::captions::ICON_WIDTH;
-use super::labels::Rect;
-use super::layout::ROW_HEIGHT;
+use super::captions::{Caption, ROW_HEIGHT, arrange};
 use crate::view::{Highlight, LaneOwner};
 
 impl Renderer<'_> {
     pub(super) fn highlights(&mut self) {
         self.out.open("g", &[("class", &"highlights")]);
         let scene = self.scene;
+        let first_x = if self.options.zoom.is_some() { self.layout.left } else { 2 };
+        let (captions, _) = arrange(scene, self.options, first_x, self.layout.caption_rows, |highlight| {
+            let (from, until) = self.extent(highlight);
+            Some((from.max(self.layout.left), until.min(self.layout.left + self.layout.width)))
+                .filter(|(from, until)| from <= until)
+        });
         for (index, highlight) in scene.highlights.iter().enumerate() {
-            self.highlight(index, highlight);
+            self.highlight(index, highlight, captions.get(&index));
         }
         self.out.close();
     }
 
-    fn highlight(&mut self, index: usize, highlight: &Highlight) {
+    fn extent(&self, highlight: &Highlight) -> (i64, i64) {
+        let from = self.x(highlight.start(self.scene));
+        (from, self.x_at(highlight.until_in(self.scene)).max(from))
+    }
+
+    fn highlight(&mut self, index: usize, highlight: &Highlight, caption: Option<&Caption>) {
         let start = highlight.start(self.scene);
-        let from = self.x(start);
-        let until = self.x_at(highlight.until_in(self.scene));
-        let until = until.max(from);
+        let (from, until) = self.extent(highlight);
         if !self.is_visible(from, until) {
             return;
         }
@@ -60,32 +67,23 @@ impl Renderer<'_> {
                 &[("class", &"shade"), ("x", &from), ("y", &bounds.top), ("width", &width), ("height", &height)],
             );
         }
-        self.caption(index, from, until);
+        if let Some(caption) = caption {
+            self.caption(caption, from, until);
+        }
         self.out.close();
     }
 
-    /// Draws the caption above the lanes, with a bracket that spans the violation.
-    fn caption(&mut self, index: usize, from: i64, until: i64) {
-        let (band, caption) = (self.layout.violations, &self.layout.captions[index]);
-        let (lines, width) = (&caption.lines, caption.width);
-        let (visible_from, _) = self.clamp_to_viewport(from, until);
-        let (first, edge) = self.label_limits(visible_from);
-        let first = if self.options.zoom.is_none() { 2 } else { first };
-        let left = visible_from.min(edge - width).max(first);
-        let height = lines.len() as i64 * ROW_HEIGHT;
-        let candidates = (0..band.rows)
-            .map(|row| band.top + row * ROW_HEIGHT)
-            .filter(|top| top + height <= band.top + band.rows * ROW_HEIGHT);
-        let candidates =
-            candidates.map(|top| Rect { left, top, right: (left + width).max(until), bottom: top + height - 1 });
-        let Some(Rect { top, .. }) = self.labels.reserve_first(candidates.collect::<Vec<_>>()) else { return };
-        self.out.leaf("path", &[("class", &"warning-icon"), ("d", &format!("M{},{} l6,10 h-12 Z", left + 7, top + 2))]);
-        for (row, line) in (0..).zip(lines) {
-            self.out.text("text", &[("x", &(left + ICON_WIDTH)), ("y", &(top + row * ROW_HEIGHT + 11))], line);
+    /// Draws a caption with a bracket that spans the violation, or a pointer if it is instantaneous.
+    fn caption(&mut self, caption: &Caption, from: i64, until: i64) {
+        let (x, anchor) = caption.anchor;
+        let mut y = self.layout.captions_top + caption.row * ROW_HEIGHT;
+        for line in &caption.lines {
+            self.out.text("text", &[("x", &x), ("y", &(y + 11)), ("text-anchor", &anchor)], line);
+            y += ROW_HEIGHT;
         }
-        let under = top + height;
-        let bottom = self.layout.lanes.first().map_or(top, |bounds| bounds.top);
-        let path = format!("M{from},{bottom} V{} H{until} V{}", under - 2, (under + 2).min(bottom));
-        self.out.leaf("path", &[("d", &path)]);
+        match until - from < 4 {
+            true => self.out.leaf("path", &[("class", &"pointer"), ("d", &format!("M{from},{} l-5,-9 h10 Z", y - 5))]),
+            false => self.out.leaf("path", &[("d", &format!("M{from},{y} v-3 H{until} v3"))]),
+        }
     }
 }

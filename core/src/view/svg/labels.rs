@@ -1,83 +1,106 @@
-//! Label collision detection. A label that does not fit is omitted, leaving only the tooltip.
+//! Places labels after all shapes are drawn, so that no label touches an arrow or another label.
+//!
+//! A label without a free position is omitted, leaving only the tooltip.
 
-use unicode_width::UnicodeWidthStr;
+use super::Renderer;
+use super::geometry::{Rect, text_width};
+use super::layout::{LABEL_FONT_SIZE, LABEL_HEIGHT};
 
-/// A rectangle in pixels.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Rect {
-    pub left: i64,
-    pub top: i64,
-    pub right: i64,
-    pub bottom: i64,
+/// The order in which labels choose their positions.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Priority {
+    /// The label of a hatched bar. It has a background, so it is the only one that may be placed on hatching.
+    Hatched,
+    High,
+    Normal,
+    Low,
 }
 
-impl Rect {
-    fn overlaps(&self, other: &Rect) -> bool {
-        self.left < other.right && other.left < self.right && self.top < other.bottom && other.top < self.bottom
-    }
+/// A label that has not been placed yet.
+pub(super) struct Label {
+    priority: Priority,
+    class: String,
+    text: String,
+    /// The possible positions, best first.
+    candidates: Vec<Rect>,
 }
 
-/// The occupied rectangles, bucketed by x coordinate.
-#[derive(Default)]
-pub(super) struct Labels {
-    occupied: std::collections::BTreeMap<i64, Vec<Rect>>,
-}
+/// The distances at which a label is tried beside its anchor, in pixels. The larger ones clear a neighboring arrow.
+const GAPS: [i64; 3] = [7, 13, 20];
 
-/// The bucket width in pixels.
-const BUCKET_WIDTH: i64 = 128;
+/// The padding on each side of a label with a background, in pixels.
+const PILL_PADDING: i64 = 6;
 
-impl Labels {
-    /// Reserves `rect` and returns true, unless it overlaps an occupied rectangle.
-    pub fn reserve(&mut self, rect: Rect) -> bool {
-        let buckets = rect.left.div_euclid(BUCKET_WIDTH)..=rect.right.div_euclid(BUCKET_WIDTH);
-        let free = buckets.clone().all(|bucket| {
-            self.occupied.get(&bucket).is_none_or(|rects| rects.iter().all(|occupied| !occupied.overlaps(&rect)))
-        });
-        if free {
-            buckets.for_each(|bucket| self.occupied.entry(bucket).or_default().push(rect));
+impl Renderer<'_> {
+    /// Requests a label to the right or left of `x`. `rows` are the possible top edges, best first.
+    pub(super) fn label_beside(&mut self, priority: Priority, class: &str, text: &str, x: i64, rows: &[i64]) {
+        if self.dense && class != "fault" {
+            return;
         }
-        free
+        let width = text_width(text, LABEL_FONT_SIZE);
+        let (first, last) = self.label_limits(x);
+        let lefts = GAPS.map(|gap| x + gap).into_iter().chain(GAPS.map(|gap| x - gap - width));
+        let lefts = lefts.filter(|left| *left >= first && left + width <= last);
+        let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
+        self.request_label(priority, class, text, width, positions);
     }
 
-    /// Reserves and returns the first candidate that is free.
-    pub fn reserve_first(&mut self, candidates: impl IntoIterator<Item = Rect>) -> Option<Rect> {
-        candidates.into_iter().find(|rect| self.reserve(*rect))
+    /// Requests a label anywhere within a horizontal range, as far left as possible.
+    pub(super) fn label_within(
+        &mut self,
+        priority: Priority,
+        class: &str,
+        text: &str,
+        range: (i64, i64),
+        rows: &[i64],
+    ) {
+        let width =
+            text_width(text, LABEL_FONT_SIZE) + if priority == Priority::Hatched { 2 * PILL_PADDING } else { 0 };
+        let (from, until) = self.clamp_to_viewport(range.0, range.1);
+        let lefts = (from + 7..until - width).step_by(8);
+        let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
+        self.request_label(priority, class, text, width, positions);
     }
-}
 
-/// The estimated character width, as a percentage of the font size.
-const CHAR_WIDTH_PERCENT: i64 = 60;
+    fn request_label(
+        &mut self,
+        priority: Priority,
+        class: &str,
+        text: &str,
+        width: i64,
+        positions: impl Iterator<Item = (i64, i64)>,
+    ) {
+        if !text.is_empty() {
+            let candidates = positions
+                .map(|(left, top)| Rect { left, top, right: left + width, bottom: top + LABEL_HEIGHT })
+                .collect();
+            self.labels.push(Label { priority, class: class.to_owned(), text: text.to_owned(), candidates });
+        }
+    }
 
-/// Returns a conservative estimate of the text width in pixels, since font metrics are not available.
-pub(super) fn text_width(text: &str, size: i64) -> i64 {
-    let capitals = text.chars().filter(char::is_ascii_uppercase).count();
-    (text.width() as i64 * CHAR_WIDTH_PERCENT + capitals as i64 * 20) * size / 100 + 2
-}
-
-/// Estimates the number of text columns that fit in `width` pixels.
-pub(super) fn columns_in(width: i64, size: i64) -> usize {
-    usize::try_from(width * 100 / (CHAR_WIDTH_PERCENT * size)).unwrap_or(0)
-}
-
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    proptest! {
-        #[test]
-        fn reserved_rectangles_never_overlap(candidates in prop::collection::vec((0_i64..900, 0_i64..60, 1_i64..400), 1..60)) {
-            let mut labels = Labels::default();
-            let mut occupied: Vec<Rect> = Vec::new();
-            for (left, top, width) in candidates {
-                let rect = Rect { left, top, right: left + width, bottom: top + 12 };
-                let free = occupied.iter().all(|other| !other.overlaps(&rect));
-                prop_assert_eq!(labels.reserve(rect), free);
-                if free {
-                    occupied.push(rect);
-                }
+    /// Places and draws the requested labels.
+    pub(super) fn place_labels(&mut self) {
+        let mut labels = std::mem::take(&mut self.labels);
+        labels.sort_by_key(|label| label.priority);
+        self.out.open("g", &[("class", &"labels")]);
+        for Label { priority, class, text, candidates } in labels {
+            if priority > Priority::Hatched {
+                self.hatching.drain(..).for_each(|rect| self.obstacles.add(rect));
             }
+            let Some(rect) = self.obstacles.reserve_first(candidates) else { continue };
+            // Keep a space between neighbors on a row.
+            self.obstacles.add(Rect { left: rect.left - 4, right: rect.right + 4, ..rect });
+            let mut x = rect.left;
+            if priority == Priority::Hatched {
+                let (y, width, height) = (rect.top - 1, rect.right - x, LABEL_HEIGHT + 2);
+                self.out.leaf(
+                    "rect",
+                    &[("class", &"pill"), ("x", &x), ("y", &y), ("width", &width), ("height", &height), ("rx", &8)],
+                );
+                x += PILL_PADDING;
+            }
+            self.out.text("text", &[("class", &class), ("x", &x), ("y", &(rect.top + 11))], &text);
         }
+        self.out.close();
     }
 }

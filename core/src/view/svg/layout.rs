@@ -1,20 +1,26 @@
-//! Computes the positions of lanes and label bands. All sizes are in pixels.
+//! Computes the positions of lanes and their label rows. All sizes are in pixels.
 
 use super::Options;
-use super::captions::Caption;
-use super::labels::text_width;
-use crate::view::{Axis, LaneId, LaneOwner, Scene};
+use super::captions;
+use super::geometry::text_width;
+use crate::view::{Axis, LaneId, LaneOwner, MarkKind, Prominence, Scene};
 
-/// The height of a row of labels.
-pub(super) const ROW_HEIGHT: i64 = 16;
 /// The font size of labels.
-pub(super) const LABEL_FONT_SIZE: i64 = 11;
-/// The font size of lane names.
-pub(super) const NAME_FONT_SIZE: i64 = 13;
-/// The height of a bar.
-pub(super) const BAR_HEIGHT: i64 = 22;
-/// The distance between two rows of bars on one lane.
-pub(super) const BAR_STEP: i64 = 26;
+pub(super) const LABEL_FONT_SIZE: i64 = 12;
+/// The size at which to measure a bold label.
+pub(super) const BOLD_FONT_SIZE: i64 = 14;
+/// The height of a label.
+pub(super) const LABEL_HEIGHT: i64 = 14;
+/// The distance between two rows of labels.
+pub(super) const ROW_HEIGHT: i64 = 15;
+/// The distance from the end of a lane's name to the plot.
+pub(super) const NAME_GAP: i64 = 12;
+
+const BAR_GAP: i64 = 2;
+const LANE_GAP: i64 = 3;
+
+/// With more lanes than this, there are fewer rows for labels.
+const MAX_ROOMY_LANES: usize = 6;
 
 /// The vertical extent of a lane.
 #[derive(Clone, Copy, Debug)]
@@ -26,30 +32,39 @@ pub(super) struct LaneBounds {
     pub bottom: i64,
     /// The top of its first row of bars.
     pub bars: i64,
-    /// The y coordinate of its lifeline.
+    pub bar_height: i64,
+    /// The bottom of its last row of bars.
+    pub bars_end: i64,
+    /// The y coordinate of its lifeline and markers.
     pub middle: i64,
 }
 
-/// A horizontal area with `rows` rows for labels.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Band {
-    pub top: i64,
-    pub rows: i64,
+impl LaneBounds {
+    pub fn bar_top(&self, row: u8) -> i64 {
+        self.bars + i64::from(row) * (self.bar_height + BAR_GAP)
+    }
+
+    /// Returns the top of a label that is centered on the lifeline.
+    pub fn middle_row(&self) -> i64 {
+        self.middle - LABEL_HEIGHT / 2
+    }
+
+    /// Returns the tops of the label rows below and above the bars, nearest first.
+    pub fn label_rows(&self) -> Vec<i64> {
+        let below = (self.bars_end + 4..=self.bottom - LABEL_HEIGHT).step_by(ROW_HEIGHT as usize);
+        let above = (self.top..=self.bars.min(self.middle_row()) - ROW_HEIGHT - 1).rev().step_by(ROW_HEIGHT as usize);
+        below.chain(above).collect()
+    }
 }
 
-/// The lanes from top to bottom, and the label bands between them.
+/// The lanes from top to bottom, and the label rows between them.
 pub(super) struct Layout {
     pub lanes: Vec<LaneBounds>,
-    /// Violation captions, above all lanes.
-    pub violations: Band,
-    /// One caption for each of the scene's highlights.
-    pub captions: Vec<Caption>,
-    /// Fault labels, on the fault lane.
-    pub faults: Band,
-    /// Request labels, between the clients and the servers.
-    pub requests: Band,
-    /// Read and write labels, above the resource.
-    pub effects: Band,
+    /// The top of the violation captions, which are above all lanes.
+    pub captions_top: i64,
+    pub caption_rows: i64,
+    /// The top of an extra row for request labels, between the clients and the servers.
+    pub requests: Option<i64>,
     /// The left edge of the plot.
     pub left: i64,
     /// The width of the plot.
@@ -58,113 +73,55 @@ pub(super) struct Layout {
     pub axis: i64,
     /// The top of the legend.
     pub legend: i64,
-    /// Whether lane names are drawn above their lanes to save width.
-    pub narrow: bool,
 }
 
-/// Returns the plot's left edge and width, and whether the layout is narrow.
-pub(super) fn plot(scene: &Scene, options: &Options) -> (i64, i64, bool) {
-    let narrow = options.width < 640;
-    let longest = scene
-        .lanes
-        .iter()
-        .map(|lane| text_width(lane.name.in_language(options.language), NAME_FONT_SIZE))
-        .max()
-        .unwrap_or(0);
-    let left = if narrow { 8 } else { longest.clamp(56, 250) + 24 };
-    let width = (i64::from(options.width) - left - 16).max(120);
-    (left, width, narrow)
+/// Returns the plot's left edge and width.
+pub(super) fn plot(scene: &Scene, options: &Options) -> (i64, i64) {
+    let names = scene.lanes.iter().map(|lane| text_width(lane.name.in_language(options.language), BOLD_FONT_SIZE));
+    let width = i64::from(options.width);
+    let left = names.max().unwrap_or(0).min(width / 5) + NAME_GAP + width / 100;
+    (left, (width - left - 20).max(120))
 }
 
 /// Computes the layout. `axis` must be the unzoomed axis, so that zooming does not move the lanes.
 pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
-    let (left, width, narrow) = plot(scene, options);
-    let name_height = if narrow { ROW_HEIGHT } else { 0 };
-    let mut y = if options.headline.is_some() { 32 } else { 8 };
-    let band = |y: &mut i64, rows: i64| {
-        let band = Band { top: *y, rows };
-        *y += rows * ROW_HEIGHT;
-        band
-    };
-    let captions: Vec<Caption> =
-        scene.highlights.iter().map(|highlight| Caption::new(highlight, options, left)).collect();
-    let violations = band(&mut y, rows_needed(scene, &captions, i64::from(options.width) - 2 - left, axis));
-    let has_faults = scene.is_used(LaneId(0));
-    let mut faults = Band { top: y, rows: 0 };
-    let mut requests = Band { top: y, rows: 0 };
-    let mut effects = Band { top: y, rows: 0 };
-    let mut lanes = Vec::new();
-    let mut below_clients = false;
-    for (index, lane) in scene.lanes.iter().enumerate() {
-        let id = LaneId(index as u16);
-        let rows = i64::from(lane.rows.max(1));
-        match lane.owner {
-            LaneOwner::Faults if !has_faults => continue,
-            LaneOwner::Faults => {
-                let top = y;
-                y += name_height + 4;
-                faults = band(&mut y, 2);
-                let has_bars = scene.bars.iter().any(|bar| bar.lane == id);
-                let bars = y + 2;
-                y += if has_bars { 4 + rows * 18 } else { 4 };
-                lanes.push(LaneBounds { lane: id, top, bottom: y, bars, middle: top + name_height + 12 });
-                y += 6;
-            }
-            LaneOwner::Client(_) => {
-                let top = y;
-                y += name_height + 15;
-                let bars = y;
-                y += rows * BAR_STEP + 8;
-                lanes.push(LaneBounds { lane: id, top, bottom: y, bars, middle: bars + BAR_HEIGHT / 2 });
-                y += 6;
-            }
-            LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource if !scene.is_used(id) => continue,
-            LaneOwner::Lock(_) | LaneOwner::Node(_) => {
-                if !below_clients {
-                    requests = band(&mut y, 3);
-                    y += 4;
-                    below_clients = true;
-                }
-                let top = y;
-                y += name_height + 6;
-                let bars = y;
-                y += rows * BAR_STEP + 12;
-                lanes.push(LaneBounds { lane: id, top, bottom: y, bars, middle: bars + BAR_HEIGHT / 2 });
-                y += 6;
-            }
-            LaneOwner::Resource => {
-                effects = band(&mut y, 2);
-                y += 2;
-                let top = y;
-                y += name_height + 34;
-                lanes.push(LaneBounds {
-                    lane: id,
-                    top,
-                    bottom: y,
-                    bars: top + name_height + 6,
-                    middle: top + name_height + 17,
-                });
-                y += 6;
-            }
+    let (left, width) = plot(scene, options);
+    let captions_top = if options.headline.is_some() { 32 } else { 4 };
+    let caption_rows = captions::rows_needed(scene, options, axis, left);
+    let owner = |lane: LaneId| scene.lanes[usize::from(lane.0)].owner;
+    let is_shown = |lane: &LaneId| matches!(owner(*lane), LaneOwner::Client(_)) || scene.is_used(*lane);
+    let shown: Vec<LaneId> = (0..scene.lanes.len() as u16).map(LaneId).filter(is_shown).collect();
+    let mut y = captions_top + caption_rows * captions::ROW_HEIGHT + 2;
+    let (mut lanes, mut requests) = (Vec::new(), None);
+    for lane in &shown {
+        if requests.is_none() && matches!(owner(*lane), LaneOwner::Lock(_) | LaneOwner::Node(_)) {
+            requests = Some(y - LANE_GAP);
+            y += ROW_HEIGHT - LANE_GAP;
         }
+        let bounds = lane_bounds(scene, *lane, y, shown.len() <= MAX_ROOMY_LANES);
+        y = bounds.bottom + LANE_GAP;
+        lanes.push(bounds);
     }
-    Layout { lanes, violations, captions, faults, requests, effects, left, width, axis: y, legend: y + 34, narrow }
+    Layout { lanes, captions_top, caption_rows, requests, left, width, axis: y, legend: y + 25 }
 }
 
-/// Returns the number of rows that the captions need to avoid overlapping, up to 5.
-fn rows_needed(scene: &Scene, captions: &[Caption], edge: i64, axis: &Axis) -> i64 {
-    let mut rows: Vec<Vec<(i64, i64)>> = Vec::new();
-    for (highlight, caption) in scene.highlights.iter().zip(captions) {
-        // Shift a caption left if it would overflow the image.
-        let left = axis.x(highlight.start(scene)).min(edge - caption.width);
-        let right = (left + caption.width).max(axis.start_of_time(highlight.until_in(scene)));
-        let is_free = |row: &Vec<(i64, i64)>| row.iter().all(|(from, until)| right <= *from || left >= *until);
-        let top = (0..rows.len()).find(|top| rows[*top..].iter().take(caption.lines.len()).all(is_free));
-        let top = top.unwrap_or(rows.len());
-        rows.resize(rows.len().max(top + caption.lines.len()), Vec::new());
-        rows[top..].iter_mut().take(caption.lines.len()).for_each(|row| row.push((left, right)));
-    }
-    rows.len().min(5) as i64
+fn lane_bounds(scene: &Scene, id: LaneId, top: i64, is_roomy: bool) -> LaneBounds {
+    let lane = &scene.lanes[usize::from(id.0)];
+    let labelled = scene.marks.iter().filter(|mark| mark.lane == id && mark.prominence == Prominence::High);
+    let labels = labelled.filter(|mark| mark.kind != MarkKind::Recovery).take(3).count() as i64;
+    let (above, bar_height, below) = match lane.owner {
+        LaneOwner::Faults => (20 + (labels - 1).max(0) * ROW_HEIGHT, 3, 1),
+        LaneOwner::Client(_) if is_roomy => (17, 22, 19),
+        LaneOwner::Client(_) => (6, 20, 19),
+        LaneOwner::Lock(_) | LaneOwner::Node(_) if is_roomy || labels > 0 => (4, 20, 18),
+        LaneOwner::Lock(_) | LaneOwner::Node(_) => (1, 16, 1),
+        LaneOwner::Resource => (5, 12, 19),
+    };
+    let bars = top + above;
+    let bars_end = bars + i64::from(lane.rows.max(1)) * (bar_height + BAR_GAP) - BAR_GAP;
+    // Fault markers are above the thin bars that show how long the faults last.
+    let middle = if lane.owner == LaneOwner::Faults { bars - 9 } else { bars + bar_height / 2 };
+    LaneBounds { lane: id, top, bottom: bars_end + below, bars, bar_height, bars_end, middle }
 }
 
 impl Layout {

@@ -1,11 +1,11 @@
 //! Draws the legend.
 
-use super::labels::text_width;
+use super::geometry::text_width;
 use super::layout::{LABEL_FONT_SIZE, ROW_HEIGHT};
 use super::{Renderer, cross};
 use crate::i18n::Text;
 use crate::tr;
-use crate::view::{BarKind, Exchange, ExchangeTarget, Scene};
+use crate::view::{AxisMode, BarKind, Exchange, ExchangeTarget, Scene};
 
 /// The set of symbols that a legend lists.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -14,6 +14,8 @@ pub struct Symbols(u16);
 impl Symbols {
     /// The marker for a difference from another run.
     pub const DIFFERENCE: Symbols = Symbols(1 << (SYMBOLS.len() - 1));
+
+    const STRETCHED: Symbols = Symbols(1 << (SYMBOLS.len() - 2));
 
     /// Returns the symbols that `scene` uses.
     pub fn used_by(scene: &Scene) -> Symbols {
@@ -43,12 +45,14 @@ pub(super) enum Symbol {
     /// A lost message.
     Lost,
     Violation,
+    /// A time axis that is not to scale.
+    Stretched,
     /// A difference from another run.
     Difference,
 }
 
 /// All symbols, in legend order.
-const SYMBOLS: [Symbol; 14] = [
+const SYMBOLS: [Symbol; 15] = [
     Symbol::Bar(BarKind::Section),
     Symbol::Bar(BarKind::Lease),
     Symbol::Bar(BarKind::Record),
@@ -62,19 +66,23 @@ const SYMBOLS: [Symbol; 14] = [
     Symbol::Rejection,
     Symbol::Lost,
     Symbol::Violation,
+    Symbol::Stretched,
     Symbol::Difference,
 ];
 
 fn is_used(symbol: Symbol, scene: &Scene) -> bool {
     let has_request = |target: ExchangeTarget| scene.exchanges.iter().any(|exchange| exchange.target == target);
     match symbol {
-        Symbol::Bar(kind) => scene.bars.iter().any(|bar| bar.kind == kind),
+        Symbol::Bar(kind) => scene
+            .bars
+            .iter()
+            .any(|bar| bar.kind == kind && (bar.from.time < bar.until.time || kind == BarKind::Section)),
         Symbol::Read => has_request(ExchangeTarget::Read),
         Symbol::Write => has_request(ExchangeTarget::Write(Some(true))),
         Symbol::Rejection => has_request(ExchangeTarget::Write(Some(false))),
         Symbol::Lost => scene.exchanges.iter().any(Exchange::is_lost),
         Symbol::Violation => !scene.highlights.is_empty(),
-        Symbol::Difference => false,
+        Symbol::Stretched | Symbol::Difference => false,
     }
 }
 
@@ -95,6 +103,7 @@ fn legend_label(symbol: Symbol) -> Text {
         Symbol::Rejection => tr!("rejected", "拒绝"),
         Symbol::Lost => tr!("lost message", "消息丢失"),
         Symbol::Violation => tr!("violation", "违例"),
+        Symbol::Stretched => tr!("time is not to scale", "时间轴不按比例"),
         Symbol::Difference => tr!("differs from the other run (1% time tolerance)", "与另一次运行不同（时间容差 1%）"),
     }
 }
@@ -103,7 +112,8 @@ impl Renderer<'_> {
     fn symbols(&self) -> Symbols {
         self.options.legend.unwrap_or_else(|| {
             let differs = if self.options.differences.is_empty() { Symbols::default() } else { Symbols::DIFFERENCE };
-            Symbols::used_by(self.scene).union(differs)
+            let axis = if self.options.axis == AxisMode::Linear { Symbols::default() } else { Symbols::STRETCHED };
+            Symbols::used_by(self.scene).union(differs).union(axis)
         })
     }
 
@@ -112,22 +122,23 @@ impl Renderer<'_> {
         self.out.open("g", &[("class", &"legend"), ("aria-hidden", &"true")]);
         for (symbol, label, (x, y)) in self.legend_layout(symbols) {
             self.symbol(symbol, x, y);
-            self.out.text("text", &[("x", &(x + 28)), ("y", &(y + 11))], &label);
+            self.out.text("text", &[("x", &(x + 26)), ("y", &(y + 11))], &label);
         }
         self.out.close();
     }
 
     /// Returns each symbol with its label and position, wrapping onto new rows as needed.
     fn legend_layout(&self, symbols: Symbols) -> Vec<(Symbol, String, (i64, i64))> {
-        let (mut x, mut y) = (self.layout.left, self.layout.legend);
+        const LEFT: i64 = 12;
+        let (mut x, mut y) = (LEFT, self.layout.legend);
         let position = |symbol: Symbol| {
             let label = self.localize(&legend_label(symbol)).to_owned();
-            let width = 34 + text_width(&label, LABEL_FONT_SIZE);
-            if x + width > i64::from(self.options.width) && x > self.layout.left {
-                (x, y) = (self.layout.left, y + ROW_HEIGHT + 4);
+            let width = 26 + text_width(&label, LABEL_FONT_SIZE - 1);
+            if x + width > i64::from(self.options.width) && x > LEFT {
+                (x, y) = (LEFT, y + ROW_HEIGHT + 1);
             }
             let position = (x, y);
-            x += width + 12;
+            x += width + 8;
             (symbol, label, position)
         };
         symbols.iter().map(position).collect()
@@ -136,7 +147,7 @@ impl Renderer<'_> {
     /// Returns the image height, including the legend.
     pub(super) fn height(&self) -> i64 {
         match self.legend_layout(self.symbols()).last() {
-            Some((_, _, (_, y))) => y + ROW_HEIGHT + 8,
+            Some((_, _, (_, y))) => y + ROW_HEIGHT + 2,
             // Leave space for the tick labels.
             None => self.layout.axis + 26,
         }
@@ -147,7 +158,7 @@ impl Renderer<'_> {
         let middle = y + 7;
         let (kind, is_highlight) = match symbol {
             Symbol::Bar(kind) => (super::bars::class(kind), false),
-            Symbol::Read | Symbol::Write | Symbol::Rejection | Symbol::Lost => ("exchange", false),
+            Symbol::Read | Symbol::Write | Symbol::Rejection | Symbol::Lost | Symbol::Stretched => ("exchange", false),
             Symbol::Violation => ("highlight", true),
             Symbol::Difference => ("differs", true),
         };
@@ -166,6 +177,7 @@ impl Renderer<'_> {
                 self.out.leaf("rect", if is_hatched { &bar } else { &bar[..5] });
             }
             Symbol::Write | Symbol::Read | Symbol::Rejection => self.effect_marker(symbol, x + 11, middle),
+            Symbol::Stretched => self.out.leaf("path", &[("d", &format!("M{x},{middle} h6 l3,-6 l4,12 l3,-6 h6"))]),
             Symbol::Lost => self.lost_marker(x + 11, middle),
             Symbol::Violation => {
                 self.out.leaf("rect", &[("class", &"shade"), ("x", &x), ("y", &y), ("width", &22), ("height", &14)]);

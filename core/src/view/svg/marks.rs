@@ -1,7 +1,7 @@
 //! Draws instantaneous events and folds.
 
-use super::labels::{Rect, text_width};
-use super::layout::{BAR_HEIGHT, BAR_STEP, Band, LABEL_FONT_SIZE};
+use super::geometry::Rect;
+use super::labels::Priority;
 use super::{Renderer, cross, tone_class};
 use crate::view::{Element, LaneId, Mark, MarkKind, Prominence};
 
@@ -9,7 +9,7 @@ impl Renderer<'_> {
     pub(super) fn marks(&mut self) {
         self.out.open("g", &[("class", &"marks")]);
         let scene = self.scene;
-        self.reserve_faults();
+
         for prominent in [true, false] {
             for (index, mark) in scene.marks.iter().enumerate() {
                 let is_drawn = mark.prominence > Prominence::Low && self.may_be_visible(mark.at, mark.at);
@@ -28,38 +28,29 @@ impl Renderer<'_> {
         }
         let Some(bounds) = self.layout.bounds(mark.lane) else { return };
         let x = self.x(mark.at);
-        if !self.is_visible(x, x) || self.is_merged(kind_name(mark.kind), (mark.lane, mark.lane), x, 4) {
+        if !self.is_visible(x, x) || self.dense && self.is_merged(kind_name(mark.kind), (mark.lane, mark.lane), x, 4) {
             return;
         }
         let class = tone_class(mark.tone);
         self.group(element, &format!("mark {class}"), mark.at, mark.at);
-        let top = bounds.bars + i64::from(mark.row) * BAR_STEP;
-        let (bottom, middle) = (top + BAR_HEIGHT, top + BAR_HEIGHT / 2);
-        if mark.lane == LaneId(0) {
-            let y = bounds.middle;
-            self.marker(mark.kind, x, y, y - 5, y + 5);
-            let label = self.localize(&mark.label).to_owned();
-            let band = self.layout.faults;
-            self.place_label(band, &class, x + 4, &label);
-        } else {
-            self.marker(mark.kind, x, middle, top - 3, bottom + 3);
-            let label = self.localize(&mark.label).to_owned();
-            let above = Band { top: bounds.bars - 16, rows: 1 };
-            let below = Band { top: bounds.bottom - 14, rows: 1 };
-            let band =
-                if matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Lost) { below } else { above };
-            self.place_label(band, &class, x, &label);
-        }
+        let top = bounds.bar_top(mark.row);
+        let y = bounds.middle + top - bounds.bars;
+        self.marker(mark.kind, x, y, top - 1, top + bounds.bar_height + 1);
         self.out.close();
-    }
-
-    /// Keeps labels off the fault markers.
-    fn reserve_faults(&mut self) {
-        let Some(bounds) = self.layout.bounds(LaneId(0)) else { return };
-        for mark in self.scene.marks.iter().filter(|mark| mark.lane == LaneId(0) && mark.prominence > Prominence::Low) {
-            let x = self.x(mark.at);
-            self.labels.reserve(Rect { left: x - 7, top: bounds.middle - 8, right: x + 7, bottom: bounds.middle + 8 });
+        // The bar of the critical section says the same.
+        if matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
+            return;
         }
+        self.obstacles.add(Rect::around(x, y, 7));
+        let mut rows = bounds.label_rows();
+        match mark.lane {
+            LaneId(0) => rows.insert(0, bounds.middle_row()),
+            // Leave the row below a client's bar to its requests.
+            _ => rows.reverse(),
+        }
+        let is_important = mark.prominence == Prominence::High && mark.kind != MarkKind::Recovery;
+        let priority = if is_important { Priority::Normal } else { Priority::Low };
+        self.label_beside(priority, &class, self.localize(&mark.label), x, &rows);
     }
 
     fn marker(&mut self, kind: MarkKind, x: i64, y: i64, top: i64, bottom: i64) {
@@ -93,20 +84,10 @@ impl Renderer<'_> {
                 continue;
             }
             let (from, until) = self.clamp_to_rendered(from, until);
-            let tone = match scene.lanes[usize::from(fold.client.0)].owner {
-                crate::view::LaneOwner::Client(client) => tone_class(crate::view::Tone::Client(client)),
-                _ => "plain".into(),
-            };
+            let tone = self.lane_class(fold.client);
             self.group(Element::Fold(index as u32), &format!("fold {tone}"), fold.from, fold.until);
-            let y = bounds.bars + BAR_HEIGHT + 4;
-            self.out.leaf("line", &[("x1", &from), ("x2", &until), ("y1", &y), ("y2", &y)]);
-            let label = self.localize(&fold.label).to_owned();
-            let width = text_width(&label, LABEL_FONT_SIZE);
-            let left = self.clamp_to_viewport(from, until).0 + 4;
-            let top = bounds.bars - 16;
-            if self.labels.reserve(Rect { left, top, right: left + width, bottom: top + 14 }) {
-                self.placed_labels.push((tone.clone(), left, top + 11, label));
-            }
+            self.rule(from, until, bounds.bars_end + 2);
+            self.label_within(Priority::Normal, &tone, self.localize(&fold.label), (from, until), &bounds.label_rows());
             self.out.close();
         }
         self.out.close();

@@ -23,6 +23,7 @@ mod captions;
 mod differences;
 mod exchanges;
 mod frame;
+mod geometry;
 mod highlights;
 mod labels;
 mod layout;
@@ -32,16 +33,20 @@ mod marks;
 mod tests;
 mod zoom;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use self::labels::{Labels, Rect, text_width};
-use self::layout::{Band, LABEL_FONT_SIZE, Layout, ROW_HEIGHT};
+pub(super) use self::exchanges::arrowhead;
+pub(super) use self::geometry::fit_text;
+pub use self::geometry::text_width;
+use self::geometry::{Obstacles, Rect};
+use self::labels::Label;
+use self::layout::Layout;
 pub use self::legend::Symbols;
 pub use self::zoom::Zoom;
 use crate::i18n::{Language, Text};
 use crate::time::Time;
 use crate::view::markup::Markup;
-use crate::view::{Axis, AxisMode, Difference, Element, Exchange, LaneId, Point, Scene, Tone};
+use crate::view::{Axis, AxisMode, Difference, Element, LaneId, LaneOwner, Point, Scene, Tone};
 
 /// The timeline's style sheet.
 pub const STYLE: &str = include_str!("style.css");
@@ -53,7 +58,7 @@ pub struct Options {
     pub language: Language,
     /// A line shown above the timeline. Exports use [`Report::headline`](crate::check::Report::headline).
     pub headline: Option<Text>,
-    /// The width in pixels, at least 200. Below 640, lane names are drawn above their lanes.
+    /// The width in pixels, at least 200.
     pub width: u32,
     /// The scale of the time axis.
     pub axis: AxisMode,
@@ -79,7 +84,7 @@ impl Default for Options {
             language: Language::English,
             headline: None,
             width: 1_200,
-            axis: AxisMode::Adaptive,
+            axis: AxisMode::Linear,
             theme: Theme::Auto,
             style: StyleSheet::Embedded,
             prefix: String::new(),
@@ -142,14 +147,13 @@ pub fn height_of(scene: &Scene, options: &Options) -> i64 {
 
 /// Returns the unzoomed axis, for converting between plot pixels and time.
 pub fn axis_of(scene: &Scene, options: &Options) -> Axis {
-    let (_, width, _) = layout::plot(scene, options);
+    let (_, width) = layout::plot(scene, options);
     Axis::new(scene, options.axis, width as u32)
 }
 
 /// Returns the plot's left edge and width in pixels.
 pub fn plot_of(scene: &Scene, options: &Options) -> (i64, i64) {
-    let (left, width, _) = layout::plot(scene, options);
-    (left, width)
+    layout::plot(scene, options)
 }
 
 struct Renderer<'s> {
@@ -160,11 +164,10 @@ struct Renderer<'s> {
     event_range: (u32, u32),
     layout: Layout,
     out: Markup,
-    labels: Labels,
-    /// The arrow lines drawn so far.
-    lines: Vec<exchanges::Line>,
-    /// Placed labels as `(class, x, y, text)`.
-    placed_labels: Vec<(String, i64, i64, String)>,
+    labels: Vec<Label>,
+    obstacles: Obstacles,
+    /// The hatched areas, on which an ordinary label would be illegible.
+    hatching: Vec<Rect>,
     /// The centers of the difference markers.
     difference_markers: Vec<(i64, i64)>,
     /// Whether to omit details because the timeline is crowded.
@@ -175,7 +178,7 @@ struct Renderer<'s> {
 
 impl<'s> Renderer<'s> {
     fn new(scene: &'s Scene, axis: &Axis, options: &'s Options) -> Renderer<'s> {
-        let (_, width, _) = layout::plot(scene, options);
+        let (_, width) = layout::plot(scene, options);
         Renderer {
             scene,
             options,
@@ -183,9 +186,9 @@ impl<'s> Renderer<'s> {
             axis: axis.resized(options.zoom.map_or(width as u32, |zoom| zoom.axis_width)),
             layout: layout::layout(scene, options, &axis.resized(width as u32)),
             out: Markup::default(),
-            labels: Labels::default(),
-            lines: Vec::new(),
-            placed_labels: Vec::new(),
+            labels: Vec::new(),
+            obstacles: Obstacles::default(),
+            hatching: Vec::new(),
             difference_markers: Vec::new(),
             dense: false,
             last_drawn: BTreeMap::new(),
@@ -216,7 +219,7 @@ impl Renderer<'_> {
         self.close_plot();
         self.lane_names();
         self.open_plot();
-        self.placed_labels();
+        self.place_labels();
         self.differences();
         self.close_plot();
         self.legend();
@@ -247,13 +250,15 @@ impl Renderer<'_> {
         merged
     }
 
-    /// Returns whether the viewport has more than one exchange per 10 pixels.
+    /// Returns whether the viewport has more than one exchange or fan per 8 pixels.
     fn is_dense(&self) -> bool {
         let visible = self.layout.left..=self.layout.left + self.layout.width;
-        let anchors = self.scene.exchanges.iter().map(Exchange::anchor);
+        let mut fans = BTreeSet::new();
+        let distinct = self.scene.exchanges.iter().filter(|exchange| exchange.fan.is_none_or(|fan| fans.insert(fan)));
+        let anchors = distinct.map(|exchange| exchange.anchor());
         let shown =
             anchors.filter(|anchor| self.may_be_visible(*anchor, *anchor) && visible.contains(&self.x(*anchor)));
-        shown.count() as i64 * 10 > self.layout.width
+        shown.count() as i64 * 8 > self.layout.width
     }
 
     /// Opens an element's group and adds its tooltip.
@@ -284,44 +289,16 @@ impl Renderer<'_> {
         }
     }
 
-    /// Places a label next to `x` in `band`, or omits it if there is no space.
-    fn place_label(&mut self, band: Band, class: &str, x: i64, label: &str) {
-        if !label.is_empty() && (!self.dense || class == "fault") {
-            let candidates = self.label_candidates(band, x, label);
-            self.put_label(candidates, class, label);
-        }
-    }
-
-    fn put_label(&mut self, candidates: Vec<Rect>, class: &str, label: &str) {
-        if let Some(rect) = self.labels.reserve_first(candidates) {
-            self.placed_labels.push((class.to_owned(), rect.left, rect.top + 11, label.to_owned()));
-        }
-    }
-
-    /// Returns candidate positions for a label next to `x`, best first.
-    fn label_candidates(&self, band: Band, x: i64, label: &str) -> Vec<Rect> {
-        let width = text_width(label, LABEL_FONT_SIZE);
-        let rows = (0..band.rows).flat_map(|row| {
-            let top = band.top + row * ROW_HEIGHT;
-            let right = Rect { left: x + 4, top, right: x + 4 + width, bottom: top + ROW_HEIGHT - 2 };
-            let left = Rect { left: x - 4 - width, top, right: x - 4, bottom: top + ROW_HEIGHT - 2 };
-            [right, left]
-        });
-        let (left_edge, right_edge) = self.label_limits(x);
-        rows.filter(|rect| rect.right <= right_edge && rect.left >= left_edge).collect()
-    }
-
-    /// Draws the placed labels on top of all lines.
-    fn placed_labels(&mut self) {
-        self.out.open("g", &[("class", &"labels")]);
-        for (class, x, y, label) in std::mem::take(&mut self.placed_labels) {
-            self.out.text("text", &[("class", &class), ("x", &x), ("y", &y)], &label);
-        }
-        self.out.close();
+    /// Returns the color class of a lane's owner.
+    fn lane_class(&self, lane: LaneId) -> String {
+        tone_class(match self.scene.lanes[usize::from(lane.0)].owner {
+            LaneOwner::Client(client) => Tone::Client(client),
+            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource => Tone::Plain,
+        })
     }
 }
 
-fn tone_class(tone: Tone) -> String {
+pub(super) fn tone_class(tone: Tone) -> String {
     match tone {
         Tone::Plain => "plain".into(),
         Tone::Client(client) => format!("client-{}", client.0 % 6),
@@ -332,13 +309,6 @@ fn tone_class(tone: Tone) -> String {
 }
 
 /// Returns the SVG path of a cross that is `size` pixels wide and centered on `(x, y)`.
-fn cross(x: i64, y: i64, size: i64) -> String {
+pub(super) fn cross(x: i64, y: i64, size: i64) -> String {
     format!("M{},{} l{size},{size} m0,-{size} l-{size},{size}", x - size / 2, y - size / 2)
-}
-
-fn truncate(text: &str, max_chars: usize) -> String {
-    match text.char_indices().nth(max_chars) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
 }

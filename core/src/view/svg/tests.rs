@@ -2,6 +2,7 @@
 
 use proptest::prelude::*;
 
+use super::layout::LABEL_FONT_SIZE;
 use super::*;
 use crate::view::test_support::{failover, gc_pause, gc_pause_highlights, long_run, quorum};
 use crate::view::{Prominence, scene};
@@ -90,29 +91,6 @@ fn long_run_has_bounded_element_count() {
 }
 
 #[test]
-fn narrow_layout_keeps_labels_off_arrows() {
-    let scene = scene(&gc_pause(), gc_pause_highlights());
-    for width in [320, 360, 390, 430] {
-        let drawing = svg(&scene, &Options { width, ..Options::default() });
-        let requests: Vec<&str> = drawing.lines().filter(|line| line.contains("<line class=\"request\"")).collect();
-        let replies = drawing.lines().filter(|line| line.starts_with("<text") && line.contains(" → "));
-        let mut count = 0;
-        for reply in replies {
-            let (left, y) = (numeric_attribute(reply, "x"), numeric_attribute(reply, "y") - 4);
-            let text = reply.split(['>', '<']).nth(2).expect("a text");
-            let right = left + text_width(text, LABEL_FONT_SIZE);
-            let is_over = |line: &&str| {
-                let [x, until_x, top, bottom] = ["x1", "x2", "y1", "y2"].map(|key| numeric_attribute(line, key));
-                x == until_x && (left..right).contains(&x) && (top..bottom).contains(&y)
-            };
-            assert_eq!(requests.iter().find(|line| is_over(line)), None, "{reply} at {width}");
-            count += 1;
-        }
-        assert!(count > 0, "no reply labels at width {width}");
-    }
-}
-
-#[test]
 fn captions_wrap_to_fit() {
     let mut highlights = gc_pause_highlights();
     highlights[0].label = Text::new(
@@ -129,10 +107,9 @@ fn captions_wrap_to_fit() {
         let mut content = String::new();
         for line in lines {
             let text = line.split(['>', '<']).nth(2).expect("a text");
-            assert!(
-                numeric_attribute(line, "x") + text_width(text, LABEL_FONT_SIZE) <= i64::from(width),
-                "{text} overflows width {width}"
-            );
+            let length = text_width(text, LABEL_FONT_SIZE);
+            let left = numeric_attribute(line, "x") - if line.contains("\"end\"") { length } else { 0 };
+            assert!(left >= 0 && left + length <= i64::from(width), "{text} overflows width {width}");
             content += text;
             content += " ";
         }

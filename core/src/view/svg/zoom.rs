@@ -63,7 +63,7 @@ impl Renderer<'_> {
 
     /// Returns the left and right limits for a label near `x`.
     pub(super) fn label_limits(&self, x: i64) -> (i64, i64) {
-        let left = if self.layout.narrow { 2 } else { self.layout.left - 4 };
+        let left = self.layout.left - 4;
         let right = i64::from(self.options.width) - 2;
         match self.options.zoom {
             Some(zoom) if x < left || x > right => (left - zoom.margin, right + zoom.margin),

@@ -9,6 +9,9 @@ use crate::view::{LaneId, LaneOwner, Scene};
 /// Lanes are narrowed or hidden to leave at least this much space for descriptions.
 const MIN_DESCRIPTION_WIDTH: usize = 30;
 
+/// Longer lane names are shortened.
+const MAX_NAME_WIDTH: usize = 24;
+
 /// The layout from left to right: time, gutter, lanes, description.
 pub(super) struct Columns {
     /// The width of the time column.
@@ -25,6 +28,8 @@ pub(super) struct Column {
     pub lane: LaneId,
     /// The heading.
     pub name: String,
+    /// The line of the heading, counted upwards from 0.
+    pub name_line: usize,
     /// The offset of the heading.
     pub name_at: usize,
     /// The offset of the lifeline.
@@ -68,14 +73,20 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
     let count = shown.len();
     let mut lanes = Vec::new();
     let mut left = 0;
+    // The first free offset on each line of headings.
+    let mut free_from: Vec<usize> = Vec::new();
     for ((lane, name), width) in shown.into_iter().zip(names).zip(widths) {
-        let name = truncate_name(name, width - usize::from(width > 2));
+        let name = truncate_name(name, MAX_NAME_WIDTH);
         let center = left + (width - 1) / 2;
         let centered = center.saturating_sub((name.width().max(1) - 1) / 2);
         // Leave a space before the next heading.
         let end = left + width - usize::from(lanes.len() + 1 < count);
-        let name_at = centered.min(end.saturating_sub(name.width())).max(left);
-        lanes.push(Column { lane, name, name_at, center, right_space: left + width - center - 1 });
+        let name_at = if left + name.width() <= end { centered.min(end - name.width()).max(left) } else { centered };
+        // A heading that would touch the previous one moves up a line.
+        let name_line = free_from.iter().position(|free| *free <= name_at).unwrap_or(free_from.len());
+        free_from.resize(free_from.len().max(name_line + 1), 0);
+        free_from[name_line] = name_at + name.width() + 1;
+        lanes.push(Column { lane, name, name_line, name_at, center, right_space: left + width - center - 1 });
         left += width;
     }
     Columns { time, lanes, lanes_width: left, description: available - left }

@@ -29,7 +29,7 @@ pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline
     let columns = columns(scene, language, width, time);
     let highlights = scene.highlights.iter().map(|highlight| (highlight, highlight.start(scene))).collect();
     let painter = Painter { scene, language, columns, bars: bars_by_lane(scene), highlights };
-    let mut lines = vec![painter.heading(heading)];
+    let mut lines = painter.headings(heading);
     let mut used = UsedSymbols::default();
     let mut last: Option<Time> = None;
     let omitted = rows.len().saturating_sub(MAX_ROWS);
@@ -89,13 +89,14 @@ struct Symbol {
 }
 
 impl Painter<'_> {
-    fn heading(&self, time: &str) -> Line {
-        let mut canvas = Canvas::default();
-        canvas.put(self.columns.time - time.width(), time, Style::Faint);
+    fn headings(&self, time: &str) -> Vec<Line> {
+        let mut lines = vec![Canvas::default()];
+        lines[0].put(self.columns.time - time.width(), time, Style::Faint);
         for column in &self.columns.lanes {
-            canvas.put(self.lanes_at() + column.name_at, &column.name, Style::Heading);
+            lines.resize_with(lines.len().max(column.name_line + 1), Canvas::default);
+            lines[column.name_line].put(self.lanes_at() + column.name_at, &column.name, Style::Heading);
         }
-        canvas.line()
+        lines.into_iter().rev().map(Canvas::line).collect()
     }
 
     fn row(&self, row: &Row, same_time: bool, used: &mut UsedSymbols, lines: &mut Vec<Line>) {

@@ -1,0 +1,199 @@
+//! The contents of each machine's card.
+
+use super::Diagram;
+use crate::history::{CellId, Machine, NodeRole};
+use crate::i18n::{Short, Text};
+use crate::time::Span;
+use crate::tr;
+use crate::view::scene::{Names, clock_offset, value};
+use crate::view::state::{highest_token, record_value};
+use crate::view::{Belief, ClientSnapshot, NodeSnapshot, Tone};
+use crate::wire::{ClientId, NodeId, Record};
+
+/// The maximum number of keys or resource cells on a card.
+const MAX_ENTRIES: usize = 3;
+
+pub(super) struct Card {
+    pub machine: Machine,
+    pub name: Text,
+    /// The CSS class of the machine's condition.
+    pub condition: &'static str,
+    /// The number of rows stays the same throughout a run.
+    pub rows: Vec<Row>,
+}
+
+#[derive(Clone)]
+pub(super) enum Row {
+    Blank,
+    /// Alternative texts, longest first. The first that fits is drawn.
+    Note(Tone, Vec<Text>),
+    /// A key, with a bar that drains with its TTL. `names` are alternatives, as in a note.
+    Key {
+        tone: Tone,
+        names: Vec<Text>,
+        ttl: Text,
+        percent_left: i64,
+    },
+}
+
+impl Diagram<'_> {
+    /// Returns the cards of the servers, the clients and the resource.
+    pub(super) fn tiers(&self) -> [Vec<Card>; 3] {
+        let nodes = self.snapshot.nodes.iter().enumerate().map(|(id, node)| self.node_card(NodeId(id as u8), node));
+        let clients =
+            self.snapshot.clients.iter().enumerate().map(|(id, client)| self.client_card(ClientId(id as u16), client));
+        [nodes.collect(), clients.collect(), vec![self.resource_card()]]
+    }
+
+    fn node_card(&self, id: NodeId, node: &NodeSnapshot) -> Card {
+        let mut records: Vec<_> = node.records.iter().collect();
+        records.sort_by_key(|(key, _)| !self.is_lock_key(key));
+        let keys = records.into_iter().map(|(key, record)| self.key_row(node, key, record)).collect();
+        let mut rows = fixed_rows(keys, self.max_records);
+        if node.records.is_empty() {
+            rows[0] = Row::Note(Tone::Plain, vec![tr!("no keys", "没有键")]);
+        }
+        rows.push(self.node_status(id, node));
+        let name = Text::same(Names(self.header).node(id));
+        Card { machine: Machine::Node(id), name, condition: if node.is_down { "stopped" } else { "running" }, rows }
+    }
+
+    fn node_status(&self, id: NodeId, node: &NodeSnapshot) -> Row {
+        if node.is_down {
+            return Row::Note(Tone::Violation, vec![tr!("down", "宕机")]);
+        }
+        if node.clock_offset != 0 {
+            return clock_row(node.clock_offset);
+        }
+        let has_replicas = self.header.nodes.iter().any(|node| node.role == NodeRole::Replica);
+        let contents = |node: &NodeSnapshot| -> Vec<_> {
+            node.records.iter().map(|(key, record)| (key.clone(), record.value.clone())).collect()
+        };
+        Row::Note(
+            Tone::Plain,
+            match self.master_of(id).map(|master| &self.snapshot.nodes[usize::from(master.0)]) {
+                Some(master) if contents(master) != contents(node) => {
+                    vec![tr!("replica, behind", "副本，尚未同步"), tr!("behind", "未同步")]
+                }
+                Some(_) => vec![tr!("replica", "副本")],
+                None if node.is_master && has_replicas => vec![tr!("master", "主节点")],
+                None => Vec::new(),
+            },
+        )
+    }
+
+    fn is_lock_key(&self, key: &str) -> bool {
+        self.header.locks.iter().any(|lock| lock.key == key)
+    }
+
+    fn key_row(&self, node: &NodeSnapshot, key: &str, record: &Record) -> Row {
+        let value = record_value(record);
+        let remaining = self.snapshot.remaining(record);
+        let is_counter = remaining.is_none() && !self.is_lock_key(key) && value.parse::<i64>().is_ok();
+        // A client can take over a key that another one created.
+        let mut leases = self.snapshot.leases.iter();
+        let lease = leases
+            .find(|((lock, _), _)| self.header.locks.get(usize::from(lock.0)).is_some_and(|lock| lock.key == key));
+        let holder = lease.filter(|_| node.is_master).map(|(_, lease)| lease.holder);
+        let owner = holder.or(record.created_by).filter(|_| !is_counter);
+        let names = match owner.map(|owner| Names(self.header).client(owner)) {
+            Some(owner) if value.contains(&owner) => vec![format!("{key} = {value}"), format!("{key}: {owner}"), owner],
+            Some(owner) => vec![format!("{key} = {value} ({owner})"), format!("{key}: {owner}"), owner],
+            None => vec![format!("{key} = {value}"), value],
+        };
+        let (ttl, percent_left) = match remaining.zip(node.full_ttls.get(key)) {
+            Some((left, full)) => (
+                tr!("{left}", "{left}", left = Short(rounded(left))),
+                (u128::from(left.0) * 100 / u128::from(full.0.max(1))).min(100) as i64,
+            ),
+            None if is_counter => (Text::default(), 0),
+            None => (tr!("no TTL", "无 TTL"), 100),
+        };
+        Row::Key {
+            tone: owner.map_or(Tone::Plain, Tone::Client),
+            names: names.into_iter().map(Text::same).collect(),
+            ttl,
+            percent_left,
+        }
+    }
+
+    fn client_card(&self, id: ClientId, client: &ClientSnapshot) -> Card {
+        let (is_inside, is_paused) = (client.sections > 0, client.paused_since.is_some());
+        let status = match client.belief {
+            Belief::Crashed => vec![tr!("crashed", "已崩溃")],
+            _ if is_paused && is_inside => {
+                vec![tr!("paused in critical section", "在临界区内暂停"), tr!("paused", "暂停")]
+            }
+            _ if is_paused => vec![tr!("paused", "暂停")],
+            Belief::Idle => vec![tr!("idle", "空闲")],
+            Belief::Waiting => vec![tr!("waiting for the lock", "等待锁"), tr!("waiting", "等待锁")],
+            Belief::Holding => vec![tr!("in critical section", "在临界区内"), tr!("working", "临界区")],
+            Belief::Lost => vec![tr!("knows it lost the lock", "得知锁已丢失"), tr!("lock lost", "锁丢失")],
+        };
+        let has_lease = self.snapshot.leases.values().any(|lease| lease.holder == id);
+        let lease = match (is_inside, has_lease) {
+            (true, false) if self.header.guarantees.exclusion => {
+                Row::Note(Tone::Violation, vec![tr!("no lease", "没有租约")])
+            }
+            _ if client.clock_offset != 0 => clock_row(client.clock_offset),
+            (_, true) => Row::Note(Tone::Plain, vec![tr!("has the lease", "持有租约"), tr!("holder", "持有者")]),
+            (_, false) => Row::Blank,
+        };
+        let name = Names(self.header).client(id);
+        let name = match client.token.filter(|_| is_inside) {
+            Some(token) => tr!("{name} · token {token}", "{name} · 令牌 {token}", name, token = token.to_string()),
+            None => Text::same(name),
+        };
+        let condition = match (is_inside, is_paused || client.belief == Belief::Crashed) {
+            (true, true) => "inside stopped",
+            (true, false) => "inside",
+            (false, true) => "stopped",
+            (false, false) => "running",
+        };
+        Card { machine: Machine::Client(id), name, condition, rows: vec![Row::Note(Tone::Plain, status), lease] }
+    }
+
+    fn resource_card(&self) -> Card {
+        let cells = &self.header.resource.cells;
+        let rows = cells.iter().enumerate().map(|(index, name)| {
+            let Some(cell) = self.snapshot.cells.get(&CellId(index as u8)) else {
+                return Row::Note(Tone::Plain, vec![tr!("{name}: not accessed yet", "{name}：尚未被访问", name)]);
+            };
+            let value = value(&cell.value);
+            let detail = highest_token(cell)
+                .unwrap_or_else(|| tr!("version {version}", "版本 {version}", version = cell.version));
+            Row::Note(
+                Tone::Plain,
+                vec![tr!("{name} = {value} · {detail}", "{name} = {value} · {detail}", name, value, detail), detail],
+            )
+        });
+        Card {
+            machine: Machine::Resource,
+            name: tr!("resource", "资源"),
+            condition: "running",
+            rows: fixed_rows(rows.collect(), cells.len()),
+        }
+    }
+}
+
+/// Pads or shortens `rows` to the space reserved for `capacity` entries.
+fn fixed_rows(mut rows: Vec<Row>, capacity: usize) -> Vec<Row> {
+    let count = capacity.clamp(1, MAX_ENTRIES);
+    if rows.len() > count {
+        let more = (rows.len() - count + 1) as u64;
+        rows[count - 1] = Row::Note(Tone::Plain, vec![tr!("{more} more", "另有 {more} 个", more)]);
+    }
+    rows.resize(count, Row::Blank);
+    rows
+}
+
+fn clock_row(offset: i64) -> Row {
+    let offset = clock_offset(offset);
+    Row::Note(Tone::Violation, vec![tr!("clock {offset}", "时钟 {offset}", offset), offset])
+}
+
+/// Rounds a TTL down to a precision that is readable while it counts down.
+fn rounded(span: Span) -> Span {
+    let unit = if span >= Span::from_secs(1) { 100_000 } else { 1_000 };
+    Span(span.0 / unit * unit)
+}

@@ -1,0 +1,129 @@
+//! The lines between machines: connections, replication, partitions and messages.
+
+use super::Diagram;
+use crate::history::{Machine, NodeRole};
+use crate::i18n::Text;
+use crate::tr;
+use crate::view::scene::Names;
+use crate::view::{Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Point, Tone};
+use crate::wire::{ClientId, NodeId};
+
+pub(super) struct Link {
+    pub from: Machine,
+    pub to: Machine,
+    pub kind: LinkKind,
+}
+
+pub(super) enum LinkKind {
+    Connection,
+    Replication,
+    Partition,
+    Message { tone: Tone, label: Text, progress: Progress },
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Progress {
+    /// The percentage of its latency that has passed.
+    InFlight(i64),
+    Arrived,
+    Lost,
+}
+
+impl Link {
+    pub fn describe(&self, names: Names<'_>) -> Option<Text> {
+        let state = match &self.kind {
+            LinkKind::Connection => return None,
+            LinkKind::Replication => tr!("replication", "复制"),
+            LinkKind::Partition => tr!("network partition", "网络分区"),
+            LinkKind::Message { label, progress: Progress::Arrived, .. } => label.clone(),
+            LinkKind::Message { label, progress: Progress::InFlight(_), .. } => {
+                tr!("{label} (in flight)", "{label}（传输中）", label)
+            }
+            LinkKind::Message { label, progress: Progress::Lost, .. } => {
+                tr!("{label} (not delivered)", "{label}（未送达）", label)
+            }
+        };
+        let (from, to) = (names.machine(self.from), names.machine(self.to));
+        Some(tr!("{from} to {to}: {state}", "{from} 到 {to}：{state}", from, to, state))
+    }
+}
+
+impl Diagram<'_> {
+    /// Returns the links from back to front. The message of the current step is last.
+    pub(super) fn links(&self) -> Vec<Link> {
+        let clients = (0..self.header.clients.len()).map(|id| Machine::Client(ClientId(id as u16)));
+        let connect = |to| clients.clone().map(move |from| Link { from, to, kind: LinkKind::Connection });
+        let mut links: Vec<Link> = connect(Machine::Resource).collect();
+        for (index, _) in self.snapshot.nodes.iter().enumerate().filter(|(_, node)| !node.is_down) {
+            let id = NodeId(index as u8);
+            match self.master_of(id) {
+                Some(master) if self.snapshot.nodes[usize::from(master.0)].is_down => {}
+                Some(master) => {
+                    links.push(Link { from: Machine::Node(master), to: Machine::Node(id), kind: LinkKind::Replication })
+                }
+                None => links.extend(connect(Machine::Node(id))),
+            }
+        }
+        let partitions = &self.snapshot.partitions;
+        links.retain(|link| !partitions.contains(&(link.from.min(link.to), link.from.max(link.to))));
+        links.extend(partitions.iter().map(|&(from, to)| Link { from, to, kind: LinkKind::Partition }));
+        links.extend(self.scene.exchanges.iter().filter_map(|exchange| self.in_flight(exchange)));
+        links.extend(self.current_message());
+        links
+    }
+
+    /// Returns the node that `id` replicates, if it is a replica.
+    pub(super) fn master_of(&self, id: NodeId) -> Option<NodeId> {
+        let index = usize::from(id.0);
+        if self.snapshot.nodes[index].is_master || self.header.nodes[index].role == NodeRole::Independent {
+            return None;
+        }
+        self.snapshot.nodes.iter().position(|node| node.is_master).map(|master| NodeId(master as u8))
+    }
+
+    /// Returns the request or reply of `exchange` if it has been sent and arrives later.
+    fn in_flight(&self, exchange: &Exchange) -> Option<Link> {
+        let progress = |from: Point, until: Point| {
+            let is_under_way = (from.event as usize) < self.snapshot.events && self.snapshot.at < until.time;
+            let (elapsed, latency) = (self.snapshot.at.since(from.time).0, until.time.since(from.time).0);
+            is_under_way.then(|| Progress::InFlight((u128::from(elapsed) * 100 / u128::from(latency.max(1))) as i64))
+        };
+        let executed = exchange.executed?;
+        if let Some(progress) = progress(exchange.sent, executed) {
+            // The label of a resource request is its result, which is not known yet.
+            let label =
+                if matches!(exchange.target, ExchangeTarget::Service(_)) { &exchange.label } else { &exchange.request };
+            return self.message((exchange.client, exchange.server), exchange.tone, label.clone(), progress);
+        }
+        let progress = progress(executed, exchange.received?)?;
+        self.message((exchange.server, exchange.client), exchange.tone, exchange.reply.clone()?, progress)
+    }
+
+    /// Returns the request that the current step describes, unless it is still in flight.
+    fn current_message(&self) -> Option<Link> {
+        let step = self.step.filter(|step| step.at.time == self.snapshot.at)?;
+        let exchange = match step.element? {
+            Element::Exchange(index) => self.scene.exchanges.get(index as usize)?,
+            Element::Bar(_) | Element::Mark(_) | Element::Fold(_) => return None,
+        };
+        let (label, progress) = match (exchange.executed, exchange.target, &exchange.reply) {
+            (None, ..) => (exchange.label.clone(), Progress::Lost),
+            (Some(executed), ..) if executed.time != step.at.time => return None,
+            (_, ExchangeTarget::Service(_), Some(reply)) if exchange.blocked_description.is_none() => {
+                (tr!("{label} → {reply}", "{label} → {reply}", label = exchange.label, reply), Progress::Arrived)
+            }
+            _ => (exchange.label.clone(), Progress::Arrived),
+        };
+        self.message((exchange.client, exchange.server), exchange.tone, label, progress)
+    }
+
+    fn message(&self, (from, to): (LaneId, LaneId), tone: Tone, label: Text, progress: Progress) -> Option<Link> {
+        let machine = |lane: LaneId| match self.scene.lanes[usize::from(lane.0)].owner {
+            LaneOwner::Client(client) => Some(Machine::Client(client)),
+            LaneOwner::Node(node) => Some(Machine::Node(node)),
+            LaneOwner::Resource => Some(Machine::Resource),
+            LaneOwner::Faults | LaneOwner::Lock(_) => None,
+        };
+        Some(Link { from: machine(from)?, to: machine(to)?, kind: LinkKind::Message { tone, label, progress } })
+    }
+}

@@ -1,0 +1,63 @@
+//! Groups the copies of a request that a client sends to the nodes of a quorum.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Exchange, ExchangeTarget, Point, Scene, uses_quorum};
+use crate::history::Header;
+use crate::i18n::Text;
+use crate::tr;
+
+/// One request to several independent nodes, sent in parallel or one after another.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fan {
+    /// The point at which the first copy was sent.
+    pub sent: Point,
+    /// The command and its count, such as `SET NX 3/5 OK`.
+    pub label: Text,
+}
+
+/// Fills [`Scene::fans`]. Must run before folding, which can hide part of a fan.
+///
+/// A copy counts as OK if it changed a key and its reply was not lost. The reply itself cannot decide, because its
+/// meaning depends on the lock: nil is a failure for `SET NX` and a success for Redisson.
+pub(super) fn group(scene: &mut Scene, header: &Header) {
+    if !uses_quorum(header) {
+        return;
+    }
+    let writes: BTreeSet<Text> =
+        scene.exchanges.iter().filter(|exchange| exchange.changed_key).map(|exchange| exchange.label.clone()).collect();
+    for members in copies(&scene.exchanges).into_iter().filter(|members| members.len() > 1) {
+        let Exchange { sent, label, .. } = &scene.exchanges[members[0]];
+        let exchanges = members.iter().map(|index| &scene.exchanges[*index]);
+        let ok = exchanges.filter(|exchange| exchange.changed_key && !exchange.is_lost()).count() as u64;
+        let total = members.len() as u64;
+        let label = match writes.contains(label) {
+            true => tr!("{label} {ok}/{total} OK", "{label} {ok}/{total} 成功", label, ok, total),
+            false => tr!("{label} ×{total}", "{label} ×{total}", label, total),
+        };
+        scene.fans.push(Fan { sent: *sent, label });
+        for index in members {
+            scene.exchanges[index].fan = Some(scene.fans.len() as u32 - 1);
+        }
+    }
+}
+
+/// Returns the indices of each client's consecutive requests that are equal but go to different nodes.
+fn copies(exchanges: &[Exchange]) -> Vec<Vec<usize>> {
+    let mut groups: Vec<Vec<usize>> = Vec::new();
+    let mut latest: BTreeMap<_, usize> = BTreeMap::new();
+    for (index, exchange) in exchanges.iter().enumerate() {
+        let ExchangeTarget::Service(phase) = exchange.target else { continue };
+        let is_copy = |other: &usize| {
+            exchanges[*other].request == exchange.request && exchanges[*other].server != exchange.server
+        };
+        match latest.get(&(exchange.client, phase)) {
+            Some(group) if groups[*group].iter().all(is_copy) => groups[*group].push(index),
+            _ => {
+                latest.insert((exchange.client, phase), groups.len());
+                groups.push(vec![index]);
+            }
+        }
+    }
+    groups
+}
