@@ -1,6 +1,6 @@
 //! The wasm entry point. It mounts the app on the UI thread, or waits for a job in a web worker.
 
-use locklab_web::browser::{location, storage, timeline, worker};
+use locklab_web::browser::{location, storage, worker};
 use locklab_web::{Action, App, AppProperties, State, UndoTree, View};
 
 fn main() {
@@ -10,7 +10,6 @@ fn main() {
     let mut state = State {
         view: if location::is_embed() { View::Embed } else { View::Run },
         theme: storage::preferred_theme(),
-        width: timeline::estimate_width(),
         ..State::new(storage::preferred_language())
     };
     state.game.restore_scores(storage::load_scores());

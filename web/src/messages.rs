@@ -25,15 +25,20 @@ messages! {
     theme: "Theme", "主题";
 
     // Scenario and lock selection
-    scenarios: "Scenarios", "场景";
+    story: "From SETNX to fencing", "从 SETNX 到防护令牌";
+    lesson: "Lesson", "课程";
+    next_stop: "Next:", "下一站：";
+    scenarios: "All scenarios", "全部场景";
     lock: "Lock", "锁";
-    other_lock: "another lock…", "其他锁……";
+    other_lock: "other…", "其他……";
     other_lock_label: "Run with another lock", "使用其他锁运行";
     mechanisms: "Mechanisms", "机制";
     presets: "Library and article presets", "库与文章中的实现";
-    compare: "compare with…", "并排对比……";
+    compare: "compare…", "对比……";
 
     // Verdict
+    why: "Why?", "为什么？";
+    longest_pause: "Longest safe pause", "最长安全暂停";
     holds: "Holds", "成立";
     violations: "Violations", "违例";
     unknown: "Unknown", "无法判定";
@@ -44,11 +49,8 @@ messages! {
 
     // Timeline and playback
     timeline: "Timeline", "时间线";
-    how_to_read: "Time runs left to right, with a lane for each client, server and resource. Press ▶ to play, \
-        then edit the parameters below.",
-        "时间从左向右；每条泳道是一个客户端、一台服务器或资源。按 ▶ 播放，再到下方调整参数。";
-    // Appended to `how_to_read`. Only English needs the leading space.
-    not_to_scale: " Busy periods are stretched.", "时间轴在事件密集处更宽。";
+    stretch: "Spread out", "展开事件";
+    stretch_hint: "Give each event its own space. Time is then not to scale.", "让每个事件各占一段宽度，此时时间轴不按比例。";
     parameters: "Parameters", "参数";
     controls: "Playback controls", "播放控制";
     first: "First step", "第一步";
@@ -89,9 +91,12 @@ messages! {
     // Run details and sharing
     code: "Lock definition", "锁定义";
     code_hint: "Markers show the line that each client last executed.", "标记表示客户端最近执行的那一行。";
-    clients: "Client state", "客户端状态";
-    servers: "Server state", "服务器状态";
-    resource: "Resource state", "资源状态";
+    panels: "Details", "详情";
+    code_and_state: "Code and state", "代码与状态";
+    state: "State at the cursor", "光标处的状态";
+    what_happened: "What happened", "发生了什么";
+    sentence_hint: "Click a sentence to move the cursor there.", "点击句子可把光标移到那一刻。";
+    share: "Share", "分享";
     explanation: "Explanation", "原因分析";
     metrics: "Metrics", "指标";
     key_point: "Key point", "要点";
@@ -103,13 +108,13 @@ messages! {
     save: "Save as", "另存为";
 
     // Editing
-    adjust_parameters: "Adjust parameters", "调整参数";
+    more_parameters: "More parameters", "更多参数";
+    editor_tab: "Editor", "编辑器";
     editor: "Scenario editor", "场景编辑器";
     suggestions: "Suggestions", "补全建议";
     editor_keys: "Suggestions appear as you type, or with Ctrl+Space. Use ↑ ↓ to select, Enter to accept and Esc \
         to close.",
         "输入时或按 Ctrl+空格会显示补全建议：↑ ↓ 选择，回车确认，Esc 关闭。";
-    changed: "modified", "已修改";
     restore: "Reset", "还原";
     earlier: "Earlier", "提前";
     later: "Later", "推迟";
@@ -224,6 +229,8 @@ messages! {
     matrix_intro: "Each cell runs a small scenario, injecting the fault at every step of a client. It checks \
         that the data stays correct and that the other clients make progress.",
         "每一格运行一个小场景，在客户端的每一步分别注入故障，检查数据是否正确、其他客户端能否继续工作。";
+    main_locks: "Main locks", "主要的锁";
+    full_matrix: "Full matrix", "完整矩阵";
     filter: "Filter", "筛选";
     filter_hint: "redlock, etcd, fencing…", "redlock、etcd、fencing……";
     scenario_hint: "clock, etcd, fencing…", "时钟、etcd、fencing……";
@@ -261,7 +268,7 @@ pub fn view_name(view: View, language: Language) -> &'static str {
         View::Run | View::Embed => ("Timeline", "时间线"),
         View::Lessons => ("Lessons", "课程"),
         View::Search => ("Search", "搜索"),
-        View::Matrix => ("Matrix", "矩阵"),
+        View::Matrix => ("Compare", "对比"),
         View::Game => ("Break it", "挑战"),
     };
     match language {

@@ -19,7 +19,8 @@ pub fn on_shortcut(handler: impl Fn(&str) -> bool + 'static) -> EventListener {
             (false, _) => key,
         };
         let is_reserved = event_target(event).is_some_and(|element| uses_key(&element, &name));
-        if !event.alt_key() && !is_reserved && handler(&name) {
+        // The default action of Escape closes an open menu.
+        if !event.alt_key() && !is_reserved && handler(&name) && name != "Escape" {
             event.prevent_default();
         }
     })

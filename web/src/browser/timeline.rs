@@ -1,18 +1,16 @@
 //! Hit testing and direct DOM updates for the timeline, whose SVG is too large to re-render on every frame.
 
 use gloo::events::EventListener;
-use gloo::utils::{document, document_element};
+use gloo::utils::document;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, MouseEvent, PointerEvent, SvgElement, WheelEvent};
 
 use super::{event_target, listen};
 use crate::state::{DragHandle, TRACK_LENGTH};
 
-/// Predicts the timeline's width in pixels from the margins in `style.css`, which avoids a second render at startup.
-pub fn estimate_width() -> u32 {
-    let window = document_element().client_width().max(200) as u32;
-    let (border, margin) = (1, (window * 3 / 100).clamp(12, 32));
-    window.min(1_312) - 2 * (border + margin)
+/// Scales the timelines in `frame` to `percent` of their size.
+pub fn set_zoom(frame: &HtmlElement, percent: u32) {
+    let _ = frame.style().set_property("--zoom", &format!("{percent}%"));
 }
 
 /// Moves the cursor to `x` pixels from the plot's left edge and highlights the element with the given id.
@@ -63,7 +61,7 @@ pub fn pan(container: &Element, x: i64) {
     }
 }
 
-/// Returns the pointer position relative to `element`, corrected for the CSS zoom of large text mode.
+/// Returns the pointer position relative to `element`, corrected for CSS zoom.
 pub fn pointer_position(element: &Element, event: &MouseEvent) -> (i64, i64) {
     let rect = element.get_bounding_client_rect();
     let scale = f64::from(element.client_width()) / rect.width().max(1.0);
@@ -115,16 +113,17 @@ pub fn position_tooltip(tooltip: &HtmlElement, x: i64, y: i64) {
     let _ = tooltip.class_list().add_1("positioned");
 }
 
-/// Aligns the time slider with the plot (in pixels) and marks the visible range (in track units).
-pub fn align_slider(card: &Element, left: i64, width: i64, (from, length): (i64, i64)) {
-    let slider = card.query_selector(".time-slider").ok().flatten();
+/// Aligns the time slider with the plot (in pixels of `timeline`) and marks the visible range (in track units).
+pub fn align_slider(timeline: &Element, left: i64, width: i64, (from, length): (i64, i64)) {
+    let slider = document().query_selector(".time-slider").ok().flatten();
+    let share = |pixels: i64| format!("{}%", pixels as f64 * 100.0 / f64::from(timeline.client_width().max(1)));
     let Some(slider) = slider.and_then(|slider| slider.dyn_into::<HtmlElement>().ok()) else { return };
     let percent = |units: i64| format!("{}%", units as f64 * 100.0 / f64::from(TRACK_LENGTH));
     // The content security policy forbids `style` attributes but allows this API. Setting the variables on the card
     // instead of the slider would restyle the whole SVG.
     let style = slider.style();
-    let _ = style.set_property("--plot-left", &format!("{left}px"));
-    let _ = style.set_property("--plot-width", &format!("{width}px"));
+    let _ = style.set_property("--plot-left", &share(left));
+    let _ = style.set_property("--plot-width", &share(width));
     let _ = style.set_property("--visible-from", &percent(from));
     let _ = style.set_property("--visible-until", &percent(from + length));
 }

@@ -1,8 +1,16 @@
-//! Client name badges.
+//! Client names and lock names.
 
+use locklab_core::locks;
 use yew::{Html, html};
 
 /// Renders a client's name in its timeline color.
 pub fn chip(index: usize, name: &str) -> Html {
     html! { <span class={format!("chip client-{}", index % 6)}>{ name.to_owned() }</span> }
+}
+
+/// Renders the version under which the main story knows a lock, such as `v4`, if it has one.
+pub fn lock_version(lock: &str) -> Html {
+    let aliases = locks::find(lock).map_or(&[][..], |spec| spec.aliases);
+    let version = aliases.iter().find(|alias| matches!(alias.as_bytes(), [b'v', b'1'..=b'5']));
+    version.map(|version| html! { <><b class="version">{ *version }</b>{ " " }</> }).unwrap_or_default()
 }

@@ -2,15 +2,13 @@
 
 use yew::{Callback, Html, classes, html};
 
-use super::player::Player;
+use super::playback::Playback;
 use super::run::{changes_banner, headline, verdict_class};
-use super::timeline::Timeline;
 use crate::messages::messages;
 use crate::state::{Action, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
-    let (language, loaded, cursor) = (state.language, state.loaded.clone(), state.cursor.clone());
-    let (selection, is_pinned) = state.tooltip();
+    let (language, loaded) = (state.language, state.loaded.clone());
     let messages = messages(language);
     let title = loaded.scenario.title.in_language(language);
     let full_page_url = format!("./#{}", state.permalink().unwrap_or_default());
@@ -24,10 +22,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                 </span>
                 <a href={full_page_url} target="_blank" rel="noopener">{ messages.open_full_page }</a>
             </p>
-            <Timeline {language} theme={state.theme} width={state.width} loaded={loaded.clone()}
-                cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned} dispatch={dispatch.clone()} />
-            <Player {language} playing={state.playing} speed={state.speed} {loaded} {cursor} viewport={state.viewport}
-                dispatch={dispatch.clone()} />
+            <Playback state={state.clone()} dispatch={dispatch.clone()} />
         </main>
     }
 }

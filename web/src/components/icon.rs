@@ -16,6 +16,8 @@ pub enum Icon {
     Undo,
     Redo,
     Branch,
+    Search,
+    More,
     Auto,
     Light,
     Dark,
@@ -40,6 +42,8 @@ pub fn icon(icon: Icon) -> Html {
         Icon::Light => {
             "M8 5a3 3 0 1 0 0 6 3 3 0 0 0 0-6M8 1v1.25M8 13.75V15M1 8h1.25M13.75 8H15M3 3l1 1M12 12l1 1M13 3l-1 1M4 12l-1 1"
         }
+        Icon::Search => "M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9M10.5 10.5 14 14",
+        Icon::More => "M2 5h12M2 11h12M6 3v4M10 9v4",
         Icon::Dark => "M13.5 9.75A6 6 0 1 1 6.25 2.5a5 5 0 0 0 7.25 7.25z",
         Icon::ResetZoom => "M2 4v8M14 4v8M4.5 8h7M6.5 6l-2 2 2 2M9.5 6l2 2-2 2",
     };

@@ -12,10 +12,12 @@ mod header;
 mod icon;
 mod lessons;
 mod matrix;
+mod playback;
 mod player;
 mod prose;
 mod run;
 mod search;
+mod size;
 mod timeline;
 
 pub use app::{App, AppProperties};

@@ -1,100 +1,100 @@
-//! Playback controls: buttons, the time slider and a description of the current step.
+//! Playback controls: the time slider, buttons and a caption for the current step.
 
-use std::rc::Rc;
-
-use locklab_core::i18n::{Language, Localize};
-use locklab_core::time::Time;
-use wasm_bindgen::JsCast;
-use yew::{Callback, Event, Html, InputEvent, Properties, classes, component, html};
+use locklab_core::i18n::Localize;
+use locklab_core::view::AxisMode;
+use yew::{Callback, Event, Html, InputEvent, classes, html};
 
 use super::icon::{Icon, icon};
 use crate::browser;
 use crate::messages::messages;
-use crate::state::{Action, Cursor, LoadedRun, Move, Speed, TRACK_LENGTH, Viewport, ViewportAction};
+use crate::state::{Action, Move, Speed, State, TRACK_LENGTH, Viewport, ViewportAction};
 
-#[derive(PartialEq, Properties)]
-pub struct PlayerProperties {
-    pub language: Language,
-    pub playing: bool,
-    pub speed: Speed,
-    pub loaded: Rc<LoadedRun>,
-    pub cursor: Cursor,
-    /// The end of the shared time axis when runs are compared.
-    #[prop_or_default]
-    pub until: Option<Time>,
-    #[prop_or_default]
-    pub viewport: Viewport,
-    pub dispatch: Callback<Action>,
-}
-
-#[component]
-pub fn Player(properties: &PlayerProperties) -> Html {
-    let PlayerProperties { language, playing, speed, loaded, cursor, until, viewport, dispatch } = properties;
-    let Ok(run) = loaded.run() else { return Html::default() };
+pub fn player(state: &State, dispatch: &Callback<Action>) -> Html {
+    let State { language, playing, cursor, .. } = state;
+    let Ok(run) = state.loaded.run() else { return Html::default() };
     let messages = messages(*language);
     let step = run.steps.get(cursor.step);
     let description = step.map(|step| step.description.in_language(*language)).unwrap_or_default();
-    let at = cursor.at.localize(*language);
-    // The slider must use the same scale as the axis above it.
-    let (max, value) = until.map_or((u64::from(TRACK_LENGTH), cursor.x as u64), |until| (until.0, cursor.at.0));
-    let is_shared = until.is_some();
+    let violated = step.is_some_and(|step| step.is_violation).then_some("is-violated");
+    let (at, until) = (cursor.at.localize(*language), state.linear_end());
     let on_scrub = dispatch.reform(move |event: InputEvent| {
-        let slider = event.target().and_then(|target| target.dyn_into::<web_sys::HtmlInputElement>().ok());
-        let value = slider.map_or(0, |slider| slider.value_as_number() as u64);
-        Action::MoveCursor(if is_shared { Move::At(Time(value)) } else { Move::Scrub(value as i64) })
+        let position = browser::input::value(&event).and_then(|value| value.parse().ok()).unwrap_or(0);
+        Action::MoveCursor(Move::to_position(position, until, Viewport::default()))
     });
-    let button = |label: &'static str, glyph: Icon, class: &'static str, action: Action, disabled: bool| {
-        html! {
-            <button type="button" class={classes!("control", class)} aria-label={label} title={label}
-                {disabled} onclick={dispatch.reform(move |_| action.clone())}>
-                { icon(glyph) }
-            </button>
-        }
-    };
-    let on_speed_change = {
-        let dispatch = dispatch.clone();
-        Callback::from(move |event: Event| {
-            let selected_label = browser::input::value(&event);
-            let speed = Speed::ALL.into_iter().find(|speed| selected_label.as_deref() == Some(speed.label()));
-            speed.into_iter().for_each(|speed| dispatch.emit(Action::SetSpeed(speed)));
-        })
-    };
+    let go = |label, glyph, class, to| control(label, glyph, class, Some(Action::MoveCursor(to)), dispatch);
+    let (play, play_icon) = if *playing { (messages.pause, Icon::Pause) } else { (messages.play, Icon::Play) };
     html! {
         <div class="player" role="group" aria-label={messages.controls}>
-            <input type="range" class="time-slider" min="0" max={max.to_string()} step="1" value={value.to_string()}
-                aria-label={messages.time} aria-valuetext={format!("{at}: {description}")} oninput={on_scrub} />
+            <input type="range" class="time-slider" min="0" max={TRACK_LENGTH.to_string()} step="1"
+                value={state.cursor_on_axis().to_string()} aria-label={messages.time} title={messages.keys}
+                aria-valuetext={format!("{at}: {description}")} oninput={on_scrub} />
             <div class="controls">
-                { button(messages.first, Icon::First, "first", Action::MoveCursor(Move::First), false) }
-                { button(messages.back, Icon::Back, "back", Action::MoveCursor(Move::Back), false) }
-                { if *playing {
-                    button(messages.pause, Icon::Pause, "play", Action::TogglePlayback, false)
-                } else {
-                    button(messages.play, Icon::Play, "play", Action::TogglePlayback, false)
-                } }
-                { button(messages.next, Icon::Next, "next", Action::MoveCursor(Move::Next), false) }
-                { button(messages.last, Icon::Last, "last", Action::MoveCursor(Move::Last), false) }
-                <select key={speed.label()} class="speed" aria-label={messages.speed} title={messages.speed}
-                    onchange={on_speed_change}>
-                    { for Speed::ALL.into_iter().map(|option| html! {
-                        <option value={option.label()} selected={option == *speed}>{ option.label() }</option>
-                    }) }
-                </select>
-                <output class="at">{ at.clone() }</output>
-                <span class="muted count">{ format!("{} / {}", cursor.step + 1, run.steps.len()) }</span>
-                <span class="muted keys">{ messages.keys }</span>
-                <span class="zoom" role="group" aria-label={messages.zoom}>
-                    { button(messages.zoom_out, Icon::ZoomOut, "zoom-out",
-                        Action::Viewport(ViewportAction::ZoomOut), viewport.is_full()) }
-                    { button(messages.zoom_in, Icon::ZoomIn, "zoom-in",
-                        Action::Viewport(ViewportAction::ZoomIn), false) }
-                    { button(messages.zoom_reset, Icon::ResetZoom, "zoom-reset",
-                        Action::Viewport(ViewportAction::ResetZoom), viewport.is_full()) }
+                { go(messages.first, Icon::First, "first", Move::First) }
+                { go(messages.back, Icon::Back, "back", Move::Back) }
+                { control(play, play_icon, "play", Some(Action::TogglePlayback), dispatch) }
+                { go(messages.next, Icon::Next, "next", Move::Next) }
+                { go(messages.last, Icon::Last, "last", Move::Last) }
+                <span class="position">
+                    <output class="at">{ at.clone() }</output>
+                    <span class="muted count">{ format!("{} / {}", cursor.step + 1, run.steps.len()) }</span>
                 </span>
+                <p class={classes!("step-description", violated)} title={description.to_owned()}
+                    aria-live={if *playing { "off" } else { "polite" }}>
+                    { description }
+                </p>
+                { view_options(state, dispatch) }
             </div>
-            <p class={classes!("step-description", step.is_some_and(|step| step.is_violation).then_some("is-violated"))}
-                aria-live={if *playing { "off" } else { "polite" }}>
-                { description }
-            </p>
         </div>
+    }
+}
+
+/// Renders the speed, the axis toggle and the zoom buttons.
+fn view_options(state: &State, dispatch: &Callback<Action>) -> Html {
+    let messages = messages(state.language);
+    let on_speed = dispatch.reform(|event: Event| {
+        let label = browser::input::value(&event).unwrap_or_default();
+        Action::SetSpeed(Speed::ALL.into_iter().find(|speed| speed.label() == label).unwrap_or_default())
+    });
+    let is_stretched = state.linear_end().is_none();
+    let other_axis = if is_stretched { AxisMode::Linear } else { AxisMode::Adaptive };
+    let zoom = |label, glyph, class, action| {
+        let is_enabled = action == ViewportAction::ZoomIn || !state.viewport.is_full();
+        control(label, glyph, class, is_enabled.then_some(Action::Viewport(action)), dispatch)
+    };
+    html! {
+        <span class="view-options">
+            <select key={state.speed.label()} class="speed" aria-label={messages.speed} title={messages.speed}
+                onchange={on_speed}>
+                { for Speed::ALL.map(|speed| html! {
+                    <option value={speed.label()} selected={speed == state.speed}>{ speed.label() }</option>
+                }) }
+            </select>
+            <button type="button" class="stretch" title={messages.stretch_hint} aria-pressed={is_stretched.to_string()}
+                disabled={state.common_end().is_some()} onclick={dispatch.reform(move |_| Action::SetAxis(other_axis))}>
+                { messages.stretch }
+            </button>
+            <span class="zoom" role="group" aria-label={messages.zoom}>
+                { zoom(messages.zoom_out, Icon::ZoomOut, "zoom-out", ViewportAction::ZoomOut) }
+                { zoom(messages.zoom_in, Icon::ZoomIn, "zoom-in", ViewportAction::ZoomIn) }
+                { zoom(messages.zoom_reset, Icon::ResetZoom, "zoom-reset", ViewportAction::ResetZoom) }
+            </span>
+        </span>
+    }
+}
+
+/// Renders an icon button, which is disabled if it has no action.
+pub fn control(
+    label: &'static str,
+    glyph: Icon,
+    class: &'static str,
+    action: Option<Action>,
+    dispatch: &Callback<Action>,
+) -> Html {
+    let onclick = action.map(|action| dispatch.reform(move |_| action.clone()));
+    let disabled = onclick.is_none();
+    html! {
+        <button type="button" class={classes!("control", class)} aria-label={label} title={label} {disabled} {onclick}>
+            { icon(glyph) }
+        </button>
     }
 }

@@ -4,7 +4,7 @@ use locklab_core::time::{Span, Time};
 use locklab_core::view::Step;
 
 use super::fault::floor_power_of_ten;
-use super::{LoadedRun, Run};
+use super::{LoadedRun, Run, Viewport};
 
 /// Length of the time axis in track units, a coordinate system that is finer than a pixel at every zoom level.
 pub const TRACK_LENGTH: u32 = 1 << 24;
@@ -45,11 +45,25 @@ pub enum Move {
     Scrub(i64),
     /// To a time in the run.
     At(Time),
+    /// To the step that shows the event with this index, or else to the time of the event.
+    Event(usize),
     /// Forward by an amount of playback time.
     Advance {
         /// Playback time at normal speed, in milliseconds.
         millis: u32,
     },
+}
+
+impl Move {
+    /// Returns the movement to a track position. On a linear axis that ends at `until`, the time is rounded to about a
+    /// pixel of `viewport`.
+    pub fn to_position(position: i64, until: Option<Time>, viewport: Viewport) -> Move {
+        let position = position.clamp(0, i64::from(TRACK_LENGTH));
+        let Some(until) = until else { return Move::Scrub(position) };
+        let micros = |units: i64| (u128::from(until.0) * units as u128 / u128::from(TRACK_LENGTH)) as u64;
+        let precision = floor_power_of_ten(Span(micros(viewport.length) / 500));
+        Move::At(Time(micros(position).div_ceil(precision).saturating_mul(precision)))
+    }
 }
 
 /// The playback speed.
@@ -115,6 +129,7 @@ impl Cursor {
             Move::Last => at_step(run, last),
             Move::To(step) => at_step(run, step.min(last)),
             Move::Scrub(x) => at_position(run, x),
+            Move::Event(event) => at_event(run, event),
             Move::At(at) => at_time(run, at),
             Move::Advance { millis } => at_position(run, self.x + playback_distance(run, millis)),
         }
@@ -136,6 +151,13 @@ impl Cursor {
 fn at_step(run: &Run, index: usize) -> Cursor {
     let Some(Step { at, events, .. }) = run.steps.get(index) else { return Cursor::default() };
     Cursor { step: index, events: *events, at: at.time, x: run.track.x(*at) }
+}
+
+fn at_event(run: &Run, event: usize) -> Cursor {
+    let at = run.scene.times.get(event).copied().unwrap_or(run.scene.end);
+    let exact = run.steps.iter().position(|step| step.at.event as usize == event);
+    let step = exact.or_else(|| run.steps.iter().position(|step| step.at.time == at && step.events > event));
+    step.map_or_else(|| at_time(run, at), |step| at_step(run, step))
 }
 
 fn at_position(run: &Run, x: i64) -> Cursor {

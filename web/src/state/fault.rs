@@ -144,7 +144,8 @@ impl LoadedRun {
         let fault = self.scenario.faults.get(number.checked_sub(1)?)?;
         let run = self.run().ok()?;
         let timing = self.fault_timings().into_iter().map(|(_, timing)| timing).find(|timing| timing.number == number);
-        let key = |name: &str| format!("fault.{number}.{name}");
+        let table = scenario::fault_table_number(&self.text, number)?;
+        let key = |name: &str| format!("fault.{table}.{name}");
         match edit {
             FaultEdit::MoveTo(at) => {
                 let fault_time =
@@ -175,7 +176,8 @@ impl LoadedRun {
 
     /// Returns the run's source with a fault removed.
     pub(super) fn without_fault(&self, number: usize) -> Result<RunSource, Error> {
-        self.with_edited_text(scenario::without_fault(&self.text, number))
+        let Some(table) = scenario::fault_table_number(&self.text, number) else { return Ok(self.source.clone()) };
+        self.with_edited_text(scenario::without_fault(&self.text, table))
     }
 
     /// Returns the name of a client or server in the scenario.

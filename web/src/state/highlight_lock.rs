@@ -1,4 +1,4 @@
-//! Syntax highlighting for a lock definition embedded in a scenario. Accepts any input.
+//! Syntax highlighting for a lock definition. Accepts any input.
 
 use super::TokenKind;
 
@@ -12,7 +12,7 @@ pub fn tokenize_lock(text: &str) -> Vec<(TokenKind, &str)> {
         match line.trim_start() {
             _ if is_section => tokens.push((TokenKind::Header, line)),
             comment if comment.starts_with('#') => tokens.push((TokenKind::Comment, line)),
-            _ if is_script => tokens.push((TokenKind::Quoted, line)),
+            _ if is_script => tokenize_lua(line, &mut tokens),
             _ => tokenize_command(line, &mut tokens),
         }
     }
@@ -31,6 +31,24 @@ fn tokenize_command<'t>(line: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
     }
     if !outcomes.is_empty() {
         tokens.push((TokenKind::Plain, outcomes));
+    }
+}
+
+/// Tokenizes a line of Lua: keywords, strings and comments.
+fn tokenize_lua<'t>(mut rest: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
+    const KEYWORDS: &str = "and do else elseif end false for function if in local nil not or return then true while";
+    let is_word = |char: char| char.is_alphanumeric() || char == '_';
+    while let Some(first) = rest.chars().next() {
+        let word = rest.split(|char| !is_word(char)).next().unwrap_or_default();
+        let (kind, length) = match first {
+            '-' if rest.starts_with("--") => (TokenKind::Comment, rest.len()),
+            '"' | '\'' => (TokenKind::Value, rest[1..].find(first).map_or(rest.len(), |end| end + 2)),
+            _ if KEYWORDS.split(' ').any(|keyword| keyword == word) => (TokenKind::Key, word.len()),
+            _ => (TokenKind::Plain, word.len().max(first.len_utf8())),
+        };
+        let (token, after) = rest.split_at(length);
+        tokens.push((kind, token));
+        rest = after;
     }
 }
 
@@ -68,7 +86,8 @@ mod tests {
                 (TokenKind::Plain, "-> OK: next\n"),
                 (TokenKind::Comment, "# why\n"),
                 (TokenKind::Header, "script release:\n"),
-                (TokenKind::Quoted, "    return 0\n"),
+                (TokenKind::Key, "return"),
+                (TokenKind::Plain, "0"),
             ]
         );
     }

@@ -5,16 +5,32 @@ use std::rc::Rc;
 
 use locklab_core::api::Error;
 use locklab_core::api::compare::CompareCell;
-use locklab_core::compare::{FailureMode, Mechanism, mechanisms};
+use locklab_core::compare::{FailureMode, Mechanism, find_mechanisms, mechanisms};
 use locklab_core::i18n::Language;
 
 use super::{State, View};
 use crate::worker::{CellKey, Job, Message};
 
+/// The rows of the small table: the locks of the main story.
+const MAIN_MECHANISMS: [&str; 7] = ["v1", "v2", "v3", "v4", "v5", "redlock", "fenced+fencing"];
+
+/// The columns of the small table, in the order in which the main story meets them.
+const MAIN_FAILURE_MODES: [FailureMode; 7] = [
+    FailureMode::CrashHolding,
+    FailureMode::CrashBetween,
+    FailureMode::LateRelease,
+    FailureMode::LongWork,
+    FailureMode::Pause,
+    FailureMode::Failover,
+    FailureMode::ClockMajority,
+];
+
 /// The evaluated cells, the row filter and the expanded cell.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct MatrixState {
     entries: Rc<BTreeMap<CellKey, Rc<CompareCell>>>,
+    /// Whether all locks and failure modes are shown instead of the small table.
+    pub is_full: bool,
     /// A case-insensitive substring that a row's name or title must contain.
     pub filter: String,
     /// The cell whose details are shown.
@@ -37,13 +53,27 @@ pub enum MatrixAction {
 impl MatrixState {
     /// Returns the rows that match the filter.
     pub fn rows(&self) -> Vec<Mechanism> {
-        mechanisms().into_iter().filter(|row| self.matches(row)).collect()
+        self.all_rows().into_iter().filter(|row| self.matches(row)).collect()
+    }
+
+    /// Returns the failure modes that are shown.
+    pub fn columns(&self) -> &'static [FailureMode] {
+        if self.is_full { &FailureMode::ALL } else { &MAIN_FAILURE_MODES }
+    }
+
+    fn all_rows(&self) -> Vec<Mechanism> {
+        match self.is_full {
+            true => mechanisms(),
+            false => {
+                MAIN_MECHANISMS.into_iter().flat_map(|name| find_mechanisms(name).expect("built-in locks")).collect()
+            }
+        }
     }
 
     /// Returns a row's cells, with `None` for those not yet evaluated.
     pub fn entries(&self, row: &Mechanism) -> Vec<Option<Rc<CompareCell>>> {
         let name = row.name();
-        FailureMode::ALL.iter().map(|failure_mode| self.entry(&(name.clone(), *failure_mode)).cloned()).collect()
+        self.columns().iter().map(|failure_mode| self.entry(&(name.clone(), *failure_mode)).cloned()).collect()
     }
 
     /// Returns a cell if it has been evaluated.
@@ -53,16 +83,17 @@ impl MatrixState {
 
     /// Returns the number of evaluated cells and the total.
     pub fn progress(&self) -> (usize, usize) {
-        (self.entries.len(), mechanisms().len() * FailureMode::ALL.len())
+        let total = self.all_rows().len() * self.columns().len();
+        (total - self.missing().len(), total)
     }
 
     /// Returns the cells that remain to be evaluated, visible rows first.
     pub fn missing(&self) -> Vec<CellKey> {
-        let (visible, hidden): (Vec<_>, Vec<_>) = mechanisms().into_iter().partition(|row| self.matches(row));
+        let (visible, hidden): (Vec<_>, Vec<_>) = self.all_rows().into_iter().partition(|row| self.matches(row));
         let keys = visible
             .iter()
             .chain(&hidden)
-            .flat_map(|row| FailureMode::ALL.map(|failure_mode| (row.name(), failure_mode)));
+            .flat_map(|row| self.columns().iter().map(|failure_mode| (row.name(), *failure_mode)));
         keys.filter(|key| !self.entries.contains_key(key)).collect()
     }
 
@@ -80,10 +111,18 @@ impl MatrixState {
 }
 
 impl State {
-    /// Returns the filter if a matrix job should be running. A new filter restarts the job with new priorities.
-    pub fn matrix_job_key(&self) -> Option<String> {
-        let (done, total) = self.matrix.progress();
-        (self.view == View::Matrix && self.matrix.error.is_none() && done < total).then(|| self.matrix.filter.clone())
+    /// Returns the table's size and filter if a job should be running. A change restarts the job with new priorities.
+    pub fn matrix_job_key(&self) -> Option<(bool, String)> {
+        let is_needed = self.view == View::Matrix && self.matrix.error.is_none() && !self.matrix.missing().is_empty();
+        is_needed.then(|| (self.matrix.is_full, self.matrix.filter.clone()))
+    }
+
+    pub(super) fn navigate_to_matrix(mut self, is_full: bool) -> State {
+        if !is_full {
+            self.matrix.filter.clear();
+        }
+        self.matrix.is_full = is_full;
+        State { view: View::Matrix, playing: false, ..self }
     }
 
     pub(super) fn apply_matrix_action(mut self, action: MatrixAction) -> State {

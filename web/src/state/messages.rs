@@ -75,8 +75,8 @@ pub fn invalid_lesson(reason: &str) -> Error {
 pub fn import_failed(name: &str, cause: Error) -> Error {
     let Error::Invalid { message, .. } = cause else { return cause };
     Error::new(tr!("cannot open {name}: {message}", "无法打开 {name}：{message}", name, message)).hint(tr!(
-        "create a history file with \"Save as JSON\" or locklab run --format history",
-        "可通过“另存为 JSON”或 locklab run --format history 生成历史记录"
+        "create a history file with \"Share\" or locklab run --format history",
+        "可通过“分享”菜单或 locklab run --format history 生成历史记录"
     ))
 }
 

@@ -16,6 +16,7 @@ mod parameter;
 mod run;
 mod search;
 mod source;
+mod story;
 mod undo;
 mod view;
 mod viewport;
@@ -26,6 +27,7 @@ pub use cursor::{Cursor, Move, Speed, TRACK_LENGTH};
 pub use fault::{DragHandle, FaultEdit, FaultTiming, LaneFault};
 pub use game::{Game, GameAction};
 pub use highlight::{TokenKind, tokenize};
+pub use highlight_lock::tokenize_lock;
 pub use import::{ImportAction, MAX_FILE_BYTES, PendingImport};
 pub use job::JobStatus;
 pub use lessons::{LessonAction, LessonContent, LessonsState, Stage};
@@ -35,7 +37,7 @@ pub use run::{LoadedRun, MAX_STEPS, Run};
 pub use search::{SearchAction, SearchState};
 pub use source::RunSource;
 pub use undo::UndoTree;
-pub use view::View;
+pub use view::{Panel, View};
 pub use viewport::{Viewport, ViewportAction};
 
 use std::rc::Rc;
@@ -43,9 +45,10 @@ use std::rc::Rc;
 use locklab_core::api::{Error, ReplayWarning};
 use locklab_core::i18n::Language;
 use locklab_core::replay::Override;
+use locklab_core::teach::story::Stop;
 use locklab_core::time::Time;
 use locklab_core::view::svg::Theme;
-use locklab_core::view::{Element, LaneOwner};
+use locklab_core::view::{AxisMode, Element, LaneOwner};
 use yew::Reducible;
 
 /// Maximum number of runs compared with the primary run.
@@ -58,10 +61,12 @@ pub struct State {
     pub language: Language,
     /// The color theme.
     pub theme: Theme,
-    /// The timeline width in pixels.
-    pub width: u32,
     /// The active view.
     pub view: View,
+    /// The visible side panel of the run view.
+    pub panel: Panel,
+    /// The scale of the time axis. Compared runs are always drawn to scale.
+    pub axis: AxisMode,
     /// The primary run.
     pub loaded: Rc<LoadedRun>,
     /// The undo history.
@@ -157,12 +162,16 @@ pub enum Action {
     SetLanguage(Language),
     /// Sets the color theme.
     SetTheme(Theme),
-    /// Sets the timeline width in pixels.
-    Resize(u32),
     /// Opens or closes the scenario picker.
     TogglePicker,
     /// Runs a built-in scenario with its default lock.
     SelectScenario(&'static str),
+    /// Runs a stop of the main story, without its fix.
+    SelectStop(&'static Stop),
+    /// Shows a side panel.
+    ShowPanel(Panel),
+    /// Sets the scale of the time axis.
+    SetAxis(AxisMode),
     /// Runs the current scenario with this lock.
     SelectLock(String),
     /// Adds a lock to the side-by-side comparison, or removes it.
@@ -229,8 +238,9 @@ impl State {
         State {
             language,
             theme: Theme::Auto,
-            width: 1_200,
             view: View::Run,
+            panel: Panel::default(),
+            axis: AxisMode::default(),
             cursor: Cursor::at_first_violation(&loaded),
             undo_tree: UndoTree::new(loaded.source.clone()),
             loaded,
@@ -259,9 +269,11 @@ impl State {
         match action {
             Action::SetLanguage(language) => State { language, ..state },
             Action::SetTheme(theme) => State { theme, ..state },
-            Action::Resize(width) => State { width, ..state },
             Action::TogglePicker => State { picker_open: !self.picker_open, ..state },
             Action::SelectScenario(name) => State { picker_open: false, ..state }.load(RunSource::built_in(name)),
+            Action::SelectStop(stop) => state.select_stop(stop),
+            Action::ShowPanel(panel) => State { panel, ..state },
+            Action::SetAxis(axis) => State { axis, viewport: Viewport::default(), ..state }.close_tooltips(),
             Action::SelectLock(lock) => {
                 State { draft: self.draft.clone(), ..state.load(Ok(self.loaded.source.with_lock(&lock))) }
             }
@@ -408,6 +420,12 @@ impl State {
         ends.max().map(|end| end.max(primary_end))
     }
 
+    /// Returns the end of the time axis if it is drawn to scale.
+    pub fn linear_end(&self) -> Option<Time> {
+        let end = self.loaded.run().ok()?.scene.end;
+        self.common_end().or((self.axis == AxisMode::Linear).then_some(end))
+    }
+
     /// Opens a replay code, with a warning if it no longer reproduces the original run.
     fn open_replay_code(self, replay_code: &str) -> State {
         match RunSource::from_replay_code(replay_code) {
@@ -453,7 +471,7 @@ impl State {
 
     /// Returns the cursor's position on the displayed axis, in track units.
     pub fn cursor_on_axis(&self) -> i64 {
-        self.common_end().map_or(self.cursor.x, |until| self.cursor.linear_position(until))
+        self.linear_end().map_or(self.cursor.x, |until| self.cursor.linear_position(until))
     }
 
     fn scroll_to_cursor(self) -> State {

@@ -1,15 +1,13 @@
-//! Scenario parameters that have a slider: lease, work time, pauses, latency, replication lag, clocks and node count.
+//! Scenario parameters that have a slider: every duration and clock error in the scenario, and the node count.
 
 use std::fmt;
 
 use locklab_core::api::Error;
-use locklab_core::history::Machine;
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::replay::Override;
-use locklab_core::scenario::{FaultKind, Scenario, Topology, set};
+use locklab_core::scenario::{Scenario, Topology, set, settings};
 use locklab_core::time::Span;
 use locklab_core::tr;
-use locklab_core::worker::Step;
 
 use super::{LoadedRun, RunSource, messages};
 
@@ -24,6 +22,8 @@ pub struct Parameter {
     pub value: ParameterValue,
     /// The slider's values in ascending order, including the current value.
     pub stops: Vec<ParameterValue>,
+    /// The text before and after the value, if it is part of a list of steps.
+    context: (String, String),
 }
 
 /// A parameter value. `Display` uses scenario syntax.
@@ -40,9 +40,9 @@ pub enum ParameterValue {
 }
 
 /// Slider stops for durations, in milliseconds.
-const DURATION_STOPS: [u64; 27] = [
-    0, 1, 5, 10, 50, 100, 250, 500, 1_000, 2_000, 3_000, 4_000, 5_000, 6_000, 8_000, 10_000, 12_000, 15_000, 20_000,
-    25_000, 30_000, 35_000, 40_000, 45_000, 60_000, 90_000, 120_000,
+const DURATION_STOPS: [u64; 29] = [
+    0, 1, 5, 10, 50, 100, 250, 500, 1_000, 2_000, 3_000, 4_000, 5_000, 6_000, 7_000, 8_000, 9_000, 10_000, 12_000,
+    15_000, 20_000, 25_000, 30_000, 35_000, 40_000, 45_000, 60_000, 90_000, 120_000,
 ];
 
 /// Slider stops for clock jumps in either direction, in seconds.
@@ -54,86 +54,32 @@ const DRIFT_STOPS: [i64; 9] = [20, 50, 200, 1_000, 5_000, 10_000, 50_000, 100_00
 /// Slider stops for the node count.
 const NODE_STOPS: [u8; 6] = [1, 2, 3, 4, 5, 7];
 
+const LATENCY_KEY: &str = "network.latency";
+
 impl LoadedRun {
-    /// Returns the adjustable parameters, starting with the lease.
+    /// Returns the adjustable parameters, most important first: the lease, the faults, the settings and the clients.
     pub fn parameters(&self) -> Vec<Parameter> {
-        let Scenario { lock, clients, faults, network, servers, .. } = &self.scenario;
-        // Some locks only accept leases in whole seconds.
-        let mut parameters = vec![duration_parameter("ttl", tr!("Lease", "租约"), lock.ttl, 1_000)];
-        for client in clients {
-            let mut work_times =
-                client.steps.iter().filter_map(|step| if let Step::Work(span) = step { Some(*span) } else { None });
-            if let (Some(work), None) = (work_times.next(), work_times.next()) {
-                let name = tr!("{client} work time", "{client} 的工作时长", client = &*client.name);
-                parameters.push(duration_parameter(&format!("{}.work", client.name), name, work, 0));
-            }
+        let Scenario { lock, network, servers, .. } = &self.scenario;
+        let settings = settings(&self.text);
+        let mut parameters: Vec<Parameter> =
+            settings.iter().filter_map(|(key, value)| stated(key, value, &settings)).collect();
+        parameters.sort_by_key(|parameter| parameter.key.ends_with(".starts"));
+        if self.accepts("ttl", lock.ttl) {
+            // Some locks only accept leases in whole seconds.
+            parameters.insert(0, duration_parameter("ttl", tr!("Lease", "租约"), lock.ttl, 1_000));
         }
-        for (number, fault) in (1..).zip(faults) {
-            parameters.extend(self.fault_parameter(number, &fault.kind));
+        if let Some(Topology::Independent { nodes }) = &servers.topology {
+            let stops = NODE_STOPS.into_iter().map(ParameterValue::Count);
+            let mut node_count =
+                parameter("servers.nodes", tr!("Nodes", "节点数"), ParameterValue::Count(*nodes), stops);
+            // Omit counts that would remove a node that the scenario refers to.
+            node_count.stops.retain(|stop| *stop == node_count.value || self.accepts(&node_count.key, *stop));
+            parameters.push(node_count);
         }
-        for (machine, offset, ppm) in &servers.clocks {
-            let Some(name) = self.machine_name(*machine) else { continue };
-            let key = format!("clocks.{name}");
-            // A clock with both an offset and drift can only be changed in the editor.
-            match (*offset, *ppm) {
-                (offset, 0) => parameters.push(offset_parameter(
-                    &key,
-                    tr!("{name} clock offset", "{name} 的时钟偏移", name),
-                    offset,
-                )),
-                (0, ppm) => {
-                    parameters.push(drift_parameter(&key, tr!("{name} clock drift", "{name} 的时钟漂移", name), ppm))
-                }
-                _ => {}
-            }
+        if parameters.iter().all(|parameter| parameter.key != LATENCY_KEY) {
+            parameters.extend(stated(LATENCY_KEY, &network.default.latency.to_string(), &settings));
         }
-        match &servers.topology {
-            // Per-replica lags can only be changed in the editor.
-            Some(Topology::Replicated { lags }) if lags.windows(2).all(|pair| pair[0] == pair[1]) => {
-                let name = tr!("Replication lag", "复制延迟");
-                parameters.extend(lags.first().map(|lag| duration_parameter("servers.lag", name, *lag, 0)));
-            }
-            Some(Topology::Independent { nodes }) => {
-                let stops = NODE_STOPS.into_iter().map(ParameterValue::Count);
-                let mut node_count =
-                    parameter("servers.nodes", tr!("Nodes", "节点数"), ParameterValue::Count(*nodes), stops);
-                // Omit counts that would remove a node that the scenario refers to.
-                node_count.stops.retain(|stop| self.accepts(&node_count.key, *stop));
-                parameters.push(node_count);
-            }
-            _ => {}
-        }
-        parameters.push(duration_parameter("network.latency", tr!("Latency", "网络延迟"), network.default.latency, 0));
-        parameters.retain(|parameter| self.accepts(&parameter.key, parameter.value));
         parameters
-    }
-
-    fn fault_parameter(&self, number: usize, fault: &FaultKind) -> Option<Parameter> {
-        match fault {
-            FaultKind::Pause { client, duration: Some(duration), .. } => {
-                let client = &*self.scenario.clients[usize::from(client.0)].name;
-                let name = tr!("{client} pause", "{client} 的暂停时长", client);
-                Some(duration_parameter(&format!("fault.{number}.for"), name, *duration, 1))
-            }
-            FaultKind::ClockJump { machine, by } => {
-                let name = tr!("{name} clock jump", "{name} 的时钟跳变", name = self.machine_name(*machine)?);
-                Some(offset_parameter(&format!("fault.{number}.step"), name, *by))
-            }
-            FaultKind::ClockDrift { machine, ppm, .. } => {
-                let name = tr!("{name} clock drift", "{name} 的时钟漂移", name = self.machine_name(*machine)?);
-                Some(drift_parameter(&format!("fault.{number}.drift"), name, *ppm))
-            }
-            _ => None,
-        }
-    }
-
-    fn machine_name(&self, machine: Machine) -> Option<String> {
-        let header = &self.run().ok()?.history.header;
-        match machine {
-            Machine::Client(client) => header.clients.get(usize::from(client.0)).map(|client| client.name.to_string()),
-            Machine::Node(node) => header.nodes.get(usize::from(node.0)).map(|node| node.name.to_string()),
-            Machine::Resource => None,
-        }
     }
 
     /// Returns the run's source with an override added.
@@ -149,7 +95,7 @@ impl LoadedRun {
         }
     }
 
-    /// Returns whether the scenario is valid with this override. For example, a client with custom steps has no `work`.
+    /// Returns whether the scenario is valid with this override.
     fn accepts(&self, key: &str, value: impl fmt::Display) -> bool {
         let text = set(&self.text, &format!("{key}={value}"));
         text.is_ok_and(|text| Scenario::parse_for(self.source.name(), &text, &[&self.lock]).is_ok())
@@ -169,7 +115,8 @@ impl Parameter {
 
     /// Returns the override for a typed value.
     pub fn override_with(&self, value: &str) -> Override {
-        Override { key: self.key.clone(), value: value.trim().to_owned() }
+        let (before, after) = &self.context;
+        Override { key: self.key.clone(), value: format!("{before}{}{after}", value.trim()) }
     }
 }
 
@@ -200,6 +147,61 @@ impl Localize for ParameterValue {
     }
 }
 
+/// Returns the parameter for one of the scenario's `settings`, if its value is a duration or a clock error.
+fn stated(key: &str, value: &str, settings: &[(String, String)]) -> Option<Parameter> {
+    let (table, field) = key.rsplit_once('.')?;
+    // The lease always has a slider, and faults are moved on the timeline.
+    if key == "lock.ttl" || matches!(field, "at" | "name") {
+        return None;
+    }
+    let name = name(table, field, settings);
+    if let Some(ppm) = value.strip_suffix("ppm") {
+        return Some(drift_parameter(key, name, ppm.parse().ok()?));
+    }
+    if let Some(size) = value.strip_prefix(['+', '-']) {
+        let micros = i64::try_from(size.parse::<Span>().ok()?.0).ok()?;
+        return Some(offset_parameter(key, name, if value.starts_with('-') { -micros } else { micros }));
+    }
+    if field == "steps" {
+        let (work, step) = value.split('"').filter_map(|step| Some((step.parse::<Span>().ok()?, step))).max()?;
+        let (before, after) = value.split_once(&format!("\"{step}\""))?;
+        return Some(Parameter {
+            context: (format!("{before}\""), format!("\"{after}")),
+            ..duration_parameter(key, name, work, 1)
+        });
+    }
+    let may_be_zero = matches!(field, "work" | "starts" | "latency" | "lag");
+    Some(duration_parameter(key, name, value.parse().ok()?, u64::from(!may_be_zero)))
+}
+
+/// Names a setting. Uncommon ones are called by their key, as in the editor.
+fn name(table: &str, field: &str, settings: &[(String, String)]) -> Text {
+    let fault = settings.iter().find_map(|(key, target)| {
+        let kind = key.strip_prefix(table)?.strip_prefix('.')?;
+        matches!(kind, "pause" | "crash" | "partition" | "clock" | "slow" | "delay" | "failover")
+            .then_some((kind, target.as_str()))
+    });
+    let (kind, name) = fault.filter(|_| table.starts_with("fault.")).unwrap_or((table, table));
+    match (kind, field) {
+        ("pause", _) => tr!("{name} pause", "{name} 暂停", name),
+        ("crash", _) => tr!("{name} downtime", "{name} 停机", name),
+        ("partition", _) => tr!("{name} partition", "{name} 分区", name),
+        ("clock", "step" | "drift") => tr!("{name} clock", "{name} 时钟", name),
+        ("clocks", name) => tr!("{name} clock", "{name} 时钟", name),
+        ("slow", "by") => tr!("{name} delay", "{name} 延迟", name),
+        ("delay", _) => tr!("Delay", "消息延迟"),
+        ("failover", _) => tr!("Failover time", "切换耗时"),
+        (_, "for") => tr!("Fault duration", "故障时长"),
+        ("servers", "lag") => tr!("Replica lag", "复制延迟"),
+        ("network", "latency") => tr!("Latency", "网络延迟"),
+        ("lock", "retry") => tr!("Retry", "重试间隔"),
+        ("lock" | "servers" | "network" | "resource", _) => Text::same(field),
+        (_, "work" | "steps") => tr!("{name} work", "{name} 工作", name),
+        (_, "starts") => tr!("{name} starts", "{name} 开始", name),
+        _ => Text::same(format!("{name} {field}")),
+    }
+}
+
 /// Creates a duration parameter whose stops start at `min_millis`.
 fn duration_parameter(key: &str, name: Text, value: Span, min_millis: u64) -> Parameter {
     let presets = DURATION_STOPS.into_iter().filter(|millis| *millis >= min_millis);
@@ -225,5 +227,5 @@ fn parameter(key: &str, name: Text, value: ParameterValue, presets: impl Iterato
     let mut stops: Vec<ParameterValue> = presets.chain([value]).collect();
     stops.sort_unstable();
     stops.dedup();
-    Parameter { key: key.to_owned(), name, value, stops }
+    Parameter { key: key.to_owned(), name, value, stops, context: Default::default() }
 }

@@ -1,11 +1,12 @@
 //! Views and URL routing.
 //!
-//! The URL fragment is either a replay code (`L1-…`, optionally followed by `&step=…` or `&at=…`, and `&with=…`) or the
-//! name of a view with an optional path, such as `lessons/01-setnx`.
+//! The URL fragment is either a replay code (`L1-…`, optionally followed by `&step=…` or `&at=…`, `&with=…` and
+//! `&axis=events`) or the name of a view with an optional path, such as `lessons/01-setnx`.
 
 use std::rc::Rc;
 
 use locklab_core::time::{Span, Time};
+use locklab_core::view::AxisMode;
 
 use super::{Cursor, MAX_COMPARED, Move, State};
 use crate::messages::view_name;
@@ -22,10 +23,22 @@ pub enum View {
     Lessons,
     /// Counterexample search, envelope and risk for the current scenario and lock.
     Search,
-    /// The comparison of all locks under all failure modes.
+    /// The comparison of locks by failure mode.
     Matrix,
     /// The "Break this lock" game.
     Game,
+}
+
+/// A side panel of the run view.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Panel {
+    /// The state diagram and the lock definition.
+    #[default]
+    State,
+    /// The explanation, properties, metrics and steps.
+    Explanation,
+    /// The fault list and the scenario's text.
+    Editor,
 }
 
 /// The route of an imported history, which has no replay code.
@@ -55,7 +68,7 @@ impl State {
             View::Game => Some(format!("game{}", self.game.route())),
             View::Lessons => Some(format!("lessons{}", self.lessons.route())),
             View::Search => Some(format!("search/{}", self.search().replay_code)),
-            View::Matrix => Some("matrix".to_owned()),
+            View::Matrix => Some(if self.matrix.is_full { "matrix/all" } else { "matrix" }.to_owned()),
         }
     }
 
@@ -90,6 +103,9 @@ impl State {
             let locks: Vec<&str> = self.compared.iter().map(|other| &*other.lock).collect();
             link.push_str(&format!("&with={}", locks.join(",")));
         }
+        if self.axis == AxisMode::Adaptive {
+            link.push_str("&axis=events");
+        }
         Some(link)
     }
 
@@ -103,6 +119,7 @@ impl State {
             Some(View::Game) => self.navigate_to_game(rest),
             Some(View::Lessons) => self.navigate_to_lessons(rest),
             Some(View::Search) => self.navigate_to_search(rest),
+            Some(View::Matrix) => self.navigate_to_matrix(rest == "all"),
             Some(view) => State { view, playing: false, ..self },
             None if self.view == View::Embed => self.open_permalink(route),
             None => State { view: View::Run, ..self }.open_permalink(route),
@@ -125,7 +142,7 @@ impl State {
             return state;
         }
         // The `with` option replaces the current comparison.
-        let state = State { compared: Vec::new(), ..state };
+        let state = State { compared: Vec::new(), axis: AxisMode::Linear, ..state };
         options.split('&').fold(state, |state, option| match option.split_once('=') {
             Some(("step", step)) => match step.parse::<usize>() {
                 Ok(step) => state.move_cursor(Move::To(step.saturating_sub(1))),
@@ -135,6 +152,7 @@ impl State {
                 Ok(at) => state.move_cursor(Move::At(Time(at.0))),
                 Err(_) => state,
             },
+            Some(("axis", "events")) => State { axis: AxisMode::Adaptive, ..state },
             Some(("with", locks)) => {
                 locks.split(',').take(MAX_COMPARED).fold(state, |state, lock| state.toggle_comparison(lock))
             }

@@ -6,10 +6,9 @@ use locklab_core::teach::game::{Attempt, AttemptError, LEVELS, Level};
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo};
 
 use crate::browser;
-use crate::components::player::Player;
+use crate::components::playback::Playback;
 use crate::components::prose::typeset;
 use crate::components::run::{Code, Explanation, fault_description};
-use crate::components::timeline::Timeline;
 use crate::messages::{fault_name, messages};
 use crate::state::{Action, GameAction, State};
 use crate::worker::Solution;
@@ -27,7 +26,6 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
     let language = state.language;
     let messages = messages(language);
     let (loaded, cursor) = (state.loaded.clone(), state.cursor.clone());
-    let (selection, is_pinned) = state.tooltip();
     // Scoring runs the scenario, so avoid repeating it on every render.
     let attempt = use_memo((level.name, loaded.clone()), |(_, loaded)| level.attempt(&loaded.scenario));
     // On a small screen, the result may be out of view.
@@ -53,12 +51,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                 </p>
             </section>
             <section class="card timeline-card" aria-label={messages.timeline}>
-                <Timeline {language} theme={state.theme} width={state.width} loaded={loaded.clone()}
-                    cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned}
-                    dispatch={dispatch.clone()} />
-                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()}
-                    cursor={cursor.clone()}
-                    viewport={state.viewport} dispatch={dispatch.clone()} />
+                <Playback state={state.clone()} dispatch={dispatch.clone()} />
             </section>
             <section class="card fault-panel">
                 <h3>{ messages.inject_fault }</h3>

@@ -5,10 +5,9 @@ use std::rc::Rc;
 use locklab_core::teach::lesson::COURSE;
 use yew::{Callback, Html, Properties, classes, component, html};
 
-use crate::components::player::Player;
+use crate::components::playback::Playback;
 use crate::components::prose::{inline, prose};
 use crate::components::run::{Explanation, Outcome};
-use crate::components::timeline::Timeline;
 use crate::messages::messages;
 use crate::state::{Action, LessonAction, LessonContent, Stage, State};
 
@@ -112,8 +111,7 @@ fn lesson_run(properties: &LessonViewProperties) -> Html {
     let LessonViewProperties { state, content, dispatch, .. } = properties;
     let messages = messages(state.language);
     let language = state.language;
-    let (loaded, cursor) = (state.loaded.clone(), state.cursor.clone());
-    let (selection, is_pinned) = state.tooltip();
+    let loaded = state.loaded.clone();
     let is_variation = state.lessons.stage >= Stage::Variation;
     let section = if is_variation { &content.lesson.variation } else { &content.lesson.reveal };
     let stage_button = |stage: Stage, label: &'static str| {
@@ -133,12 +131,7 @@ fn lesson_run(properties: &LessonViewProperties) -> Html {
             </div>
             <section class="card timeline-card" aria-label={messages.timeline}>
                 <Outcome {language} loaded={loaded.clone()} dispatch={dispatch.clone()} />
-                <Timeline {language} theme={state.theme} width={state.width} loaded={loaded.clone()}
-                    cursor={cursor.clone()} viewport={state.viewport} {selection} {is_pinned}
-                    dispatch={dispatch.clone()} />
-                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()} {cursor}
-                    viewport={state.viewport}
-                    dispatch={dispatch.clone()} />
+                <Playback state={state.clone()} dispatch={dispatch.clone()} />
             </section>
             <section class="commentary">
                 { prose(&section.text) }

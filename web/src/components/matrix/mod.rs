@@ -34,12 +34,16 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                 <h2>{ messages.matrix_title }</h2>
                 <p class="question">{ messages.matrix_intro }</p>
                 <p class="matrix-toolbar">
-                    <label>
-                        <span class="muted label">{ messages.filter }</span>
-                        <input type="search" class="filter" value={matrix.filter.clone()}
-                            placeholder={messages.filter_hint}
-                            oninput={filter} />
-                    </label>
+                    <span class="segmented">
+                        <a href="#matrix" aria-current={(!matrix.is_full).then_some("true")}>{ messages.main_locks }</a>
+                        <a href="#matrix/all" aria-current={matrix.is_full.then_some("true")}>
+                            { messages.full_matrix }
+                        </a>
+                    </span>
+                    if matrix.is_full {
+                        <input type="search" class="filter" aria-label={messages.filter} value={matrix.filter.clone()}
+                            placeholder={messages.filter_hint} oninput={filter} />
+                    }
                     if done < total {
                         <label class="matrix-progress">
                             <span class="muted label">{ progress.in_language(language) }</span>
@@ -59,13 +63,13 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                     <div class="scroll" role="region" tabindex="0" aria-label={messages.matrix_title}
                         onkeydown={on_arrow_key()}>
                         <table>
-                            { table_header(language) }
+                            { table_header(language, matrix.columns()) }
                             <tbody>
                                 { for rows.iter().enumerate().map(|(index, mechanism)| {
                                     let name = mechanism.name();
                                     let open = matrix.open.as_ref().filter(|open| open.0 == name);
                                     html! {
-                                        <Row key={name} {language} mechanism={*mechanism} {index}
+                                        <Row key={name} {language} mechanism={*mechanism} {index} columns={matrix.columns()}
                                             entries={matrix.entries(mechanism)}
                                             open={open.cloned()} dispatch={dispatch.clone()} />
                                     }
@@ -81,12 +85,12 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
-fn table_header(language: Language) -> Html {
+fn table_header(language: Language, columns: &[FailureMode]) -> Html {
     html! {
         <thead>
             <tr>
                 <th scope="col" class="corner">{ messages(language).mechanism }</th>
-                { for FailureMode::ALL.map(|failure_mode| html! {
+                { for columns.iter().map(|failure_mode| html! {
                     <th scope="col" class="failure-mode">
                         <span>{ failure_mode.title().in_language(language) }</span>
                     </th>

@@ -9,6 +9,7 @@ use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
 
 use super::detail::Detail;
+use crate::components::chip::lock_version;
 use crate::messages::messages;
 use crate::state::{Action, MatrixAction};
 use crate::worker::CellKey;
@@ -19,6 +20,7 @@ pub struct RowProperties {
     pub mechanism: Mechanism,
     /// Index among the visible rows.
     pub index: usize,
+    pub columns: &'static [FailureMode],
     /// One entry per failure mode. `None` if not yet computed.
     pub entries: Vec<Option<Rc<CompareCell>>>,
     /// The cell whose details are shown below the row.
@@ -28,16 +30,16 @@ pub struct RowProperties {
 
 #[component]
 pub fn Row(properties: &RowProperties) -> Html {
-    let RowProperties { language, mechanism, entries, open, dispatch, .. } = properties;
+    let RowProperties { language, mechanism, columns, entries, open, dispatch, .. } = properties;
     let expanded = open.as_ref().and_then(|open| {
-        let index = FailureMode::ALL.iter().position(|failure_mode| *failure_mode == open.1)?;
+        let index = columns.iter().position(|failure_mode| *failure_mode == open.1)?;
         Some((open, entries.get(index)?.as_ref()?))
     });
     html! {
         <>
         <tr>
-            <th scope="row">{ mechanism.title().in_language(*language) }</th>
-            { for FailureMode::ALL.iter().zip(entries).enumerate().map(|(column, (failure_mode, entry))| match entry {
+            <th scope="row">{ lock_version(&mechanism.lock.name) }{ mechanism.title().in_language(*language) }</th>
+            { for columns.iter().zip(entries).enumerate().map(|(column, (failure_mode, entry))| match entry {
                 Some(entry) => cell(properties, column, *failure_mode, entry),
                 None => html! {
                     <td class="pending"><span class="visually-hidden">{ messages(*language).pending }</span></td>
@@ -46,7 +48,7 @@ pub fn Row(properties: &RowProperties) -> Html {
         </tr>
         if let Some((open, entry)) = expanded {
             <tr>
-                <td class="detail-row" colspan={(FailureMode::ALL.len() + 1).to_string()}>
+                <td class="detail-row" colspan={(columns.len() + 1).to_string()}>
                     <Detail language={*language} open={open.clone()} entry={entry.clone()}
                         dispatch={dispatch.clone()} />
                 </td>
@@ -86,7 +88,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                 aria-pressed={open.as_ref().is_some_and(|open| open.1 == failure_mode).to_string()}
                 onclick={dispatch.reform(move |_| Action::Matrix(MatrixAction::ToggleDetails(Some(key.clone()))))}>
                 <span aria-hidden="true">
-                    { symbol(result) }
+                    <span class="cell-word">{ word(result, *language) }</span>
                     if !matches!(result.verdict, CellVerdict::NotApplicable { .. }) {
                         <small>{ run_counts(result) }</small>
                     }
@@ -100,8 +102,8 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
     }
 }
 
-/// Returns the symbol for a result, with an asterisk if critical sections overlapped.
-fn symbol(result: &CellResult) -> String {
+/// Returns the symbol and the word for a result, with an asterisk if critical sections overlapped.
+fn word(result: &CellResult, language: Language) -> String {
     let symbol = match result.verdict {
         CellVerdict::Safe => "✓",
         CellVerdict::Corrupted => "✕",
@@ -109,7 +111,7 @@ fn symbol(result: &CellResult) -> String {
         CellVerdict::Unknown => "?",
         CellVerdict::NotApplicable { .. } => "–",
     };
-    format!("{symbol}{}", if result.overlapped > 0 { "*" } else { "" })
+    format!("{symbol} {}{}", result.verdict.title().in_language(language), if result.overlapped > 0 { "*" } else { "" })
 }
 
 /// Formats `failed/total`, or only the total if no run failed.

@@ -12,7 +12,7 @@ pub fn changes_banner(loaded: &LoadedRun, language: Language, dispatch: &Callbac
     html! {
         <p class="changes-banner">
             <strong>{ changes.in_language(language).to_owned() }</strong>
-            <button type="button" class="original" onclick={dispatch.reform(|_| Action::Reset)}>
+            <button type="button" class="restore" onclick={dispatch.reform(|_| Action::Reset)}>
                 { messages(language).restore }
             </button>
         </p>

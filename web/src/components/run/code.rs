@@ -2,18 +2,15 @@
 
 use std::rc::Rc;
 
-use locklab_core::history::Header;
+use locklab_core::history::EventKind;
 use locklab_core::i18n::Language;
-use yew::{Html, Properties, classes, component, html};
+use yew::{Html, Properties, classes, component, html, use_effect_with, use_node_ref};
 
+use super::editor::highlight_token;
+use crate::browser;
 use crate::components::chip::chip;
 use crate::messages::messages;
-use crate::state::{Cursor, LoadedRun};
-
-/// Returns whether the client names need a wide gutter.
-fn needs_wide_gutter(header: &Header) -> bool {
-    header.clients.iter().map(|client| client.name.chars().count()).sum::<usize>() > 3
-}
+use crate::state::{Cursor, LoadedRun, tokenize_lock};
 
 #[derive(PartialEq, Properties)]
 pub struct CodeProperties {
@@ -25,6 +22,12 @@ pub struct CodeProperties {
 #[component]
 pub fn Code(properties: &CodeProperties) -> Html {
     let CodeProperties { language, loaded, cursor } = properties;
+    let list = use_node_ref();
+    use_effect_with((list.clone(), last_line(loaded, cursor)), |(list, line)| {
+        if let Some((list, line)) = list.cast().zip(*line) {
+            browser::dom::reveal_list_item(&list, &format!("line-{line}"));
+        }
+    });
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
     let header = &run.history.header;
@@ -33,22 +36,33 @@ pub fn Code(properties: &CodeProperties) -> Html {
         let clients = snapshot.clients.iter().zip(&header.clients).enumerate();
         clients.filter(move |(_, (client, _))| client.location.is_some_and(|code| usize::from(code.line) == number))
     };
+    let tokens = tokenize_lock(&header.definition);
+    let lines = tokens.split_inclusive(|(_, token)| token.ends_with('\n'));
     html! {
         <section class="card code">
             <h3>{ messages.code }{ " " }<span class="muted mono">{ &header.lock }</span></h3>
-            <ol class={classes!("lock-source", needs_wide_gutter(header).then_some("wide-gutter"))} lang="en"
-                tabindex="0">
-                { for (1..).zip(header.definition.lines()).map(|(number, line)| {
-                    let markers: Vec<Html> = clients_at_line(number).map(|(index, (_, info))| chip(index, &info.name)).collect();
+            <ol class="lock-source" ref={list} lang="en" tabindex="0" title={messages.code_hint}>
+                { for (1..).zip(lines).map(|(number, line)| {
+                    let markers: Vec<Html> =
+                        clients_at_line(number).map(|(index, (_, info))| chip(index, &info.name)).collect();
+                    let current = (!markers.is_empty()).then_some("current-line");
                     html! {
-                        <li class={classes!((!markers.is_empty()).then_some("current-line"))}>
+                        <li id={format!("line-{number}")} class={classes!(current)}>
+                            <code>{ for line.iter().copied().map(highlight_token) }</code>
                             <span class="marks">{ for markers }</span>
-                            <code>{ line }</code>
                         </li>
                     }
                 }) }
             </ol>
-            <p class="muted small">{ messages.code_hint }</p>
+            <p class="muted small summary">{ loaded.summary.in_language(*language) }</p>
         </section>
     }
+}
+
+/// Returns the line of the last command that any client sent.
+fn last_line(loaded: &LoadedRun, cursor: &Cursor) -> Option<u16> {
+    loaded.run().ok()?.history.events.get(..cursor.events)?.iter().rev().find_map(|event| match &event.kind {
+        EventKind::Sent { location, .. } => location.map(|location| location.line),
+        _ => None,
+    })
 }

@@ -94,13 +94,7 @@ pub fn Editor(properties: &EditorProperties) -> Html {
         Callback::from(move |_: FocusEvent| suggestions.set(None))
     };
     html! {
-        <details class="card editor">
-            <summary>
-                { messages.editor }
-                if loaded.is_changed() {
-                    { " " }<span class="changed">{ messages.changed }</span>
-                }
-            </summary>
+        <div class="editor">
             <div class="field">
                 <ol class="line-numbers" aria-hidden="true">
                     { for (1..=lines).map(|line| html! {
@@ -134,12 +128,17 @@ pub fn Editor(properties: &EditorProperties) -> Html {
                     None => Html::default(),
                 } }
             </div>
-        </details>
+            if error.is_some() {
+                <button type="button" class="restore" onclick={dispatch.reform(|_| Action::Reset)}>
+                    { messages.restore }
+                </button>
+            }
+        </div>
     }
 }
 
-/// Renders a highlighted token. The highlighted copy is displayed behind the transparent textarea.
-fn highlight_token((kind, token): (TokenKind, &str)) -> Html {
+/// Renders a highlighted token. In the editor, the highlighted copy is displayed behind the transparent textarea.
+pub fn highlight_token((kind, token): (TokenKind, &str)) -> Html {
     let class = match kind {
         TokenKind::Plain => return html! { { token.to_owned() } },
         TokenKind::Comment => "comment",

@@ -7,8 +7,11 @@ use locklab_core::locks::{self, LockCategory, LockSpec};
 use wasm_bindgen::JsCast;
 use yew::{Callback, Event, Html, Properties, component, html};
 
+use crate::components::chip::lock_version;
 use crate::messages::messages;
 use crate::state::{Action, LoadedRun, MAX_COMPARED};
+
+const MAX_BUTTONS: usize = 3;
 
 #[derive(PartialEq, Properties)]
 pub struct LockPickerProperties {
@@ -24,33 +27,35 @@ pub fn LockPicker(properties: &LockPickerProperties) -> Html {
     let LockPickerProperties { language, loaded, compared, dispatch } = properties;
     let messages = messages(*language);
     let selected = &loaded.lock;
-    let featured = loaded.featured_locks();
+    let mut featured = match loaded.stop() {
+        Some(stop) if loaded.scenario.lock.definition.is_none() => {
+            [stop.lock].into_iter().chain(stop.fix.as_ref().map(|fix| fix.lock)).collect()
+        }
+        _ => loaded.featured_locks(),
+    };
+    featured.truncate(MAX_BUTTONS);
     let others = locks::all_specs().iter().filter(|spec| !featured.contains(&&*spec.name));
     let is_featured = featured.contains(&selected.as_str());
     let is_compared = |lock: &str| compared.iter().any(|other| *other.lock == *lock);
     let comparable = locks::all_specs().iter().filter(|spec| *spec.name != **selected && !is_compared(&spec.name));
     html! {
-        <div class="lock">
-            <div class="locks" role="group" aria-label={messages.lock}>
-                <span class="muted label">{ messages.lock }</span>
-                { for featured.iter().map(|name| button(name, name == selected, dispatch)) }
-                <span class="lock-lists">
-                    // A select ignores `selected` attributes after user input, so the key forces a new element.
-                    <select key={format!("other-{selected}")}
-                        class={if is_featured { "other-lock" } else { "other-lock is-selected" }}
-                        aria-label={messages.other_lock_label} onchange={on_select(dispatch, Action::SelectLock)}>
-                        <option value="" disabled={true} selected={is_featured}>{ messages.other_lock }</option>
-                        { lock_options(others, selected, *language) }
-                    </select>
-                    <select key={format!("compare-{selected}-{}", compared.len())} class="compare"
-                        aria-label={messages.compare} disabled={compared.len() == MAX_COMPARED}
-                        onchange={on_select(dispatch, Action::ToggleComparison)}>
-                        <option value="" selected={true}>{ messages.compare }</option>
-                        { lock_options(comparable, "", *language) }
-                    </select>
-                </span>
-            </div>
-            <p class="muted summary">{ loaded.summary.in_language(*language) }</p>
+        <div class="locks" role="group" aria-label={messages.lock}>
+            { for featured.iter().map(|name| button(name, name == selected, dispatch)) }
+            <span class="lock-lists">
+                // A select ignores `selected` attributes after user input, so the key forces a new element.
+                <select key={format!("other-{selected}")}
+                    class={if is_featured { "other-lock" } else { "other-lock is-selected" }}
+                    aria-label={messages.other_lock_label} onchange={on_select(dispatch, Action::SelectLock)}>
+                    <option value="" disabled={true} selected={is_featured}>{ messages.other_lock }</option>
+                    { lock_options(others, selected, *language) }
+                </select>
+                <select key={format!("compare-{selected}-{}", compared.len())} class="compare"
+                    aria-label={messages.compare} disabled={compared.len() == MAX_COMPARED}
+                    onchange={on_select(dispatch, Action::ToggleComparison)}>
+                    <option value="" selected={true}>{ messages.compare }</option>
+                    { lock_options(comparable, "", *language) }
+                </select>
+            </span>
         </div>
     }
 }
@@ -89,7 +94,7 @@ fn button(name: &str, is_selected: bool, dispatch: &Callback<Action>) -> Html {
     html! {
         <button type="button" class="lock-name" data-lock={lock.clone()} aria-pressed={is_selected.to_string()}
             onclick={dispatch.reform(move |_| Action::SelectLock(lock.clone()))}>
-            { name }
+            { lock_version(name) }{ name }
         </button>
     }
 }

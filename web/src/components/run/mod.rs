@@ -1,4 +1,4 @@
-//! The run view: select, inspect, compare, edit and export a run.
+//! The run view: a workbench that fits one screen, with the run on the left and its details on the right.
 
 mod autocomplete;
 mod changed;
@@ -13,134 +13,83 @@ mod metrics;
 mod notice;
 mod open_file;
 mod outcome;
+mod panels;
 mod parameters;
 mod scenario_picker;
 mod share;
 mod steps;
-mod timelines;
+mod story;
 mod verdict;
-
-use std::rc::Rc;
 
 use yew::{Callback, Html, html};
 
 pub use self::changed::changes_banner;
 pub use self::code::Code;
-use self::editor::Editor;
 pub use self::explanation::Explanation;
-use self::faults::Faults;
 pub use self::faults::fault_description;
 use self::imported::import_info;
 use self::lock_picker::LockPicker;
 pub use self::lock_picker::lock_options;
-use self::machine_state::MachineState;
-use self::metrics::Metrics;
 pub use self::notice::{error_message, notice};
 use self::open_file::open_file;
 pub use self::outcome::{Outcome, headline, verdict_class, verdict_style};
 use self::parameters::Parameters;
 use self::scenario_picker::ScenarioPicker;
 use self::share::Share;
-pub use self::steps::Steps;
-use self::timelines::Timelines;
-use self::verdict::VerdictCard;
-use super::player::Player;
-use crate::components::prose::typeset;
+use self::verdict::verdict_line;
+use super::playback::Playback;
 use crate::messages::messages;
-use crate::state::{Action, Run, State};
+use crate::state::{Action, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
-    let (language, loaded) = (state.language, state.loaded.clone());
-    let scenario = &loaded.scenario;
+    let (language, loaded) = (state.language, &state.loaded);
     html! {
-        <main key="run">
-            <div class="sources">
+        <main key="run" class="workbench">
+            { story::path(loaded, language, dispatch) }
+            <div class="tools">
                 <ScenarioPicker {language} open={state.picker_open} selected={loaded.source.name().to_owned()}
                     dispatch={dispatch.clone()} />
                 { open_file(language, state.import.as_ref().map(|import| &*import.name), dispatch) }
+                <Share {language} loaded={loaded.clone()} />
             </div>
             if let Some(error) = &state.error {
                 { notice(language, error, dispatch) }
             }
-            <section class="intro">
-                <h2>{ scenario.title.in_language(language) }</h2>
-                <p class="question">{ typeset(scenario.question.in_language(language)) }</p>
-                { changes_banner(&loaded, language, dispatch) }
-                if loaded.is_imported() {
-                    { import_info(language, &loaded, state.undo_tree.undo_options().0, dispatch) }
-                } else {
-                    <LockPicker {language} loaded={loaded.clone()} compared={state.compared.clone()}
-                        dispatch={dispatch.clone()} />
-                }
-            </section>
-            { match loaded.run() {
-                Ok(_) => overview(state, dispatch),
-                Err(reason) => html! {
-                    <section class="card empty">
-                        <p><strong>{ messages(language).not_applicable }</strong></p>
-                        <p>{ reason.in_language(language) }</p>
-                    </section>
-                },
-            } }
-            // Stays mounted when the lock is not applicable: a slider may be passing through an invalid value.
-            if !loaded.is_imported() {
-                <Parameters {language} loaded={loaded.clone()} undo_options={state.undo_tree.undo_options()}
-                    has_invalid_draft={state.invalid_draft().is_some()}
-                    dispatch={dispatch.clone()} />
-            }
-            if let Ok(run) = loaded.run() {
-                { details(state, run, dispatch) }
-            }
-            if !loaded.is_imported() {
-                <Editor {language} loaded={loaded.clone()} draft={state.draft.clone()} dispatch={dispatch.clone()} />
-            }
+            { stage(state, dispatch) }
+            { panels::side_panel(state, dispatch) }
         </main>
     }
 }
 
-/// Renders the verdict, timelines and playback controls.
-fn overview(state: &State, dispatch: &Callback<Action>) -> Html {
-    let (language, loaded, cursor) = (state.language, state.loaded.clone(), state.cursor.clone());
-    let until = state.common_end();
+/// Renders the heading, verdict, timelines, playback controls and parameters.
+fn stage(state: &State, dispatch: &Callback<Action>) -> Html {
+    let (language, loaded) = (state.language, &state.loaded);
     html! {
-        <>
-            <VerdictCard {language} loaded={loaded.clone()} />
-            <section class="card timeline-card" aria-label={messages(language).timeline}>
-                <p class="muted small how-to-read">
-                    { messages(language).how_to_read }
-                    // Compared runs share a linear axis.
-                    if until.is_none() { { messages(language).not_to_scale } }
-                </p>
-                <Timelines state={state.clone()} dispatch={dispatch.clone()} />
-                <Player {language} playing={state.playing} speed={state.speed} loaded={loaded.clone()}
-                    cursor={cursor.clone()} {until}
-                    viewport={state.viewport}
-                    dispatch={dispatch.clone()} />
-                if !loaded.is_imported() {
-                    <Faults {language} {loaded} {cursor} dispatch={dispatch.clone()} />
+        <section class="card stage">
+            <div class="intro">
+                <h2>{ loaded.scenario.title.in_language(language) }</h2>
+                if loaded.is_imported() {
+                    { import_info(language, loaded, state.undo_tree.undo_options().0, dispatch) }
+                } else {
+                    <LockPicker {language} loaded={loaded.clone()} compared={state.compared.clone()}
+                        dispatch={dispatch.clone()} />
+                    { story::narration(loaded, language, dispatch) }
                 }
-            </section>
-        </>
-    }
-}
-
-/// Renders the panels below the parameters.
-fn details(state: &State, run: &Rc<Run>, dispatch: &Callback<Action>) -> Html {
-    let (language, loaded, cursor) = (state.language, state.loaded.clone(), state.cursor.clone());
-    html! {
-        <>
-            <Steps {language} loaded={loaded.clone()} cursor={cursor.clone()} dispatch={dispatch.clone()} />
-            <div class="state-panels">
-                <Code {language} loaded={loaded.clone()} cursor={cursor.clone()} />
-                <MachineState {language} loaded={loaded.clone()} {cursor} />
             </div>
-            <div class="run-details">
-                <Explanation {language} loaded={loaded.clone()} />
-                <div>
-                    <Metrics {language} loaded={loaded.clone()} />
-                    <Share {language} replay_code={loaded.replay_code()} digest={run.digest.clone()} {loaded} />
+            if let Err(reason) = loaded.run() {
+                <div class="empty">
+                    <p><strong>{ messages(language).not_applicable }</strong></p>
+                    <p>{ reason.in_language(language) }</p>
                 </div>
-            </div>
-        </>
+            } else {
+                { verdict_line(loaded, language, dispatch) }
+                <Playback state={state.clone()} dispatch={dispatch.clone()} />
+            }
+            // Stays mounted when the lock is not applicable: a slider may be passing through an invalid value.
+            if !loaded.is_imported() {
+                <Parameters {language} loaded={loaded.clone()} undo_options={state.undo_tree.undo_options()}
+                    dispatch={dispatch.clone()} />
+            }
+        </section>
     }
 }

@@ -135,7 +135,7 @@ fn differences(properties: &OutcomeProperties, primary: &str) -> Html {
     }
 }
 
-fn violation_list(properties: impl Iterator<Item = Property>, language: Language) -> String {
+pub fn violation_list(properties: impl Iterator<Item = Property>, language: Language) -> String {
     let names: Vec<String> = properties.map(|property| property.violation().in_language(language).to_owned()).collect();
     names.join(" · ")
 }

@@ -4,13 +4,16 @@ use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Localize};
 use wasm_bindgen::JsCast;
-use yew::{Callback, Event, FocusEvent, Html, InputEvent, Properties, classes, component, html, use_memo};
+use yew::{Callback, Event, FocusEvent, Html, InputEvent, Properties, component, html, use_memo};
 
-use super::{headline, verdict_class};
 use crate::browser;
 use crate::components::icon::{Icon, icon};
+use crate::components::player::control;
 use crate::messages::messages;
 use crate::state::{Action, LoadedRun, Parameter};
+
+/// The number of sliders that are always visible. The others are in a menu.
+const MAIN_PARAMETERS: usize = 4;
 
 #[derive(PartialEq, Properties)]
 pub struct ParametersProperties {
@@ -18,59 +21,36 @@ pub struct ParametersProperties {
     pub loaded: Rc<LoadedRun>,
     /// Whether undo, redo and switching branches are possible.
     pub undo_options: (bool, bool, bool),
-    /// Whether the editor has invalid text, which the reset button also discards.
-    pub has_invalid_draft: bool,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn Parameters(properties: &ParametersProperties) -> Html {
-    let ParametersProperties {
-        language,
-        loaded,
-        undo_options: (can_undo, can_redo, has_branch),
-        has_invalid_draft,
-        dispatch,
-    } = properties;
+    let ParametersProperties { language, loaded, undo_options: (can_undo, can_redo, has_branch), dispatch } =
+        properties;
     let parameters = use_memo(loaded.clone(), |loaded| loaded.parameters());
     let messages = messages(*language);
+    let (main, more) = parameters.split_at(MAIN_PARAMETERS.min(parameters.len()));
     html! {
-        <section class="card parameters-card">
-            <h3>{ messages.parameters }</h3>
-            // Repeat the verdict, because the main one may be scrolled out of view.
-            <p class={classes!("sticky-verdict", verdict_class(loaded))}>{ headline(loaded, *language) }</p>
-            <div class="parameters" role="group" aria-label={messages.adjust_parameters}>
-                { for parameters.iter().map(|parameter| slider(parameter, *language, dispatch)) }
-                <span class="undo" role="group">
-                    { undo_button(messages.undo, "undo", Icon::Undo, *can_undo, Action::Undo, dispatch) }
-                    { undo_button(messages.redo, "redo", Icon::Redo, *can_redo, Action::Redo, dispatch) }
-                    if *has_branch {
-                        { undo_button(messages.branch, "branch", Icon::Branch, true, Action::SwitchBranch, dispatch) }
-                    }
-                </span>
-                if loaded.is_changed() || *has_invalid_draft {
-                    <button type="button" class="restore" onclick={dispatch.reform(|_| Action::Reset)}>
-                        { messages.restore }
+        <div class="parameters" role="group" aria-label={messages.parameters}>
+            { for main.iter().map(|parameter| slider(parameter, *language, dispatch)) }
+            <div class="parameter-tools">
+                if !more.is_empty() {
+                    <button type="button" class="control more" popovertarget="more-parameters"
+                        aria-label={messages.more_parameters} title={messages.more_parameters}>
+                        { icon(Icon::More) }
                     </button>
+                    <div id="more-parameters" class="card" popover="auto">
+                        { for more.iter().map(|parameter| slider(parameter, *language, dispatch)) }
+                    </div>
+                }
+                { control(messages.undo, Icon::Undo, "undo", can_undo.then_some(Action::Undo), dispatch) }
+                { control(messages.redo, Icon::Redo, "redo", can_redo.then_some(Action::Redo), dispatch) }
+                if *has_branch {
+                    { control(messages.branch, Icon::Branch, "branch", Some(Action::SwitchBranch), dispatch) }
                 }
             </div>
-        </section>
-    }
-}
-
-fn undo_button(
-    label: &'static str,
-    class: &'static str,
-    glyph: Icon,
-    enabled: bool,
-    action: Action,
-    dispatch: &Callback<Action>,
-) -> Html {
-    html! {
-        <button type="button" {class} aria-label={label} title={label} disabled={!enabled}
-            onclick={dispatch.reform(move |_| action.clone())}>
-            { icon(glyph) }
-        </button>
+        </div>
     }
 }
 

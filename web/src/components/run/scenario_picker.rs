@@ -7,6 +7,7 @@ use locklab_core::scenario::{Scenario, library};
 use yew::{Callback, Html, InputEvent, Properties, component, html, use_effect_with, use_state_eq};
 
 use crate::browser;
+use crate::components::icon::{Icon, icon};
 use crate::components::prose::typeset;
 use crate::messages::{messages, topic};
 use crate::state::Action;
@@ -70,9 +71,8 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
         <nav class="browse" aria-label={messages(*language).scenarios}>
             <button type="button" class="browse-button" aria-expanded={open.to_string()}
                 onclick={dispatch.reform(|_| Action::TogglePicker)}>
-                <span class="symbol" aria-hidden="true">{ if *open { "▾" } else { "▸" } }</span>
+                { icon(Icon::Search) }
                 { messages(*language).scenarios }
-                <span class="muted">{ selected.clone() }</span>
             </button>
             if *open {
                 <div class="card topics">

@@ -1,4 +1,4 @@
-//! Sharing and export: the replay command, links, embed code and downloads.
+//! The share menu: the replay command, links, embed code and downloads.
 
 use std::rc::Rc;
 
@@ -14,9 +14,6 @@ use crate::state::{LoadedRun, Run};
 #[derive(PartialEq, Properties)]
 pub struct ShareProperties {
     pub language: Language,
-    /// The replay code, or `None` for an imported history.
-    pub replay_code: Option<String>,
-    pub digest: String,
     pub loaded: Rc<LoadedRun>,
 }
 
@@ -59,7 +56,8 @@ impl ExportFormat {
 
 #[component]
 pub fn Share(properties: &ShareProperties) -> Html {
-    let ShareProperties { language, replay_code, digest, loaded } = properties;
+    let ShareProperties { language, loaded } = properties;
+    let replay_code = &loaded.replay_code();
     let messages = messages(*language);
     let copied = use_state_eq(|| None::<String>);
     let is_copied = copied.is_some() && *copied == *replay_code;
@@ -83,29 +81,29 @@ pub fn Share(properties: &ShareProperties) -> Html {
             is_embed_copied.set(true);
         })
     };
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let formats = ExportFormat::ALL.into_iter().filter(|format| *format != ExportFormat::Toml || !loaded.is_imported());
     html! {
-        <section class="card share">
-            if let Some(replay_code) = replay_code {
-                <h3>{ messages.reproduce }</h3>
-                <p><code class="command">{ format!("locklab replay {replay_code}") }</code></p>
-            }
-            <p class="muted small">
-                { messages.digest } { " " } <code class="digest">{ digest }</code>
-            </p>
-            <p class="buttons">
-                if replay_code.is_some() {
-                    <button type="button" class="copy" onclick={copy}>
-                        { if is_copied { messages.copied } else { messages.copy } }
-                    </button>
-                    <button type="button" class="copy-embed" onclick={copy_embed}>
-                        { if *is_embed_copied { messages.copied } else { messages.copy_embed } }
-                    </button>
+        <>
+            <button type="button" class="share-button" popovertarget="share">{ messages.share }{ " ▾" }</button>
+            <section id="share" class="card share" popover="auto" aria-label={messages.share}>
+                if let Some(replay_code) = replay_code {
+                    <p class="buttons">
+                        <button type="button" class="primary copy" onclick={copy}>
+                            { if is_copied { messages.copied } else { messages.copy } }
+                        </button>
+                        <button type="button" class="copy-embed" onclick={copy_embed}>
+                            { if *is_embed_copied { messages.copied } else { messages.copy_embed } }
+                        </button>
+                    </p>
+                    <h2>{ messages.reproduce }</h2>
+                    <p><code class="command">{ format!("locklab replay {replay_code}") }</code></p>
                 }
-                <span class="muted label">{ messages.save }</span>
-                { for ExportFormat::ALL.into_iter().filter(|format| *format != ExportFormat::Toml || !loaded.is_imported())
-                    .map(|format| download_button(format, loaded, *language)) }
-            </p>
-        </section>
+                <h2>{ messages.save }</h2>
+                <p class="buttons">{ for formats.map(|format| download_button(format, loaded, *language)) }</p>
+                <p class="muted small">{ messages.digest }{ " " }<code class="digest">{ &run.digest }</code></p>
+            </section>
+        </>
     }
 }
 

@@ -1,55 +1,78 @@
-//! The verdict card: the headline, the violations and the status of each property.
+//! The verdict in one line, and the status of each property.
 
 use std::rc::Rc;
 
 use locklab_core::check::{Property, Verdict};
+use locklab_core::explore::envelope::Axis;
 use locklab_core::i18n::Language;
-use yew::{Html, Properties, classes, component, html};
+use locklab_core::scenario::FaultKind;
+use yew::{Callback, Html, Properties, classes, component, html};
 
+use super::outcome::violation_list;
 use super::verdict_style;
+use crate::browser;
 use crate::messages::messages;
-use crate::state::{LoadedRun, Run};
+use crate::state::{Action, AnalysisAction, AnalysisKind, LoadedRun, Panel, Run};
+
+/// Renders the headline and its summary, with links to the explanation and to the pause threshold.
+pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
+    let Ok(run) = loaded.run() else { return Html::default() };
+    let messages = messages(language);
+    let (symbol, color) = verdict_style(run.report.run_verdict);
+    let summary = match run.report.data_summary(&run.history) {
+        _ if run.is_truncated => messages.truncated.to_owned(),
+        Some(summary) => summary.in_language(language).to_owned(),
+        None => violation_list(run.report.violated(), language),
+    };
+    let explain = dispatch.reform(|_| {
+        browser::dom::reveal(".side-panel");
+        Action::ShowPanel(Panel::Explanation)
+    });
+    let analyze = dispatch.reform(Action::Analysis);
+    let find_threshold = Callback::from(move |_| {
+        analyze.emit(AnalysisAction::SetAxis(Axis::Pause));
+        analyze.emit(AnalysisAction::Start(AnalysisKind::Envelope));
+    });
+    html! {
+        <div class={classes!("verdict", color)}>
+            <p role="status" title={summary.clone()}>
+                <span class="outcome">
+                    <span class="symbol" aria-hidden="true">{ symbol }</span>
+                    { run.report.headline().in_language(language) }
+                </span>
+                { " " }<span class="data-summary">{ summary }</span>
+            </p>
+            if loaded.scenario.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Pause { .. })) {
+                <a class="find-threshold" href="#search" onclick={find_threshold}>{ messages.longest_pause }</a>
+            }
+            <button type="button" class="why" onclick={explain}>{ messages.why }</button>
+        </div>
+    }
+}
 
 #[derive(PartialEq, Properties)]
-pub struct VerdictCardProperties {
+pub struct PropertyListProperties {
     pub language: Language,
     pub loaded: Rc<LoadedRun>,
 }
 
 #[component]
-pub fn VerdictCard(properties: &VerdictCardProperties) -> Html {
-    let VerdictCardProperties { language, loaded } = properties;
+pub fn PropertyList(properties: &PropertyListProperties) -> Html {
+    let PropertyListProperties { language, loaded } = properties;
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
-    let (symbol, color) = verdict_style(run.report.run_verdict);
     html! {
-        <section class={classes!("verdict", color)}>
-            <div role="status">
-                <p class="outcome">
-                    <span class="symbol" aria-hidden="true">{ symbol }</span>
-                    { run.report.headline().in_language(*language).to_owned() }
-                </p>
-                if let Some(summary) = run.report.data_summary(&run.history) {
-                    <p class="data-summary">{ summary.in_language(*language).to_owned() }</p>
-                }
-            </div>
-            <div class="properties">
-                { violations(run, *language) }
-                { row(messages.unknown, "is-unknown", run, *language, |verdict| *verdict == Verdict::Unknown) }
-                if run.is_truncated {
-                    <p class="muted">{ messages.truncated }</p>
-                }
-                <div class="other-properties">
-                    { row(messages.holds, "is-ok", run, *language, |verdict| *verdict == Verdict::Holds) }
-                    <details>
-                        <summary>{ messages.property_details }</summary>
-                        <dl>
-                            { for run.report.verdicts.iter()
-                                .map(|(property, verdict)| property_details(*property, verdict, *language)) }
-                        </dl>
-                    </details>
-                </div>
-            </div>
+        <section class={classes!("card", "properties", verdict_style(run.report.run_verdict).1)}>
+            { violations(run, *language) }
+            { row(messages.unknown, "is-unknown", run, *language, |verdict| *verdict == Verdict::Unknown) }
+            { row(messages.holds, "is-ok", run, *language, |verdict| *verdict == Verdict::Holds) }
+            <details>
+                <summary>{ messages.property_details }</summary>
+                <dl>
+                    { for run.report.verdicts.iter()
+                        .map(|(property, verdict)| property_details(*property, verdict, *language)) }
+                </dl>
+            </details>
         </section>
     }
 }

@@ -2,13 +2,13 @@
 
 use locklab_core::explore::envelope::Axis;
 use locklab_core::i18n::Language;
-use yew::{Callback, Event, Html, InputEvent, Properties, component, html, use_node_ref};
+use yew::{Callback, Event, Html, InputEvent, Properties, component, html, use_effect_with, use_node_ref};
 
 use super::envelope::EnvelopeResults;
 use super::risk::RiskResults;
 use crate::browser;
 use crate::components::run::error_message;
-use crate::components::timeline::use_container_width;
+use crate::components::size::use_size;
 use crate::messages::{axis_name, messages};
 use crate::state::{Action, AnalysisAction, AnalysisKind, AnalysisState, JobStatus, MODELS};
 
@@ -16,17 +16,20 @@ use crate::state::{Action, AnalysisAction, AnalysisKind, AnalysisState, JobStatu
 pub struct AnalysisProperties {
     pub language: Language,
     pub analysis: AnalysisState,
-    /// The card width in pixels.
-    pub width: u32,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn AnalysisCards(properties: &AnalysisProperties) -> Html {
-    let AnalysisProperties { language, analysis, width, .. } = properties;
+    let AnalysisProperties { language, analysis, .. } = properties;
     let messages = messages(*language);
     let card = use_node_ref();
-    use_container_width(&card, &properties.dispatch);
+    let width = use_size(&card, ()).map_or(0, |(width, _)| width);
+    use_effect_with(matches!(analysis.envelope, JobStatus::Done(_)), |is_done| {
+        if *is_done {
+            browser::dom::reveal(".envelope");
+        }
+    });
     html! {
         <>
             <section class="card analysis envelope" ref={card}>
@@ -35,7 +38,7 @@ pub fn AnalysisCards(properties: &AnalysisProperties) -> Html {
                 { envelope_form(properties) }
                 { progress(&analysis.envelope, *language) }
                 if let JobStatus::Done(envelope) = &analysis.envelope {
-                    <EnvelopeResults language={*language} report={envelope.clone()} width={*width} />
+                    <EnvelopeResults language={*language} report={envelope.clone()} {width} />
                 }
             </section>
             <section class="card analysis risk">

@@ -63,7 +63,7 @@ pub fn SearchView(properties: &SearchViewProperties) -> Html {
                                 </section>
                             },
                         } }
-                        <AnalysisCards {language} analysis={state.analysis()} width={state.width}
+                        <AnalysisCards {language} analysis={state.analysis()}
                             dispatch={dispatch.clone()} />
                         <section class="card bounds">
                             <h3>{ messages.bounds }</h3>

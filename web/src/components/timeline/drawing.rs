@@ -16,7 +16,7 @@ pub struct DrawingInput {
     pub theme: Theme,
     pub width: u32,
     pub loaded: std::rc::Rc<LoadedRun>,
-    /// The end of the shared time axis when runs are compared.
+    /// The end of the time axis if it is drawn to scale.
     pub until: Option<Time>,
     pub index: usize,
     /// Elements to mark as different from the compared run.
@@ -146,11 +146,7 @@ impl Scale {
 
     /// Returns the cursor movement to a pixel position.
     pub fn move_to(&self, x: i64) -> Move {
-        let position = self.position_at(x).clamp(0, i64::from(TRACK_LENGTH));
-        match self.until {
-            Some(until) => Move::At(Time((u128::from(until.0) * position as u128 / u128::from(TRACK_LENGTH)) as u64)),
-            None => Move::Scrub(position),
-        }
+        Move::to_position(self.position_at(x), self.until, self.viewport)
     }
 }
 
@@ -159,7 +155,7 @@ pub fn cursor_position(cursor: &Cursor, until: Option<Time>) -> i64 {
     until.map_or(cursor.x, |until| cursor.linear_position(until))
 }
 
-/// Converts a track position to a time on the displayed axis, which is linear up to `until` when runs are compared.
+/// Converts a track position to a time on the displayed axis, which is linear up to `until` if that is given.
 pub fn time_at_position(position: i64, until: Option<Time>, run: &Run) -> Time {
     let position = position.clamp(0, i64::from(TRACK_LENGTH));
     match until {

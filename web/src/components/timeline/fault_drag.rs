@@ -66,7 +66,7 @@ impl FaultDrag {
         if !self.is_moving {
             return None;
         }
-        // Keep the dragged edge under the pointer, even though the axis is not linear.
+        // Keep the dragged edge under the pointer, even if the axis is not linear.
         let pointer_time = self.scale.extrapolated_time_at(self.edge_x + x - self.start, &self.run);
         // Simultaneous events take up width but no time, so enforce a minimum change per pixel.
         let min_change = Span(self.scale.linear_duration(x.abs_diff(self.start), &self.run).0 / 2);

@@ -1,4 +1,4 @@
-//! Hooks for a timeline's pointer, wheel and resize events.
+//! Hooks for a timeline's pointer and wheel events.
 
 use std::rc::Rc;
 
@@ -31,21 +31,6 @@ pub fn use_render_range(viewport: Viewport, cursor: i64) -> Viewport {
     range
 }
 
-/// Keeps the timeline width equal to the container's width.
-#[hook]
-pub fn use_container_width(container: &NodeRef, dispatch: &Callback<Action>) {
-    let (container, dispatch) = (container.clone(), dispatch.clone());
-    use_effect_with((), move |()| {
-        let fit = move || {
-            let width = container.cast::<web_sys::Element>().map(|container| container.client_width());
-            width.filter(|width| *width > 0).into_iter().for_each(|width| dispatch.emit(Action::Resize(width as u32)));
-        };
-        fit();
-        let listener = browser::dom::on_resize(fit);
-        move || drop(listener)
-    });
-}
-
 /// Handles wheel events. The listener is registered once and reads the latest scale.
 #[hook]
 pub fn use_wheel(container: &NodeRef, scale: Scale, dispatch: &Callback<Action>) {
@@ -75,6 +60,8 @@ pub fn use_pointers(
 ) -> Callback<PointerEvent> {
     let gesture = use_mut_ref(Gesture::default);
     let drag = use_mut_ref(|| None::<FaultDrag>);
+    // The width at the start of a drag. Each rerun can change the zoom, and with it the size of a pixel.
+    let drag_width = use_mut_ref(|| 1);
     // The start of a touch that may still turn out to be a page scroll.
     let touch_start = use_mut_ref(|| None::<(i64, i64)>);
     let hovered = use_mut_ref(|| None::<Selection>);
@@ -106,6 +93,7 @@ pub fn use_pointers(
                 if let Some((first, start)) = drag.take().map(|drag| drag.pointer()) {
                     gesture.on_down(first, start, &scale);
                 } else if timeline_index == 0 && !gesture.is_active() {
+                    *drag_width.borrow_mut() = i64::from(container.client_width());
                     *drag = FaultDrag::begin(&loaded, &elements(), scale, (event.pointer_id(), x));
                     if drag.is_some() {
                         return;
@@ -117,6 +105,7 @@ pub fn use_pointers(
             "pointermove" if touch_start.is_some_and(|from| may_be_scroll(from, (x, y))) => {}
             "pointermove" if drag.is_some() => {
                 *touch_start = None;
+                let x = x * *drag_width.borrow() / i64::from(container.client_width().max(1));
                 let update = drag.as_mut().and_then(|drag| drag.on_move(&loaded, x));
                 update.into_iter().for_each(|(number, edit)| dispatch.emit(Action::EditFault(number, edit)));
             }

@@ -17,7 +17,6 @@ use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
 use self::drawing::{Drawing, DrawingInput, Scale, cursor_position};
 pub use self::fault::fault_controls;
-pub use self::hooks::use_container_width;
 use self::hooks::{use_pointers, use_render_range, use_wheel};
 use self::tooltip::Tooltip;
 use crate::browser;
@@ -30,25 +29,18 @@ pub struct TimelineProperties {
     pub width: u32,
     pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
-    /// The end of the shared time axis when runs are compared.
-    #[prop_or_default]
+    /// The end of the time axis if it is drawn to scale.
     pub until: Option<Time>,
     /// The position among the compared timelines. The primary run is 0.
-    #[prop_or_default]
     pub index: usize,
     /// Elements to mark as different from the compared run.
-    #[prop_or_default]
     pub differing: Rc<[Difference]>,
     /// The symbols to list in the legend. Defaults to those that this timeline uses.
-    #[prop_or_default]
     pub legend: Option<Symbols>,
-    #[prop_or_default]
     pub viewport: Viewport,
     /// The tooltip's target, which may be on another timeline.
-    #[prop_or_default]
     pub selection: Option<Selection>,
     /// Whether the tooltip is pinned open.
-    #[prop_or_default]
     pub is_pinned: bool,
     pub dispatch: Callback<Action>,
 }
@@ -70,7 +62,6 @@ pub fn Timeline(properties: &TimelineProperties) -> Html {
         viewport: rendered,
     };
     let drawing = use_memo(input, Drawing::render);
-    use_container_width(&container, &properties.dispatch);
     use_dom_updates(&container, &drawing, properties);
     let scale = match &*drawing {
         Some(drawing) => {
@@ -139,14 +130,12 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
         move |(_, viewport)| {
             let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
             browser::timeline::pan(&container, drawing.pan_offset(*viewport));
-            if let Some(card) = container.parent_element() {
-                browser::timeline::align_slider(
-                    &card,
-                    drawing.left,
-                    drawing.plot_width,
-                    (viewport.from, viewport.length),
-                );
-            }
+            browser::timeline::align_slider(
+                &container,
+                drawing.left,
+                drawing.plot_width,
+                (viewport.from, viewport.length),
+            );
         }
     });
     yew::use_effect_with((drawing_id, cursor.clone()), move |(_, cursor)| {

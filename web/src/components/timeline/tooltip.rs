@@ -20,7 +20,7 @@ pub struct TooltipProperties {
     pub selection: Selection,
     /// The anchor position, in pixels from the timeline's left edge.
     pub x: i64,
-    /// The end of the shared time axis when runs are compared.
+    /// The end of the time axis if it is drawn to scale.
     pub until: Option<Time>,
     pub is_pinned: bool,
     pub dispatch: Callback<Action>,

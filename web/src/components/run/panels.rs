@@ -1,0 +1,58 @@
+//! The side panel: code and state, the explanation, or the editor.
+
+use yew::{Callback, Html, html};
+
+use super::editor::Editor;
+use super::faults::Faults;
+use super::machine_state::MachineState;
+use super::metrics::Metrics;
+use super::steps::Steps;
+use super::verdict::PropertyList;
+use super::{Code, Explanation};
+use crate::messages::messages;
+use crate::state::{Action, Panel, State};
+
+/// Renders all panels and hides the inactive ones, so that the editor keeps its caret and undo history.
+pub fn side_panel(state: &State, dispatch: &Callback<Action>) -> Html {
+    let (language, loaded, cursor) = (state.language, &state.loaded, &state.cursor);
+    let messages = messages(language);
+    let is_editable = !loaded.is_imported();
+    let shown = if state.panel == Panel::Editor && !is_editable { Panel::State } else { state.panel };
+    // These are toggle buttons, not ARIA tabs, so that the arrow keys keep moving the cursor.
+    let tab = |panel: Panel, name: &'static str, label: &'static str| {
+        html! {
+            <button type="button" data-panel={name} aria-pressed={(panel == shown).to_string()}
+                onclick={dispatch.reform(move |_| Action::ShowPanel(panel))}>
+                { label }
+            </button>
+        }
+    };
+    html! {
+        <section class="card side-panel" aria-label={messages.panels}>
+            <div class="tabs">
+                { tab(Panel::State, "state", messages.code_and_state) }
+                { tab(Panel::Explanation, "explanation", messages.explanation) }
+                if is_editable {
+                    { tab(Panel::Editor, "editor", messages.editor_tab) }
+                }
+            </div>
+            <div class="panel" hidden={shown != Panel::State}>
+                <MachineState {language} loaded={loaded.clone()} cursor={cursor.clone()} />
+                <Code {language} loaded={loaded.clone()} cursor={cursor.clone()} />
+            </div>
+            <div class="panel" hidden={shown != Panel::Explanation}>
+                <Explanation {language} loaded={loaded.clone()} />
+                <PropertyList {language} loaded={loaded.clone()} />
+                <Metrics {language} loaded={loaded.clone()} />
+                <Steps {language} loaded={loaded.clone()} cursor={cursor.clone()} dispatch={dispatch.clone()} />
+            </div>
+            if is_editable {
+                <div class="panel" hidden={shown != Panel::Editor}>
+                    <Faults {language} loaded={loaded.clone()} cursor={cursor.clone()} dispatch={dispatch.clone()} />
+                    <Editor {language} loaded={loaded.clone()} draft={state.draft.clone()}
+                        dispatch={dispatch.clone()} />
+                </div>
+            }
+        </section>
+    }
+}
