@@ -4,6 +4,7 @@ mod advice;
 mod cases;
 mod checks;
 mod compare;
+mod drawing;
 mod explore;
 mod fail_open;
 mod fuzz;

@@ -16,10 +16,10 @@ pub struct Appearance {
 /// The size of the window, in CSS pixels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Size {
-    /// 1280 x 900.
+    /// 1366 x 768.
     #[default]
     Desktop,
-    /// 390 x 844, in portrait orientation.
+    /// 390 x 800, in portrait orientation.
     Phone,
     /// 1920 x 1080.
     Projector,
@@ -64,8 +64,8 @@ impl Size {
     /// Returns the width and height.
     pub fn pixels(self) -> (u32, u32) {
         match self {
-            Size::Desktop => (1280, 900),
-            Size::Phone => (390, 844),
+            Size::Desktop => (1366, 768),
+            Size::Phone => (390, 800),
             Size::Projector => (1920, 1080),
         }
     }

@@ -57,6 +57,25 @@ impl Page<'_> {
         self.with_element(selector, async |element| element.click().await).await
     }
 
+    /// Returns the digest of the run, from the closed share menu.
+    pub async fn digest(&self) -> anyhow::Result<String> {
+        Ok(self
+            .with_element("code.digest", async |element| element.prop("textContent").await)
+            .await?
+            .unwrap_or_default())
+    }
+
+    /// Waits until the page shows the run with this digest.
+    pub async fn wait_for_digest(&self, digest: String) -> anyhow::Result<()> {
+        self.query(By::Css("code.digest")).with_property("textContent", digest).first().await?;
+        Ok(())
+    }
+
+    /// Shows a side panel of the run view: `state`, `explanation` or `editor`.
+    pub async fn show_panel(&self, name: &str) -> anyhow::Result<()> {
+        self.click(&format!("[data-panel={name}]")).await
+    }
+
     /// Applies `action` to an element, retrying if a render has replaced the element.
     async fn with_element<T>(
         &self,

@@ -88,12 +88,15 @@ fn playback_starts_from_the_beginning_unless_the_cursor_was_moved() {
 fn the_lock_definition_marks_each_clients_line() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let html = render(move_cursor(&state, Move::Last));
-    let marked: Vec<&str> = html.split("<li class=\"current-line\">").skip(1).collect();
+    let marked: Vec<&str> = html.split("class=\"current-line\">").skip(1).collect();
     assert!(!marked.is_empty());
     let state = move_cursor(&state, Move::First);
     let html = render(State { language: Language::English, ..state });
-    let line = html.split("<li class=\"current-line\">").nth(1).expect("A has sent a command");
-    assert!(line.contains(">A</span>") && line.split("</li>").next().is_some_and(|line| line.contains("SET {key}")));
+    let line = html.split("class=\"current-line\">").nth(1).expect("A has sent a command");
+    assert!(
+        line.contains(">A</span>")
+            && line.split("</li>").next().is_some_and(|line| crate::text_of(line).contains("SET {key}"))
+    );
 }
 
 fn moves() -> impl Strategy<Value = Action> {
@@ -108,7 +111,7 @@ fn moves() -> impl Strategy<Value = Action> {
         Just(Action::TogglePlayback),
         any::<u32>().prop_map(Action::Tick),
         Just(Action::SetLanguage(Language::Chinese)),
-        any::<u32>().prop_map(Action::Resize),
+        (0..1_000_usize).prop_map(|event| Action::MoveCursor(Move::Event(event))),
     ]
 }
 

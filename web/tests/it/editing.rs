@@ -26,8 +26,8 @@ fn durations_are_adjustable() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let parameters = state.loaded.parameters();
     let keys: Vec<&str> = parameters.iter().map(|parameter| &*parameter.key).collect();
-    assert_eq!(keys, ["ttl", "A.work", "B.work", "fault.1.for", "network.latency"]);
-    let pause = &parameters[3];
+    assert_eq!(keys, ["ttl", "fault.1.for", "A.work", "B.work", "B.starts", "network.latency"]);
+    let pause = &parameters[1];
     let fifteen = ParameterValue::Span(Span::from_secs(15));
     assert_eq!((pause.value, pause.stops[pause.position()]), (fifteen, fifteen));
     // A pause that ends within the lease causes no violation.
@@ -38,7 +38,7 @@ fn durations_are_adjustable() {
         .expect("5 s is a slider stop");
     let state = state.apply(Action::Override(pause.override_at(shorter)));
     assert_eq!((violation_count(&state), state.error.clone()), (0, None));
-    assert_eq!(state.loaded.parameters()[3].value, ParameterValue::Span(Span::from_secs(5)));
+    assert_eq!(state.loaded.parameters()[1].value, ParameterValue::Span(Span::from_secs(5)));
     assert!(state.loaded.is_changed() && render(state.clone()).contains("class=\"restore\""));
     let state = state.apply(Action::Reset);
     assert!(!state.loaded.is_changed() && violation_count(&state) == 4);
@@ -47,9 +47,9 @@ fn durations_are_adjustable() {
 #[test]
 fn typed_values_are_applied_or_rejected() {
     let state = with_run("expiry/gc-pause", "token-lua");
-    let pause = &state.loaded.parameters()[3];
+    let pause = &state.loaded.parameters()[1];
     let exact = state.apply(Action::Override(pause.override_with(" 8.0015s ")));
-    assert_eq!(exact.loaded.parameters()[3].value, ParameterValue::Span(Span(8_001_500)));
+    assert_eq!(exact.loaded.parameters()[1].value, ParameterValue::Span(Span(8_001_500)));
     assert!(render(exact).contains("value=\"8.0015s\""));
     let invalid = state.apply(Action::Override(pause.override_with("soon")));
     assert!(invalid.error.is_some() && invalid.loaded == state.loaded);
@@ -137,7 +137,7 @@ fn defining_a_lock_in_the_editor_selects_it() {
         .apply(Action::EditText(text.replace("[expect.token-lua]", "[expect.mine]")));
     assert_eq!(state.draft.as_ref().and_then(|draft| draft.error.clone()), None);
     assert_eq!(state.loaded.lock, "mine");
-    assert!(render(state).contains("SETNX {key} {token}"));
+    assert!(crate::text_of(&render(state)).contains("SETNX {key} {token}"));
 }
 
 #[test]
@@ -196,4 +196,19 @@ fn a_missing_unit_gets_a_hint() {
     assert_eq!((hint.english(), hint.chinese()), ("add a unit: 7.2s", "请加上单位：7.2s"));
     let nodes = Action::Override(Override { key: "servers.nodes".into(), value: "3".into() });
     assert_eq!(with_default_lock("redlock/uncontended").apply(nodes).error, None);
+}
+
+#[test]
+fn a_fault_after_a_partition_from_several_nodes_is_editable() {
+    let state = with_default_lock("redlock/clock-jump-on-one-node");
+    let parameters = state.loaded.parameters();
+    assert_eq!((&*parameters[2].key, parameters[2].value), ("fault.2.step", ParameterValue::Offset(8_100_000)));
+    assert_eq!(parameters[3].name.english(), "A work");
+    for action in [
+        Action::Override(parameters[2].override_with("+500ms")),
+        Action::Override(parameters[3].override_with("1.5s")),
+        Action::RemoveFault(3),
+    ] {
+        assert_eq!(violation_count(&state.apply(action.clone())), 0, "{action:?}");
+    }
 }

@@ -12,6 +12,7 @@ mod matrix;
 mod replay_code;
 mod run;
 mod search;
+mod story;
 mod view;
 mod viewport;
 mod worker;
@@ -30,4 +31,9 @@ fn with_run(scenario: &'static str, lock: &str) -> State {
     let state = state.apply(locklab_web::Action::SelectLock(lock.to_owned()));
     assert_eq!(state.error, None);
     state
+}
+
+/// Removes the tags from HTML.
+fn text_of(html: &str) -> String {
+    html.split('<').map(|part| part.split_once('>').map_or(part, |(_, text)| text)).collect()
 }

@@ -13,15 +13,15 @@ fn update(state: &State, action: MatrixAction) -> State {
 
 /// Opens the matrix and computes the cell for `token-lua` with a pause.
 fn with_one_cell() -> State {
-    let state = State::new(Language::English).apply(Action::Navigate("matrix".into()));
+    let state = State::new(Language::English).apply(Action::Navigate("matrix/all".into()));
     let messages = run_job(&Job::Compare(vec![("token-lua".into(), FailureMode::Pause)]));
     messages.into_iter().fold(state, |state, message| update(&state, MatrixAction::Worker(message)))
 }
 
 #[test]
 fn each_cell_is_requested_once() {
-    let state = State::new(Language::English).apply(Action::Navigate("matrix".into()));
-    assert_eq!((state.view, state.route().as_deref()), (View::Matrix, Some("matrix")));
+    let state = State::new(Language::English).apply(Action::Navigate("matrix/all".into()));
+    assert_eq!((state.view, state.route().as_deref()), (View::Matrix, Some("matrix/all")));
     let all = mechanisms().len() * FailureMode::ALL.len();
     assert_eq!((state.matrix.progress(), state.matrix.missing().len()), ((0, all), all));
     let state = with_one_cell();
@@ -32,7 +32,7 @@ fn each_cell_is_requested_once() {
 #[test]
 fn no_job_runs_when_the_matrix_is_hidden_or_has_failed() {
     let state = with_one_cell();
-    assert_eq!(state.matrix_job_key().as_deref(), Some(""));
+    assert_eq!(state.matrix_job_key(), Some((true, String::new())));
     assert_eq!(State { view: View::Run, ..state.clone() }.matrix_job_key(), None);
     let failed =
         update(&state, MatrixAction::Worker(Message::Failed(Error::new(Text::new("out of memory", "内存不足")))));
@@ -75,4 +75,13 @@ fn cells_have_labels_and_details() {
 fn the_matrix_is_localized() {
     let html = render(with_one_cell().apply(Action::SetLanguage(Language::Chinese)));
     assert!(html.contains("客户端暂停") && html.contains("次数据损坏") && !html.contains("client pauses"));
+}
+
+#[test]
+fn the_comparison_opens_on_the_small_table() {
+    let state = with_one_cell().apply(Action::Navigate("matrix".into()));
+    let names: Vec<String> = state.matrix.rows().iter().map(|row| row.name()).collect();
+    assert_eq!(names, ["setnx-del", "setnx-expire", "set-nx-ex", "token-lua", "watchdog", "redlock", "fenced+fencing"]);
+    assert_eq!(state.matrix.progress(), (1, 49));
+    assert!(render(state).contains("✕ unsafe"));
 }

@@ -129,7 +129,7 @@ fn the_chinese_page_has_no_english_text() {
     // Exclude the editor, because the scenario source contains both languages.
     let html = render(state).split("class=\"highlighted\"").next().expect("a split has a first part").to_owned();
     assert!(html.contains("GC 暂停超过租约") && html.contains("数据已损坏"));
-    for english in ["GC pause longer than the lease", "Key point", "Client state", "waits for the lock"] {
+    for english in ["GC pause longer than the lease", "Key point", "Code and state", "waits for the lock"] {
         assert!(!html.contains(english), "{english}");
     }
 }

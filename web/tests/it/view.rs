@@ -1,5 +1,6 @@
 use locklab_core::i18n::Language;
 use locklab_core::time::Time;
+use locklab_core::view::AxisMode;
 use locklab_web::{Action, Move, State, View};
 
 use crate::{render, with_run};
@@ -40,7 +41,7 @@ fn the_title_follows_the_view() {
     let state = with_run("expiry/gc-pause", "fenced");
     assert_eq!(state.title(), "GC pause longer than the lease · Locklab");
     let state = state.apply(Action::SetLanguage(Language::Chinese)).apply(Action::Navigate("matrix".into()));
-    assert_eq!(state.title(), "矩阵 · Locklab");
+    assert_eq!(state.title(), "对比 · Locklab");
 }
 
 #[test]
@@ -59,4 +60,12 @@ fn navigation_keeps_the_embedded_view() {
     assert_eq!((state.view, &*state.loaded.lock), (View::Embed, "fenced"));
     let html = render(state);
     assert!(html.contains("<svg") && html.contains(&format!("./#{replay_code}")) && !html.contains("textarea"));
+}
+
+#[test]
+fn the_route_preserves_the_axis() {
+    let state = State::new(Language::English);
+    assert_eq!(state.linear_end(), Some(Time(17_000_000)));
+    let route = state.apply(Action::SetAxis(AxisMode::Adaptive)).route().expect("the run has a route");
+    assert_eq!(state.apply(Action::Navigate(route)).linear_end(), None);
 }

@@ -13,13 +13,14 @@ fn zoom(state: &State, action: ViewportAction) -> State {
 #[test]
 fn zooming_keeps_the_cursor_in_place() {
     let state = with_run("expiry/gc-pause", "token-lua").apply(Action::MoveCursor(Move::At(Time(10_100_000))));
-    let screen_position = |state: &State| (state.cursor.x - state.viewport.from) * 1_000 / state.viewport.length;
+    let screen_position =
+        |state: &State| (state.cursor_on_axis() - state.viewport.from) * 1_000 / state.viewport.length;
     let before = screen_position(&state);
     let mut zoomed = state.clone();
     for _ in 0..20 {
         zoomed = zoom(&zoomed, ViewportAction::ZoomIn);
         assert!(
-            zoomed.viewport.contains(zoomed.cursor.x) && (screen_position(&zoomed) - before).abs() <= 1,
+            zoomed.viewport.contains(zoomed.cursor_on_axis()) && (screen_position(&zoomed) - before).abs() <= 1,
             "{:?}",
             zoomed.viewport
         );
@@ -38,10 +39,10 @@ fn the_viewport_follows_the_cursor() {
     let zoomed = (0..4).fold(state, |state, _| zoom(&state, ViewportAction::ZoomIn));
     assert!(!zoomed.viewport.contains(FULL_LENGTH));
     let last = zoomed.apply(Action::MoveCursor(Move::Last));
-    assert!(last.viewport.contains(last.cursor.x) && last.viewport.length == zoomed.viewport.length);
+    assert!(last.viewport.contains(last.cursor_on_axis()) && last.viewport.length == zoomed.viewport.length);
     let panned = zoom(&last, ViewportAction::PanPercent(-100));
-    assert!(!panned.viewport.contains(panned.cursor.x), "panning can leave the cursor out of view");
-    assert!(panned.apply(Action::MoveCursor(Move::Back)).viewport.contains(panned.cursor.x));
+    assert!(!panned.viewport.contains(panned.cursor_on_axis()), "panning can leave the cursor out of view");
+    assert!(panned.apply(Action::MoveCursor(Move::Back)).viewport.contains(panned.cursor_on_axis()));
 }
 
 #[test]

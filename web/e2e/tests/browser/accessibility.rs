@@ -23,7 +23,12 @@ fn run_view_passes_axe() -> anyhow::Result<()> {
             page.browser().emulate(appearance).await?;
             page.open(&format!("?lang={}", appearance.language.tag())).await?;
             ensure_accessible(page, &appearance.name()).await?;
-            page.click(".browse-button").await?;
+            for opener in [".browse-button", ".share-button", ".control.more", "button.why"] {
+                page.click(opener).await?;
+                ensure_accessible(page, &format!("{}, {opener}", appearance.name())).await?;
+                page.active_element().await?.send_keys("\u{e00c}").await?;
+            }
+            page.show_panel("editor").await?;
             page.click("select.compare option[value=fenced]").await?;
             page.query(By::Css("[data-compared=fenced]")).first().await?;
             page.execute("document.querySelectorAll('details').forEach((details) => details.open = true)", vec![])
@@ -116,6 +121,9 @@ fn all_controls_are_keyboard_accessible() -> anyhow::Result<()> {
             page.action_chain().send_keys(TAB).perform().await?;
             let element = page.active_element().await?;
             reached.push(element.class_name().await?.unwrap_or_default());
+            if reached.last().is_some_and(|class| class == "share-button") {
+                element.send_keys(SPACE).await?;
+            }
             if element.class_name().await?.is_some_and(|class| class == "lock-name") {
                 // Space must activate the focused button, not the playback shortcut.
                 let lock = element.attr("data-lock").await?;
@@ -135,7 +143,8 @@ fn all_controls_are_keyboard_accessible() -> anyhow::Result<()> {
             "lock-source",
             "parameter-value",
             "speed",
-            "copy",
+            "primary copy",
+            "stretch",
             "save",
         ] {
             assert!(reached.iter().any(|class| class == expected), "Tab does not reach {expected}: {reached:?}");

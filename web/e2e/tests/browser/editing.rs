@@ -40,7 +40,7 @@ fn compared_timelines_share_an_axis_and_cursor() -> anyhow::Result<()> {
         {
             page.browser().emulate(appearance).await?;
             page.ensure_no_overflow().await?;
-            page.execute("document.querySelector('.timeline-card').scrollIntoView()", vec![]).await?;
+            page.execute("document.querySelector('.timelines').scrollIntoView()", vec![]).await?;
             page.save_screenshot(&format!("compare-{}", appearance.name())).await?;
         }
         page.browser().emulate(Appearance::default()).await?;
@@ -105,10 +105,7 @@ fn moving_a_slider_reruns_the_scenario() -> anyhow::Result<()> {
         let text = set(text, "fault.1.for=1ms").expect("the override is valid");
         let scenario = Scenario::parse("expiry/gc-pause", &text).expect("valid scenario");
         let run = sim::run(&scenario, locks::find("token-lua").expect("built-in lock"), Choices::defaults());
-        assert_eq!(
-            page.text_of("code.digest").await?,
-            run.expect("the lock is applicable").history.digest().to_string()
-        );
+        assert_eq!(page.digest().await?, run.expect("the lock is applicable").history.digest().to_string());
         page.refresh().await?;
         assert!(page.text_of(".outcome").await?.contains("No violations"), "the URL preserves the override");
         page.click("button.restore").await?;
@@ -118,20 +115,19 @@ fn moving_a_slider_reruns_the_scenario() -> anyhow::Result<()> {
 }
 
 #[test]
-fn verdict_stays_visible_without_layout_shift_on_a_phone() -> anyhow::Result<()> {
-    visit(Appearance { size: Size::Phone, ..Appearance::default() }, async |page| {
-        page.browser().set_width(360).await?;
-        let slider = page.element("input[data-key='fault.1.for']").await?;
-        page.execute("document.querySelector('.parameters-card').scrollIntoView()", vec![]).await?;
-        let position = "const rect = (target) => document.querySelector(target).getBoundingClientRect(); \
-            return [rect('.sticky-verdict').top, rect('.sticky-verdict').bottom, rect('.parameters').top, rect('.parameters-card').top]";
-        let before: [f64; 4] = page.execute(position, vec![]).await?.convert()?;
-        assert!(before[0] >= 0.0 && page.text_of(".sticky-verdict").await?.contains("Data corrupted"));
-        slider.send_keys(HOME).await?;
-        assert!(page.text_of(".sticky-verdict").await?.contains("No violations"));
-        let after: [f64; 4] = page.execute(position, vec![]).await?.convert()?;
-        assert_eq!(after.map(|at| at - after[3]), before.map(|at| at - before[3]));
-        assert!(after[0] >= 0.0 && after[1] <= 740.0, "{after:?}");
+fn the_verdict_stays_visible_and_a_slider_stays_in_place() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        for size in [Size::Desktop, Size::Phone] {
+            page.browser().emulate(Appearance { size, ..Appearance::default() }).await?;
+            page.open("").await?;
+            let slider = page.element("input[data-key='fault.1.for']").await?;
+            slider.scroll_into_view().await?;
+            let before = slider.rect().await?.y;
+            slider.send_keys(HOME).await?;
+            assert!(page.text_of(".outcome").await?.contains("No violations"));
+            assert_eq!(slider.rect().await?.y, before);
+            crate::workbench::ensure_in_viewport(page, &[".outcome"], "after a change").await?;
+        }
         page.ensure_clean_console().await
     })
 }
@@ -139,7 +135,7 @@ fn verdict_stays_visible_without_layout_shift_on_a_phone() -> anyhow::Result<()>
 #[test]
 fn editor_marks_the_line_of_an_error() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        page.click(".editor summary").await?;
+        page.show_panel("editor").await?;
         let field = page.element("textarea.toml").await?;
         field.send_keys("\nnonsense = 1").await?;
         let error_line = page.query(By::Css(".line-numbers .has-error")).first().await?;
@@ -152,7 +148,7 @@ fn editor_marks_the_line_of_an_error() -> anyhow::Result<()> {
         field.send_keys("\u{e003}".repeat("\nnonsense = 1".len())).await?;
         page.ensure_clean_console().await?;
         assert_eq!(count(page, ".line-numbers .has-error").await?, 0);
-        assert_eq!(count(page, ".changed").await?, 0, "the text is the built-in one again");
+        assert_eq!(count(page, ".changes-banner").await?, 0, "the text is the built-in one again");
         Ok(())
     })
 }
@@ -160,7 +156,7 @@ fn editor_marks_the_line_of_an_error() -> anyhow::Result<()> {
 #[test]
 fn highlighting_does_not_use_client_colors() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        page.click(".editor summary").await?;
+        page.show_panel("editor").await?;
         page.element(".highlighted .quoted").await?;
         let hues = "const hue = (target) => getComputedStyle(target).color; \
             const plain = ['body', '.muted'].map((target) => hue(document.querySelector(target))); \
@@ -175,15 +171,15 @@ fn highlighting_does_not_use_client_colors() -> anyhow::Result<()> {
 fn editing_after_undo_creates_a_branch() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.element("input[data-key='A.work']").await?.send_keys(HOME).await?;
-        let first = page.text_of("code.digest").await?;
+        let first = page.digest().await?;
         page.click("button.undo").await?;
         page.element("input[data-key='B.work']").await?.send_keys(HOME).await?;
-        let second = page.text_of("code.digest").await?;
+        let second = page.digest().await?;
         assert_ne!(first, second);
         page.click("button.branch").await?;
-        page.query(By::Css("code.digest")).with_text(first).first().await?;
+        page.wait_for_digest(first).await?;
         page.click("button.branch").await?;
-        page.query(By::Css("code.digest")).with_text(second).first().await?;
+        page.wait_for_digest(second).await?;
         page.ensure_clean_console().await
     })
 }
@@ -191,7 +187,7 @@ fn editing_after_undo_creates_a_branch() -> anyhow::Result<()> {
 #[test]
 fn editor_suggests_valid_keys() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        page.click(".editor summary").await?;
+        page.show_panel("editor").await?;
         let field = page.element("textarea.toml").await?;
         field.send_keys("\u{e009}\u{e010}").await?;
         field.send_keys("\n[[fault]]\npau").await?;
@@ -212,6 +208,7 @@ fn a_run_can_be_downloaded_linked_and_embedded() -> anyhow::Result<()> {
         let spy = "window.saved = []; const old = URL.createObjectURL;
             URL.createObjectURL = (blob) => { blob.text().then((text) => saved.push(text)); return old(blob); };";
         page.execute(spy, vec![]).await?;
+        page.click(".share-button").await?;
         for (format, prefix) in
             [("svg", "<svg"), ("html", "<!doctype html>"), ("jsonl", "{\"version\""), ("toml", "title")]
         {
@@ -269,7 +266,7 @@ fn an_invalid_draft_survives_navigation_and_undo() -> anyhow::Result<()> {
             let script = "return document.querySelector('textarea.toml').value.includes('nonsense = 1')";
             Ok(page.execute(script, vec![]).await?.convert()?)
         };
-        page.click(".editor summary").await?;
+        page.show_panel("editor").await?;
         page.element("textarea.toml").await?.send_keys("\nnonsense = 1").await?;
         page.click(".views a[href='#matrix']").await?;
         page.query(By::Css(".matrix-card")).first().await?;

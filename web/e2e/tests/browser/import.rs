@@ -43,13 +43,13 @@ fn valid_histories_open_and_invalid_ones_report_the_line() -> anyhow::Result<()>
     malformed_lines[6] = "{\"at\":1,\"kind\":{\"client\":{\"client\":9999}}}";
     fs::write(&malformed, malformed_lines.join("\n"))?;
     visit(Appearance::default(), async |page| {
-        let before = page.text_of("code.digest").await?;
+        let before = page.digest().await?;
         select_file(page, &valid).await?;
-        page.query(By::Css("code.digest")).with_text(digest.clone()).first().await?;
+        page.wait_for_digest(digest.clone()).await?;
         assert!(page.text_of(".environment").await?.contains("redis 7.0.15"));
         assert!(page.text_of(".outcome").await?.contains("Data corrupted"));
         assert!(
-            page.find_all(By::Css(".editor, .parameters, .lock, .faults")).await?.is_empty(),
+            page.find_all(By::Css(".editor, .parameters, .locks, .faults")).await?.is_empty(),
             "an imported run is read-only"
         );
         page.click(".control.next").await?;
@@ -59,11 +59,11 @@ fn valid_histories_open_and_invalid_ones_report_the_line() -> anyhow::Result<()>
         assert!(notice.contains("broken.jsonl") && notice.contains("line 7"), "{notice}");
         page.click("button.language").await?;
         assert!(page.text_of(".notice").await?.contains("第 7 行"));
-        page.query(By::Css("code.digest")).with_text(digest.clone()).first().await?;
+        page.wait_for_digest(digest.clone()).await?;
         page.click("button.undo-file").await?;
-        page.query(By::Css("code.digest")).with_text(before).first().await?;
+        page.wait_for_digest(before).await?;
         drop_file(page, &valid).await?;
-        page.query(By::Css("code.digest")).with_text(digest).first().await?;
+        page.wait_for_digest(digest).await?;
         page.ensure_clean_console().await
     })
 }

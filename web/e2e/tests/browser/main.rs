@@ -12,3 +12,4 @@ mod screenshots;
 mod search;
 mod startup;
 mod timeline;
+mod workbench;

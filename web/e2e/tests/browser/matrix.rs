@@ -8,6 +8,7 @@ const RIGHT: &str = "\u{e014}";
 fn the_matrix_fills_in_and_cells_link_to_runs() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.click(".views a[href='#matrix']").await?;
+        page.click("a[href='#matrix/all']").await?;
         page.element("input.filter").await?.send_keys("token-lua").await?;
         let cell = page.query(By::Css("[data-cell='token-lua-crash-holding']")).first().await?;
         page.query(By::Css("[data-cell='token-lua-pause']")).first().await?;
@@ -67,7 +68,7 @@ fn the_matrix_scrolls_within_its_card_on_a_phone() -> anyhow::Result<()> {
 fn cell_details_do_not_cover_other_rows() -> anyhow::Result<()> {
     for size in [Size::Desktop, Size::Phone] {
         visit(Appearance { size, ..Appearance::default() }, async |page| {
-            page.open("#matrix").await?;
+            page.open("#matrix/all").await?;
             // Rows that match the filter are computed first.
             page.element("input.filter").await?.send_keys("token-lua").await?;
             for cell in ["token-lua-crash-holding", "token-lua-pause", "token-lua-long-work"] {
@@ -93,4 +94,15 @@ fn cell_details_do_not_cover_other_rows() -> anyhow::Result<()> {
         })?;
     }
     Ok(())
+}
+
+#[test]
+fn the_small_table_fits_one_screen_with_a_word_in_each_cell() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.open("#matrix").await?;
+        page.element(".matrix-card:not(:has(.pending))").await?;
+        assert_eq!(page.find_all(By::Css(".cell-word")).await?.len(), 49);
+        assert!(page.text_of("[data-cell=token-lua-pause] .cell-word").await?.contains("unsafe"));
+        crate::workbench::ensure_in_viewport(page, &[".matrix-card table"], "the small table").await
+    })
 }

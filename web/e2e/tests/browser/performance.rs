@@ -61,14 +61,14 @@ const LOAD_SAMPLES: usize = 5;
 const OPEN: &str = "<!-- measured in the browser -->\n";
 const CLOSE: &str = "<!-- end of what was measured in the browser -->";
 
-/// Measures the first contentful paint, which includes the timeline, in milliseconds.
+/// Measures the time until the first timeline is painted, in milliseconds.
 const FIRST_PAINT: &str = "return new Promise((done) => {
     new PerformanceObserver((paints, observer) => {
-        paints.getEntriesByName('first-contentful-paint').forEach((paint) => {
+        paints.getEntriesByName('first-timeline').forEach((paint) => {
             observer.disconnect();
             done(paint.startTime);
         });
-    }).observe({ type: 'paint', buffered: true });
+    }).observe({ type: 'mark', buffered: true });
 })";
 
 /// Measures the time from a slider move to the next paint. Returns sorted milliseconds.

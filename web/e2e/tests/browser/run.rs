@@ -15,12 +15,6 @@ fn digest(scenario: &str, lock: &str) -> String {
     sim::run(&parsed, spec, Choices::defaults()).expect("the lock is applicable").history.digest().to_string()
 }
 
-/// Waits until the page shows a run with this digest.
-async fn wait_for_digest(page: &Page<'_>, digest: String) -> anyhow::Result<()> {
-    page.query(By::Css("code.digest")).with_text(digest).first().await?;
-    Ok(())
-}
-
 /// Sends keys to the document body.
 async fn press(page: &Page<'_>, keys: &str) -> anyhow::Result<()> {
     page.element("body").await?.send_keys(keys).await?;
@@ -47,16 +41,16 @@ fn initial_playback_starts_at_the_first_step() -> anyhow::Result<()> {
 #[test]
 fn browser_digests_match_native_digests() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        wait_for_digest(page, digest("expiry/gc-pause", "token-lua")).await?;
+        page.wait_for_digest(digest("expiry/gc-pause", "token-lua")).await?;
         page.click("button[data-lock=fenced]").await?;
-        wait_for_digest(page, digest("expiry/gc-pause", "fenced")).await?;
+        page.wait_for_digest(digest("expiry/gc-pause", "fenced")).await?;
         page.element("[data-metric=rejected_writes]").await?;
         page.click(".browse-button").await?;
         page.click("button[data-name='release/get-then-del']").await?;
         page.query(By::Css("button[data-lock=get-then-del][aria-pressed=true]")).first().await?;
-        wait_for_digest(page, digest("release/get-then-del", "get-then-del")).await?;
+        page.wait_for_digest(digest("release/get-then-del", "get-then-del")).await?;
         page.click("select.other-lock option[value=watchdog]").await?;
-        wait_for_digest(page, digest("release/get-then-del", "watchdog")).await?;
+        page.wait_for_digest(digest("release/get-then-del", "watchdog")).await?;
         assert!(page.find_all(By::Css(".topics")).await?.is_empty(), "a selection closes the picker");
         page.ensure_clean_console().await
     })
@@ -66,6 +60,7 @@ fn browser_digests_match_native_digests() -> anyhow::Result<()> {
 fn the_verdict_and_explanation_are_shown() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         assert!(page.text_of(".outcome").await?.contains("Data corrupted"));
+        page.click("button.why").await?;
         let mut violated = Vec::new();
         for tag in page.find_all(By::Css(".tags.is-violated li")).await? {
             violated.push(tag.attr("data-property").await?.unwrap_or_default());
@@ -86,11 +81,11 @@ fn buttons_and_keys_step_through_the_run() -> anyhow::Result<()> {
         let first = page.text_of(".step-description").await?;
         assert!(first.contains("SET lock A-1 NX PX 10000"), "{first}");
         assert!(page.text_of(".lock-source li.current-line").await?.contains("SET {key} {token} NX PX {ttl_ms}"));
-        assert!(page.text_of(".servers").await?.contains("lock = A-1"));
+        assert!(page.text_of(".diagram").await?.contains("lock = A-1"));
         page.click(".control.next").await?;
         let second = page.text_of(".step-description").await?;
         assert_ne!(second, first);
-        assert!(page.text_of(".clients").await?.contains("in the critical section"));
+        assert!(page.text_of(".diagram").await?.contains("in critical section"));
         press(page, RIGHT).await?;
         assert_ne!(page.text_of(".step-description").await?, second);
         press(page, LEFT).await?;
@@ -197,9 +192,9 @@ fn switching_language_keeps_the_cursor() -> anyhow::Result<()> {
         assert_eq!(page.text_of(".intro h2").await?, "GC 暂停超过租约");
         assert!(page.text_of(".outcome").await?.contains("数据已损坏"));
         assert!(page.text_of(".timeline svg").await?.contains("租约（服务端视角）"));
-        assert!(page.text_of(".clients").await?.contains("在临界区内"));
+        assert!(page.text_of(".diagram").await?.contains("在临界区内"));
         assert_eq!(page.text_of(".count").await?, count);
-        wait_for_digest(page, digest("expiry/gc-pause", "token-lua")).await
+        page.wait_for_digest(digest("expiry/gc-pause", "token-lua")).await
     })
 }
 
@@ -207,10 +202,10 @@ fn switching_language_keeps_the_cursor() -> anyhow::Result<()> {
 fn the_chinese_timeline_uses_chinese_time_units() -> anyhow::Result<()> {
     visit(Appearance { language: Language::Chinese, ..Appearance::default() }, async |page| {
         let labels = page.text_of(".timeline svg").await?;
-        assert!(labels.contains("6.999 秒") && labels.contains("17 秒"), "{labels}");
+        assert!(labels.contains("6.999 秒") && labels.contains("16 秒"), "{labels}");
         let is_latin = |word: &str| word.strip_suffix('s').is_some_and(|digits| digits.parse::<f64>().is_ok());
         assert!(!labels.split_whitespace().any(is_latin), "{labels}");
-        let state = page.text_of(".state-panels").await?;
+        let state = page.text_of(".diagram").await?;
         assert!(!state.split_whitespace().any(is_latin), "{state}");
         page.ensure_clean_console().await
     })
@@ -220,11 +215,12 @@ fn the_chinese_timeline_uses_chinese_time_units() -> anyhow::Result<()> {
 fn reloading_restores_the_run_from_the_url() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.click("button[data-lock=fenced]").await?;
-        wait_for_digest(page, digest("expiry/gc-pause", "fenced")).await?;
+        page.wait_for_digest(digest("expiry/gc-pause", "fenced")).await?;
         let code = page.current_url().await?.fragment().unwrap_or_default().to_owned();
+        page.click(".share-button").await?;
         assert!(page.text_of(".command").await?.ends_with(&code), "the CLI uses the same replay code");
         page.refresh().await?;
-        wait_for_digest(page, digest("expiry/gc-pause", "fenced")).await?;
+        page.wait_for_digest(digest("expiry/gc-pause", "fenced")).await?;
         page.query(By::Css("button[data-lock=fenced][aria-pressed=true]")).first().await?;
         page.ensure_clean_console().await
     })
@@ -237,7 +233,7 @@ fn an_invalid_url_shows_an_error() -> anyhow::Result<()> {
             page.goto("about:blank").await?;
             page.open(&format!("#{text}")).await?;
             page.query(By::Css(".notice[role=alert]")).first().await?;
-            wait_for_digest(page, digest("expiry/gc-pause", "token-lua")).await?;
+            page.wait_for_digest(digest("expiry/gc-pause", "token-lua")).await?;
         }
         page.click(".notice button").await?;
         assert!(page.find_all(By::Css(".notice")).await?.is_empty());

@@ -13,7 +13,7 @@ struct Screenshot(&'static str, Size, Scheme, &'static str, &'static [&'static s
 
 const SCREENSHOTS: [Screenshot; 10] = [
     Screenshot("page", Size::Desktop, Scheme::Light, "", &[], ".timeline svg", "body"),
-    Screenshot("dark", Size::Desktop, Scheme::Dark, "", &[], ".timeline svg", "body"),
+    Screenshot("dark", Size::Desktop, Scheme::Dark, "", &["[data-stop=Redlock]"], ".timeline svg", "body"),
     Screenshot("phone", Size::Phone, Scheme::Light, "", &[], ".timeline svg", "body"),
     Screenshot(
         "compare",
@@ -22,9 +22,9 @@ const SCREENSHOTS: [Screenshot; 10] = [
         "",
         &["select.compare option[value=fenced]"],
         ".timeline ~ .timeline svg",
-        ".timeline-card",
+        "body",
     ),
-    Screenshot("matrix", Size::Desktop, Scheme::Light, "#matrix", &[], "[data-cell='token-lua-pause']", "body"),
+    Screenshot("matrix", Size::Desktop, Scheme::Light, "#matrix", &[], ".matrix-card:not(:has(.pending))", "body"),
     Screenshot(
         "search",
         Size::Desktop,

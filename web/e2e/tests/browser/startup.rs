@@ -1,6 +1,7 @@
 //! The first page load: language, title, routing and layout.
 
-use locklab_e2e::{Appearance, By, ElementQueryable, Language, Size, StaticServer, visit, with_browser};
+use locklab_e2e::{Appearance, By, ElementQueryable, Language, StaticServer, visit, with_browser};
+use serde_json::json;
 
 #[test]
 fn the_page_loads_without_console_errors() -> anyhow::Result<()> {
@@ -38,7 +39,7 @@ fn the_title_follows_the_view() -> anyhow::Result<()> {
         assert_eq!(page.title().await?, "GC pause longer than the lease · Locklab");
         page.click(".views a[href='#matrix']").await?;
         page.query(By::Css(".matrix-card")).first().await?;
-        assert_eq!(page.title().await?, "Matrix · Locklab");
+        assert_eq!(page.title().await?, "Compare · Locklab");
         page.ensure_clean_console().await
     })
 }
@@ -69,25 +70,16 @@ fn navigation_wins_over_a_concurrent_url_update() -> anyhow::Result<()> {
 }
 
 #[test]
-fn the_verdict_and_play_button_need_no_scrolling() -> anyhow::Result<()> {
-    visit(Appearance::default(), async |page| {
-        let below = async |selector: &str| -> anyhow::Result<i64> {
-            let script = format!(
-                "return Math.ceil(document.querySelector('{selector}').getBoundingClientRect().bottom - innerHeight)"
-            );
-            Ok(page.execute(script, vec![]).await?.convert()?)
-        };
-        for appearance in Appearance::all() {
-            page.browser().emulate(appearance).await?;
-            page.open(&format!("?lang={}", appearance.language.tag())).await?;
-            page.element(".timeline svg").await?;
-            let selector = if appearance.size == Size::Phone { ".violation-list" } else { ".control.play" };
-            let excess = below(selector).await?;
-            assert!(excess <= 0, "{selector} ends {excess} pixels below the first screen, {}", appearance.name());
-        }
-        let lead = page.text_of(".how-to-read").await?;
-        assert!(lead.contains('▶'), "{lead}");
-        page.ensure_clean_console().await
+fn a_placeholder_is_shown_without_the_module() -> anyhow::Result<()> {
+    let server = StaticServer::start("/")?;
+    with_browser(Appearance::default(), async |browser| {
+        let driver = browser.driver();
+        driver.cdp().send_raw("Network.enable", json!({})).await?;
+        driver.cdp().send_raw("Network.setBlockedURLs", json!({ "urls": ["*.wasm"] })).await?;
+        driver.goto(server.url()).await?;
+        let text = driver.query(By::Css(".loading:not(:has(progress))")).first().await?.text().await?;
+        assert!(text.contains("10 s lease") && text.contains("Failed to load"), "{text}");
+        Ok(())
     })
 }
 
@@ -96,7 +88,7 @@ fn the_header_is_compact_at_every_width() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         for language in ["en", "zh"] {
             page.open(&format!("?lang={language}")).await?;
-            for (width, max_height) in [(360, 120), (650, 120), (700, 120), (750, 70), (1_000, 70), (1_280, 70)] {
+            for (width, max_height) in [(360, 120), (650, 120), (700, 120), (850, 70), (1_000, 70), (1_280, 70)] {
                 page.browser().set_width(width).await?;
                 page.ensure_no_overflow().await?;
                 let height = "return document.querySelector('.masthead').offsetHeight";

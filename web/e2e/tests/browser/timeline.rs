@@ -36,7 +36,7 @@ fn vertical_swipes_scroll_and_horizontal_swipes_scrub() -> anyhow::Result<()> {
         let now: i64 = page.execute(scrolled, vec![]).await?.convert()?;
         assert!(now > top, "the page does not scroll");
         assert_eq!(page.text_of("output.at").await?, before);
-        page.browser().swipe((150, 350), (120, 5)).await?;
+        page.browser().swipe((150, 250), (120, 5)).await?;
         assert_ne!(page.text_of("output.at").await?, before);
         page.ensure_clean_console().await
     })
@@ -125,16 +125,16 @@ fn hovering_shows_a_tooltip_and_clicking_pins_it() -> anyhow::Result<()> {
 #[test]
 fn dragging_a_pause_can_be_undone() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        let digest = page.text_of("code.digest").await?;
+        let digest = page.digest().await?;
         let pause = page.element(".timeline .bars .paused").await?;
         drag(page, &pause, -60).await?;
         page.query(By::Css("button.restore")).first().await?;
-        let dragged = page.text_of("code.digest").await?;
+        let dragged = page.digest().await?;
         assert_ne!(dragged, digest, "the drag changed the run");
         press(page, "\u{e009}z").await?;
-        page.query(By::Css("code.digest")).with_text(digest.clone()).first().await?;
+        page.wait_for_digest(digest.clone()).await?;
         page.click("button.redo").await?;
-        page.query(By::Css("code.digest")).with_text(dragged).first().await?;
+        page.wait_for_digest(dragged).await?;
         page.click("button.undo").await?;
         let pause = page.element(".timeline .bars .paused").await?;
         page.action_chain().move_to_element_center(&pause).click().perform().await?;
@@ -185,6 +185,7 @@ fn faults_can_be_added_moved_resized_and_deleted_by_mouse() -> anyhow::Result<()
             drag(page, &fault, -80).await?;
             let moved = page.query(By::Css(selector)).first().await?.attr("data-at").await?;
             assert_ne!(moved, at, "{kind}");
+            page.show_panel("editor").await?;
             page.execute("document.querySelector('details.faults').open = true", vec![]).await?;
             page.click(".faults .delete-fault").await?;
             assert!(page.find_all(By::Css(selector)).await?.is_empty(), "{kind}");
@@ -219,6 +220,7 @@ fn steps_and_faults_are_keyboard_accessible() -> anyhow::Result<()> {
     const ENTER: &str = "\u{e007}";
     const DOWN: &str = "\u{e015}";
     visit(Appearance::default(), async |page| {
+        page.show_panel("explanation").await?;
         page.element(".steps summary").await?.send_keys(ENTER).await?;
         let current = page.query(By::Css(".step[aria-current=step]")).first().await?;
         current.focus().await?;
@@ -230,6 +232,7 @@ fn steps_and_faults_are_keyboard_accessible() -> anyhow::Result<()> {
         page.query(By::Css(".tooltip.pinned")).first().await?;
         page.active_element().await?.send_keys("\u{e00c}").await?;
         assert!(page.find_all(By::Css(".tooltip.pinned")).await?.is_empty());
+        page.show_panel("editor").await?;
         page.element(".faults summary").await?.send_keys(ENTER).await?;
         page.element("[data-inject='B crash']").await?.send_keys(ENTER).await?;
         page.query(By::Css(".timeline .bars .crashed")).first().await?;

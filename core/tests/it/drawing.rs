@@ -1,0 +1,147 @@
+//! The SVG timeline and the state diagram of the built-in scenarios.
+
+use locklab_core::api::{RunSpec, ScenarioSource};
+use locklab_core::check::{Property, check};
+use locklab_core::choices::Choices;
+use locklab_core::history::History;
+use locklab_core::i18n::Language;
+use locklab_core::scenario::library;
+use locklab_core::sim;
+use locklab_core::time::Time;
+use locklab_core::view::svg::{Options, StyleSheet, axis_of, svg, text_width};
+use locklab_core::view::{self, AxisMode, Diagram, Highlight, Scene, Snapshots};
+
+fn run(name: &str) -> (History, Scene) {
+    let spec = RunSpec::new(ScenarioSource::built_in(name).expect("a built-in scenario"));
+    let (loaded, lock) = spec.load().expect("a valid scenario");
+    let history = sim::run(&loaded.scenario, &lock, Choices::defaults()).expect("the lock is applicable").history;
+    let scene = view::scene(&history, Highlight::from_report(&check(&history), &history.header));
+    (history, scene)
+}
+
+fn number(tag: &str, attribute: &str) -> i64 {
+    let (_, rest) = tag.split_once(&format!(" {attribute}=\"")).expect("the attribute");
+    rest.split('"').next().and_then(|value| value.parse().ok()).expect("a number")
+}
+
+/// Returns every text of a drawing, with its `[left, top, right, bottom]`.
+fn label_boxes(drawing: &str) -> Vec<(String, [i64; 4])> {
+    let (mut boxes, mut group) = (Vec::new(), "");
+    for (tag, text) in drawing.split('<').filter_map(|element| element.split_once('>')) {
+        if tag.starts_with("g class=") && group != "g class=\"legend\" aria-hidden=\"true\"" {
+            group = tag;
+        }
+        if tag.starts_with("text ") {
+            let text = text.replace("&quot;", "\"").replace("&#39;", "'").replace("&lt;", "<").replace("&gt;", ">");
+            let width = text_width(&text, if group.contains("legend") { 11 } else { 12 });
+            let (x, y) = (number(tag, "x"), number(tag, "y"));
+            let left = match (tag.contains("\"end\""), group.contains("axis")) {
+                (true, _) => x - width,
+                (_, true) => x - width / 2,
+                _ => x,
+            };
+            boxes.push((text, [left, y - 11, left + width, y + 3]));
+        }
+    }
+    boxes
+}
+
+fn assert_labels_are_clear(drawing: &str, width: u32, context: &str) {
+    let is_arrow = |tag: &&str| ["request", "reply", "access"].iter().any(|class| tag.starts_with(class));
+    let arrows: Vec<[i64; 4]> = drawing
+        .split("<line class=\"")
+        .filter(is_arrow)
+        .map(|tag| ["x1", "y1", "x2", "y2"].map(|key| number(tag, key)))
+        .collect();
+    let boxes = label_boxes(drawing);
+    for (index, (text, [left, top, right, bottom])) in boxes.iter().enumerate() {
+        assert!(*left >= 0 && *right <= i64::from(width), "{context}: `{text}` is cut off");
+        for (other, rect) in &boxes[..index] {
+            let overlaps = *left < rect[2] && rect[0] < *right && *top < rect[3] && rect[1] < *bottom;
+            assert!(!overlaps, "{context}: `{text}` overlaps `{other}`");
+        }
+        for [x1, y1, x2, y2] in &arrows {
+            let mut rows = *top.max(y1.min(y2))..*bottom.min(y1.max(y2));
+            let crosses = rows.any(|y| (*left..*right).contains(&(x1 + (x2 - x1) * (y - y1) / (y2 - y1))));
+            assert!(!crosses, "{context}: an arrow crosses `{text}`");
+        }
+    }
+}
+
+#[test]
+fn labels_touch_no_other_label_or_arrow_in_any_scenario() {
+    for built_in in library::all() {
+        let (_, scene) = run(built_in.name);
+        for language in Language::ALL {
+            for (width, axis) in [(376, AxisMode::Linear), (900, AxisMode::Linear), (900, AxisMode::Adaptive)] {
+                let options = Options { language, width, axis, style: StyleSheet::External, ..Options::default() };
+                let context = format!("{}, {language:?}, {width} px, {axis:?}", built_in.name);
+                assert_labels_are_clear(&svg(&scene, &options), width, &context);
+            }
+        }
+    }
+}
+
+#[test]
+fn the_labels_that_tell_the_story_are_not_omitted() {
+    for (name, expected) in [
+        ("expiry/gc-pause", &[("SET NX → OK", 2), ("paused 15s", 1), ("expired", 1), ("now A", 1)][..]),
+        ("release/frees-the-successor", &[("DEL → 1", 2), ("deleted", 2)]),
+        ("redlock/clock-jump-on-one-node", &[("SET NX 3/5 OK", 2), ("SET NX → OK", 0), ("node-3 clock +8.1s", 1)]),
+    ] {
+        let boxes = label_boxes(&svg(&run(name).1, &Options { width: 900, ..Options::default() }));
+        for (label, count) in expected {
+            assert_eq!(boxes.iter().filter(|(text, _)| text == label).count(), *count, "{name}: {label}");
+        }
+    }
+}
+
+#[test]
+fn time_is_to_scale_unless_the_drawing_says_otherwise() {
+    let (_, scene) = run("expiry/gc-pause");
+    let axis = axis_of(&scene, &Options::default());
+    let [start, paused, expired, resumed] = [0, 2, 10, 17].map(|seconds| axis.x_of_time(Time(seconds * 1_000_000)));
+    assert!((resumed - paused).abs_diff((expired - start) * 3 / 2) <= 3);
+    for axis in [AxisMode::Linear, AxisMode::Adaptive] {
+        let drawing = svg(&scene, &Options { axis, ..Options::default() });
+        assert_eq!(drawing.contains("not to scale"), axis == AxisMode::Adaptive);
+    }
+}
+
+#[test]
+fn the_state_agrees_with_every_report_of_a_lease_overrun() {
+    for built_in in library::all() {
+        let (history, scene) = run(built_in.name);
+        let (steps, snapshots) = (view::steps(&scene), Snapshots::new(&history));
+        for overrun in scene.highlights.iter().filter(|highlight| highlight.property == Property::NoOverrun) {
+            let step =
+                steps.iter().find(|step| step.at.time == overrun.from && step.description == overrun.description);
+            let snapshot = snapshots.after(step.expect("a violation has a step").events);
+            let leases = snapshot.leases.values().filter(|lease| lease.holder == overrun.clients[0]).count();
+            assert!(leases < history.header.locks.len(), "{}: the client still has a lease", built_in.name);
+            let mut records = snapshot.nodes.iter().filter(|node| !node.is_down).flat_map(|node| &node.records);
+            let expired = records.find(|(_, record)| record.expires_at.is_some_and(|expiry| expiry <= snapshot.at));
+            assert_eq!(expired, None, "{}", built_in.name);
+        }
+    }
+}
+
+#[test]
+fn the_diagram_and_its_text_show_the_same_state() {
+    for (name, micros, drawn, described) in [
+        ("expiry/gc-pause", 6_001_000, ">4s<", "lock = A-1, TTL 4s"),
+        ("redlock/clock-jump-on-one-node", 500_000, "class=\"cut\"", "A to node-4: network partition"),
+        ("redlock/clock-jump-on-one-node", 3_000_000, "A 2/5, B 3/5", "A 2/5, B 3/5"),
+        ("redlock/uncontended", 500, "class=\"packet\"", "A to node-5: SET NX (in flight)"),
+        ("failover/before-replication", 1_000, "replica, behind", "to replica-1: replication"),
+        ("fencing/token-33-and-34", 15_500_000, "highest token seen: 34", "highest token seen: 34"),
+    ] {
+        let (history, scene) = run(name);
+        let snapshot = Snapshots::new(&history).at(Time(micros));
+        let diagram =
+            Diagram { header: &history.header, scene: &scene, snapshot: &snapshot, step: None, max_records: 2 };
+        assert!(diagram.svg(Language::English).contains(drawn), "{name}: {drawn}");
+        let sentences = diagram.describe();
+        assert!(sentences.iter().any(|sentence| sentence.english().contains(described)), "{name}: {sentences:?}");
+    }
+}
